@@ -351,20 +351,3 @@ def test_agent_must_send_mail_manually_without_a_mail_server(
     expect(desk.selected).to_have_text("Ina Peak")
     desk.sees("hello")
     expect(address).to_be_visible()
-
-
-def test_earlier_conversations(windows: Windows, staff: Staff) -> None:
-    """A conversation that was just closed or was reopened does not count as earlier."""
-    kim = windows.peers.customer(staff.urls[0], "Kim Peak", "hello")
-    desk = staff.desk(windows, staff.hire("Anna"))
-    desk.open_tab("All")
-    desk.select("Kim Peak")
-    earlier = desk.page.locator("#customer-details").get_by_text("with Anna")
-    for act, marks in (("Done", 1), ("Reopen", 1), ("Done", 2)):
-        desk.act(act)
-        said = "marked this as done" if act == "Done" else "reopened this conversation"
-        expect(desk.log.get_by_text(said)).to_have_count(marks)
-        expect(earlier).to_have_count(0)
-    kim.say("one more question")
-    desk.sees("one more question")
-    expect(earlier).to_have_count(1)

@@ -20,11 +20,13 @@ import {
   search,
 } from "./desk/components.js";
 import { activateActionRow } from "./desk/action-row.js";
+import { activateLabels } from "./desk/labels.js";
 import { handleServerEvents } from "./desk/server-events.js";
 import { startRendering } from "./desk/view.js";
 
 startRendering();
 handleServerEvents();
+activateLabels();
 activateTabs(byId("tabs", HTMLElement));
 activateActionRow();
 activateShortcuts({

@@ -175,6 +175,21 @@ function show() {
     makeTable(t("numbers.by_site"), sites, (name) => name || unknown),
     makeTable(t("numbers.by_day"), days, formatDate),
   );
+  if (statistics.topics) showTopics(statistics.topics);
+}
+
+/** @param {NonNullable<Statistics["topics"]>} topics */
+function showTopics({ done, unlabelled, labels }) {
+  const detail = labels.length && unlabelled ? t("numbers.unlabelled", { count: unlabelled }) : "";
+  const card = makeCard(t("numbers.topics"), t("numbers.count", { count: done }), detail);
+  byId("totals", HTMLElement).append(card);
+  if (labels.length === 0) return;
+  const body = labels.map((label) => {
+    const counts = [label.done, label.open].map((count) => make("td", "", formatCount(count)));
+    return make("tr", "", headCell(label.name, "row"), ...counts);
+  });
+  const headers = [t("numbers.topics"), t("numbers.topics_open")];
+  byId("tables", HTMLElement).append(makeTableFrame(t("numbers.by_label"), headers, body));
 }
 
 /** @param {number} count the number of days */
@@ -254,7 +269,6 @@ function makeTable(title, rows, formatName) {
     t("numbers.good"),
     t("numbers.bad"),
   ];
-  const head = make("tr", "", ...[title, ...headers].map((text) => headCell(text, "col")));
   const body = rows.map(({ name, answers, conversations, good, bad }) => {
     const bar = make("span", "bar");
     bar.style.width = `${(100 * answers) / max}%`;
@@ -262,6 +276,16 @@ function makeTable(title, rows, formatName) {
     const answered = make("td", "", formatCount(answers), answers ? bar : "");
     return make("tr", "", headCell(formatName(name), "row"), answered, ...counts);
   });
+  return makeTableFrame(title, headers, body);
+}
+
+/**
+ * @param {string} title
+ * @param {string[]} headers
+ * @param {HTMLElement[]} body
+ */
+function makeTableFrame(title, headers, body) {
+  const head = make("tr", "", ...[title, ...headers].map((text) => headCell(text, "col")));
   const frame = make("div", "table", make("table", "", make("thead", "", head), make("tbody", "", ...body)));
   frame.tabIndex = 0; // allows keyboard scrolling
   frame.setAttribute("role", "region");

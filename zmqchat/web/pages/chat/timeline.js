@@ -11,7 +11,7 @@
  *
  * @typedef {object} ExtraRow A row that is not a message, such as a note or the greeting.
  * @property {string} key
- * @property {"act" | "note" | "greeting"} kind
+ * @property {"act" | "note" | "greeting" | "topic"} kind
  * @property {string} title "" for none
  * @property {string} text
  * @property {Date} date determines its position
@@ -63,7 +63,7 @@ export function buildRows(entries, unread, extraRows = []) {
     return true;
   };
   const addExtraRowsUntil = (/** @type {number} */ time) => {
-    for (; next < extraRows.length && extraRows[next].date.getTime() < time; next += 1) {
+    for (; next < extraRows.length && precedes(extraRows[next], time); next += 1) {
       const extra = extraRows[next];
       if (extra.kind !== "greeting") beginDay(extra.date); // the greeting has no date
       rows.push({ kind: "extra", key: extra.key, extra });
@@ -89,6 +89,14 @@ export function buildRows(entries, unread, extraRows = []) {
  */
 export function findFirstUnread({ after, upTo }, entries) {
   return entries.find(({ seq, own }) => seq > after && seq <= upTo && !own);
+}
+
+/**
+ * @param {ExtraRow} row a topic's divider has the same time as its first message
+ * @param {number} time of a message
+ */
+function precedes({ kind, date }, time) {
+  return kind === "topic" ? date.getTime() <= time : date.getTime() < time;
 }
 
 /**

@@ -3,8 +3,8 @@
 import { byId, setText } from "../ui/dom.js";
 import { onDemand } from "../ui/on-demand.js";
 import { t } from "../i18n.js";
-import { assign, changeCase, currentCase, markDone, sendAndDone, snooze } from "./case-actions.js";
-import { answerGuard, chat, isReadOnly, renderers, team } from "./components.js";
+import { assign, changeCase, markDone, sendAndDone, snooze } from "./case-actions.js";
+import { answerGuard, chat, currentCase, isReadOnly, renderers, team } from "./components.js";
 
 const loadMenu = onDemand(() => import("./action-menu.js"));
 

@@ -9,19 +9,20 @@ import { api, names, observers } from "../chat/session.js";
 import { describeError } from "../net/failures.js";
 import { KEY } from "../net/protocol.js";
 import { Refused, Unreachable } from "../net/rest.js";
-import { onDemand } from "../ui/on-demand.js";
+import { bufferKeys, onDemand } from "../ui/on-demand.js";
 import { showError } from "../ui/toasts.js";
 import { t } from "../i18n.js";
 import { showResult } from "./action-result.js";
 import {
   caseRequests,
   chat,
+  currentCase,
   directory,
-  entries,
   navigation,
   roster,
   team,
 } from "./components.js";
+import { askForLabel } from "./labels.js";
 
 /** @type {Readonly<Record<string, string>>} */
 const UNDO_ACTS = Object.freeze({ done: "reopen", snooze: "unsnooze" });
@@ -42,10 +43,6 @@ observers.push({
   },
 });
 
-export function currentCase() {
-  return chat.name === null ? null : (roster.summary(chat.name).case ?? entries.case);
-}
-
 /** @param {string} act an action after which the conversation stays open on the desk */
 export function changeCase(act) {
   return showFailure(caseRequests.send(snapshot(), { act }));
@@ -53,12 +50,13 @@ export function changeCase(act) {
 
 export async function markDone() {
   const target = snapshot();
-  await close(target);
+  if (await askForLabel()) await close(target);
 }
 
 /** Send the answer, and close the case once it is stored, unless anyone else wrote meanwhile. */
 export async function sendAndDone() {
   const target = snapshot();
+  if (!(await askForLabel()) || chat.name !== target.conversation) return;
   chat.composer.focus();
   if (!chat.composer.send()) return;
   const unsent = chat.unsent.filter(({ refusal }) => !refusal);
@@ -142,26 +140,6 @@ function resultText(conversation, action) {
   if (action.act === "snooze") return t("case.result_snoozed", { customer });
   const name = caseRequests.recipientName(action) || t("case.no_team");
   return t("case.result_assigned", { customer, name });
-}
-
-/**
- * Collect the characters typed while a panel loads, so that they are not sent to the customer.
- * @template T
- * @param {Promise<T>} loading
- * @returns {Promise<[T, string]>}
- */
-async function bufferKeys(loading) {
-  let typed = "";
-  const onKey = (/** @type {KeyboardEvent} */ event) => {
-    const { key } = event;
-    if (key === "Backspace") typed = typed.slice(0, -1);
-    else if (key.length === 1 && !(event.ctrlKey || event.metaKey || event.altKey)) typed += key;
-    else if (key !== "Enter") return;
-    event.preventDefault();
-    event.stopPropagation();
-  };
-  addEventListener("keydown", onKey, true);
-  return [await loading.finally(() => removeEventListener("keydown", onKey, true)), typed];
 }
 
 /** @param {Promise<void>} request */

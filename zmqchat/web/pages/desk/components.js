@@ -248,6 +248,10 @@ export function openConversation(name, from) {
   render();
 }
 
+export function currentCase() {
+  return chat.name === null ? null : (roster.summary(chat.name).case ?? entries.case);
+}
+
 export function closeConversation() {
   panes.saveConversation(null);
   chat.composer.setVisible(false);

@@ -5,12 +5,10 @@
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Details} Details
  * @typedef {import("../net/protocol.js").SiteDetails} SiteDetails
- * @typedef {import("../net/protocol.js").CaseEntry} CaseEntry
  * @typedef {import("../net/protocol.js").CaseChange} CaseChange
  * @typedef {[string, string | Node]} Row label and value
  */
 
-import { formatFullTime } from "./relative-time.js";
 import { byId, make, setText } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
 import { confirmDialog } from "../ui/confirm.js";
@@ -19,8 +17,6 @@ import { Refused, Unreachable, nullIfNotFound } from "../net/rest.js";
 import { languageName } from "../ui/languages.js";
 import { showError } from "../ui/toasts.js";
 import { currentLocale, t } from "../i18n.js";
-
-const MAX_EARLIER = 5;
 
 export class CustomerDetails {
   #api;
@@ -65,9 +61,8 @@ export class CustomerDetails {
   /**
    * @param {string} displayName
    * @param {boolean} isOnline
-   * @param {CaseEntry[]} earlier the entries that closed earlier conversations
    */
-  show(displayName, isOnline, earlier) {
+  show(displayName, isOnline) {
     this.#displayName = displayName;
     const details = this.#details;
     this.#blockButton.hidden = details === null;
@@ -75,7 +70,7 @@ export class CustomerDetails {
     const isBlocked = details?.blocked ?? false;
     setText(byId("customer-blocked", HTMLElement), isBlocked ? t("details.blocked") : "");
     setText(this.#blockButton, t(isBlocked ? "details.unblock" : "details.block"));
-    const parts = details === null ? [] : makeSections(details, isOnline, earlier);
+    const parts = details === null ? [] : makeSections(details, isOnline);
     // Replace only on a change: the agent may be selecting text to copy.
     const rendered = [...this.#container.children];
     const isSame = parts.every((part, at) => part.isEqualNode(rendered[at]));
@@ -122,18 +117,10 @@ export class CustomerDetails {
 /**
  * @param {Details} details
  * @param {boolean} isOnline
- * @param {CaseEntry[]} earlier
  */
-function makeSections({ email = "", visit = {}, said = {}, proven = {} }, isOnline, earlier) {
+function makeSections({ email = "", visit = {}, said = {}, proven = {} }, isOnline) {
   const { title, address = "", site = "", language = "", browser = "", system = "" } = visit;
   const device = browser && system ? t("details.on", { browser, system }) : browser || system;
-  const closedRows = earlier.slice(0, MAX_EARLIER).map(({ createTime, agent }) => {
-    return make(
-      "div",
-      "",
-      t("details.done_by", { day: formatFullTime(new Date(createTime)), agent }),
-    );
-  });
   return [
     ...makeSection("", [
       [t("details.email"), mailtoLink(email)],
@@ -142,7 +129,6 @@ function makeSections({ email = "", visit = {}, said = {}, proven = {} }, isOnli
       [t("details.language"), languageName(language)],
       [t("details.device"), device],
       [t("details.time"), formatLocalTime(visit.timeZone ?? "")],
-      [t("details.earlier"), closedRows.length ? make("div", "", ...closedRows) : ""],
     ]),
     ...makeSection(t("details.proven"), siteDetailRows(proven)),
     ...makeSection(t("details.said"), siteDetailRows(said)),

@@ -74,6 +74,8 @@ export class CaseEntries {
   #count = 0; // total according to the case, including purged entries
   /** @type {import("../net/protocol.js").Case | null} loaded with the entries */
   case = null;
+  /** @type {ExtraRow[]} the dividers between topics */
+  topicRows = [];
   /** @type {CaseEntry[]} */
   #entries = [];
   #loader = new CoalescedLoad(() => this.#load());
@@ -96,6 +98,7 @@ export class CaseEntries {
     this.#name = name ?? "";
     this.case = null;
     this.#entries = [];
+    this.topicRows = [];
     return name === null ? Promise.resolve() : this.#loader.request();
   }
 
@@ -115,26 +118,21 @@ export class CaseEntries {
     if (updated.entries > this.#count) await this.#loader.request();
   }
 
-  /** @returns {CaseEntry[]} the entries that closed earlier conversations, newest first */
-  get earlierClosures() {
-    /** @type {CaseEntry[]} */
-    const closures = [];
-    for (const entry of this.#entries) {
-      if (entry.kind === "done") closures.unshift(entry);
-      else if (entry.kind === "reopen") closures.shift(); // the same conversation continued
-    }
-    return this.case?.status === "done" ? closures.slice(1) : closures;
+  /** Whether the case has ever been closed, and so may have several topics. */
+  get wasClosed() {
+    return this.#entries.some(({ kind }) => kind === "done" || kind === "block");
   }
 
   /** @returns {ExtraRow[]} the entries as thread rows, oldest first */
   get extraRows() {
-    return this.#entries.map((entry) => ({
+    const rows = this.#entries.map((entry) => ({
       key: `entry ${entry.id}`,
       kind: /** @type {"note" | "act"} */ (isNote(entry) ? "note" : "act"),
       title: entryText(entry, this.#getName),
       text: entry.msg,
       date: new Date(entry.createTime),
     }));
+    return [...rows, ...this.topicRows].sort((left, right) => +left.date - +right.date);
   }
 
   async #load() {

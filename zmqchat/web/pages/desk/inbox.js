@@ -81,6 +81,11 @@ export class Inbox {
     return this.#catchUpLoader.request();
   }
 
+  /** @param {number} label load its newest conversations, even if they are far down the list */
+  async loadLabelled(label) {
+    this.#merge(await this.#api.conversations(undefined, PAGE_SIZE, undefined, label));
+  }
+
   async #load() {
     if (this.#needsRestart) this.#startFullLoad();
     while (this.#priorityLists.length > 0) {

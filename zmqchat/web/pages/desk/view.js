@@ -58,5 +58,5 @@ function showSelected(name) {
   showConversationHead(name, caseState);
   customer.show(name);
   if (name === null) return;
-  details.show(names.get(name), presence.people.has(name), entries.earlierClosures);
+  details.show(names.get(name), presence.people.has(name));
 }

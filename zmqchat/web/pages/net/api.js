@@ -168,10 +168,11 @@ export class Api {
    * @param {string | undefined} before the cursor of the last loaded row
    * @param {number} limit
    * @param {"all" | "waiting" | "mine"} [list]
+   * @param {number} [label]
    * @returns {Promise<HeadPage>}
    */
-  async conversations(before, limit, list) {
-    const query = { before, limit, list };
+  async conversations(before, limit, list, label) {
+    const query = { before, limit, list, label };
     const result = await this.#request({ path: "/api/conversations", query });
     const { data, displayNames = {}, hasMore } = result;
     return { heads: data, displayNames, hasMore };
@@ -320,6 +321,11 @@ export class Api {
     return { hits: data, customers, notes, hasMoreNotes, displayNames, next, complete };
   }
 
+  /** @param {RestRequest} request for modules that define their own operations */
+  request(request) {
+    return this.#request(request);
+  }
+
   /** @param {RestRequest} request */
   #request(request) {
     return this.#requestAny(request, (node) => this.#credentials.authFor(node));
@@ -370,6 +376,6 @@ export class Api {
 }
 
 /** @param {string} conversation */
-function conversationPath(conversation) {
+export function conversationPath(conversation) {
   return `/api/conversations/${encodeURIComponent(conversation)}`;
 }

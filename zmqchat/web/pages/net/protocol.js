@@ -138,6 +138,8 @@
  * @property {number} bad
  *
  * @typedef {object} Statistics Response statistics for a range of days.
+ * @property {{done: number, unlabelled: number,
+ *   labels: {name: string, done: number, open: number}[]}} [topics]
  * @property {number} waiting customers currently waiting
  * @property {number | null} longestMs
  * @property {number | null} medianMs median time from the first unanswered message to the reply

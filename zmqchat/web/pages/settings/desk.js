@@ -6,6 +6,7 @@ import { make } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { getCard, getCards } from "./cards.js";
 import { formatSeconds } from "./formats.js";
+import { labelsCard } from "./labels.js";
 import { settingField } from "./setting.js";
 import { usedLanguages } from "./texts.js";
 import { translationsControl } from "./translations.js";
@@ -20,7 +21,7 @@ export function deskPage() {
     field("keep_done_on_thanks", t("closing.thanks"), t("closing.thanks_hint")),
     field("ask_label", t("closing.ask_label"), t("closing.ask_label_hint")),
   );
-  return { cards: [closing, autoCloseCard()] };
+  return { cards: [closing, autoCloseCard(), labelsCard()] };
 }
 
 function autoCloseCard() {

@@ -43,3 +43,23 @@ export async function loadStyles(name) {
   }
   await stylesheets.get(name);
 }
+
+/**
+ * Collect the characters typed while a panel loads, so that they are not sent to the customer.
+ * @template T
+ * @param {Promise<T>} loading
+ * @returns {Promise<[T, string]>}
+ */
+export async function bufferKeys(loading) {
+  let typed = "";
+  const onKey = (/** @type {KeyboardEvent} */ event) => {
+    const { key } = event;
+    if (key === "Backspace") typed = typed.slice(0, -1);
+    else if (key.length === 1 && !(event.ctrlKey || event.metaKey || event.altKey)) typed += key;
+    else if (key !== "Enter") return;
+    event.preventDefault();
+    event.stopPropagation();
+  };
+  addEventListener("keydown", onKey, true);
+  return [await loading.finally(() => removeEventListener("keydown", onKey, true)), typed];
+}

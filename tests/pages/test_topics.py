@@ -1,0 +1,99 @@
+"""Topics and labels at the desk, in the settings and in the statistics."""
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.pages.test_appearance import is_accessible
+from tests.support.browser.staff import staffed
+from zmqchat.protocol.client_events import Role
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+@pytest.fixture(scope="module")
+def staff(tmp_path_factory):
+    with staffed(tmp_path_factory.mktemp("topics"), nodes=1) as staff:
+        yield staff
+
+
+def test_label_close_and_new_topic(windows, staff):
+    url, anna = staff.urls[0], staff.hire("Anna", role=Role.ADMIN)
+    admin = staff.peer(windows, anna)
+    admin.request("/api/settings/desk/-", {"changes": {"ask_label": True}})
+    returns = admin.request("/api/labels", {"name": "Returns"})
+    kim = windows.peers.customer(url, "Kim", "Where is my parcel?")
+    windows.peers.customer(url, "Lars", "hello")
+    desk = staff.desk(windows, anna)
+    page = desk.page
+    button, field = page.locator("#case-label"), page.get_by_label("Find or create a label")
+    label_filter = page.get_by_label("Filter by label")
+    earlier = page.locator("#customer-topics").get_by_role("button")
+    expect(label_filter).to_be_visible()
+    desk.select("Kim")
+
+    desk.act("Done")
+    field.press("Escape")  # leaves the conversation open
+    desk.act("Done")
+    field.fill("Delivery")
+    is_accessible(page)
+    field.press("Enter")
+    desk.return_to("Kim")
+    expect(button).to_have_text("Delivery")
+    label_filter.select_option(label="Delivery")
+    expect(desk.person("Lars")).to_have_count(0)
+    expect(desk.person("Kim")).to_contain_text("Delivery")
+    label_filter.select_option("")
+
+    for act in ("reopen", "done"):
+        admin.request(f"/api/conversations/{kim.user}/case", {"act": act})
+    expect(desk.log.get_by_text("marked this as done")).to_have_count(2)
+    expect(earlier).to_have_count(0)
+    kim.say("Can I send it back?")
+    expect(button).to_have_text("Add label")
+    expect(earlier).to_have_count(1)
+    expect(earlier).to_contain_text("Delivery")
+    expect(earlier).to_contain_text("Anna · no rating")
+    page.keyboard.press("Alt+l")
+    field.fill("ret")
+    field.press("Enter")
+    divider = desk.log.locator("[data-kind=topic]")
+    expect(divider).to_contain_text("New topic: Returns")
+    expect(desk.log.locator("[data-kind=topic] + li")).to_contain_text("Can I send it back?")
+    (head,) = admin.request(f"/api/conversations?list=waiting&label={returns['id']}")
+    assert head["conversation"] == kim.user
+
+    button.click()
+    page.get_by_role("option", name="Returns Remove").click()
+    expect(button).to_have_text("Add label")
+    desk.act("Done")
+    page.get_by_role("button", name="Continue without a label").click()
+    expect(desk.selected).to_have_text("Lars")
+    expect(earlier).to_have_count(0)
+
+    page.goto(f"{url}/numbers")
+    expect(page.locator("#totals")).to_contain_text("Topics done2Without a label: 1")
+    expect(page.get_by_role("row", name="Delivery").get_by_role("cell")).to_have_text(["1", "–"])
+
+
+def test_admin_edits_labels(windows, staff):
+    url, ben = staff.urls[0], staff.hire("Ben", role=Role.ADMIN)
+    admin, page = staff.peer(windows, ben), windows.page("about:blank")
+    page.request.post(f"{url}/api/sign-in", data={"link": staff.link(ben)})
+    page.goto(f"{url}/settings/desk")
+
+    def colours():
+        return {label["name"]: label["colour"] for label in admin.request("/api/labels")}
+
+    page.get_by_label("New label").fill("Bill")
+    page.get_by_role("button", name="Add label").click()
+    row = page.get_by_role("group", name="Bill")
+    row.get_by_label("Colour").select_option("Blue")
+    row.get_by_label("Name").fill("Invoice")
+    page.keyboard.press("Tab")
+    row = page.get_by_role("group", name="Invoice")
+    expect(row).to_contain_text("Saved")
+    assert colours()["Invoice"] == 6
+    row.get_by_role("button", name="Delete").click()
+    page.get_by_role("dialog").get_by_role("button", name="Delete").click()
+    expect(page.get_by_label("New label")).to_be_focused()
+    assert "Invoice" not in colours()

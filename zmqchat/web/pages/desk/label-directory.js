@@ -1,0 +1,54 @@
+/**
+ * All labels, and whether to ask for one when closing. Changes to them cause no event, so they are
+ * reloaded when an unknown id appears, and when they are used after a while.
+ *
+ * @typedef {import("../ui/label-chip.js").Label} Label
+ */
+
+import { CoalescedLoad } from "../net/coalesced-load.js";
+import { nullIfNotFound } from "../net/rest.js";
+import { api } from "../chat/session.js";
+import { render, reportErrors } from "./components.js";
+
+const MAX_AGE_MS = 60_000;
+
+class LabelDirectory {
+  /** @type {Label[]} sorted by name */
+  all = [];
+  asksOnClose = false;
+  /** @type {Set<() => void>} called after each load */
+  watchers = new Set([render]);
+  /** @type {Set<number>} requested only once, since a case may list a deleted label */
+  #requested = new Set();
+  #requestedAt = Date.now();
+  #loader = new CoalescedLoad(() => this.#load());
+
+  reload() {
+    this.#requestedAt = Date.now();
+    reportErrors(this.#loader.request());
+  }
+
+  reloadIfStale() {
+    if (Date.now() - this.#requestedAt > MAX_AGE_MS) this.reload();
+  }
+
+  /** @param {number[]} [ids] */
+  find(ids = []) {
+    return ids.flatMap((id) => {
+      const found = this.all.filter((label) => label.id === id);
+      if (found.length === 0 && !this.#requested.has(id)) this.reload();
+      this.#requested.add(id);
+      return found;
+    });
+  }
+
+  async #load() {
+    const result = await nullIfNotFound(api.request({ path: "/api/labels" }));
+    if (result === null) return; // the node is an older release
+    this.all = result.data;
+    this.asksOnClose = result.askLabel;
+    for (const watcher of this.watchers) watcher();
+  }
+}
+
+export const labels = new LabelDirectory();

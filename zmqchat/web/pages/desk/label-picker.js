@@ -1,0 +1,135 @@
+/**
+ * The panel that adds a label to the current topic, removes one, or creates one from typed text.
+ *
+ * @typedef {import("../ui/listbox.js").ListOption & {id?: number, name: string}} LabelOption
+ *
+ * @typedef {object} PickerOptions
+ * @property {HTMLElement} anchor
+ * @property {string} conversation
+ * @property {number[]} applied ids of the topic's labels
+ * @property {string} typed
+ * @property {boolean} isClosing offers to close the conversation without a label
+ */
+
+import { conversationPath } from "../net/api.js";
+import { describeError } from "../net/failures.js";
+import { api } from "../chat/session.js";
+import { make, setText } from "../ui/dom.js";
+import { MAX_LABEL_CHARS, labelChip } from "../ui/label-chip.js";
+import { Listbox } from "../ui/listbox.js";
+import { Popover } from "../ui/popover.js";
+import { fold } from "../ui/search-text.js";
+import { t } from "../i18n.js";
+import { onCase } from "./components.js";
+import { labels } from "./label-directory.js";
+
+/**
+ * @param {PickerOptions} options
+ * @returns {Promise<boolean>} false if the agent cancelled
+ */
+export function pickLabel(options) {
+  return new Promise((resolve) => new LabelPicker(options, resolve));
+}
+
+class LabelPicker {
+  #field = make("input");
+  #error = make("p", "problem");
+  #isSaving = false;
+  #isConfirmed = false;
+  #options;
+  /** @type {Listbox<LabelOption>} */
+  #list;
+  #popover;
+
+  /**
+   * @param {PickerOptions} options
+   * @param {(isConfirmed: boolean) => void} onClose
+   */
+  constructor(options, onClose) {
+    const { anchor, isClosing, typed } = options;
+    const refresh = () => this.#suggest(this.#list.selected?.key);
+    this.#options = options;
+    this.#list = new Listbox({
+      id: "label-options",
+      label: t("labels.title"),
+      control: this.#field,
+      onPick: (option) => this.#toggle(option),
+    });
+    this.#popover = new Popover({
+      id: "label-picker",
+      title: t(isClosing ? "labels.ask" : "labels.title"),
+      anchor,
+      content: [this.#makeField(typed), this.#list.element, ...(isClosing ? [this.#makeSkip()] : [])],
+      focus: this.#field,
+      onClose: () => {
+        labels.watchers.delete(refresh);
+        onClose(this.#isConfirmed);
+      },
+    });
+    this.#suggest();
+    labels.watchers.add(refresh);
+    labels.reload();
+  }
+
+  /** @param {string} value */
+  #makeField(value) {
+    const [field, placeholder] = [this.#field, t("labels.find")];
+    Object.assign(field, { value, placeholder, maxLength: MAX_LABEL_CHARS, autocomplete: "off" });
+    field.setAttribute("aria-label", placeholder);
+    field.addEventListener("input", () => this.#suggest());
+    this.#error.setAttribute("role", "alert");
+    return make("div", "popover-field", field, this.#error);
+  }
+
+  #makeSkip() {
+    const button = make("button", "light", t("labels.skip"));
+    button.addEventListener("click", () => this.#confirm());
+    return make("div", "popover-foot", button);
+  }
+
+  /** @param {string} [selectedKey] */
+  #suggest(selectedKey) {
+    const name = this.#field.value.trim();
+    const position = (/** @type {{name: string}} */ label) => fold(label.name).indexOf(fold(name));
+    /** @type {LabelOption[]} */
+    const options = labels.all
+      .filter((label) => position(label) >= 0)
+      .sort((left, right) => position(left) - position(right))
+      .map((label) => ({
+        ...label,
+        key: String(label.id),
+        label: label.name,
+        icon: labelChip({ colour: label.colour }),
+        detail: this.#options.applied.includes(label.id) ? t("labels.remove") : "",
+      }));
+    if (name && !options.some((option) => option.name.toLowerCase() === name.toLowerCase())) {
+      options.push({ key: "new", name, label: t("labels.create", { name }) });
+    }
+    this.#list.show(options, selectedKey);
+  }
+
+  /** @param {LabelOption} option */
+  async #toggle({ id, name }) {
+    if (this.#isSaving) return;
+    this.#isSaving = true;
+    const { conversation, applied } = this.#options;
+    const change = id !== undefined && applied.includes(id) ? "remove" : "add";
+    try {
+      id ??= (await api.request({ path: "/api/labels", body: { name } })).data.id;
+      const path = `${conversationPath(conversation)}/labels`;
+      const { data } = await api.request({ path, body: { [change]: [id] } });
+      onCase({ conversation, case: data, entry: null });
+      this.#confirm();
+    } catch (error) {
+      setText(this.#error, describeError(error));
+      labels.reload();
+    } finally {
+      this.#isSaving = false;
+    }
+  }
+
+  #confirm() {
+    this.#isConfirmed = true;
+    this.#popover.close();
+  }
+}
