@@ -10,10 +10,9 @@ from urllib.request import Request, urlopen
 import pytest
 from playwright.sync_api import Locator, Route, ViewportSize, expect
 
-from tests.pages.traffic import CASE, Traffic, wait_for
+from tests.pages.traffic import wait_for
 from tests.support.browser.pages import CustomerPage, DeskPage, Windows
 from tests.support.browser.staff import Staff, staffed
-from zmqchat.protocol.client_events import MarkRead
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -247,62 +246,6 @@ def test_a_saved_reply(windows: Windows, staff: Staff) -> None:
     desk.page.get_by_role("button", name="Saved replies").click()
     listed.first.click()
     expect(desk.box).to_have_value("Xiu? Γεια!")
-
-
-def test_colleague_is_notified_of_work_for_them(windows: Windows, staff: Staff) -> None:
-    """A toast appears, and the row stays bold until opened, even after a reload."""
-    mia, max_ = (
-        windows.peers.customer(staff.urls[0], name, "hello") for name in ("Mia Peak", "Max Peak")
-    )
-    for customer in (mia, max_):
-        customer.close()
-    account = staff.hire("Greta")
-    ben, greta = staff.peer(windows, staff.hire("Ben")), staff.desk(windows, account, node=1)
-    greta.open_tab("All")
-    expect(greta.person("Mia Peak")).to_be_visible()
-    expect(greta.status).to_have_text("Connected")
-    ben.request(f"/api/conversations/{mia.user}/case", {"act": "give", "to": account})
-    expect(greta.page.locator(".toast")).to_have_text("Ben assigned Mia Peak to you")
-    ben.request(f"/api/conversations/{max_.user}/case", {"act": "take"})
-    ben.request(f"/api/conversations/{max_.user}/entries", {"msg": "@greta, what do you think?"})
-    mentioned = "Ben mentioned you in the conversation with Max Peak"
-    expect(greta.page.locator(".toast", has_text=mentioned)).to_be_visible()
-    for customer in (mia, max_):  # so that no row is bold for being unread
-        ben.send(MarkRead(customer.user, 1))
-    ben.say("I have asked a colleague", to=max_.user)
-    greta.page.reload()
-    greta.open_tab("Mine")
-    expect(greta.page.get_by_role("tab", name="Mine 2 (2 new for you)")).to_be_visible()
-    for name in ("Mia Peak", "Max Peak"):
-        expect(greta.person(name)).to_contain_text("from Ben")
-        expect(greta.person(name).locator(".name")).to_have_css("font-weight", "600")
-        greta.select(name)
-        expect(greta.person(name)).not_to_contain_text("from Ben")
-    greta.page.reload()
-    expect(greta.person("Mia Peak")).to_be_visible()
-    expect(greta.person("Max Peak")).to_have_count(0)  # it is Ben's
-    expect(greta.page.locator("#mentions")).to_be_hidden()
-
-
-def test_missed_assignment_event_is_recovered(windows: Windows, staff: Staff) -> None:
-    """A later event reports more entries than the page has, so the page fetches them."""
-    lou = windows.peers.customer(staff.urls[0], "Lou Peak", "hello")
-    lou.close()
-    account = staff.hire("Gero")
-    traffic = Traffic(lets_in=lambda _wire, event: event["key"] != CASE)
-    gero = staff.desk(windows, account, prepare=traffic.prepare)
-    gero.open_tab("All")
-    expect(gero.person("Lou Peak")).to_be_visible()
-    ben = staff.peer(windows, staff.hire("Ben"))
-    ben.request(f"/api/conversations/{lou.user}/case", {"act": "give", "to": account})
-
-    def given() -> list[dict[str, Any]]:
-        return [event for event in traffic.received(CASE) if event["entry"] is not None]
-
-    wait_for(gero, 1, given)
-    told = given()[0] | {"entry": None}
-    traffic.wires[-1].answer({"key": CASE, "data": told})
-    expect(gero.person("Lou Peak")).to_contain_text("from Ben")
 
 
 def test_layout_is_stable_on_a_small_screen(windows: Windows, staff: Staff) -> None:

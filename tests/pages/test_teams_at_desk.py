@@ -126,7 +126,7 @@ def test_customers_are_routed_queued_and_assigned(company, windows):
     rows = desk.page.get_by_role("tabpanel")
     expect(rows.locator(".team-name")).to_have_text(["Sales", "Sales"])
     company.save("routing/-", auto_assign=True, max_open=1)
-    desk.page.locator(".toast", has_text="was assigned to you").click()
+    desk.page.locator(".bell-toast", has_text="was assigned to you").get_by_text("Open").click()
     expect(desk.log).to_contain_text("Automatically assigned to Sara")
     expect(first.frame.locator("#queue")).to_be_empty()
     expect(second.frame.locator("#queue")).to_have_text("You're next in the queue")

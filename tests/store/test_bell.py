@@ -5,8 +5,8 @@ import contextlib
 from tests.store.stores import draft, opened, store_draft
 from zmqchat.protocol.cases import Act, Rating
 from zmqchat.protocol.client_events import Role
-from zmqchat.store import accounts, alerts, bell, cases, notifications
-from zmqchat.store.models import CaseEntryTable, NotificationTable
+from zmqchat.store import accounts, alerts, bell, cases, notifications, snooze
+from zmqchat.store.models import CaseEntryTable, ConversationTable, NotificationTable
 from zmqchat.store.notifications import Notification, NotificationKind
 from zmqchat.store.visibility import Viewer
 
@@ -60,6 +60,16 @@ async def test_a_bad_rating_follows_the_customers_changes(db):
         assert await listed(store, "ben") == [("rating", "Had to ask twice.", False)]
         await store.write(cases.rate, "zoe", Rating.GOOD, "")
         assert await listed(store, "ben") == []
+
+
+async def test_a_reminder_appears_when_its_snooze_ends(db):
+    async with shop(db) as store:
+        await store.write(snooze.start, "zoe", BEN, await store.time_ms() + 10**8, "Call back")
+        assert await listed(store, "ben") == []
+        expire = ConversationTable.update(snoozed_until=1)
+        await store.write(lambda transactions: expire.execute(transactions.database))
+        await store.write(snooze.advance, "zoe")
+        assert await listed(store, "ben") == [("snooze", "Call back", False)]
 
 
 async def test_an_unread_mention_is_listed_as_long_as_its_note_exists(db, monkeypatch):

@@ -97,6 +97,7 @@ new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
 });
 const getMentionable = () => ({ colleagues: team?.others ?? [], teams: directory?.all ?? [] });
 export const noteForm = new NoteForm(account?.user ?? desk, api, getMentionable, onCase);
+renderers.push(() => noteForm.refreshSuggestions());
 export const lists = new Lists(
   { roster, presence, names, typingTracker, team, directory, mentions },
   {

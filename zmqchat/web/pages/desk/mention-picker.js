@@ -22,6 +22,7 @@ export class MentionPicker {
   #getMentionable;
   /** @type {Listbox<ListOption>} the key of an option is the text to insert */
   #list;
+  #hasOptions = false;
 
   /**
    * @param {HTMLTextAreaElement} field
@@ -46,6 +47,11 @@ export class MentionPicker {
     this.#suggest();
   }
 
+  /** Update the suggestions if the colleagues have loaded since the @ was typed. */
+  refresh() {
+    if (!this.#hasOptions) this.#suggest();
+  }
+
   close() {
     this.#list.show([]);
   }
@@ -60,6 +66,7 @@ export class MentionPicker {
     if (typed === undefined || document.activeElement !== this.#field) return this.close();
     const matches = (/** @type {string} */ name) => ` ${fold(name)}`.includes(` ${fold(typed)}`);
     const options = makeOptions(this.#getMentionable());
+    this.#hasOptions = options.length > 0;
     const found = options.filter(({ key, label }) => matches(label) || matches(key));
     const isComplete = found.length === 1 && fold(found[0].key) === fold(typed);
     this.#list.show(isComplete ? [] : found); // Enter then adds the note

@@ -82,6 +82,10 @@ export class NoteForm {
     if (conversation === this.#name) this.#field.value = "";
   }
 
+  refreshSuggestions() {
+    this.#picker?.refresh();
+  }
+
   focus() {
     this.mode.switchTo(true);
   }

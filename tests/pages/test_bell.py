@@ -1,0 +1,80 @@
+"""The bell: assignments and mentions reach an agent on every page and node."""
+
+import pytest
+from playwright.sync_api import expect
+
+from zmqchat.protocol.client_events import MarkRead
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+def test_assignment_and_mention_are_marked_until_opened(windows, staff):
+    mia, max_ = (
+        windows.peers.customer(staff.urls[0], name, "hello") for name in ("Mia Peak", "Max Peak")
+    )
+    account = staff.hire("Gudrun")
+    bodo, desk = staff.peer(windows, staff.hire("Bodo")), staff.desk(windows, account, node=1)
+    page, bell = desk.page, desk.page.locator("#bell")
+    expect(desk.status).to_have_text("Connected")
+    for customer in (mia, max_):  # so that no row is bold for being unread
+        bodo.send(MarkRead(customer.user, 1))
+    page.mouse.move(40, page.viewport_size["height"] - 30)  # a toast stays under the pointer
+    bodo.request(f"/api/conversations/{mia.user}/case", {"act": "give", "to": account})
+    expect(page.locator(".bell-toast")).to_contain_text("Bodo assigned Mia Peak to you“hello”")
+    bodo.say("I will ask a colleague", to=max_.user)
+    bodo.request(f"/api/conversations/{max_.user}/entries", {"msg": "@gudrun, any idea?"})
+    expect(bell).to_have_accessible_name("For me: 2 new")
+
+    page.reload()
+    desk.open_tab("Mine")
+    expect(page.get_by_role("tab", name="Mine 2 (2 new for you)")).to_be_visible()
+    for name in ("Mia Peak", "Max Peak"):
+        expect(desk.person(name)).to_contain_text("from Bodo")
+        expect(desk.person(name).locator(".name")).to_have_css("font-weight", "600")
+    with page.expect_response("**/api/notifications/read"):
+        desk.select("Mia Peak")
+    expect(desk.person("Mia Peak")).not_to_contain_text("from Bodo")
+
+    page.goto(f"{staff.urls[1]}/profile")
+    expect(bell).to_have_accessible_name("For me: 1 new")
+    bell.click()
+    expect(page.locator(".bell-title")).to_have_text(
+        ["Bodo mentioned you in the conversation with Max Peak", "Bodo assigned Mia Peak to you"]
+    )
+    page.get_by_role("button", name="Reply").click()
+    expect(desk.log.locator("[aria-current]")).to_contain_text("any idea?")
+    expect(desk.note).to_be_focused()
+    expect(desk.note).to_have_value("@Bodo ")
+    expect(bell).to_have_accessible_name("For me")
+    expect(page.locator("#mentions")).to_be_hidden()
+    desk.select("Mia Peak")
+    expect(desk.person("Max Peak")).to_have_count(0)  # it is Bodo's
+
+
+def test_panel_and_suggestions_work_by_keyboard(windows, staff):
+    lou = windows.peers.customer(staff.urls[0], "Lou Peak", "hello")
+    account, quirin = staff.hire("Gero"), staff.peer(windows, staff.hire("Quirin"))
+    for text in ("first", "second"):
+        quirin.request(f"/api/conversations/{lou.user}/entries", {"msg": f"@{account} {text}"})
+    desk = staff.desk(windows, account)
+    page, bell = desk.page, desk.page.locator("#bell")
+    expect(bell).to_have_accessible_name("For me: 2 new")
+    bell.press("Enter")
+    expect(page.locator(".bell-item").first).to_be_focused()
+    page.get_by_role("button", name="Mark all as read").press("Enter")
+    expect(page.locator("#bell-count")).to_be_hidden()
+    page.keyboard.press("ArrowDown")
+    page.keyboard.press("Enter")
+    expect(desk.log.locator("[aria-current]")).to_contain_text("first")
+    expect(desk.box).to_be_focused()
+
+    suggestions = page.get_by_role("listbox", name="Colleagues and teams")
+    desk.draft_note("@Xerxes or @qu")
+    expect(suggestions).to_contain_text("Quirin")
+    page.keyboard.press("Escape")
+    expect(suggestions).to_be_hidden()
+    page.keyboard.type("i\n")
+    expect(desk.note).to_have_value("@Xerxes or @Quirin ")
+    page.keyboard.press("Enter")
+    expect(page.locator("#note-hint")).to_contain_text("No colleague is called @Xerxes.")
+    assert [one["text"] for one in quirin.request("/api/notifications")] == ["@Xerxes or @Quirin"]
