@@ -65,7 +65,7 @@ ENGINES = {
 }
 # Others may import only the entry module of these packages, and its record types.
 ENTRIES = {
-    "chat": {"alerts", "chat", "hub", "permissions", "trace"},
+    "chat": {"alerts", "auto_close", "chat", "hub", "permissions", "trace"},
     "cluster": {"cluster", "members", "online"},
     "mesh": {"bus", "forwarder", "keys", "zeromq"},
     "outbound": {"outbound"},

@@ -17,7 +17,7 @@ from zmqchat.chat.hub import Hub, Session
 from zmqchat.chat.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.mesh.bus import Bus
-from zmqchat.protocol.cases import NOTE, Act, Case, Entry, Rating, Status
+from zmqchat.protocol.cases import NOTE, Act, Case, ClosingReason, Entry, Rating, Status
 from zmqchat.protocol.client_events import Rate
 from zmqchat.protocol.client_frames import encode_case, error_frame, rate_frame, text_frame
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
@@ -71,6 +71,7 @@ class Cases:
         *,
         team: str | None = None,
         msg: str = "",
+        reason: ClosingReason | None = None,
         mentioned: Mentioned | None = None,
     ) -> tuple[Case, Entry]:
         """Apply an action to a case.
@@ -88,6 +89,7 @@ class Cases:
             seq=seq,
             team=team,
             msg=msg,
+            reason=reason,
             mentioned=mentioned,
             viewer=viewer,
         )
@@ -215,6 +217,12 @@ class Cases:
         except msgspec.DecodeError:  # sent by a node running a newer release
             return
         entry = data.entry
+        if data.case.status is Status.DONE and (not entry or entry.reason == ClosingReason.THANKS):
+            # The page hid the rating form when the customer said thanks.
+            for session in self._hub.sessions_by_user(chat.conversation):
+                if session.v1 and not session.agent:
+                    self.offer_rating(session)
+            return
         if entry is None or entry.kind == NOTE:
             return
         is_rating = entry.kind in list(Rating)

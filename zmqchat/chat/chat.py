@@ -135,6 +135,12 @@ class Chat:
             Looking: self.looking.on_looking,
             Ping: lambda session, _: session.push(PING_FRAME),
         }
+
+        def apply_desk_settings() -> None:
+            store.set_keep_done_on_thanks(enabled=settings.config.desk.keep_done_on_thanks)
+
+        apply_desk_settings()
+        settings.on_change(apply_desk_settings)
         settings.teams.on_change(self._on_teams_changed)
         cluster.listen(self.presence.on_change, self.availability.on_agents, self._on_member_event)
 

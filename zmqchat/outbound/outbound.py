@@ -16,6 +16,7 @@ from zmqchat.outbound.mail import Mailer
 from zmqchat.outbound.push import PushTransport
 from zmqchat.outbound.sender import Channel, NotSent, Sender, SendResult
 from zmqchat.outbound.staff_mail import StaffMailer
+from zmqchat.outbound.texts import Translator
 from zmqchat.outbound.webhooks import WebhookClient
 from zmqchat.protocol.tokens import Tokens
 from zmqchat.settings.live import LiveSettings
@@ -222,3 +223,8 @@ class Outbound:
     ) -> None:
         """Send a link to ``path`` in the background, so that response times reveal no accounts."""
         self._staff_mailer.send_password_reset(to, user, path, language, minutes)
+
+
+def default_reminder(language: str) -> str:
+    """Return the built-in message that precedes automatic closing."""
+    return Translator(language)("chat.reminder")

@@ -2,6 +2,7 @@
 
     what happens               status   waiting since                  assignee
     the customer writes        open     unchanged; now, if none        unchanged
+    only thanks, after done    done     none                           unchanged
     an agent writes            same     none                           the writer, if there was none
     a bot writes               same     none                           unchanged
     take, give back            open     unchanged                      the agent, none
@@ -82,6 +83,13 @@ class SnoozeReason(enum.StrEnum):
     SNOOZE_ENDED = "snooze_ended"  # a ``wait`` with the reminder, for the agent in `Entry.to`
 
 
+class ClosingReason(enum.StrEnum):
+    """Why a case was marked as done. Used as `Entry.reason`."""
+
+    THANKS = "thanks"  # an agent found that the message that reopened it needs no answer
+    INACTIVE = "inactive"  # the customer did not reply to the reminder
+
+
 NOTE = "note"  # `Entry.kind` for an agent's internal note
 
 
@@ -121,4 +129,4 @@ class Entry(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
     msg: str
     create_time: str
     team: str | None = None  # the team that got the case; "" if the team was removed from it
-    reason: str | None = None  # an `AssignmentReason`, for automatic changes
+    reason: str | None = None  # an `AssignmentReason`, `ClosingReason` or `SnoozeReason`

@@ -14,22 +14,24 @@ from typing import cast
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Message, iso_time
 from zmqchat.protocol.names import get_customer_site
+from zmqchat.store.closing import KeepDone
 from zmqchat.store.dialects.base import (
     Cursor,
     FileAttachment,
     HeadRow,
-    HeadUpdate,
     MessageKey,
     NewMessageRow,
     NewWait,
     Statements,
 )
 from zmqchat.store.drafts import (
-    build_head_update,
     build_message,
     build_row,
+    depends_on_case,
     has_same_content,
+    is_outdated,
     may_attach,
+    plan_head_updates,
 )
 from zmqchat.store.events import Events
 from zmqchat.store.logins import assign_epochs, lock_latest
@@ -47,7 +49,8 @@ class Batch:
 
     ``name_hash`` hashes a name to check whether it was erased. ``events``, if set, queues webhook
     and e-mail events. ``renumber`` assigns new ids to drafts whose ids are already in use.
-    ``router``, if set, selects the teams of new conversations.
+    ``router``, if set, selects the teams of new conversations. ``keep_done``, if set, selects the
+    closed cases that a "Thanks!" does not reopen.
     """
 
     def __init__(
@@ -57,6 +60,7 @@ class Batch:
         events: Events | None = None,
         renumber: Callable[[Sequence[Append]], None] = lambda _: None,
         router: Router | None = None,
+        keep_done: KeepDone | None = None,
     ) -> None:
         self.results: list[JobResult] = [None] * len(jobs)
         self.stored = 0
@@ -66,6 +70,7 @@ class Batch:
         self._events = events
         self._renumber = renumber
         self._router = router
+        self._keep_done = keep_done
         # Each job is stored with its index.
         self._pending: list[tuple[int, Append]] = []
         self._batch_duplicates: list[
@@ -99,7 +104,8 @@ class Batch:
             self._find_existing(cursor, statements)
         if any(job.draft.file for _, job in self._pending):
             self._find_files(cursor, statements)
-        updates = self._head_updates(now_ms)
+        kept_done = self._check_cases(cursor, statements, now_ms)
+        updates = plan_head_updates(self._pending, self._added, kept_done, now_ms)
         customers = sorted({mark.conversation for _, mark in self._marks} | self._added.keys())
         if self._marks:
             statements.lock_conversations(cursor, customers)
@@ -274,29 +280,21 @@ class Batch:
         self._pending = [(index, job) for index, job in self._pending if results[index] is None]
         self._logins = [(index, job) for index, job in self._logins if results[index] is None]
 
-    def _head_updates(self, now_ms: int) -> list[HeadUpdate]:
-        """Build a head update for each run of consecutive messages from the same side.
-
-        The result is sorted by conversation, so that all nodes lock the rows in the same order.
-        """
-        added = self._added
-        updates: dict[str, list[HeadUpdate]] = {}
-        for _, job in self._pending:
-            draft = job.draft
-            customer, by_desk = draft.conversation, draft.by_desk
-            counts = added.setdefault(customer, [0, 0])
-            counts[0] += 1
-            counts[1] += by_desk
-            runs = updates.setdefault(customer, [])
-            messages, assignee = 1, draft.author if by_desk and draft.assigns_case else None
-            if runs and (runs[-1].waiting_since is None) == by_desk:
-                last = runs.pop()
-                messages, assignee = last.messages + 1, last.assignee or assignee
-            # Sides alternate: before the desk's first answer there is at most one update.
-            runs.append(
-                build_head_update(draft, messages, assignee, now_ms, is_first=len(runs) < 2)
-            )
-        return [update for customer in sorted(updates) for update in updates[customer]]
+    def _check_cases(self, cursor: Cursor, statements: Statements, now_ms: int) -> set[str]:
+        """Refuse outdated drafts, and return the cases that stay done despite a new message."""
+        names = {job.draft.conversation for _, job in self._pending if depends_on_case(job.draft)}
+        if not names:
+            return names
+        drafts = [job.draft for _, job in self._pending]
+        # Lock all of the batch's rows, to preserve the lock order.
+        marked = {mark.conversation for _, mark in self._marks}
+        statements.lock_conversations(cursor, sorted(marked | {d.conversation for d in drafts}))
+        heads = {head.customer: head for head in statements.heads(cursor, sorted(names))}
+        for index, job in self._pending:
+            if is_outdated(job.draft, drafts, heads):
+                self._refuse(index, job.draft, ErrorCode.UNREAD, "")
+        self._drop_resolved()
+        return set() if self._keep_done is None else self._keep_done(drafts, heads, now_ms)
 
     def _insert(
         self, cursor: Cursor, statements: Statements, heads: dict[str, HeadRow], now_ms: int

@@ -8,7 +8,7 @@ import msgspec
 from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.cases import NOTE, Act, Case, Entry, Rating
+from zmqchat.protocol.cases import NOTE, Act, Case, ClosingReason, Entry, Rating
 from zmqchat.store import accounts, bell, snooze
 from zmqchat.store.case_entries import add_entry, check_access, read_case, read_entries, update_case
 from zmqchat.store.dialects.base import Database
@@ -20,9 +20,10 @@ from zmqchat.store.models import (
     fetch_rows,
 )
 from zmqchat.store.paging import batched
+from zmqchat.store.records import Revision
 from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer
-from zmqchat.store.waits import is_answered, last_wait
+from zmqchat.store.waits import is_answered, last_wait, thanked_at
 
 ASSIGNMENT_ACTS = {Act.TAKE, Act.GIVE, Act.GIVE_BACK}
 # After these actions the customer waits for an answer.
@@ -46,6 +47,8 @@ def act(
     seq: int | None = None,
     team: str | None = None,
     msg: str = "",
+    reason: ClosingReason | None = None,
+    requires: Revision | None = None,
     mentioned: bell.Mentioned | None = None,
     viewer: Viewer = UNRESTRICTED,
 ) -> tuple[Case, Entry]:
@@ -55,7 +58,7 @@ def act(
     same time, the second is refused with ``taken``. Closing a case is refused with ``unread`` if
     the customer is waiting and has written after ``seq``, the newest message that the agent has
     seen. ``give`` also moves the case to ``team``, if set; "" removes it from its team.
-    Its ``msg`` is a note for the recipient.
+    Its ``msg`` is a note for the recipient. With ``requires``, any other revision is refused.
     """
     if act is not Act.GIVE:
         to, team, msg = None, None, ""
@@ -74,18 +77,11 @@ def act(
         if act in _BLOCK_ACTS:
             blocked = act is Act.BLOCK
             accounts.set_blocked(transactions, now_ms, conversation, agent[0], blocked=blocked)
-        resumed_wait_id: int | None = None
-        if act in _WAIT_ACTS:
-            last = last_wait(database, conversation)
-            if not (act in _WAIT_UNLESS_ANSWERED and is_answered(database, last, act)):
-                since = None if last is None else last.since
-                waiting = fn.COALESCE(ConversationTable.waiting_since, since, now_ms)
-                values[ConversationTable.waiting_since] = waiting
-                resumed_wait_id = None if last is None or last.is_waiting_again else last.id
-            elif team is not None and to is None:
-                # Start a new wait, so that the earlier answer stays in the statistics.
-                waiting = fn.COALESCE(ConversationTable.waiting_since, now_ms)
-                values[ConversationTable.waiting_since] = waiting
+        to_queue = team is not None and to is None
+        since, resumed_wait_id = _plan_wait(database, now_ms, conversation, act, to_queue=to_queue)
+        if since is not None:
+            waiting_since = ConversationTable.waiting_since
+            values[waiting_since] = fn.COALESCE(waiting_since, since)
         if act in ASSIGNMENT_ACTS:
             values |= _handover(database, to, team) if act is Act.GIVE else {}
             assignee = agent[0] if act is Act.TAKE else to
@@ -93,12 +89,16 @@ def act(
             values[ConversationTable.assignee] = assignee
         if act is Act.DONE and seq is not None:
             where &= (ConversationTable.last_seq <= seq) | ConversationTable.waiting_since.is_null()
+        if requires is not None:
+            where &= ConversationTable.last_seq == requires.last_seq
+            where &= ConversationTable.case_version == requires.case_version
         if not update_case(database, now_ms, where, values):
             raise _refusal(database, conversation, act)
         if resumed_wait_id is not None:  # the wait continues, and must not count twice
             EndedWaitTable.delete().where(EndedWaitTable.id == resumed_wait_id).execute(database)
         if closes_case:
             snooze.end_wait_and_snooze(database, now_ms, conversation)
+        why = str(reason) if reason and act is Act.DONE else None
         case, entry = add_entry(
             database,
             now_ms,
@@ -108,10 +108,26 @@ def act(
             to=to,
             team=team,
             msg=msg,
+            reason=why,
             mentioned=mentioned,
         )
         events.add_change(database.cursor(), before, conversation, case, now_ms)
         return case, entry
+
+
+def _plan_wait(
+    database: Database, now_ms: int, conversation: str, act: Act, *, to_queue: bool
+) -> tuple[int | None, int | None]:
+    """Return since when the customer waits after an action, and the id of a wait it resumes."""
+    if act not in _WAIT_ACTS:
+        return None, None
+    last = last_wait(database, conversation)
+    if act in _WAIT_UNLESS_ANSWERED and is_answered(database, last, act):
+        # Start a new wait, so that the earlier answer stays in the statistics.
+        return now_ms if to_queue else None, None
+    if (since := thanked_at(database, conversation)) or last is None:
+        return since or now_ms, None
+    return last.since, None if last.is_waiting_again else last.id
 
 
 def mark_waiting(transactions: Transactions) -> int:
@@ -214,8 +230,12 @@ def rate(transactions: Transactions, customer: str, rating: Rating, msg: str) ->
 def find_rating(database: Database, customer: str) -> Entry | None:
     """Return the rating since the case was last closed, if there is one."""
     kinds = [*Rating, Act.DONE]
+    is_correction = fn.COALESCE(CaseEntryTable.reason, "") == str(ClosingReason.THANKS)
     found = read_entries(
-        database, customer, CaseEntryTable.kind.in_([str(kind) for kind in kinds]), 1
+        database,
+        customer,
+        CaseEntryTable.kind.in_([str(kind) for kind in kinds]) & ~is_correction,
+        1,
     )
     return found[0] if found and found[0].kind != Act.DONE else None
 

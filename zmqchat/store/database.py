@@ -6,6 +6,7 @@ Call `Store.open` first, then `register`, then anything else, and `close` last.
 from __future__ import annotations
 
 import asyncio
+import functools
 import sys
 import time
 from collections.abc import Callable, Sequence
@@ -14,6 +15,7 @@ from typing import Any, Concatenate, ParamSpec, TypeVar
 from zmqchat.config import Routing, TeamConfig
 from zmqchat.errors import ErrorCode, QueryTimeout, Refused, StoreUnavailable
 from zmqchat.store import files, migrate, nodes, note_search, scheduled
+from zmqchat.store.closing import keep_done
 from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.dialects.base import Clock, Database, Dialect
 from zmqchat.store.erased_names import ErasedNames
@@ -160,6 +162,10 @@ class Store:
     def set_routing(self, teams: Sequence[TeamConfig], routing: Routing) -> None:
         """Route new conversations by these settings, starting with the next batch."""
         self._writer.router = Router(teams, routing) if teams or routing.auto_assign else None
+
+    def set_keep_done_on_thanks(self, *, enabled: bool) -> None:
+        writer = self._writer
+        writer.keep_done = functools.partial(keep_done, writer.database) if enabled else None
 
     async def problems(self) -> dict[str, str | None]:
         """Run the database health checks, and map each to its error, or to None if it passed."""

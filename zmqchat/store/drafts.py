@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
+
 from zmqchat.protocol.client_events import Message
-from zmqchat.store.dialects.base import (
-    HeadUpdate,
-    NewMessageRow,
-)
+from zmqchat.store.dialects.base import HeadRow, HeadUpdate, NewMessageRow
 from zmqchat.store.ids import format_id
 from zmqchat.store.models import KIND_FILE, KIND_TEXT
 from zmqchat.store.queue import Append
 from zmqchat.store.records import Draft
 from zmqchat.store.rows import FileRow, encode_file
+from zmqchat.store.thanks import may_be_thanks
 
 
 def build_message(job: Append, seq: int, create_time: str, file: FileRow | None) -> Message:
@@ -54,6 +54,36 @@ def build_row(job: Append, message: Message, conversation: int, now_ms: int) -> 
     )
 
 
+def plan_head_updates(
+    jobs: Sequence[tuple[int, Append]],
+    added: dict[str, list[int]],
+    kept_done: set[str],
+    now_ms: int,
+) -> list[HeadUpdate]:
+    """Build a head update for each run of consecutive messages from the same side.
+
+    The result is sorted by conversation, so that all nodes lock the rows in the same order.
+    Fills ``added`` with the message counts of each conversation: in total, and from the desk.
+    """
+    updates: dict[str, list[HeadUpdate]] = {}
+    for _, job in jobs:
+        draft = job.draft
+        customer, by_desk = draft.conversation, draft.by_desk
+        counts = added.setdefault(customer, [0, 0])
+        counts[0] += 1
+        counts[1] += by_desk
+        runs = updates.setdefault(customer, [])
+        messages, assignee = 1, draft.author if by_desk and draft.assigns_case else None
+        if runs and (runs[-1].waiting_since is None) == by_desk:
+            last = runs.pop()
+            messages, assignee = last.messages + 1, last.assignee or assignee
+        # Sides alternate: before the desk's first answer there is at most one update.
+        runs.append(build_head_update(draft, messages, assignee, now_ms, is_first=len(runs) < 2))
+    for customer in kept_done & updates.keys():
+        updates[customer] = [run._replace(waiting_since=None) for run in updates[customer]]
+    return [update for customer in sorted(updates) for update in updates[customer]]
+
+
 def build_head_update(
     draft: Draft, messages: int, assignee: str | None, now_ms: int, *, is_first: bool
 ) -> HeadUpdate:
@@ -63,6 +93,20 @@ def build_head_update(
         waited = 0 if is_first else None
         return HeadUpdate(customer, messages, 0, messages, now_ms, None, assignee, now_ms, waited)
     return HeadUpdate(customer, messages, messages, 0, now_ms, now_ms, None, now_ms, None)
+
+
+def depends_on_case(draft: Draft) -> bool:
+    """Whether the conversation must be read before a draft is stored; this is rare."""
+    return draft.requires is not None if draft.by_desk else may_be_thanks(draft.msg)
+
+
+def is_outdated(draft: Draft, batch: Sequence[Draft], heads: Mapping[str, HeadRow]) -> bool:
+    """Whether the revision that a draft requires is gone, or is changed by the same batch."""
+    if draft.requires is None:
+        return False
+    head = heads.get(draft.conversation)
+    is_alone = sum(other.conversation == draft.conversation for other in batch) == 1
+    return head is None or not is_alone or draft.requires != (head.last_seq, head.case_version)
 
 
 def has_same_content(message: Message, draft: Draft) -> bool:

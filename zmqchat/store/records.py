@@ -14,6 +14,13 @@ from zmqchat.protocol.client_events import File, Message, Role
 PICTURE_PATH = "/api/pictures/"  # followed by the key
 
 
+class Revision(NamedTuple):
+    """Identifies a state of a conversation; every message and every case change alters it."""
+
+    last_seq: int
+    case_version: int
+
+
 class Draft(msgspec.Struct, frozen=True, gc=False):
     """A message to store, already validated by its sender's session."""
 
@@ -29,6 +36,7 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
     file: str | None = None  # an upload id; the file name is used if msg is empty
     assigns_case: bool = True  # assign an unassigned case to the author; False for bots
     route: Route | None = None  # selects the team if this message creates the conversation
+    requires: Revision | None = None  # refuse the message if the conversation has changed
 
 
 class Stored(msgspec.Struct, frozen=True, gc=False):

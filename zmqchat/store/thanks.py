@@ -13,6 +13,7 @@ import unicodedata
 from pathlib import Path
 
 MAX_THANKS_CHARS = 120
+MAX_NAME_TOKENS = 3
 
 _UNSPACED = r"\u3040-\u30ff\u3400-\u9fff"  # kana and Han: each character is a token
 _IGNORED = r"\s.,!¡:;)~^'\u2019\u2013\u2014\u060c、。〜\U0001f3fb-\U0001f3ff-"  # with skin tones
@@ -27,21 +28,57 @@ def is_thanks(text: str, agent: str = "") -> bool:
     >>> is_thanks("Great, thanks Anna!", "Anna Berg"), is_thanks("Thanks, and the invoice")
     (True, False)
     """
-    if len(text) > MAX_THANKS_CHARS:
-        return False
-    phrases, names = _load_phrases(), _tokenize(agent)
-    tokens, is_closing = _tokenize(text), False
+    others = _other_words(text)
+    return others is not None and others <= set(_tokenize(agent))
+
+
+def may_be_thanks(text: str) -> bool:
+    """Whether `is_thanks` is true for some agent. Most texts are rejected by their first word."""
+    return _other_words(text) is not None
+
+
+def _other_words(text: str) -> set[str] | None:
+    """Return the unknown words, which may be a name, or None if the text cannot be thanks."""
+    first = _TOKEN.search(text) if len(text) <= MAX_THANKS_CHARS else None
+    if first is None or not _starts_phrase(first[0]):
+        return None
+    phrases, tokens = _load_phrases(), _tokenize(text)
+    if _closing_tokens().isdisjoint(tokens):
+        return None
+    others: set[str] = set()
+    is_closing = False
     while tokens:
-        longest = next((n for n in range(len(tokens), 0, -1) if tokens[:n] in phrases), 0)
-        if longest:
-            is_closing |= phrases[tokens[:longest]]
-        elif not (tokens[0] in names and tokens[0].isalpha()):
-            return False
-        tokens = tokens[longest or 1 :]
-    return is_closing
+        length = next((n for n in range(len(tokens), 0, -1) if tokens[:n] in phrases), 0)
+        if length:
+            is_closing |= phrases[tokens[:length]]
+        elif tokens[0].isalpha() and len(others) < MAX_NAME_TOKENS:
+            others.add(tokens[0])
+        else:
+            return None
+        tokens = tokens[length or 1 :]
+    return others if is_closing else None
+
+
+@functools.lru_cache(maxsize=4096)
+def _starts_phrase(word: str) -> bool:
+    return _tokenize(word)[:1] in _first_tokens()
+
+
+@functools.cache
+def _first_tokens() -> set[Phrase]:
+    return {phrase[:1] for phrase in _load_phrases()}
+
+
+@functools.cache
+def _closing_tokens() -> set[str]:
+    """Return the longest token of each closing phrase, to reject other texts quickly."""
+    phrases = _load_phrases()
+    return {max(reversed(phrase), key=len) for phrase in phrases if phrases[phrase]}
 
 
 def _tokenize(text: str) -> Phrase:
+    if text.isascii():
+        return tuple(_TOKEN.findall(text.lower()))
     decomposed = unicodedata.normalize("NFKD", text.casefold())
     return tuple(_TOKEN.findall("".join(c for c in decomposed if unicodedata.category(c) != "Mn")))
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
+from peewee import fn
+
 from zmqchat.protocol.cases import Act
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import get_customer_site
@@ -44,6 +46,16 @@ def last_wait(database: Database, conversation: str) -> LastWait | None:
     for row in fetch_rows(database, own.order_by(EndedWaitTable.id.desc()).limit(1)):
         return LastWait(*row)
     return None
+
+
+def thanked_at(database: Database, conversation: str) -> int | None:
+    """Return the time of the last message if it is the customer's, but started no wait."""
+    table, message, wait = ConversationTable, MessageTable, EndedWaitTable
+    ended = wait.select().where(wait.conversation == table.id, wait.ended_at >= message.create_time)
+    query = message.select(message.create_time).join(table).where(table.customer == conversation)
+    last = query.where(message.seq == table.last_seq, message.author == conversation)
+    at: int | None = last.where(table.is_done, ~fn.EXISTS(ended)).bind(database).scalar()
+    return at
 
 
 def is_answered(database: Database, last: LastWait | None, act: Act) -> bool:

@@ -24,6 +24,7 @@ import prometheus_client
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store.batch import Batch, JobResult
+from zmqchat.store.closing import KeepDone
 from zmqchat.store.dialects.base import MAX_BACKOFF_S, Clock, Dialect, ErrorKind, retry_delays_s
 from zmqchat.store.events import Events
 from zmqchat.store.ids import MessageIds
@@ -89,6 +90,7 @@ class Writer:
         self._name_hash = name_hash
         self.events = events
         self.router: Router | None = None
+        self.keep_done: KeepDone | None = None
         self._now_ms = 0
         self._queue = JobQueue(max_jobs, max_bytes)
         self._wake_scheduled = False  # a wake is scheduled
@@ -201,7 +203,9 @@ class Writer:
         return _refusals(jobs, ErrorCode.BUSY, "the node is shutting down")
 
     def _attempt(self, jobs: Sequence[Job], *, is_retry: bool) -> list[JobResult]:
-        batch = Batch(jobs, self._name_hash, self.events, self._assign_ids, self.router)
+        batch = Batch(
+            jobs, self._name_hash, self.events, self._assign_ids, self.router, self.keep_done
+        )
         database, in_transaction = self.database, False
         try:
             database.connect(reuse_if_open=True)

@@ -9,7 +9,7 @@ import msgspec
 
 from zmqchat.config.formats import LANGUAGE
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.cases import Act, Case, Entry
+from zmqchat.protocol.cases import Act, Case, ClosingReason, Entry
 from zmqchat.protocol.client_events import MAX_NUMBER, Number, Role
 from zmqchat.protocol.mentions import MentionReport
 from zmqchat.protocol.names import check_name, is_blank, parse_name
@@ -34,6 +34,7 @@ class CaseAct(msgspec.Struct):
     team: str | None = None  # the new team's id; "" removes the case from its team
     msg: str = ""  # a note for the new assignee, or the reminder of a snooze
     until: Annotated[datetime.datetime, msgspec.Meta(tz=True)] | None = None
+    thanks: bool = False  # with done: the message that reopened the case was only thanks
 
 
 class CaseResult(msgspec.Struct, omit_defaults=True):
@@ -84,7 +85,8 @@ class CaseActsHandler(ApiHandler):
 
         `seen` is the assignee that the caller last saw; if a colleague has since taken the case,
         the request fails with `taken`. For `done`, `seq` is the newest message that the caller has
-        seen; if a newer message is awaiting a reply, the request fails with `unread`.
+        seen; if a newer message is awaiting a reply, the request fails with `unread`. `thanks`
+        marks the message that reopened the case as [only thanks](closing.md#thanks).
 
         `give` also accepts a `team`, or `""` for none. Without `to`, the case becomes unassigned.
         Its `msg` is a note for colleagues.
@@ -122,6 +124,7 @@ class CaseActsHandler(ApiHandler):
             body.seq,
             team=body.team,
             msg=msg,
+            reason=ClosingReason.THANKS if body.thanks else None,
             mentioned=mentioned,
         )
 

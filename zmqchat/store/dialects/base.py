@@ -95,7 +95,7 @@ class HeadUpdate(NamedTuple):
     customer_read: int
     desk_read: int
     now_ms: int
-    waiting_since: int | None  # None if the messages are from the desk
+    waiting_since: int | None  # None if the messages are from the desk, or need no answer
     assignee: str | None
     case_version: int
     waited_since: int | None  # 0 for the desk's first reply in the batch, which ends any wait

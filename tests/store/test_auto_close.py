@@ -1,0 +1,118 @@
+"""Automatic closing, with the real store in simulated time."""
+
+import contextlib
+from types import SimpleNamespace
+
+import msgspec
+import pytest
+
+from tests.store.stores import draft, one_batch, opened, send
+from zmqchat.chat.auto_close import AutoCloser
+from zmqchat.config import Config
+from zmqchat.errors import Refused
+from zmqchat.outbound.outbound import default_reminder
+from zmqchat.protocol.cases import Act
+from zmqchat.protocol.customer_profile import Visit
+from zmqchat.store import cases, closing, customer_profile, restore_hold, snooze
+
+ANNA = ("anna", "Anna")
+DELAY_S = 600
+
+
+class ClosingShop:
+    """Stores the job's writes, and records them in place of the chat."""
+
+    def __init__(self):
+        self.now_ms = 10**12
+        self.log = []  # (customer, reminder text or closing reason)
+
+    def start_job(self, **options):
+        section = {"enabled": True, "remind_after_s": DELAY_S, "close_after_s": DELAY_S} | options
+        config = msgspec.convert({"nodes": [], "desk": {"auto_close": section}}, Config)
+        chat = SimpleNamespace(delivery=SimpleNamespace(store=self.deliver), cases=self)
+        settings = SimpleNamespace(config=config)
+        return AutoCloser(settings, self.store, chat, lambda: self.now_ms, default_reminder).job
+
+    async def deliver(self, message):
+        if isinstance(outcome := await send(self.store, message), Refused):
+            raise outcome
+        self.log.append((message.conversation, message.msg))
+
+    def publish(self, conversation, case, entry):
+        assert case.status == "done"
+        self.log.append((conversation, entry.reason))
+
+    async def answer(self, *customers):
+        for name in customers:
+            await send(self.store, draft(name, "hello"))
+            await send(self.store, draft(name, "which order?", agent="anna"))
+
+    async def after(self, seconds, meanwhile=None, **options):
+        """Let two nodes plan the same step, then apply both plans, as after a lost lease."""
+        self.now_ms += seconds * 1000 + 100
+        self.log = []
+        jobs = [self.start_job(**options) for _ in range(2)]
+        due = [job for job in jobs if await job.is_due()]
+        if meanwhile is not None:
+            assert due
+            await send(self.store, meanwhile)
+        for job in due:
+            await job.step()
+        return sorted(self.log)
+
+
+@contextlib.asynccontextmanager
+async def closing_shop(db):
+    shop = ClosingShop()
+    async with opened(db, clock=lambda: shop.now_ms) as shop.store:
+        yield shop
+
+
+async def test_only_a_silent_customer_is_reminded_and_closed_once(db):
+    async with closing_shop(db) as shop:
+        await shop.answer("backlog")
+        assert await shop.after(DELAY_S, enabled=False) == []
+        shop.now_ms += 86_400_000
+        await shop.answer("silent", "waiting", "snoozed", "done", "urgent")
+        await shop.store.write(cases.act, "waiting", Act.WAIT, ANNA)
+        await shop.store.write(snooze.start, "snoozed", ANNA, None)
+        await shop.store.write(cases.act, "done", Act.DONE, ANNA)
+        await shop.store.write(cases.act, "urgent", Act.URGENT, ANNA)
+        await shop.answer("urgent")
+        for expected in (default_reminder("en"), "inactive"):
+            assert await shop.after(DELAY_S - 1) == []
+            assert await shop.after(1) == [("silent", expected)]
+        assert await shop.after(DELAY_S) == []
+
+
+@pytest.mark.parametrize("is_reminded", [False, True])
+async def test_message_at_the_last_moment_keeps_the_customer_waiting(db, is_reminded):
+    async with closing_shop(db) as shop:
+        await shop.answer("zoe")
+        if is_reminded:
+            assert await shop.after(DELAY_S)
+        assert await shop.after(DELAY_S, meanwhile=draft("zoe", "order 4471")) == []
+        assert db.run("SELECT is_done, waiting_since FROM conversation") == [(0, shop.now_ms)]
+
+
+async def test_reminder_yields_to_a_message_in_the_same_batch(db):
+    async with closing_shop(db) as shop:
+        await shop.answer("zoe")
+        (case,) = await shop.store.read(closing.find_inactive, 0, 2**60, is_reminded=False)
+        reminder = msgspec.structs.replace(draft("zoe", "hi", agent="a"), requires=case.revision)
+        async with one_batch(shop.store, db):
+            send(shop.store, draft("zoe", "order 4471"))
+            outcome = send(shop.store, reminder)
+        assert isinstance(await outcome, Refused)
+
+
+async def test_reminders_wait_for_a_restore_and_use_the_customers_language(db):
+    async with closing_shop(db) as shop:
+        for tag in ("de-CH", "zh-CN"):
+            await shop.answer(tag)
+            await shop.store.write(customer_profile.update, tag, {"visit": Visit(language=tag)})
+        await shop.store.write(restore_hold.begin)
+        assert await shop.after(DELAY_S) == []
+        await shop.store.write(restore_hold.confirm, "anna")
+        sent = await shop.after(1, reminder={"de": "Noch da?"})
+        assert sent == [("de-CH", "Noch da?"), ("zh-CN", default_reminder("zh"))]

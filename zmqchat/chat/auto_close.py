@@ -1,0 +1,107 @@
+"""Automatic closing: a timed job that reminds silent customers, then closes their cases.
+
+The reminder message is the only state. Both writes require that the conversation is unchanged since
+it was read, so each happens once, and never hides a message that the customer has just sent.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable
+
+from zmqchat.chat.chat import Chat
+from zmqchat.errors import Refused
+from zmqchat.protocol.cases import Act, ClosingReason
+from zmqchat.protocol.names import get_customer_site
+from zmqchat.settings.live import LiveSettings
+from zmqchat.store import cases, closing, customer_profile, restore_hold
+from zmqchat.store.case_entries import SYSTEM_AUTHOR
+from zmqchat.store.closing import InactiveCase
+from zmqchat.store.database import Store
+from zmqchat.store.records import Draft
+from zmqchat.store.timed_worker import TimedJob
+
+MAX_CHECK_INTERVAL_S = 60
+CHECKS_PER_DELAY = 10
+# Steps that are overdue by more than this are skipped, so that an old backlog gets no mass mailing.
+MAX_REMINDER_LAG_MS = 3_600_000
+MAX_CLOSING_LAG_MS = cases.WEEK_MS
+
+
+class AutoCloser:
+    """``default_reminder`` returns the built-in text for a language tag."""
+
+    def __init__(
+        self,
+        settings: LiveSettings,
+        store: Store,
+        chat: Chat,
+        now_ms: Callable[[], int],
+        default_reminder: Callable[[str], str],
+    ) -> None:
+        self.job = TimedJob("automatic closing", self._plan, self._apply)
+        self._settings = settings
+        self._store = store
+        self._delivery = chat.delivery
+        self._cases = chat.cases
+        self._now_ms = now_ms
+        self._default_reminder = default_reminder
+        self._checked_at_ms = 0
+        self._to_remind: list[InactiveCase] = []
+        self._to_close: list[InactiveCase] = []
+
+    async def _plan(self) -> bool:
+        settings, now_ms = self._settings.config.desk.auto_close, self._now_ms()
+        shortest_s = min(settings.remind_after_s, settings.close_after_s)
+        interval_ms = 1000 * min(MAX_CHECK_INTERVAL_S, shortest_s / CHECKS_PER_DELAY)
+        if not settings.enabled or abs(now_ms - self._checked_at_ms) < interval_ms:
+            return False
+        self._checked_at_ms = now_ms
+        read, find = self._store.read, closing.find_inactive
+        due_ms = now_ms - settings.remind_after_s * 1000
+        self._to_remind = await read(find, due_ms - MAX_REMINDER_LAG_MS, due_ms, is_reminded=False)
+        due_ms = now_ms - settings.close_after_s * 1000
+        self._to_close = await read(find, due_ms - MAX_CLOSING_LAG_MS, due_ms, is_reminded=True)
+        return bool(self._to_remind or self._to_close) and not await read(restore_hold.is_held)
+
+    async def _apply(self) -> None:
+        for action, due in ((self._remind, self._to_remind), (self._close, self._to_close)):
+            for case in due:
+                with contextlib.suppress(Refused):  # the conversation has changed
+                    await action(case)
+                    self._checked_at_ms = 0  # more cases may be due
+
+    async def _remind(self, case: InactiveCase) -> None:
+        customer = case.conversation
+        draft = Draft(
+            conversation=customer,
+            author=SYSTEM_AUTHOR[0],
+            by_desk=True,
+            sender=self._settings.config.support.account,
+            receiver=customer,
+            agent=None,
+            msg=await self._reminder_text(customer),
+            client_id=None,
+            assigns_case=False,
+            requires=case.revision,
+        )
+        await self._delivery.store(draft)
+
+    async def _reminder_text(self, customer: str) -> str:
+        """Prefer the admin's text in the customer's language, then in the site's main language."""
+        config = self._settings.config
+        visit = (await self._store.read(customer_profile.find, customer)).visit
+        site = get_customer_site(customer) or visit.site
+        main = next((one.language for one in config.auth.sites if one.name == site), "en")
+        texts = {tag.lower(): text.strip() for tag, text in config.desk.auto_close.reminder.items()}
+        for tag in (visit.language.lower(), main.lower()):
+            if text := texts.get(tag) or texts.get(tag.partition("-")[0]):
+                return text
+        return self._default_reminder(visit.language or main)
+
+    async def _close(self, case: InactiveCase) -> None:
+        name, reason = case.conversation, ClosingReason.INACTIVE
+        changed = await self._store.write(
+            cases.act, name, Act.DONE, SYSTEM_AUTHOR, reason=reason, requires=case.revision
+        )
+        self._cases.publish(name, *changed)

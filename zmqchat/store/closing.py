@@ -1,0 +1,88 @@
+"""Keeps closed cases closed after a "Thanks!", and finds inactive cases; see docs/closing.md."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Mapping, Sequence
+from typing import Any, NamedTuple
+
+import peewee
+
+from zmqchat.store.case_entries import SYSTEM_AUTHOR
+from zmqchat.store.dialects.base import Database, HeadRow
+from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
+from zmqchat.store.records import Draft, Revision
+from zmqchat.store.thanks import is_thanks
+
+MAX_CASES_PER_STEP = 20
+_LOOK_BACK = 20  # messages that are searched for the latest answer
+
+KeepDone = Callable[[Sequence[Draft], Mapping[str, HeadRow], int], set[str]]  # see `keep_done`
+
+
+class InactiveCase(NamedTuple):
+    """An open case in which the desk wrote last."""
+
+    conversation: str
+    revision: Revision
+
+
+def keep_done(
+    database: Database, drafts: Sequence[Draft], heads: Mapping[str, HeadRow], now_ms: int
+) -> set[str]:
+    """Return the closed cases among the locked ``heads`` whose customers only say thanks.
+
+    Their versions are raised, which notifies the desks. It also marks the messages as handled for
+    `cases.mark_waiting`, on nodes of any release.
+    """
+    writers = {draft.conversation for draft in drafts if not draft.by_desk}
+    kept = {name for name, head in heads.items() if head.is_done and name in writers}
+    agents = _last_agents(database, kept) if kept else {}
+    for draft in drafts:
+        name = draft.conversation
+        if name not in kept or draft.by_desk:
+            continue
+        if draft.file or not is_thanks(draft.msg, agents[name] or ""):
+            kept.remove(name)
+    if kept:
+        table, version = ConversationTable, ConversationTable.case_version
+        newer = peewee.Case(None, [(version >= now_ms, version + 1)], now_ms)
+        table.update(case_version=newer).where(table.customer.in_(kept)).execute(database)
+    return kept
+
+
+def _last_agents(database: Database, customers: Collection[str]) -> dict[str, str | None]:
+    """Map each customer to the display name on the latest answer."""
+    table, message = ConversationTable, MessageTable
+    recent = (message.conversation == table.id) & (message.seq > table.last_seq - _LOOK_BACK)
+    answers = message.select(message.agent).where(recent & message.agent.is_null(False))
+    query = table.select(table.customer, answers.order_by(message.seq.desc()).limit(1))
+    return dict(fetch_rows(database, query.where(table.customer.in_(customers))))
+
+
+def find_inactive(
+    database: Database, from_ms: int, to_ms: int, *, is_reminded: bool
+) -> list[InactiveCase]:
+    """List cases that wait for the customer, and whose last activity was between these times.
+
+    Messages and case changes count as activity; reading does not.
+    """
+    table, message = ConversationTable, MessageTable
+    is_last = (message.conversation == table.id) & (message.seq == table.last_seq)
+    is_reminder: Any = message.author == SYSTEM_AUTHOR[0]
+    last_answer = message.select().where(
+        is_last,
+        message.author != table.customer,
+        is_reminder if is_reminded else ~is_reminder,
+        message.create_time <= to_ms,
+        (message.create_time >= from_ms) | (table.case_version >= from_ms),
+    )
+    query = table.select(table.customer, table.last_seq, table.case_version).where(
+        table.updated_at >= from_ms,
+        ~table.is_done & ~table.is_urgent,
+        # A plain IS NULL would select an index that matches nearly every row.
+        peewee.fn.COALESCE(table.waiting_since, table.snoozed_at).is_null(),
+        table.case_version <= to_ms,
+        peewee.fn.EXISTS(last_answer),
+    )
+    rows = fetch_rows(database, query.order_by(table.updated_at).limit(MAX_CASES_PER_STEP))
+    return [InactiveCase(name, Revision(seq, version)) for name, seq, version in rows]
