@@ -22,6 +22,7 @@ import {
 import { activateActionRow } from "./desk/action-row.js";
 import { activateLabels } from "./desk/labels.js";
 import { handleServerEvents } from "./desk/server-events.js";
+import { activateThanksBar } from "./desk/thanks-bar.js";
 import { startRendering } from "./desk/view.js";
 
 startRendering();
@@ -29,6 +30,7 @@ handleServerEvents();
 activateLabels();
 activateTabs(byId("tabs", HTMLElement));
 activateActionRow();
+activateThanksBar();
 activateShortcuts({
   next: () => navigation.moveSelection(1),
   previous: () => navigation.moveSelection(-1),

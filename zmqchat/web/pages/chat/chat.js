@@ -138,10 +138,14 @@ export class Chat {
     return this.#current?.name ?? null;
   }
 
+  /** The open conversation's loaded messages. */
+  get messages() {
+    return this.#current?.state.messages ?? [];
+  }
+
   /** @returns {string} the other side's latest text, "" if none is loaded */
   get lastReceivedText() {
-    const messages = this.#current?.state.messages ?? [];
-    const texts = messages.filter(({ sender, msg, file }) => {
+    const texts = this.messages.filter(({ sender, msg, file }) => {
       return sender !== this.#view.side && msg !== file?.name; // skip files without a caption
     });
     return texts[texts.length - 1]?.msg ?? "";

@@ -48,6 +48,10 @@ export function changeCase(act) {
   return showFailure(caseRequests.send(snapshot(), { act }));
 }
 
+export function markAsThanks() {
+  return showFailure(finish(snapshot(), { act: "done", thanks: true }));
+}
+
 export async function markDone() {
   const target = snapshot();
   if (await askForLabel()) await close(target);

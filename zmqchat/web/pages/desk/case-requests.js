@@ -1,7 +1,8 @@
 /**
  * Sends case actions, and remembers recent handovers to explain why a conversation disappears.
  *
- * @typedef {{act: string, to?: string, team?: string, until?: string | null, msg?: string}} Action
+ * @typedef {{act: string, to?: string, team?: string, until?: string | null, msg?: string,
+ *   thanks?: boolean}} Action
  *
  * @typedef {object} SeenCase What the agent saw; the node refuses actions based on stale state.
  * @property {string} conversation

@@ -130,7 +130,7 @@ export const search = new Search({
   focusList: () => lists.focus(),
 });
 export const alerts = new MessageAlerts({
-  isIncoming: ({ sender }) => sender !== desk && !isReadOnly,
+  isIncoming: (message) => message.sender !== desk && !isReadOnly && !roster.isDoneAfter(message),
   isOpen: (conversation) => conversation === chat.name && log.clientHeight > 0,
   getAuthor: ({ sender }) => team?.getName(names.get(sender)) ?? names.get(sender),
   onOpen: (name) => navigation.open(name),

@@ -41,10 +41,12 @@ const REASONS = Object.freeze({
 });
 
 /** @type {Readonly<Record<string, import("../i18n.js").Key>>} */
-const SNOOZE_REASONS = Object.freeze({
+const REASON_LABELS = Object.freeze({
   snoozed: "entry.snoozed",
   unsnoozed: "entry.unsnoozed",
   snooze_ended: "entry.snooze_ended",
+  inactive: "entry.inactive",
+  thanks: "entry.thanks",
 });
 
 /** @param {CaseEntry} entry */
@@ -58,7 +60,7 @@ function isNote({ kind, msg }) {
  */
 export function entryText({ kind, agent, to, team, reason }, getName) {
   const names = { agent, name: getName.agent(to ?? ""), team: team ? getName.team(team) : "" };
-  if (reason && reason in SNOOZE_REASONS) return t(SNOOZE_REASONS[reason], names);
+  if (reason && reason in REASON_LABELS) return t(REASON_LABELS[reason], names);
   if (reason) return t(to ? (REASONS[reason] ?? "entry.auto") : "entry.auto_released", names);
   if (team) return t(to ? "entry.give_both" : "entry.give_team", names);
   if (team === "" && !to) return t("entry.no_team", names);
@@ -121,6 +123,13 @@ export class CaseEntries {
   /** Whether the case has ever been closed, and so may have several topics. */
   get wasClosed() {
     return this.#entries.some(({ kind }) => kind === "done" || kind === "block");
+  }
+
+  /** @returns {string} when the case was marked as done; "" if an agent has reopened it since */
+  get closedAt() {
+    const kinds = ["done", "block", "reopen", "wait", "urgent"];
+    const last = this.#entries.filter(({ kind }) => kinds.includes(kind)).pop();
+    return last?.kind === "done" ? last.createTime : "";
   }
 
   /** @returns {ExtraRow[]} the entries as thread rows, oldest first */

@@ -154,6 +154,15 @@ export class Roster {
     return Math.max(0, lastSeq - deskReadSeq);
   }
 
+  /**
+   * Whether the case is done despite this message. A version is also the time of its change.
+   * @param {Message} message
+   */
+  isDoneAfter({ conversation, createTime }) {
+    const state = this.summary(conversation).case;
+    return state?.status === "done" && state.version >= Date.parse(createTime);
+  }
+
   /** Whether any conversation lacks data that only the list provides. */
   get hasGaps() {
     const summaries = [...this.#summaries.values()];

@@ -39,6 +39,7 @@ export class MessageAlerts {
   /**
    * @param {object} options
    * @param {(message: Message) => boolean} options.isIncoming true for the other side's messages
+   *   that need attention; checked again just before the alert
    * @param {(conversation: string) => boolean} options.isOpen true for the displayed conversation
    * @param {(message: Message) => string} options.getAuthor
    * @param {(conversation: string) => void} options.onOpen called when a notification is clicked
@@ -66,7 +67,7 @@ export class MessageAlerts {
     this.#newestSeqs.set(conversation, seq);
     if (!this.#isIncoming(message) || Date.parse(createTime) < this.#connectedAt) return;
     if (this.#isViewing(conversation)) this.#suppress(message);
-    else setTimeout(() => this.#alert(message), BACKGROUND_DELAY_MS);
+    else setTimeout(() => this.#isIncoming(message) && this.#alert(message), BACKGROUND_DELAY_MS);
   }
 
   /**
