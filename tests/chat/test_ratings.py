@@ -67,3 +67,17 @@ async def test_last_rating_sent_during_a_write_is_stored(tmp_path: Path) -> None
         await wait_for_rate_event(customer, rating="good", msg="quick & kind")
         here.on_event(customer.session, Rate(Rating.BAD))
         await wait_for_rate_event(customer, rating="bad")
+
+
+async def test_customer_is_asked_again_after_saying_thanks(tmp_path: Path) -> None:
+    """The page hides its rating form after any message."""
+    async with two_nodes(tmp_path) as (here, there, _):
+        customer, desk = await here.enter("u1"), await there.enter(DESK)
+        await here.say(customer, "help")
+        await there.cases.act(desk.session.identity, "u1", Act.DONE, None, None)
+        await wait_for_rate_event(customer)
+        await here.say(customer, "Thanks!")
+        await until(
+            "a new offer", lambda: len(events_with_key(customer, Key.RATE)) == 2, lambda: customer
+        )
+        await wait_for_rate_event(customer)
