@@ -372,9 +372,9 @@ async def test_purge_deletes_old_data_and_dry_run_only_counts(db: TempDatabase) 
     rows = {
         "messages": 2503,
         "scheduled messages": 0,
+        "topics": 0,
         "case entries": 0,
         "announcements": 0,
-        "topics": 0,
         "waits": 0,
         "events": 0,
         "notifications": 0,

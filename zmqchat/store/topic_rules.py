@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import NamedTuple
 
-from zmqchat.protocol.cases import Act
+from zmqchat.protocol.cases import Act, ClosingReason
 
 CLOSING_ACTS = (Act.DONE, Act.BLOCK)
 OPENING_ACTS = (Act.REOPEN, Act.WAIT, Act.URGENT, Act.TAKE, Act.GIVE, Act.GIVE_BACK)
@@ -54,7 +54,7 @@ def split_topics(
         if entry.kind in OPENING_ACTS:
             topics[-1], following = topics[-1]._replace(end=None), None
             continue
-        if is_new and entry.reason == "thanks":
+        if is_new and entry.reason == ClosingReason.THANKS:
             topics.pop()  # an agent's correction: the message only said thanks
         elif topics[-1].end is None:
             topics[-1] = topics[-1]._replace(end=entry)

@@ -36,7 +36,7 @@ from zmqchat.store.topic_rules import (
 )
 
 MAX_TOPICS = 200  # per conversation; the newest are listed
-_BATCH = 20  # messages per query
+MAX_THANKS = 10  # between two topics; limits the work that a customer can cause
 _MUTABLE_TOPICS = 2  # the newest topic can still be merged into the one before it
 
 
@@ -162,11 +162,11 @@ def _messages(conversation: ConversationTable) -> Any:
 
 def _find_next(database: Database, conversation: ConversationTable, after: int) -> TopicSpan | None:
     by_customer = _messages(conversation).where(MessageTable.author == conversation.customer)
-    while batch := fetch_rows(database, by_customer.where(MessageTable.seq > after).limit(_BATCH)):
-        for seq, at, kind, msg in batch:
-            if kind != KIND_TEXT or not is_thanks(msg, _last_agent(database, conversation, seq)):
-                return TopicSpan(seq, at)
-            after = seq
+    rows = fetch_rows(database, by_customer.where(MessageTable.seq > after).limit(MAX_THANKS + 1))
+    for skipped, (seq, at, kind, msg) in enumerate(rows):
+        may_skip = kind == KIND_TEXT and skipped < MAX_THANKS
+        if not (may_skip and is_thanks(msg, _last_agent(database, conversation, seq))):
+            return TopicSpan(seq, at)
     return None
 
 
