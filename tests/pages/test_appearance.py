@@ -10,6 +10,7 @@ from playwright.sync_api import FilePayload, Page, expect
 
 from tests.pages.traffic import ERROR, MESSAGE, Traffic, wait_for
 from tests.support.browser.pages import PHONE_WIDTH_PX, Windows
+from tests.support.browser.search import SearchBox
 from tests.support.browser.sites import finish_animations
 from tests.support.browser.staff import Staff
 from tests.support.processes import wait_until
@@ -119,13 +120,13 @@ def test_the_desk_is_accessible(windows: Windows, staff: Staff) -> None:
     is_accessible(desk.page)
     desk.open_tab("All")
     is_accessible(desk.page)
-    desk.page.get_by_role("searchbox", name="Search messages").fill("from")
-    desk.page.keyboard.press("Enter")
+    search = SearchBox(desk.page)
+    search.find("from")
     expect(desk.page.locator("mark").first).to_be_visible()
     desk.page.get_by_role("button", name="Settings").click()
     is_accessible(desk.page)
     desk.page.keyboard.press("Escape")
-    desk.page.get_by_role("button", name="Close").click()
+    search.clear_button.click()
     desk.page.set_viewport_size(PHONE)  # type: ignore[arg-type]
     is_accessible(desk.page)
     desk.page.get_by_role("button", name="About this customer").click()
@@ -156,13 +157,12 @@ def test_transient_desk_states_are_accessible(
     ]
     desk.page.locator("#picker").set_input_files(chosen)
     expect(desk.page.locator("#file-problem")).not_to_be_empty()
-    search = desk.page.get_by_role("searchbox", name="Search messages")
-    search.fill("number")
-    search.press("Enter")
+    search = SearchBox(desk.page)
+    search.find("number")
     expect(desk.page.locator("mark").first).to_be_visible()
     is_accessible(desk.page)
 
-    desk.page.locator(".hit", has_text="Noor").first.click()
+    search.hit("Noor").first.click()
     expect(desk.page.locator(".message[aria-current]")).to_be_in_viewport()
     desk.page.get_by_role("button", name="Remove a.txt").click()
     desk.say("refused")
@@ -170,14 +170,13 @@ def test_transient_desk_states_are_accessible(
     refuse(unsent)
     expect(desk.page.get_by_role("button", name="Try again")).to_be_visible()
     desk.page.route("**/api/search*", lambda route: route.abort())
-    search.press("Enter")
-    expect(desk.page.get_by_role("region", name="Messages found")).to_contain_text("No server")
+    search.find("numbers")
+    expect(search.status).to_contain_text("No server")
     is_accessible(desk.page)
 
     desk.page.unroute("**/api/search*")
-    search.fill("nobody ever said this")
-    search.press("Enter")
-    expect(desk.page.get_by_text("No message with this text")).to_be_visible()
+    search.find("nobody ever said this")
+    expect(search.status).to_have_text("No results")
     desk.page.get_by_role("button", name="Settings").click()
     desk.page.get_by_role("checkbox", name="Desktop notifications").click()
     expect(desk.page.get_by_text("The browser does not allow")).to_be_visible()

@@ -14,6 +14,7 @@ from tests.pages.pictures import png
 from tests.pages.test_appearance import is_accessible
 from tests.pages.test_thread import message, with_history
 from tests.support.browser.pages import ChatPage, CustomerPage, Windows
+from tests.support.browser.search import SearchBox
 from tests.support.browser.staff import Staff
 from tests.web.uploads import test_pictures as pictures_of
 from zmqchat.protocol.file_types import FILE_TYPES
@@ -153,9 +154,9 @@ def test_files_are_labelled_in_lists_and_search_results(windows: Windows, urls: 
     customer.say("it says 4711")
     expect(person.locator(".second")).to_contain_text("it says 4711")
     expect(person.locator(".icon-file")).to_be_hidden()
-    desk.page.get_by_role("searchbox", name="Search messages").fill("4711")
-    desk.page.keyboard.press("Enter")
-    hits = desk.page.get_by_role("region", name="Messages found").get_by_role("button")
+    search = SearchBox(desk.page)
+    search.find("4711")
+    hits = search.group("Messages")
     expect(hits.filter(has_text="it says").locator(".icon-file")).to_be_hidden()
     expect(hits.filter(has_text="receipt").locator(".icon-file")).to_be_visible()
     expect(hits.filter(has_text="receipt").get_by_text("File", exact=True)).to_be_attached()

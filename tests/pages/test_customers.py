@@ -185,7 +185,7 @@ def test_a_spammer_is_blocked(windows: Windows, staff: Staff) -> None:
     spammer.sees("cheap watches")
     desk = staff.desk(windows, staff.hire("Anna"))
     desk.open_tab("Waiting")
-    desk.page.get_by_role("searchbox", name="Filter by name").fill("Spam")  # others wait, too
+    desk.page.set_viewport_size({"width": 1280, "height": 2000})  # others wait, too
     desk.select("Spam")
     in_panel(desk, "Block this customer").click()
     desk.page.get_by_role("dialog").get_by_role("button", name="Block").click()

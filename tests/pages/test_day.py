@@ -11,8 +11,8 @@ from playwright.sync_api import FilePayload, Page, expect
 
 from tests.pages.pictures import png
 from tests.pages.test_attachments import choose, is_shown, picture_in, send
-from tests.pages.test_search import SearchBox
 from tests.support.browser.pages import CustomerPage, Windows
+from tests.support.browser.search import SearchBox
 from tests.support.browser.staff import Staff, staffed
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]

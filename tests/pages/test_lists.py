@@ -15,6 +15,7 @@ from playwright.sync_api import Route, expect
 from tests.pages.traffic import Traffic
 from tests.pages.work import LONG_TASK_MS, Work
 from tests.support.browser.pages import DeskPage, Windows
+from tests.support.browser.search import SearchBox
 from tests.support.processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -85,14 +86,14 @@ def test_most_recent_conversation_is_listed_first(windows: Windows, urls: list[s
 
 
 def test_the_list_by_keyboard(windows: Windows, urls: list[str]) -> None:
-    """One row is in the tab order, arrows move, and Enter opens; the filter leads into the list."""
+    """One row is in the tab order, arrows move, and Enter opens; the search leads into the list."""
     for name in ("Gus", "Fay"):
         windows.peers.customer(urls[1], name, f"from {name}")
     desk = windows.desk(urls[0])
     desk.open_tab("All")
     rows = desk.page.get_by_role("tabpanel").locator(".person")
     expect(desk.person("Fay")).to_be_visible()
-    desk.page.get_by_role("searchbox", name="Filter by name").press("ArrowDown")
+    SearchBox(desk.page).field.press("ArrowDown")
     expect(desk.page.locator("#all-panel .person[tabindex='0']")).to_have_count(1)
     desk.page.keyboard.press("Home")
     expect(rows.nth(0)).to_be_focused()
@@ -105,35 +106,6 @@ def test_the_list_by_keyboard(windows: Windows, urls: list[str]) -> None:
     expect(rows.last).to_be_focused()
     desk.page.keyboard.press("ArrowDown")
     expect(rows.last).to_be_focused()
-
-
-def test_the_filter(windows: Windows, urls: list[str]) -> None:
-    """Matches parts of names, ignoring case and accents, and waits for IME composition."""
-    for name in ("Müller", "王小明"):
-        windows.peers.customer(urls[1], name, f"from {name}")
-    desk = windows.desk(urls[0])
-    desk.open_tab("All")
-    field = desk.page.get_by_role("searchbox", name="Filter by name")
-    expect(desk.person("Müller")).to_be_visible()
-    field.fill("mULL")
-    expect(desk.person("王小明")).to_be_hidden()
-    expect(desk.person("Müller")).to_be_visible()
-    field.press("Enter")
-    expect(desk.selected).to_have_text("Müller")
-    field.fill("nobody at all")
-    expect(desk.page.get_by_role("tabpanel")).to_contain_text("Nobody has such a name here.")
-    field.press("Escape")
-    expect(field).to_have_value("")
-    expect(desk.person("王小明")).to_be_visible()
-    field.focus()
-    keyboard = desk.page.context.new_cdp_session(desk.page)
-    at = {"selectionStart": 4, "selectionEnd": 4}
-    keyboard.send("Input.imeSetComposition", {"text": "wang", **at})
-    expect(field).to_have_value("wang")
-    expect(desk.person("王小明")).to_be_visible()
-    keyboard.send("Input.insertText", {"text": "王"})
-    expect(desk.person("Müller")).to_be_hidden()
-    expect(desk.person("王小明")).to_be_visible()
 
 
 def test_customer_details(windows: Windows, urls: list[str]) -> None:
@@ -262,10 +234,11 @@ def test_thousands_of_conversations(windows: Windows, crowded: str, steps: int) 
         row = panel.locator(f"li[aria-posinset='{place}'] button")
         expect(row).to_be_focused()
     expect(panel.locator(".person[tabindex='0']")).to_have_count(1)
-    desk.page.get_by_role("searchbox", name="Filter by name").fill("customer 4321")
-    expect(desk.person("customer 4321")).to_be_visible()
-    desk.select("customer 4321")
+    search = SearchBox(desk.page)
+    search.open_first("customer 4321")
     desk.sees("text 4321")
+    search.field.press("Escape")
+    expect(last).to_be_in_viewport()
 
 
 def test_thousands_of_waiting_customers(windows: Windows, crowded: str) -> None:

@@ -1,35 +1,18 @@
-"""Searching from the desk: finds Chinese words, and leads to the message in its conversation."""
+"""Searching from the desk: results in groups while typing, which open in place."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 
 import pytest
-from playwright.sync_api import Locator, Page, Route, expect
+from playwright.sync_api import Route, expect
 
 from tests.pages.traffic import wait_for
 from tests.support.browser.pages import DeskPage, Windows
+from tests.support.browser.search import SearchBox
 from tests.support.processes import wait_until
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
-
-
-class SearchBox:
-    """The desk's search box."""
-
-    def __init__(self, page: Page) -> None:
-        self.field = page.get_by_role("searchbox", name="Search messages")
-        self.result = page.get_by_role("region", name="Messages found")
-        self.status = self.result.get_by_role("status")
-
-    def find(self, text: str) -> None:
-        """Search for a text."""
-        self.field.fill(text)
-        self.field.press("Enter")
-
-    def hit(self, text: str) -> Locator:
-        """Find a hit by its text."""
-        return self.result.get_by_role("button").filter(has_text=text)
 
 
 @pytest.fixture
@@ -50,7 +33,7 @@ def test_a_word_of_two_characters(windows: Windows, urls: list[str], desk: DeskP
     desk.select("Xaver")
     search = SearchBox(desk.page)
     search.find("北京")
-    expect(search.status).to_have_text("1 message found")
+    expect(search.status).to_have_text("1 result")
     expect(search.hit("我在北京工作").locator("mark")).to_have_text("北京")
     expect(search.hit("我在北京工作")).to_contain_text("Wei")
     expect(desk.page.get_by_role("tabpanel")).to_be_hidden()
@@ -58,9 +41,9 @@ def test_a_word_of_two_characters(windows: Windows, urls: list[str], desk: DeskP
     expect(desk.selected).to_have_text("Wei")
     expect(desk.bubble("我在北京工作")).to_have_attribute("aria-current", "true")
     expect(desk.bubble("我在北京工作")).to_be_in_viewport()
-    search.hit("北京").press("Escape")
+    expect(desk.box).to_be_focused()
+    desk.box.press("Escape")
     expect(search.result).to_be_hidden()
-    expect(search.field).to_be_focused()
     expect(search.field).to_have_value("")
     expect(desk.person("Wei")).to_be_visible()
 
@@ -74,12 +57,12 @@ def test_customer_is_found_by_email_address(
     search = SearchBox(desk.page)
 
     def is_found() -> bool:
+        search.field.clear()
         search.find("t.meier@example.com")
-        expect(search.result).to_have_attribute("aria-busy", "false")
         return search.hit("T.Meier@example.com").count() == 1
 
     wait_until(is_found, "the customer is found", state=search.status.inner_text)
-    expect(search.status).to_have_text("1 customer found")
+    expect(search.status).to_have_text("1 result")
     search.hit("Tomas").click()
     expect(desk.bubble("hello from Tomas")).to_be_visible()
 
@@ -92,8 +75,8 @@ def test_hit_on_an_old_message(windows: Windows, urls: list[str]) -> None:
     desk.sees("number 350")
     expect(desk.bubble("a needle in the hay")).to_have_count(0)
     search = SearchBox(desk.page)
-    search.find("NEEDLE")
-    search.hit("a needle in the hay").click()
+    search.open_first("NEEDLE")
+    expect(desk.box).to_be_focused()
     expect(desk.bubble("a needle in the hay")).to_be_in_viewport()
     desk.sees("number 350")
     expect(desk.bubble("a needle in the hay")).to_be_in_viewport()
@@ -104,23 +87,58 @@ def test_hit_on_an_old_message(windows: Windows, urls: list[str]) -> None:
     expect(desk.page.locator(".message[aria-current]")).to_have_count(1)
 
 
-def test_results_are_paginated(windows: Windows, urls: list[str]) -> None:
-    """Arrow keys move between hits and back to the field."""
-    windows.peers.customer(urls[1], "Zeno", *numbers(40))
+def test_groups_paging_and_an_old_note(windows: Windows, urls: list[str]) -> None:
+    customer = windows.peers.customer(urls[1], "Zeno Kiwi", "hello")
+    agent = windows.peers.agent(urls[1])
+    agent.request("/api/conversations/Zeno%20Kiwi/entries", {"msg": "allergic to kiwis"})
+    customer.say(*numbers(120), *(f"kiwi {number}" for number in range(1, 41)))
     desk = windows.desk(urls[0])
     search = SearchBox(desk.page)
-    search.find("number")
-    expect(search.status).to_contain_text("30 so far")
-    search.field.press("ArrowDown")
-    expect(search.hit("number").first).to_be_focused()
-    desk.page.keyboard.press("ArrowDown")
-    expect(search.hit("number").nth(1)).to_be_focused()
-    desk.page.keyboard.press("ArrowUp")
-    desk.page.keyboard.press("ArrowUp")
-    expect(search.field).to_be_focused()
-    before = search.hit("number").count()
-    search.result.get_by_role("button", name="Load more").click()
-    expect(search.hit("number").nth(before)).to_be_visible()
+    search.find("kiwi")
+    expect(search.group("Customers")).to_have_attribute("aria-selected", "true")
+    expect(search.group("Messages")).to_have_count(5 + 1)
+    expect(search.status).to_have_text("32 so far")
+    for key in ("ArrowUp", "ArrowUp", "Enter"):  # past the note to "Show more"
+        search.field.press(key)
+    expect(search.status).to_have_text("42 results")
+    expect(search.selected).to_contain_text("kiwi 35")
+    search.hit("Show more").click()
+    expect(search.group("Messages")).to_have_count(40)
+    search.group("Notes").click()
+    note = desk.log.locator("[aria-current]")
+    expect(note).to_contain_text("allergic to kiwis")
+    expect(note).to_be_in_viewport()
+    expect(desk.box).to_be_focused()
+
+
+def test_enter_waits_for_the_latest_query(
+    windows: Windows, urls: list[str], desk: DeskPage
+) -> None:
+    """Text that is typed during a request causes one more request, after that one."""
+    windows.peers.customer(urls[1], "Uma", "a plumber, please", "a plum cake")
+    held: list[Route] = []
+    desk.page.route("**/api/search*", lambda route, _request: held.append(route))
+    search = SearchBox(desk.page)
+    search.field.fill("plum")
+    wait_for(desk, 1, held)
+    desk.page.keyboard.type("ber\n")
+    held[0].continue_()
+    wait_for(desk, 2, held)
+    held[1].continue_()
+    expect(desk.bubble("a plumber, please")).to_have_attribute("aria-current", "true")
+    assert len(held) == 2
+
+
+def test_names_are_found_without_the_server(windows: Windows, urls: list[str]) -> None:
+    """Parts of names match, ignoring case and accents; an exact match comes first."""
+    for name in ("Müller", "Müllerova", "王小明"):
+        windows.peers.customer(urls[1], name, "hello")
+    desk = windows.desk(urls[0])
+    desk.page.route("**/api/search*", lambda _: None)
+    search = SearchBox(desk.page)
+    for text, name in (("mULLER", "Müller"), ("llerov", "Müllerova"), ("小", "王小明")):
+        search.open_first(text)
+        expect(desk.selected).to_have_text(name)
 
 
 def test_search_errors_are_shown(windows: Windows, desk: DeskPage) -> None:
@@ -128,9 +146,9 @@ def test_search_errors_are_shown(windows: Windows, desk: DeskPage) -> None:
     windows.expect_outage()
     search = SearchBox(desk.page)
     search.find("nobody ever said this")
-    expect(search.status).to_have_text("No message with this text")
+    expect(search.status).to_have_text("No results")
     search.find("a")
-    expect(search.status).to_have_text("Please give at least two letters, or a Chinese character.")
+    expect(search.status).to_have_text("Type at least two letters to search messages and notes.")
 
     def down(route: Route) -> None:
         answer = {"code": 0, "msg": "", "data": None, "error": "unavailable"}
@@ -141,7 +159,7 @@ def test_search_errors_are_shown(windows: Windows, desk: DeskPage) -> None:
     expect(search.status).to_have_text("No server answers; please try again.")
     desk.page.unroute("**/api/search*")
     search.result.get_by_role("button", name="Try again").click()
-    expect(search.status).to_have_text("No message with this text")
+    expect(search.status).to_have_text("No results")
 
 
 def test_words_that_are_too_common(windows: Windows, desk: DeskPage) -> None:
@@ -163,12 +181,12 @@ def test_words_that_are_too_common(windows: Windows, desk: DeskPage) -> None:
         (503, "query_timeout", "the database needs too long"),
     ):
         desk.page.route("**/api/search*", refusing(status, error))
-        search.find("the")
+        search.open_first("the")
         expect(search.status).to_contain_text(text)
         desk.page.unroute("**/api/search*")
     desk.page.route("**/api/search*", lambda route: asked.append(route.request.url))
     desk.page.clock.install()
-    search.find("and")
+    search.open_first("and")
     expect(search.status).to_have_text("Searching…")
     wait_for(desk, 3, asked)
     desk.page.clock.fast_forward(20_000)
@@ -186,5 +204,4 @@ def test_ime_enter_does_not_search(desk: DeskPage) -> None:
     expect(search.result).to_be_hidden()
     expect(search.field).to_have_value("shang")
     keyboard.send("Input.insertText", {"text": "上海"})
-    search.field.press("Enter")
     expect(search.result).to_be_visible()

@@ -14,6 +14,7 @@ from tests.pages.traffic import MESSAGE, READ, Event, Traffic, wait_for
 from tests.pages.work import LONG_TASK_MS, Work
 from tests.support.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
 from tests.support.browser.peers import Peer
+from tests.support.browser.search import SearchBox
 from tests.support.client import DESK
 from tests.support.processes import wait_until
 from zmqchat.protocol.client_events import Key, MarkRead
@@ -210,14 +211,14 @@ def test_late_read_marks_do_not_move_the_view(windows: Windows, urls: list[str])
     assert middle.bounding_box() == pytest.approx(place, abs=1)
 
     desk.select("Egbert")
-    desk.page.get_by_role("searchbox", name="Search messages").fill("number 30")
-    desk.page.keyboard.press("Enter")
-    desk.page.locator(".hit", has_text="Edda").click()
+    search = SearchBox(desk.page)
+    search.find("number 30")
+    search.hit("Edda").click()
     expect(middle).to_be_in_viewport()
     becomes_known()
     expect(divider).to_be_attached()
     expect(middle).to_be_in_viewport()
-    desk.page.get_by_role("button", name="Close").click()
+    search.clear_button.click()
 
     desk.select("Egbert")
     desk.select("Edda")

@@ -6,11 +6,14 @@ import asyncio
 import json
 from pathlib import Path
 
+from tests.store.test_customer_search import add_customer
+from tests.store.test_events import ANNA
 from tests.support.accounts import ask, error_of, visitor
 from tests.support.client import DESK, V1Client, answer, fetch
 from tests.web.one_node import one_node
 from zmqchat.config import Auth
-from zmqchat.store import accounts, customer_profile
+from zmqchat.protocol.cases import Act
+from zmqchat.store import accounts, cases, customer_profile
 
 
 async def test_agents_find_messages(tmp_path: Path) -> None:
@@ -54,6 +57,19 @@ async def test_agents_find_customers(tmp_path: Path) -> None:
             await asyncio.sleep(0.02)
         assert found["customers"] == [{"user": "u1", "email": "zoe@example.com"}]
         assert found["displayNames"] == {"u1": "Zoe"}
+
+
+async def test_agents_find_notes(tmp_path: Path) -> None:
+    """Including the note of an assignment, but only on the first page."""
+    async with one_node(tmp_path) as node:
+        store, url = node.services.store, f"{node.record.url}/api/search?q=refund"
+        await add_customer(store, "u1", "Zoe")
+        await store.write(cases.act, "u1", Act.GIVE, ANNA, team="sales", msg="wants a refund")
+        found = await answer(url)
+        (note,) = found["notes"]
+        assert (note["conversation"], note["msg"]) == ("u1", "wants a refund")
+        assert (found["displayNames"], found["hasMoreNotes"]) == ({"u1": "Zoe"}, False)
+        assert (await answer(f"{url}&before={1:016x}"))["notes"] == []
 
 
 async def test_invalid_searches_are_rejected(tmp_path: Path) -> None:
