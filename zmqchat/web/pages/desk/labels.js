@@ -16,6 +16,7 @@ import {
   render,
   renderers,
   reportErrors,
+  search,
 } from "./components.js";
 import { labels } from "./label-directory.js";
 
@@ -34,6 +35,7 @@ export function activateLabels() {
   renderers.push(renderButton, startHistory);
   labels.watchers.add(renderFilter);
   watchLanguage(renderFilter);
+  search.includeLabels({ list: () => labels.all, open: showLabelled });
   button.disabled = isReadOnly;
   button.addEventListener("click", () => pick(false));
   filter.addEventListener("change", () => filterByLabel(Number(filter.value) || null));
@@ -45,11 +47,18 @@ export async function askForLabel() {
 }
 
 /** @param {number | null} id null shows all conversations */
-export function filterByLabel(id) {
+function filterByLabel(id) {
   filter.value = String(id ?? "");
   filter.classList.toggle("active", id !== null);
   lists.setFilter(id === null ? null : (state) => state?.labels?.includes(id) ?? false);
   if (id !== null && inbox.hasMore) reportErrors(inbox.loadLabelled(id));
+}
+
+/** @param {number} id a label from the search results */
+function showLabelled(id) {
+  search.close();
+  byId("all-tab", HTMLElement).click();
+  filterByLabel(id);
 }
 
 function currentLabels() {

@@ -22,10 +22,8 @@ import { byId, setText } from "../ui/dom.js";
 import { PeopleList } from "./people.js";
 import { findOverdue, sortSnoozed, sortWaiting } from "./queue.js";
 import { RowRenderer } from "./rows.js";
-import { matcher } from "../ui/search-text.js";
 import { currentLocale, t } from "../i18n.js";
 
-const MAX_NAME_MATCHES = 5;
 
 /** @type {readonly ListName[]} */
 const LISTS = Object.freeze(["waiting", "mine", "online", "all", "snoozed"]);
@@ -142,15 +140,6 @@ export class Lists {
    */
   hasDuplicateName(name) {
     return (this.#nameCounts.get(this.#sources.names.get(name)) ?? 0) > 1;
-  }
-
-  /** @param {string} text @returns {string[]} the first few accounts with a matching name */
-  findByName(text) {
-    const { roster, presence, names } = this.#sources;
-    const matches = matcher(text);
-    return [...new Set([...roster.names, ...presence.people.keys()])]
-      .filter((name) => matches(names.get(name)))
-      .slice(0, MAX_NAME_MATCHES);
   }
 
   /** @param {string} name account to scroll into view, if it is in the current list */

@@ -11,6 +11,11 @@
  * @property {import("./team-directory.js").TeamDirectory | null} directory
  * @property {(conversation: string, seq?: number, entry?: number) => void} onJump
  * @property {() => void} focusList
+ * @property {LabelSource} [labels]
+ *
+ * @typedef {object} LabelSource
+ * @property {() => {id: number, name: string, colour: number}[]} list
+ * @property {(id: number) => void} open lists the conversations with a label
  *
  * @typedef {object} SearchResult
  * @property {string} key unique within its group
@@ -27,6 +32,7 @@
 import { makeFileMarker, updateFileMarker } from "../chat/attachment.js";
 import { t } from "../i18n.js";
 import { make } from "../ui/dom.js";
+import { labelChip } from "../ui/label-chip.js";
 import { fold, matcher, tokenize } from "../ui/search-text.js";
 import { excerpt } from "./highlight.js";
 import { showTime } from "./relative-time.js";
@@ -47,6 +53,7 @@ export function buildGroups(request, sources, removed) {
     { title: t("search.customers"), results: findCustomers(request, sources) },
     { title: t("search.messages"), results: findMessages(request, sources), hasMore },
     { title: t("search.notes"), results: findNotes(request, sources) },
+    { title: t("search.labels"), results: findLabels(request, sources) },
     { title: t("search.teams"), results: findByTeam(request, sources) },
   ];
   for (const group of groups) {
@@ -96,6 +103,18 @@ const findNotes = ({ query, notes }, { names, onJump }) =>
     render: () =>
       makeHit([names.get(conversation)], createTime, [byline(agent), ...mark(msg, query)]),
   }));
+
+/** @type {Finder} */
+const findLabels = ({ query }, { labels }) => {
+  if (!labels) return [];
+  const matches = matcher(query);
+  const found = labels.list().filter(({ name }) => matches(name));
+  return found.map((label) => ({
+    key: String(label.id),
+    open: () => labels.open(label.id),
+    render: () => labelChip(label),
+  }));
+};
 
 /** @type {Finder} */
 const findByTeam = ({ query }, sources) => {

@@ -40,6 +40,11 @@ export class Search {
     if (field.value !== "") this.#update(); // typed while the page was loading
   }
 
+  /** @param {import("./search-groups.js").LabelSource} labels */
+  includeLabels(labels) {
+    this.#sources.labels = labels;
+  }
+
   focus() {
     this.#field.focus();
     this.#field.select();

@@ -302,6 +302,7 @@ export const phrases = Object.freeze({
   "search.customers": "Customers",
   "search.messages": "Messages",
   "search.notes": "Notes",
+  "search.labels": "Labels",
   "search.teams": "By team",
   "search.more": "Show more",
   "search.found": { one: "{count} result", other: "{count} results" },

@@ -290,6 +290,7 @@ export const phrases = Object.freeze({
   "search.customers": "客户",
   "search.messages": "消息",
   "search.notes": "备注",
+  "search.labels": "标签",
   "search.teams": "按团队",
   "search.more": "显示更多",
   "search.found": "{count} 条结果",
