@@ -16,7 +16,7 @@ import { CaseEntries } from "./entries.js";
 import { Inbox } from "./inbox.js";
 import { Lists } from "./lists.js";
 import { LookingReporter } from "./looking.js";
-import { describeItem } from "../ui/bell.js";
+import { describeItem } from "../ui/bell-text.js";
 import { Mentions } from "./mentions.js";
 import { Navigation } from "./navigation.js";
 import { MessageAlerts } from "../ui/notices.js";

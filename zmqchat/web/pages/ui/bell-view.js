@@ -7,7 +7,7 @@
 import { showTime } from "../desk/relative-time.js";
 import { t } from "../i18n.js";
 import { makeAvatar, updateAvatar } from "./avatar.js";
-import { describeItem } from "./bell.js";
+import { describeItem } from "./bell-text.js";
 import { byId, icon, make } from "./dom.js";
 import { loadStyles } from "./on-demand.js";
 import { Popover } from "./popover.js";

@@ -122,17 +122,6 @@ export class Bell {
   }
 }
 
-/** @param {BellItem} item */
-export function describeItem({ kind, author, authorName, customerName, team }) {
-  const keys = /** @type {const} */ ({
-    assigned: author ? "desk.assigned" : "desk.auto_assigned",
-    mention: team ? "bell.team_mention" : "desk.mentioned",
-    rating: "bell.rating",
-    snooze: "bell.snooze",
-  });
-  return t(keys[kind] ?? "bell.title", { agent: authorName, name: customerName, team });
-}
-
 /**
  * Activate the bell on a page without a WebSocket. Its notifications lead to the desk.
  * @param {import("../net/protocol.js").Account} account
