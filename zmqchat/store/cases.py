@@ -97,7 +97,7 @@ def act(
         if resumed_wait_id is not None:  # the wait continues, and must not count twice
             EndedWaitTable.delete().where(EndedWaitTable.id == resumed_wait_id).execute(database)
         if closes_case:
-            snooze.end_wait_and_snooze(database, now_ms, conversation)
+            snooze.remove_from_queue(database, now_ms, conversation)
         why = str(reason) if reason and act is Act.DONE else None
         case, entry = add_entry(
             database,

@@ -84,7 +84,7 @@ def start(
             raise Refused(ErrorCode.UNREAD)
         values: dict[Any, Any] = {table.snoozed_until: until_ms, table.reminder: reminder}
         if not read_case(database, conversation).snoozed:
-            end_wait_and_snooze(database, now_ms, conversation)
+            remove_from_queue(database, now_ms, conversation)
             values[table.snoozed_at] = now_ms
         update_case(database, now_ms, table.id == row.id, values)
         reason = str(SnoozeReason.SNOOZED)
@@ -113,8 +113,8 @@ def cancel(
         return case, entry
 
 
-def end_wait_and_snooze(database: Database, now_ms: int, conversation: str) -> None:
-    """Take a case out of the queue, and drop its reminder."""
+def remove_from_queue(database: Database, now_ms: int, conversation: str) -> None:
+    """End the wait of a case, and any earlier snooze."""
     row = _lock(database, conversation)
     waits.end_wait(database, now_ms, conversation)
     _clear(database, row)
