@@ -3,6 +3,7 @@
 import { byId, setText } from "../ui/dom.js";
 import { browserStorage } from "../ui/storage.js";
 import { t, watchLanguage } from "../i18n.js";
+import { watchPhoneLayout } from "./phone.js";
 
 const HIDDEN_KEY = "zmqchat-checklist-hidden";
 
@@ -18,12 +19,9 @@ export class Checklist {
     watchLanguage(updateTitle);
     updateTitle();
 
-    const phone = matchMedia("(max-width: 640px)"); // phones do not show the empty pane
-    const mount = () => {
-      byId(phone.matches ? "people" : "empty-pane", HTMLElement).append(this.#element);
-    };
-    phone.addEventListener("change", mount);
-    mount();
+    watchPhoneLayout((isPhone) => {
+      byId(isPhone ? "people" : "empty-pane", HTMLElement).append(this.#element);
+    });
 
     byId("checklist-hide", HTMLElement).addEventListener("click", () => {
       browserStorage.set(HIDDEN_KEY, "yes");

@@ -12,9 +12,15 @@ import { showError, showToast } from "../ui/toasts.js";
 import { t } from "../i18n.js";
 import { deskPath } from "./address.js";
 import { directory, lists, presence, team, typingTracker } from "./components.js";
+import { watchPhoneLayout } from "./phone.js";
 import { presenceText } from "./presence.js";
 import { isBack } from "./queue.js";
 import { formatDueTime, formatWaitTime } from "./relative-time.js";
+
+// On phones the name needs the room, so the label, flag and link move to the customer panel.
+watchPhoneLayout((isPhone) => {
+  byId(isPhone ? "close-details" : "details", HTMLElement).before(byId("case-tools", HTMLElement));
+});
 
 /**
  * @param {string | null} name the open conversation
@@ -67,7 +73,8 @@ function assigneeText(caseState) {
 
 /** @param {string | null} name */
 function copyLink(name) {
-  const isCopied = copyText(byId("selected", HTMLElement), location.origin + deskPath(name));
+  const heading = byId("copy-link", HTMLElement).closest(".chat-head");
+  const isCopied = copyText(/** @type {HTMLElement} */ (heading), location.origin + deskPath(name));
   getSelection()?.removeAllRanges();
   if (isCopied) showToast(t("case.link_copied"), "good");
   else showError(t("case.link_not_copied"));

@@ -1,0 +1,9 @@
+/** The phone layout, for elements that CSS cannot move. */
+
+const phone = matchMedia("(max-width: 640px)"); // as in desk-responsive.css
+
+/** @param {(isPhone: boolean) => void} apply called now, and whenever the layout changes */
+export function watchPhoneLayout(apply) {
+  phone.addEventListener("change", () => apply(phone.matches));
+  apply(phone.matches);
+}
