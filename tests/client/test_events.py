@@ -48,6 +48,7 @@ FRAMES = {
     Key.ERASED: frames.erased_frame(None),
     Key.HIDDEN: frames.hidden_frame("u1"),
     Key.QUEUE: frames.queue_frame(2),
+    Key.NOTIFICATION: frames.notification_frame(1),
     Key.PING: frames.PING_FRAME,
     Key.CASE: frames.text_frame(frames.encode_case("u1", CASE, None)),
     Key.TEAM: frames.team_frame(["anna"], []),

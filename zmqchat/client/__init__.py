@@ -19,6 +19,7 @@ from zmqchat.client.events import (
     Read,
     Team,
     TypingStatus,
+    UnreadNotifications,
 )
 from zmqchat.client.logins import Account, Name, SiteUser, Token, Visitor
 from zmqchat.errors import Closed, ErrorCode, Refused, Unanswered, Unreachable

@@ -105,6 +105,12 @@ class QueuePosition(msgspec.Struct, frozen=True):
     ahead: int | None
 
 
+class UnreadNotifications(msgspec.Struct, frozen=True):
+    """NOTIFICATION: the agent's unread notifications have changed."""
+
+    unread: int
+
+
 class Failure(msgspec.Struct, frozen=True, rename="camel"):
     """ERROR: the node rejected an event from this client."""
 
@@ -165,6 +171,7 @@ Event = (
     | Erased
     | Hidden
     | QueuePosition
+    | UnreadNotifications
     | Failure
     | ReOpen
     | Ack
@@ -203,6 +210,7 @@ _DECODERS: dict[int, msgspec.json.Decoder[Event]] = {
         Key.CUSTOMER: CustomerChange,
         Key.HIDDEN: Hidden,
         Key.QUEUE: QueuePosition,
+        Key.NOTIFICATION: UnreadNotifications,
     }.items()
 }
 _KEYS: dict[type[ClientEvent], Key] = {
