@@ -1,4 +1,4 @@
-"""Gzip compression of responses."""
+"""Compression of responses: gzip, or Brotli for page files."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import asyncio
 import functools
 import gzip
 
+import brotli
 from tornado.httputil import (
     HTTPHeaders,
     HTTPServerRequest,
@@ -13,6 +14,7 @@ from tornado.httputil import (
 from tornado.web import GZipContentEncoding
 
 MIN_THREADED_BYTES = 16 * 1024  # larger responses take over 0.5 ms to compress
+BROTLI_QUALITY = 6  # as fast as gzip, and 7% smaller; the highest quality is 40 times slower
 PAGE_TYPES = frozenset({"text/html", "text/javascript", "text/css", "image/svg+xml"})
 
 
@@ -26,6 +28,10 @@ class Compression(GZipContentEncoding):
     MIN_LENGTH = 200  # most static assets are small
     GZIP_LEVEL = 1  # almost as effective as level 6 on long text, and twice as fast
 
+    def __init__(self, request: HTTPServerRequest) -> None:
+        super().__init__(request)
+        self._accepted = request.headers.get("Accept-Encoding", "")
+
     def transform_first_chunk(
         self, status_code: int, headers: HTTPHeaders, chunk: bytes, finishing: bool
     ) -> tuple[int, HTTPHeaders, bytes]:
@@ -36,14 +42,18 @@ class Compression(GZipContentEncoding):
         self._gzipping &= finishing
         kind = headers.get("Content-Type", "").partition(";")[0]
         if self._gzipping and kind in PAGE_TYPES and len(chunk) >= self.MIN_LENGTH:
-            chunk = compress_cached(chunk)
-            headers["Content-Encoding"] = "gzip"
+            # Browsers accept Brotli only over HTTPS and from localhost.
+            encoding = "br" if "br" in map(str.strip, self._accepted.split(",")) else "gzip"
+            chunk = compress_cached(chunk, encoding)
+            headers["Content-Encoding"] = encoding
             headers["Content-Length"] = str(len(chunk))
         return super().transform_first_chunk(status_code, headers, chunk, finishing)
 
 
-@functools.lru_cache(maxsize=256)  # enough for all static assets and rendered pages
-def compress_cached(text: bytes) -> bytes:
+@functools.lru_cache(maxsize=1024)  # all static assets and rendered pages, in both encodings
+def compress_cached(text: bytes, encoding: str) -> bytes:
+    if encoding == "br":
+        return bytes(brotli.compress(text, quality=BROTLI_QUALITY))
     return gzip.compress(text, mtime=0)
 
 
