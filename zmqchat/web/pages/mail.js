@@ -36,7 +36,7 @@ async function openConversation() {
 
 /** This form is for agents, so the page needs a different title. */
 function showAlertsForm() {
-  for (const title of document.querySelectorAll("title, h1")) {
+  for (const title of document.querySelectorAll("title,h1")) {
     title.setAttribute("data-i18n", "mail.alerts_title");
     title.textContent = t("mail.alerts_title");
   }
