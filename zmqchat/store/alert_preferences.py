@@ -75,7 +75,7 @@ def get(database: Database, user: str) -> AlertPreferences:
     return read_all(database).get(user, AlertPreferences())
 
 
-def update(transactions: Transactions, user: str, **changes: Any) -> AlertPreferences:
+def update(transactions: Transactions, /, user: str, **changes: Any) -> AlertPreferences:
     """Change the given fields of `AlertPreferences`; raise `Refused` for an unknown account."""
     database, table = transactions.database, AlertPreferenceTable
     if changes.get("quiet_hours") is not None:

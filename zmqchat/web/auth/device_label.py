@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 # The first match wins: Android also claims to be Linux, and Edge to be Chrome and Safari.
-_SYSTEMS = {
+_SYSTEMS: dict[str, tuple[str, ...]] = {
     "iPhone": ("iPhone",),
     "iPad": ("iPad",),
     "Android": ("Android",),
@@ -12,7 +12,7 @@ _SYSTEMS = {
     "Mac": ("Macintosh",),
     "Linux": ("Linux",),
 }
-_BROWSERS = {
+_BROWSERS: dict[str, tuple[str, ...]] = {
     "Edge": ("Edg/", "EdgA/", "EdgiOS/"),
     "Opera": ("OPR/",),
     "Samsung Internet": ("SamsungBrowser/",),
