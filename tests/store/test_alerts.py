@@ -1,5 +1,7 @@
 """Escalation and throttling of alerts."""
 
+from unittest.mock import Mock
+
 import pytest
 
 from tests.store.alert_shop import alert_shop, to_agents, to_team
@@ -16,6 +18,7 @@ from zmqchat.store import (
     purge,
     restore_hold,
     teams,
+    unattended,
 )
 
 
@@ -102,9 +105,9 @@ async def test_alerts_stay_within_their_team(db):
             await shop.write(customer)
             await shop.act(customer, Act.GIVE, "cleo", team=customer[0])
         await shop.settings.reload()
-        assert await shop.after(1) == {"push anna": "summary 2", "push ben": "b1"}
+        assert await shop.after(1) == {"push anna": "a1", "push ben": "b1"}
         first = dict(shop.arrived)["push ben"]
-        expected = dict.fromkeys(("mail anna", "mail a", "channel chat"), "summary 2")
+        expected = dict.fromkeys(("push anna", "mail anna", "mail a", "channel chat"), "summary 2")
         expected |= dict.fromkeys(("push ben", "mail ben", "mail team"), "b1")
         assert await shop.after(600) == expected
         await shop.store.write(teams.set_member, "b", "cleo")
@@ -149,6 +152,30 @@ async def test_erasure_and_purge(db):
         shop.now_ms += 2 * purge.DAY_MS
         rows = await shop.store.write(purge.purge, days=1)
         assert (rows["notifications"], rows["alert steps"]) == (2, 1)
+
+
+@pytest.mark.parametrize("answered", [[], ["a"]])
+async def test_customers_who_arrive_together_cause_one_notification_and_one_summary(db, answered):
+    async with alert_shop(db) as shop:
+        for customer in "abc":
+            await shop.write(customer)
+        assert await shop.after(1) == to_agents("push", "a")
+        await shop.write(*answered, agent="anna")
+        assert await shop.after(63) == {}
+        assert await shop.after(2) == to_agents("push", f"summary {3 - len(answered)}")
+        assert not any(to.startswith("push") for to in await shop.after(120))
+
+
+async def test_waiting_cases_are_reread_only_after_a_change(db, monkeypatch):
+    async with alert_shop(db) as shop:
+        await shop.write("zoe")
+        await shop.after(1)
+        await shop.after(10)
+        monkeypatch.setattr(unattended, "read", read := Mock(wraps=unattended.read))
+        await shop.after(10)
+        read.assert_not_called()
+        await shop.act("zoe", Act.GIVE, "anna", to="cleo")
+        assert await shop.after(1) == {"push cleo": "zoe"}
 
 
 @pytest.mark.long

@@ -10,7 +10,7 @@ from __future__ import annotations
 import collections
 import functools
 import json
-from collections.abc import Callable, Iterator, Mapping, Sequence, Set
+from collections.abc import Iterator, Mapping, Sequence, Set
 from typing import NamedTuple
 
 from zmqchat.config import Config
@@ -34,11 +34,11 @@ class Roster(NamedTuple):
     paused: Set[str]
     looking: Set[str]
     reachable: Set[Destination]
-    members: Callable[[str | None], Set[str]]
+    members: Mapping[str | None, Set[str]]  # by team
     has_bots: bool = False
 
     def on_duty(self, team: str | None) -> Set[str]:
-        return (self.members(team) or self.agents) - self.paused
+        return (self.members.get(team) or self.agents) - self.paused
 
     def is_on_duty(self, agent: str | None) -> bool:
         return agent in self.agents and agent not in self.paused
@@ -49,7 +49,7 @@ class Roster(NamedTuple):
             return True
         if self.is_on_duty(case.assignee):
             return False
-        members = self.members(case.team)
+        members = self.members.get(case.team)
         return bool(members & self.looking if members else self.looking)
 
 
@@ -83,6 +83,24 @@ def decide(
         if notification := notify(destination, own_cases, last, now_ms):
             notifications[destination] = notification
     return AlertDecision(now_ms, due, notifications)
+
+
+def next_deadline_ms(
+    cases: Sequence[UnattendedCase],
+    last_alerts: Mapping[Destination, LastAlert],
+    config: Config,
+    now_ms: int,
+) -> int:
+    """Return the earliest time at which `decide` can give another result for the same input."""
+    times = [(now_ms // 60_000 + 1) * 60_000]  # opening hours start on the minute
+    delays_ms = (config.alerts.on_duty.after_s * 1000, config.alerts.team.after_s * 1000)
+    for case in cases:
+        times.append(case.since_ms + BOT_GRACE_MS)
+        if started_ms := case.steps.get(EscalationStep.ASSIGNEE):
+            times += [started_ms + delay_ms for delay_ms in delays_ms]
+    for interval_ms in (REPLACE_INTERVAL_MS, FLOOD_WINDOW_MS, MAIL_INTERVAL_MS):
+        times += [last.at_ms + interval_ms for last in last_alerts.values()]
+    return min(at_ms for at_ms in times if at_ms > now_ms)
 
 
 def wrote_while_closed(case: UnattendedCase, config: Config) -> bool:
@@ -151,17 +169,25 @@ def _instant(
     news = [one for one in cases if one.row not in reported or (repeats and _has_update(one, last))]
     if not news:
         return None
+    is_single = len(news) == 1 or all(_has_just_arrived(case, now_ms) for case in news)
     # Once the last notification has been dealt with, the next customer is reported immediately.
     is_outstanding = bool(reported) if last.conversation is None else last.conversation in reported
     replaces = [case.row for case in news] == [last.conversation]
     interval_ms = REPLACE_INTERVAL_MS if replaces else FLOOD_WINDOW_MS
-    if is_outstanding and now_ms < last.at_ms + interval_ms:
+    if (is_outstanding or not is_single) and now_ms < last.at_ms + interval_ms:
         return None
-    return _single(destination, news[0]) if len(news) == 1 else _list(destination, cases)
+    return _single(destination, news[0]) if is_single else _list(destination, cases)
+
+
+def _has_just_arrived(case: UnattendedCase, now_ms: int) -> bool:
+    return min(case.steps.values()) == now_ms and now_ms < case.since_ms + FLOOD_WINDOW_MS
 
 
 def _was_reported(case: UnattendedCase, last: LastAlert) -> bool:
-    return min(case.steps.values()) <= last.at_ms
+    first_step_ms = min(case.steps.values())
+    if first_step_ms == last.at_ms:  # of those who arrive together, only the first is reported
+        return last.conversation in (None, case.row)
+    return first_step_ms < last.at_ms
 
 
 def _has_update(case: UnattendedCase, last: LastAlert) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from zmqchat.chat.alert_rules import Roster, decide, wrote_while_closed
+from zmqchat.chat.alert_rules import Roster, decide, next_deadline_ms, wrote_while_closed
 from zmqchat.config import Config
 from zmqchat.protocol.client_events import Role
 from zmqchat.settings.live import LiveSettings
@@ -99,6 +99,9 @@ class Alerter:
         self._wake_senders = wake_senders
         self._planned: _AlertPlan | None = None
         self._pause_ms = range(0)  # a range, so that it also ends if the clock is set back
+        # The last input for which nothing was due, and the period in which that remains true.
+        self._settled_input: object = None
+        self._settled_ms = range(0)
 
     async def _is_due(self) -> bool:
         if self._now_ms() in self._pause_ms:
@@ -120,20 +123,30 @@ class Alerter:
         if not reachable or restore_hold.is_held(database):
             return None
         previous_ms = alert_decisions.last_decision_ms(database)  # before the state that it guards
-        cases = unattended.read(database, now_ms)
+        roster = self._roster(contacts, reachable, looking.list_agents(database, now_ms))
+        current_input = (previous_ms, unattended.fingerprint(database, now_ms), roster, config)
+        if now_ms in self._settled_ms and current_input == self._settled_input:
+            return None
+        cases, last = unattended.read(database, now_ms), alert_decisions.last_alerts(database)
         self._pause_ms = range(now_ms, now_ms + min(MAX_PAUSE_MS, PAUSE_PER_CASE_MS * len(cases)))
-        teams = self._settings.teams
-        roster = Roster(
-            agents={agent.user for agent in contacts},
-            paused={agent.user for agent in contacts if agent.paused_until_ms},
-            looking=looking.list_agents(database, now_ms),
-            reachable=reachable,
-            members=teams.members,
-            has_bots=any(one.active and one.role is Role.BOT for one in teams.staff.values()),
-        )
         # A message that this decision covers must not look newer than it.
         at_ms = max(now_ms, previous_ms + 1, *(case.wrote_at_ms for case in cases))
-        decision = decide(cases, roster, alert_decisions.last_alerts(database), config, at_ms)
-        if not (decision.steps or decision.notifications):
-            return None
-        return _AlertPlan(decision, previous_ms, {agent.user: agent.devices for agent in contacts})
+        decision = decide(cases, roster, last, config, at_ms)
+        if decision.steps or decision.notifications:
+            return _AlertPlan(decision, previous_ms, {one.user: one.devices for one in contacts})
+        self._settled_input = current_input
+        self._settled_ms = range(now_ms, next_deadline_ms(cases, last, config, at_ms))
+        return None
+
+    def _roster(
+        self, contacts: Sequence[AgentContact], reachable: set[Destination], at_desk: set[str]
+    ) -> Roster:
+        teams = self._settings.teams
+        return Roster(
+            agents={agent.user for agent in contacts},
+            paused={agent.user for agent in contacts if agent.paused_until_ms},
+            looking=at_desk,
+            reachable=reachable,
+            members={team: teams.members(team) for team in teams.by_id},
+            has_bots=any(one.active and one.role is Role.BOT for one in teams.staff.values()),
+        )

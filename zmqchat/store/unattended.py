@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 from typing import Any, NamedTuple
 
-from peewee import JOIN, SQL
+from peewee import JOIN, SQL, fn
 
 from zmqchat.protocol.cases import Act
 from zmqchat.store.dialects.base import Database
@@ -48,6 +48,13 @@ class UnattendedCase(NamedTuple):
 
 def is_anybody_waiting(database: Database, now_ms: int) -> bool:
     return bool(ConversationTable.select().where(_is_waiting(now_ms)).exists(database))
+
+
+def fingerprint(database: Database, now_ms: int) -> object:
+    """Return a value that changes with the waiting cases, and is much cheaper than `read`."""
+    table = ConversationTable
+    columns = (table.id, table.waiting_since, table.last_seq, table.case_version)
+    return fetch_rows(database, table.select(*map(fn.SUM, columns)).where(_is_waiting(now_ms)))
 
 
 def _is_waiting(now_ms: int) -> Any:
