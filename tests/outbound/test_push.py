@@ -116,7 +116,7 @@ async def test_internal_push_services_are_rejected_by_default(tmp_path, service)
         assert (await send_test(here))["reason"] == "not_public"
 
 
-async def test_the_key_is_created_once_and_replaced_only_if_unreadable(tmp_path, service):
+async def test_the_key_is_created_once_and_survives_a_wrong_secret(tmp_path, service):
     async with world(tmp_path, LOCAL_PUSH) as here:
         (key,) = set(await asyncio.gather(*(get_key(here) for _ in range(4))))
         await subscribe(here, service)
@@ -126,9 +126,9 @@ async def test_the_key_is_created_once_and_replaced_only_if_unreadable(tmp_path,
             return web_push.public_key(await store.write(push_key.get_or_create, cipher))
 
         assert await key_with_secret(b"set for the first time") == key
+        assert await key_with_secret(b"wrong") == await key_with_secret(b"wrong") != key
+        assert await key_with_secret(b"set for the first time") == key
         assert (await device_of(here)).subscription is not None
-        assert await key_with_secret(b"changed") != key
-        assert (await device_of(here)).subscription is None
 
 
 @pytest.mark.parametrize(

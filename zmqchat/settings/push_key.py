@@ -1,4 +1,8 @@
-"""The cluster's private VAPID key, which is created on first use and stored encrypted."""
+"""The cluster's private VAPID key, which is created on first use and stored encrypted.
+
+A node that cannot decrypt the key may just have the wrong ``ZMQCHAT_SECRET``. So it adds a key of
+its own instead of replacing the one that all subscriptions depend on.
+"""
 
 from __future__ import annotations
 
@@ -7,35 +11,40 @@ import logging
 from zmqchat.config.cards import CardId
 from zmqchat.protocol import web_push
 from zmqchat.settings.encryption import SecretCipher
-from zmqchat.store import devices, settings, shop_settings
+from zmqchat.store import settings, shop_settings
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.transactions import Transactions
 
 log = logging.getLogger(__name__)
 
-_NAME = CardId("push", "vapid")
-
-
-def find(database: Database, cipher: SecretCipher) -> str | None:
-    """Return the key, or None if it is missing or cannot be decrypted."""
-    key = cipher.decrypt(shop_settings.read(database).secrets.get(str(_NAME), ""), str(_NAME))
-    return None if key is None else key.decode()
-
 
 def get_or_create(transactions: Transactions, cipher: SecretCipher) -> str:
     """Return the key. If ``ZMQCHAT_SECRET`` was set after it was stored, re-encrypt it."""
-    if key := find(transactions.reader, cipher):
+    _, key = _find(transactions.reader, cipher)
+    if key:
         return key
     database = transactions.database
     with transactions.exclusive():
-        previous = bytes.fromhex(settings.get(database, settings.CLUSTER_SECRET) or "")
-        key = find(database, cipher) or find(database, SecretCipher(previous)) or _create(database)
-        shop_settings.set_secret(database, _NAME, cipher.encrypt(key, str(_NAME)))
+        slot, key = _find(database, cipher)
+        if key is None:
+            previous = bytes.fromhex(settings.get(database, settings.CLUSTER_SECRET) or "")
+            slot, key = _find(database, SecretCipher(previous))
+        if key is None and slot > 0:
+            log.warning("cannot decrypt the push key, adding another: has ZMQCHAT_SECRET changed?")
+        key = key or web_push.generate_key()
+        shop_settings.set_secret(database, _name(slot), cipher.encrypt(key, str(_name(slot))))
         return key
 
 
-def _create(database: Database) -> str:
-    if str(_NAME) in shop_settings.read(database).secrets:
-        log.warning("ZMQCHAT_SECRET has changed: replacing the push key; devices must resubscribe")
-        devices.unsubscribe_all(database)
-    return web_push.generate_key()
+def _find(database: Database, cipher: SecretCipher) -> tuple[int, str | None]:
+    """Return the slot and value of the key that can be decrypted, or a free slot and None."""
+    secrets, slot = shop_settings.read(database).secrets, 0
+    while (name := str(_name(slot))) in secrets:
+        if key := cipher.decrypt(secrets[name], name):
+            return slot, key.decode()
+        slot += 1
+    return slot, None
+
+
+def _name(slot: int) -> CardId:
+    return CardId("push", f"vapid-{slot}")
