@@ -14,7 +14,7 @@ from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role, iso_time
-from zmqchat.store import access_checks
+from zmqchat.store import access_checks, settings
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import AUDITOR_DISABLED_AT, DeviceTable, SignOutTable, UserTable
 from zmqchat.store.transactions import Transactions
@@ -23,6 +23,8 @@ from zmqchat.store.transactions import Transactions
 SHORT_TTL_MS = 12 * 3600 * 1000
 LONG_TTL_MS = 30 * 24 * 3600 * 1000  # if the desk is installed or receives push notifications
 USE_PRECISION_MS = 5 * 60_000
+CHECKPOINT_INTERVAL_MS = 3600 * 1000
+_CHECKPOINT = "sign_outs_checked_at"
 _NO_SUBSCRIPTION = {"endpoint": None, "p256dh": None, "auth": None}
 
 
@@ -142,10 +144,6 @@ def remove_endpoint(transactions: Transactions, endpoint: str) -> None:
         _unsubscribe(transactions.database, DeviceTable.endpoint == endpoint)
 
 
-def unsubscribe_all(database: Database) -> None:
-    _unsubscribe(database, DeviceTable.endpoint.is_null(False))
-
-
 def _unsubscribe(database: Database, where: Any) -> None:
     DeviceTable.update(_NO_SUBSCRIPTION).where(where).execute(database)
 
@@ -158,15 +156,46 @@ def sign_out(transactions: Transactions, sign_in: str) -> None:
 
 
 def clean_up(transactions: Transactions) -> None:
-    """Run `remove_invalid`, without a write transaction if there is nothing to remove."""
-    if _read(transactions.reader, ~_is_valid(transactions.now_ms())):
+    """Remove invalid devices, without a write transaction if there is nothing to do."""
+    reader, now_ms = transactions.reader, transactions.now_ms()
+    checked_ms = int(settings.get(reader, _CHECKPOINT) or 0)
+    unchecked = _unchecked(reader, checked_ms, now_ms - CHECKPOINT_INTERVAL_MS)
+    if unchecked or _invalid(reader, now_ms):
+        database = transactions.database
+        settings.set_default(database, _CHECKPOINT, "0")
         with transactions.exclusive() as now_ms:
-            remove_invalid(transactions.database, now_ms)
+            unverifiable = _unverifiable(database, now_ms, checked_ms)
+            _remove(database, now_ms, unverifiable + _invalid(database, now_ms))
+            settings.swap(database, _CHECKPOINT, str(checked_ms), str(now_ms))
+
+
+def _unchecked(database: Database, checked_ms: int, since_ms: int) -> list[Device]:
+    """List the long-lived devices that were last known to be signed in before ``since_ms``."""
+    unused = _read(database, DeviceTable.used_at < since_ms) if checked_ms < since_ms else []
+    return [device for device in unused if device.is_long_lived]
+
+
+def _unverifiable(database: Database, now_ms: int, checked_ms: int) -> list[Device]:
+    """List the devices whose revocation may have been lost while only older nodes ran.
+
+    With each sign-out, those nodes delete the revocations that are more than a day old.
+    """
+    latest = SignOutTable.select(fn.MAX(SignOutTable.at)).where(SignOutTable.at <= now_ms)
+    complete_since_ms = (latest.scalar(database) or 0) - access_checks.SIGN_OUT_RETENTION_MS
+    return _unchecked(database, checked_ms, complete_since_ms)
+
+
+def _invalid(database: Database, now_ms: int) -> list[Device]:
+    return _read(database, ~_is_valid(now_ms))
 
 
 def remove_invalid(database: Database, now_ms: int) -> None:
     """Delete the devices of expired and revoked sign-ins, inside a transaction."""
-    for device in _read(database, ~_is_valid(now_ms)):
+    _remove(database, now_ms, _invalid(database, now_ms))
+
+
+def _remove(database: Database, now_ms: int, removed: list[Device]) -> None:
+    for device in removed:
         if device.is_long_lived:
             access_checks.revoke(database, now_ms, device.sign_in, until_ms=device.expires_at_ms)
         DeviceTable.delete().where(DeviceTable.key == device.id).execute(database)

@@ -108,4 +108,5 @@ def maintenance_tasks(store: Store, file_config: Config) -> tuple[PeriodicTask, 
         lambda: store.write(devices.clean_up),
         lambda: DEVICE_CLEANUP_INTERVAL_S,
     )
+    device_cleanup.run_soon()  # older nodes may have been running alone
     return index_task, upload_cleanup, picture_cleanup, device_cleanup
