@@ -161,8 +161,12 @@ def _file_secrets(file: Path | None) -> Iterator[bytes]:
         yield from (_secret_path(webhook.url) for webhook in settings.webhooks)
         files = [site.secret_file for site in settings.auth.sites]
         files += [webhook.secret_file for webhook in settings.webhooks]
-        files += [channel.secret_file for channel in settings.channels]
         files.append(settings.mail.password_file)
         for path in filter(None, files):
             with suppress(OSError):
                 yield Path(path).read_bytes()
+        for channel in settings.channels:
+            with suppress(OSError, ValueError):
+                url, *signing_secret = Path(channel.secret_file).read_bytes().split()
+                yield from (*signing_secret, url)
+                yield _secret_path(url.decode())

@@ -93,7 +93,11 @@ def _teams(secret: ChannelSecret, message: ChannelMessage, _now_ms: int) -> Chan
         ],
         "actions": [{"type": "Action.OpenUrl", "title": message.link_label, "url": message.link}],
     }
-    attachment = {"contentType": "application/vnd.microsoft.card.adaptive", "content": card}
+    attachment = {
+        "contentType": "application/vnd.microsoft.card.adaptive",
+        "contentUrl": None,
+        "content": card,
+    }
     return ChannelRequest(secret.url, {"type": "message", "attachments": [attachment]})
 
 
