@@ -20,6 +20,7 @@ from zmqchat.config.shop import Hours, Support
 from zmqchat.config.teams import TeamConfig
 from zmqchat.outbound.alert_mail import AlertMailer, describe_alert
 from zmqchat.outbound.mail import Mailer
+from zmqchat.outbound.sender import NotSent, UndeliverableError
 from zmqchat.outbound.texts import Translator
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.store import alert_preferences, profiles
@@ -102,11 +103,19 @@ async def test_a_repeated_alert_has_the_same_message_id(tmp_path, server, mail):
         server.refusal = "451 later"
         result = await alerts.send(ALERT, "")
         assert (result.ok, result.response) == (False, "451 later")
+        server.refusal = "550 5.1.1 no such user"
+        with pytest.raises(UndeliverableError, match="no such user"):
+            await alerts.send(ALERT, "")
         server.refusal = ""
         for alert in (ALERT, ALERT, ALERT._replace(id=8)):
             assert (await alerts.send(alert, "")).ok
     first, repeated, other = (one["Message-ID"] for one in server.mails)
     assert first == repeated != other
+
+
+async def test_incomplete_mail_settings_are_a_failure(tmp_path):
+    async with one_node(tmp_path) as node:
+        assert (await transport(node).send(ALERT, "")).reason is NotSent.INCOMPLETE
 
 
 async def test_customer_text_adds_no_headers_or_markup(tmp_path, server, mail):

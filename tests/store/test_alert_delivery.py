@@ -2,10 +2,11 @@
 
 import asyncio
 import contextlib
+from unittest.mock import AsyncMock
 
 from tests.store.stores import draft, opened, store_draft
 from zmqchat.outbound.alerts import AlertSender
-from zmqchat.outbound.sender import SendResult
+from zmqchat.outbound.sender import SendResult, UndeliverableError
 from zmqchat.store import alert_queue, notifications, restore_hold, settings, unattended
 from zmqchat.store.leases import LEASE_MS
 from zmqchat.store.notifications import Medium, Notification, NotificationKind
@@ -72,6 +73,14 @@ async def test_failures_back_off_and_expire(db):
         assert await recorder.run(sender, 499_000) == []
         assert await recorder.run(sender, 1000) == ["phone"]
         assert await recorder.run(sender, 399_000) == []
+        assert await store.read(alert_queue.read, Medium.PUSH) == []
+
+
+async def test_a_permanent_rejection_is_a_failure_without_a_retry(db):
+    async with waiting_customer(db, "phone") as (store, recorder, sender):
+        recorder.send = AsyncMock(side_effect=UndeliverableError("550 unknown"))
+        await recorder.run(sender)
+        assert (sender.sent, sender.failed, sender.problem) == (0, 1, "550 unknown")
         assert await store.read(alert_queue.read, Medium.PUSH) == []
 
 

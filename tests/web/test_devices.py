@@ -78,6 +78,7 @@ async def test_alert_preferences(tmp_path):
         anna, now_ms = here["anna"], here.node.services.clock.now_ms()
         nights = {"start": "22:00", "end": "07:00", "timeZone": "Asia/Shanghai"}
         defaults = {"pausedUntil": None, "quietHours": None, "email": True, "singleSession": False}
+        defaults["hasMailServer"] = False
         expected = dict(defaults)
         for change in (
             {"pausedUntil": now_ms + DAY_MS},

@@ -10,7 +10,7 @@ from zmqchat.config.site_hours import site_hours, site_openings
 from zmqchat.outbound.desk_links import DESK_PATH, conversation_path
 from zmqchat.outbound.email_templates import MailContent, MailLinks, MailQuote, render_email
 from zmqchat.outbound.mail import STOP_LINK_LIFETIME_S, Mailer
-from zmqchat.outbound.sender import SendResult
+from zmqchat.outbound.sender import NotSent, SendResult
 from zmqchat.outbound.smtp import OutgoingMail
 from zmqchat.outbound.texts import Translator
 from zmqchat.protocol.client_events import Role
@@ -32,8 +32,10 @@ class AlertMailer:
     async def send(self, alert: Alert, target: str) -> SendResult | None:
         config, mailer = self._settings.config, self._mailer
         address = alert.email if alert.agent else _team_address(config, target)
-        if not address or not mailer.server.is_complete:
+        if not address:
             return None
+        if not mailer.server.is_complete:
+            return SendResult.not_sent(NotSent.INCOMPLETE, "the mail settings are incomplete")
         to = smtp_address(clean_email(address))
         t = Translator(alert.language or config.alerts.language)
         mail = render_email(
@@ -44,8 +46,8 @@ class AlertMailer:
             to=to,
             message_id=f"alert-{alert.id}-{alert.at_ms}",  # the same in every attempt
         )
-        is_done = await mailer.deliver(OutgoingMail(to, mail.as_bytes()))
-        return SendResult(ok=is_done, status=None, response="" if is_done else mailer.problem)
+        is_sent = await mailer.deliver(OutgoingMail(to, mail.as_bytes()))
+        return SendResult(ok=is_sent, status=None, response="" if is_sent else mailer.problem)
 
     def _stop_token(self, alert: Alert) -> str:
         """Return "" for a team's address, which one of its readers must not turn off for all."""

@@ -13,7 +13,13 @@ from collections.abc import Callable
 from typing import Protocol
 
 from zmqchat.errors import StoreUnavailable
-from zmqchat.outbound.sender import MAX_CONCURRENT, STOP_TIMEOUT_S, DeliveryStats, SendResult
+from zmqchat.outbound.sender import (
+    MAX_CONCURRENT,
+    STOP_TIMEOUT_S,
+    DeliveryStats,
+    SendResult,
+    UndeliverableError,
+)
 from zmqchat.store import alert_queue, alerts, restore_hold
 from zmqchat.store.alert_queue import MAX_AGE_MS, QueuedAlert
 from zmqchat.store.alerts import Alert
@@ -34,7 +40,10 @@ class AlertTransport(Protocol):
     """Renders and sends alerts for one `Medium`."""
 
     async def send(self, alert: Alert, target: str) -> SendResult | None:
-        """Return None if the target no longer exists. Failures are retried until they expire."""
+        """Return None if the target no longer exists.
+
+        Failures are retried until they expire, unless this raises `UndeliverableError`.
+        """
 
 
 class AlertSender(DeliveryStats):
@@ -108,6 +117,10 @@ class AlertSender(DeliveryStats):
             return None if alert is None else await self._transport.send(alert, queued.target)
         except StoreUnavailable:
             raise
+        except UndeliverableError as error:
+            self.problem = str(error)
+            self.count_failure()
+            return None
         except Exception as error:  # a bug: back off as after any other failure
             log.exception("%s: unexpected error", self.label)
             return SendResult(ok=False, status=None, response=type(error).__name__)

@@ -16,7 +16,7 @@ import aiosmtplib
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.config import Config, Look
 from zmqchat.outbound.email_templates import Branding, MailLinks, build_email
-from zmqchat.outbound.sender import DEFERRED
+from zmqchat.outbound.sender import DEFERRED, UndeliverableError
 from zmqchat.outbound.smtp import MailServer, OutgoingMail, describe_error
 from zmqchat.protocol import webhooks
 from zmqchat.protocol.client_events import Message, Role
@@ -116,7 +116,10 @@ class Mailer:
         if now_ms - events[0].at_ms < self.server.settings.after_s * 1000:
             return DEFERRED
         mail = await self._build(payloads[0], answers)
-        return len(events) if mail is None or await self.deliver(mail) else 0
+        try:
+            return len(events) if mail is None or await self.deliver(mail) else 0
+        except UndeliverableError:
+            return len(events)
 
     async def _unread_answers(self, payloads: Sequence[webhooks.Event]) -> list[Message]:
         if not payloads:
@@ -172,36 +175,36 @@ class Mailer:
         return self._tokens.make(purpose, token)
 
     async def deliver(self, mail: OutgoingMail) -> bool:
-        """Submit an e-mail; return True if it was accepted or permanently rejected."""
+        """Submit an e-mail; return whether it was accepted, or raise `UndeliverableError`."""
         try:
             await self.server.submit(mail)
         except aiosmtplib.SMTPRecipientsRefused as refused:
             (problem,) = refused.recipients
-            return self._on_rejection(mail, problem, _RECIPIENT_ERROR)
+            self._on_rejection(mail, problem, _RECIPIENT_ERROR)
         except aiosmtplib.SMTPDataError as problem:
-            return self._on_rejection(mail, problem, _MESSAGE_ERROR)
+            self._on_rejection(mail, problem, _MESSAGE_ERROR)
         except (aiosmtplib.SMTPException, OSError) as error:
             status, text = describe_error(error)
             self._record_failure(f"{status} {text}" if status else text)
-            return False
-        self._record_success()
-        return True
+        else:
+            self._record_success()
+            return True
+        return False
 
     def _on_rejection(
         self,
         mail: OutgoingMail,
         problem: aiosmtplib.SMTPResponseException,
         permanent_codes: re.Pattern[str],
-    ) -> bool:
-        """Return whether a rejection is permanent and specific to this e-mail or recipient."""
+    ) -> None:
+        """Raise if a rejection is permanent and specific to this e-mail or recipient."""
         reply = f"{problem.code} {problem.message}".replace(mail.to, "the recipient")
         if problem.code >= 500 and permanent_codes.match(problem.message):
             log.warning(
                 "%s rejected an e-mail, will not retry: %s", self.server.settings.server, reply
             )
-            return True
+            raise UndeliverableError(reply)
         self._record_failure(reply)
-        return False
 
     def _record_failure(self, reason: str) -> None:
         if not self.problem:

@@ -42,6 +42,10 @@ class NotSent(enum.StrEnum):
     NOT_PUBLIC = "not_public"
 
 
+class UndeliverableError(Exception):
+    """A server has permanently rejected a message, so it must not be retried."""
+
+
 class SendResult(msgspec.Struct, frozen=True, rename="camel"):
     """The response of an HTTP server or a mail server."""
 

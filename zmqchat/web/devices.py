@@ -45,6 +45,7 @@ class OwnAlerts(msgspec.Struct, rename="camel"):
     quiet_hours: QuietHours | None
     email: bool
     single_session: bool  # whether opening the desk disconnects the other devices
+    has_mail_server: bool  # whether the mail settings are complete
 
 
 class OwnAlertsChange(msgspec.Struct, rename="camel"):
@@ -181,5 +182,6 @@ class OwnAlertsHandler(AuthHandler):
                 preferences.quiet_hours,
                 preferences.email,
                 self.services.config.has_single_session(self.caller.role),
+                self.services.outbound.can_send_mail,
             )
         )

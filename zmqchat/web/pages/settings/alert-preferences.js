@@ -6,13 +6,14 @@
  * @property {{start: string, end: string, timeZone: string} | null} quietHours
  * @property {boolean} email
  * @property {boolean} singleSession
+ * @property {boolean} hasMailServer
  */
 
 import { input, switchControl } from "../forms/controls.js";
 import { Field } from "../forms/field.js";
 import { formCard, hint, link, liveRegion, row } from "../forms/parts.js";
 import { describeError } from "../net/failures.js";
-import { canResetPassword, fetchProfile } from "../net/profile.js";
+import { fetchProfile } from "../net/profile.js";
 import { make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { attempt, enqueue, repeatWhileVisible, request, RETRY_MS } from "./api.js";
@@ -40,9 +41,9 @@ export class PreferencesCard {
 
   /** Explain why e-mails would not arrive. */
   async checkMail() {
-    const [{ email }, hasServer] = await Promise.all([fetchProfile(), canResetPassword()]);
+    const [{ email }, { hasMailServer }] = await Promise.all([fetchProfile(), request(PATH)]);
     const note = email ? "" : link(t("my_alerts.no_address"), "/profile");
-    this.#mailNote.replaceChildren(hasServer ? note : t("alerts.no_mail"));
+    this.#mailNote.replaceChildren(hasMailServer ? note : t("alerts.no_mail"));
   }
 
   async #load() {
