@@ -36,7 +36,6 @@ class Bell:
         )
         self.wake_senders: Callable[[], object] = lambda: None  # of push messages; set by the node
         self._is_enabled = settings.file.auth.mode != "open"
-        self._desk = settings.file.support.account
         self._teams = settings.teams
         self._store = store
         self._bus = bus
@@ -67,7 +66,6 @@ class Bell:
             account.name: account.display_name
             for account in await self._store.read(accounts.list_agents)
             if account.name != author and account.role is not Role.BOT
-            if account.name != self._desk or account.password_hash is not None
         }
         teams = [
             (team.name, self._teams.members(team.id).intersection(people))

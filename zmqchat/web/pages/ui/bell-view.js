@@ -15,7 +15,6 @@ import { Popover } from "./popover.js";
 await loadStyles("bell.css");
 
 const TOAST_MS = 8000;
-const MAX_TOASTS = 3;
 
 export class BellView {
   #bell;
@@ -78,8 +77,7 @@ export class BellView {
     close.setAttribute("aria-label", t("files.close"));
     toast.append(makeButton("light", () => this.#open(item, false), t("bell.open")), close);
     toast.id = toastId(item);
-    if (this.#toasts.childElementCount >= MAX_TOASTS) this.#toasts.firstElementChild?.remove();
-    this.#toasts.append(toast);
+    this.#toasts.replaceChildren(toast); // a stack would hide the list
     const timer = setInterval(() => {
       if (toast.matches(":hover,:focus-within")) return;
       clearInterval(timer);
