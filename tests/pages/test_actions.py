@@ -75,7 +75,7 @@ def is_ready(desk: DeskPage, name: str) -> None:
 def test_ten_common_actions_take_two_keys_or_clicks(windows, staff, queue, event, colleague):
     ada, _bea, cem = queue
     peer = staff.peer(windows, staff.hire(colleague))
-    peer.request("/api/replies", {"name": "parcel", "texts": {"en": "It has shipped."}})
+    peer.request("/api/replies", {"name": colleague, "texts": {"en": "It has shipped."}})
     cem.say("my voucher has expired")
     desk = open_desk(windows, staff)
     page, hands, send = desk.page, Hands(desk.page, event), "#composer [type=submit]"
@@ -162,7 +162,9 @@ def test_send_and_done_snooze_and_undo(windows, staff, queue):
         const undo = () => document.querySelector("#case-undo")?.click();
         new MutationObserver(undo).observe(document.querySelector("#toasts"), { childList: true });
     }""")
-    page.get_by_role("button", name="Send and done").click()
+    send_done = page.get_by_role("button", name="Send and done")
+    assert send_done.bounding_box()["y"] == page.locator("#attach").bounding_box()["y"]  # one row
+    send_done.click()
     expect(desk.log).to_contain_text("reopened")
     is_ready(desk, "Bea")
     page.keyboard.press("Alt+z")
