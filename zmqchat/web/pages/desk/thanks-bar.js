@@ -2,7 +2,7 @@
 
 import { byId, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
-import { changeCase, currentCase, markAsThanks } from "./case-actions.js";
+import { changeCase, markAsThanks } from "./case-actions.js";
 import { chat, entries, isReadOnly, renderers, roster } from "./components.js";
 
 const bar = byId("thanks", HTMLElement);
@@ -31,11 +31,11 @@ function show() {
 
 /** @returns {"kept" | "reopened" | null} null if there is nothing to correct */
 function decision() {
-  const { newest } = roster.summary(chat.name ?? "");
+  const { newest, case: current } = roster.summary(chat.name ?? "");
   const { closedAt } = entries;
   if (!closedAt || newest?.sender !== chat.name || newest.createTime < closedAt) return null;
   if (roster.isDoneAfter(newest)) return "kept";
   const since = chat.messages.filter(({ createTime }) => createTime > closedAt);
   const mayBeThanks = since.every(({ sender, msg }) => sender === chat.name && !/[?？؟]/.test(msg));
-  return since.length > 0 && mayBeThanks && currentCase()?.waitingSince ? "reopened" : null;
+  return since.length > 0 && mayBeThanks && current?.waitingSince ? "reopened" : null;
 }
