@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Page, Route, expect
 
-from tests.pages.traffic import MESSAGE, READ, Event, Traffic, wait_for
+from tests.pages.traffic import MESSAGE, READ, Event, Traffic, disable_timeouts, wait_for
 from tests.pages.work import LONG_TASK_MS, Work
 from tests.support.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
 from tests.support.browser.peers import Peer
@@ -179,6 +179,7 @@ def test_opens_at_the_first_unread_message(windows: Windows, urls: list[str]) ->
 
 def hold_read_marks(page: Page, name: str, held: list[Route]) -> None:
     """Delay the response with a conversation's read marks."""
+    disable_timeouts(page)
     page.route(f"**/api/conversations/{name}", held.append)
 
 

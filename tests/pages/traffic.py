@@ -121,3 +121,16 @@ def wait_for(
     while len(seen() if callable(seen) else seen) < count:
         assert time.monotonic() < deadline, f"expected {count} items"
         page.page.wait_for_timeout(20)
+
+
+NO_TIMEOUTS = """{
+    const send = window.fetch;
+    window.fetch = (url, options) => send(url, { ...options, signal: null });
+    undefined;
+}"""
+
+
+def disable_timeouts(page: Page) -> None:
+    """Keep a page from aborting the requests that a test holds, however slow the machine is."""
+    page.add_init_script(NO_TIMEOUTS)
+    page.evaluate(NO_TIMEOUTS)

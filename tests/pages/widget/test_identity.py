@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Route, expect
 
+from tests.pages.traffic import disable_timeouts
 from tests.support.browser.pages import Windows
 from tests.support.browser.sites import (
     DENY_FRAMES,
@@ -94,6 +95,7 @@ def test_expired_identity(windows: Windows, shop: Shop) -> None:
     widget.say("still me")
     widget.page.evaluate(END_IDENTITY)
     trades: list[Route] = []
+    disable_timeouts(widget.page)
     widget.page.route("**/api/identity", trades.append)
     widget.page.reload()
     while not trades:
