@@ -12,7 +12,7 @@ from tests.outbound.hooks import Hook
 from tests.outbound.smtp_server import PASSWORD, USER, SmtpServer
 from tests.store.stores import draft, store_draft
 from tests.support.client import until
-from zmqchat.outbound import addresses, sender, webhooks
+from zmqchat.outbound import addresses, http, sender
 from zmqchat.store import customer_profile
 
 HOST = "smtp.shop.example"  # in the certificate of `SmtpServer`
@@ -54,9 +54,7 @@ async def receivers(folder, monkeypatch):
     with SmtpServer(folder) as smtp:
         trusted = str(smtp.certificate)
         monkeypatch.setenv("SSL_CERT_FILE", trusted)
-        monkeypatch.setattr(
-            webhooks, "HTTPRequest", functools.partial(HTTPRequest, ca_certs=trusted)
-        )
+        monkeypatch.setattr(http, "HTTPRequest", functools.partial(HTTPRequest, ca_certs=trusted))
         tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
         tls.load_cert_chain(trusted, smtp.certificate.with_suffix(".key"))
         hook = Hook(folder)

@@ -137,6 +137,7 @@ async def test_auditor_reads_everything_and_changes_nothing(tmp_path):
     readable = (Right.SIGNED_IN, Right.AGENT, Right.LEAD, Right.AUDITOR)
     async with two_teams(tmp_path) as here:
         file = await start_conversation(here, "ben", "support")
+        await call(here, "audrey", "/api/push/key")  # the cluster creates its key on first use
         before = await asyncio.to_thread(rows_of, here)
         async for operation, label, response in sweep(here, "audrey", here["ben"].user, file):
             if operation.right in PUBLIC or operation.path in OWN_ACCOUNT:
