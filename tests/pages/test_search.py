@@ -141,6 +141,19 @@ def test_names_are_found_without_the_server(windows: Windows, urls: list[str]) -
         expect(desk.selected).to_have_text(name)
 
 
+def test_a_label_lists_its_conversations(windows: Windows, urls: list[str]) -> None:
+    for name in ("Lars", "Lena"):
+        windows.peers.customer(urls[1], name, "hello")
+    agent = windows.peers.agent(urls[1])
+    label = agent.request("/api/labels", {"name": "Warranty"})
+    agent.request("/api/conversations/Lars/labels", {"add": [label["id"]]})
+    desk = windows.desk(urls[0])
+    expect(desk.person("Lars")).to_contain_text("Warranty")
+    SearchBox(desk.page).open_first("warr")
+    expect(desk.page.locator("#all-panel .person")).to_have_count(1)
+    expect(desk.person("Lars")).to_be_visible()
+
+
 def test_search_errors_are_shown(windows: Windows, desk: DeskPage) -> None:
     """A retry is offered; an empty result is not an error."""
     windows.expect_outage()

@@ -24,7 +24,6 @@ import { findOverdue, sortSnoozed, sortWaiting } from "./queue.js";
 import { RowRenderer } from "./rows.js";
 import { currentLocale, t } from "../i18n.js";
 
-
 /** @type {readonly ListName[]} */
 const LISTS = Object.freeze(["waiting", "mine", "online", "all", "snoozed"]);
 
