@@ -24,7 +24,7 @@ async def test_files_are_cached_until_the_version_changes(tmp_path: Path) -> Non
         url = node.record.url
         text = (await fetch(f"{url}/desk")).body.decode()
         files = re.findall(r'"(/pages/[^"]+)"', text)
-        assert len(files) > 10
+        assert {"desk.css", "page-desk.js", "icon.svg"} <= {Path(path).name for path in files}
         (version,) = {path.split("/")[2] for path in files}
         for path in files:
             file = await fetch(url + path)
@@ -83,7 +83,7 @@ async def test_pages_and_files_are_compressed_once(tmp_path: Path) -> None:
         after = compress_cached.cache_info()
         assert [file.body for file in again] == [file.body for file in first]
         shorter = [file for file in again if "X-Consumed-Content-Encoding" in file.headers]
-        assert len(shorter) > 10
+        assert len(shorter) == len(paths) > 2
         assert (after.misses - before.misses, after.hits - before.hits) == (0, len(shorter))
 
 
