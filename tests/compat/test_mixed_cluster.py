@@ -182,3 +182,23 @@ async def test_restore_hold_stops_a_downgraded_node(tmp_path: Path, last_release
         assert await old_node_may_send() == "True"
     async with opened(db) as store:
         assert await store.read(nodes.list_outdated) == []
+
+
+async def test_snooze_ends_by_time_and_by_a_message_on_the_old_node(cluster) -> None:
+    old, new = cluster.urls
+    ann, anna = await visitor(old), await sign_in(new, "anna")
+    path, xsrf = f"{new}/api/conversations/{ann.user}", {"X-XSRF-Token": anna.xsrf}
+    data_of(await ask(f"{old}/api/messages", ann, {"msg": "Where is it?"}))
+    data_of(await ask(f"{path}/case", anna, {"act": "snooze", "msg": "call"}, **xsrf))
+    data_of(await ask(f"{old}/api/messages", ann, {"msg": "Any news?"}))
+    case = json.loads((await ask(f"{path}/entries", anna)).body)["case"]
+    assert (case["snoozed"], case["reminder"]) == (False, "call")
+
+    data_of(await ask(f"{path}/case", anna, {"act": "snooze"}, **xsrf))
+    db, where = TempSqlite(cluster.database.parent), f"WHERE customer = '{ann.user}'"
+    db.path = cluster.database
+    db.run(f"UPDATE conversation SET snoozed_until = 1 {where}")
+    query = f"SELECT waiting_since FROM conversation {where}"
+    await until("the case is back", lambda: db.run(query) != [(None,)], lambda: cluster.log("n2"))
+    entries = data_of(await ask(f"{path.replace(new, old)}/entries", anna))
+    assert [entry["kind"] for entry in entries] == ["note", "note", "wait"]

@@ -151,6 +151,10 @@ async def test_purge_clears_old_reminders(db):
 async def test_polling_uses_an_index(db):
     async with opened(db) as store:
         db.fill(500, 1000)
+        db.run(  # a server prefers to scan an empty table
+            f"INSERT INTO {EndedWaitTable._meta.table_name}"
+            " (conversation_id, site, since, ended_at) SELECT id, '', 1, 2 FROM conversation"
+        )
         query = ConversationTable.select(ConversationTable.customer).where(snooze._is_due(1))
         sql, values = await store.read(lambda database: query.bind(database).sql())
         assert db.scans(sql, values, may_walk=False) == []

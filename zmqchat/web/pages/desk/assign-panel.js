@@ -1,7 +1,8 @@
 /**
  * The "Assign to…" panel: colleagues with their workload, teams, and a note.
  *
- * @typedef {import("../ui/listbox.js").ListOption & {to?: string, team?: string}} Recipient
+ * @typedef {import("../ui/listbox.js").ListOption} ListOption
+ * @typedef {Omit<ListOption, "label"> & {label: string, to?: string, team?: string}} Recipient
  * @typedef {import("../net/protocol.js").Colleague} Colleague
  */
 
@@ -70,10 +71,12 @@ export function openAssignPanel({ anchor, api, team, directory, typed = "", subm
   };
   search.addEventListener("input", () => render());
   render();
+  let isPressed = false; // replacing a pressed row would lose the click
+  list.element.addEventListener("mousedown", () => (isPressed = true));
   Promise.all([api.workload(), team.reload(), directory?.reload()]).then(
     ([{ agents }]) => {
       workload = agents;
-      render(list.selected?.key);
+      if (!isPressed) render(list.selected?.key);
     },
     (error) => {
       // Assigning works without the counts.

@@ -1,0 +1,51 @@
+"""The panels for assigning and snoozing."""
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.pages.test_appearance import is_accessible
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+def test_snooze_then_assign_with_a_note(staff, windows):
+    windows.expect_outage()  # one request is refused
+    staff.hire("Joaquin")
+    staff.hire("Quinn")
+    customer = windows.peers.customer(staff.urls[0], "Odile", "Where is my label?")
+    desk = staff.desk(windows, staff.hire("Pavel"))
+    page, keys = desk.page, desk.page.keyboard
+    panel = page.get_by_role("dialog")
+    desk.select("Odile")
+    desk.sees("Where is my label?")
+
+    desk.act("Snooze")
+    expect(panel.get_by_label("Remind me to")).to_be_focused()
+    keys.type("ask the carrier")
+    keys.press("ArrowUp")
+    panel.get_by_label("Date and time").fill("2020-01-01T09:00")
+    keys.press("Enter")
+    expect(panel.get_by_role("alert")).to_contain_text("Choose a future time")
+    panel.get_by_role("option", name="In 2 hours").click()
+    desk.return_to("Odile")
+    expect(desk.log).to_contain_text("Pavel snoozed this conversation")
+    customer.say("Any news?")
+    expect(desk.person("Odile")).to_contain_text("Back: ask the carrier")
+
+    desk.act("Assign to…")
+    panel.get_by_role("combobox").fill("no such name")
+    expect(panel.get_by_role("button", name="Assign")).to_be_disabled()
+    keys.press("Escape")
+    expect(panel).to_have_count(0)
+
+    desk.act("Assign to…")
+    panel.get_by_role("combobox").fill("quin")
+    expect(panel.get_by_role("option", name="Joaquin")).to_be_visible()
+    expect(panel.get_by_role("option", selected=True)).to_contain_text("0 open, 0 waiting")
+    is_accessible(page)
+    keys.press("Tab")
+    keys.type("needs a refund")
+    keys.press("Enter")
+    expect(page.locator("#case-result")).to_contain_text("Odile to Quinn")
+    desk.return_to("Odile")
+    expect(desk.log).to_contain_text("needs a refund")
