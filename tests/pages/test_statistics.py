@@ -60,7 +60,7 @@ def test_rating_reaches_the_desk_and_the_statistics(windows: Windows, staff: Sta
     is_accessible(customer.page)
     customer.page.get_by_role("button", name="Good", exact=True).click()
     expect(line).to_have_value("quick & kind")
-    customer.say("thanks")
+    customer.say("and where are the pegs?")
     expect(line).to_be_hidden()
 
     page = numbers(petra)

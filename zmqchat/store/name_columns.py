@@ -55,6 +55,7 @@ COLUMNS_WITHOUT_NAMES = frozenset(
         CaseEntryTable.team,
         CaseEntryTable.reason,
         ConversationTable.labels,
+        ConversationTable.reminder,
         LabelTable.name,
         LabelTable.folded_name,
         TopicTable.team,

@@ -13,7 +13,9 @@ class NotificationTable(Table):
     """A notification for an agent, or for the team if ``agent`` is null."""
 
     id = peewee.BigAutoField()  # never reused
-    agent = peewee.ForeignKeyField(UserTable, UserTable.name, null=True, on_delete="CASCADE")
+    agent = peewee.ForeignKeyField(
+        UserTable, UserTable.name, null=True, index=False, on_delete="CASCADE"
+    )
     kind = peewee.CharField(16)  # a `NotificationKind`, which defines ``about`` and ``text``
     conversation = peewee.ForeignKeyField(ConversationTable, on_delete="CASCADE")
     about = peewee.BigIntegerField(null=True)
