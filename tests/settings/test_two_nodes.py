@@ -77,6 +77,15 @@ TEAM_SETTINGS = {
         "show_queue_position": True,
     },
     "read_log/-": {"enabled": True, "days": 7},
+    "channel/chat": {"name": "Support", "enabled": False, "teams": ["sales"]},
+    "desk/-": {
+        "ask_label": True,
+        "keep_done_on_thanks": False,
+        "auto_close.enabled": True,
+        "auto_close.remind_after_s": 600,
+        "auto_close.close_after_s": 300,
+        "auto_close.reminder": {"de": "Noch da?"},
+    },
     "alerts/-": {
         "assignee.push": False,
         "assignee.email": True,
@@ -222,6 +231,7 @@ async def test_team_settings_reach_the_other_node(tmp_path):
     async with two_nodes(tmp_path) as (first, second):
         for card, changes in TEAM_SETTINGS.items():
             await first.change(card, changes)
+        await first.secret("channel/chat", value="https://chat.invalid/hook")
         await first.change("webhook/crm", {"url": "https://crm.invalid", "teams": ["sales"]})
         await synchronized(first, second)
         settings = second.settings
@@ -230,4 +240,7 @@ async def test_team_settings_reach_the_other_node(tmp_path):
         assert settings.config.routing == Routing(**TEAM_SETTINGS["routing/-"])
         assert settings.config.read_log == ReadLog(**TEAM_SETTINGS["read_log/-"])
         assert get_card_values("alerts", settings.config.alerts) == TEAM_SETTINGS["alerts/-"]
+        assert get_card_values("desk", settings.config.desk) == TEAM_SETTINGS["desk/-"]
+        (channel,) = settings.config.channels
+        assert get_card_values("channel", channel) == TEAM_SETTINGS["channel/chat"]
         assert settings.webhooks["crm"].teams == ["sales"]
