@@ -138,7 +138,7 @@ async def test_teams_get_alerts_at_their_own_or_the_default_address(tmp_path, se
     assert [one["To"].addresses[0].username for one in server.mails] == ["sales", "all", "all"]
     first = server.mails[0]
     assert (first["Subject"], first["List-Unsubscribe"]) == ("Zoé 正在等待", None)
-    assert f"{URL}/settings/alerts" in text_of(first)
+    assert f"提醒设置（仅限管理员）: {URL}/settings/alerts" in text_of(first)
 
 
 async def test_an_agent_gets_an_alert_and_unsubscribes(tmp_path, server, mail):

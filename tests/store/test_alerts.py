@@ -92,6 +92,38 @@ async def test_agents_who_are_off_duty_are_skipped(db):
         assert await shop.after(60) == {"push anna": "zoe"}
 
 
+async def test_push_after_a_pause_covers_all_waiting_customers(db):
+    async with alert_shop(db) as shop:
+        await shop.write("earlier")
+        await shop.after(1)
+        await shop.after(120)
+        await shop.store.write(alert_preferences.update, "anna", paused_until=shop.now_ms + 200_000)
+        await shop.write("later")
+        assert await shop.after(100) == to_agents("push", "later", ["ben", "cleo"])
+        assert await shop.after(100) == {"push anna": "summary 2"}
+
+
+async def test_morning_email_is_exempt_from_the_mail_interval(db):
+    hours = {"time_zone": "UTC", "sat": "0:00-0:12, 0:14-9:00"}
+    async with alert_shop(db, support={"hours": hours}) as shop:
+        await shop.write("early")
+        await shop.after(1)
+        assert {"mail anna", "mail team"} <= set(await shop.after(600))
+        await shop.write("early", agent="anna")
+        shop.now_ms += 180_000
+        await shop.write("zoe")
+        assert await shop.after(58) == {}
+        mails = to_agents("mail", "morning 1") | {"mail team": "morning 1"}
+        assert await shop.after(1) == to_agents("push", "zoe") | mails
+        assert not any(to.startswith("mail") for to in await shop.after(1000))
+
+
+async def test_desk_account_is_alerted_without_a_password(db):
+    async with alert_shop(db, support={"account": "anna"}) as shop:
+        await shop.write("zoe")
+        assert await shop.after(1) == to_agents("push", "zoe")
+
+
 async def test_alerts_stay_within_their_team(db):
     sections = {
         "teams": [{"id": "a", "name": "A", "email": "a@shop.example"}, {"id": "b", "name": "B"}],

@@ -151,11 +151,9 @@ def _audience(
 def _mail(
     destination: Destination, cases: Sequence[UnattendedCase], last: LastAlert, now_ms: int
 ) -> Notification | None:
-    if now_ms < last.at_ms + MAIL_INTERVAL_MS:
-        return None
     if any(case.steps.get(EscalationStep.MORNING, 0) > last.at_ms for case in cases):
         return _list(destination, cases, NotificationKind.MORNING)
-    if all(_was_reported(case, last) for case in cases):
+    if now_ms < last.at_ms + MAIL_INTERVAL_MS or all(_was_reported(case, last) for case in cases):
         return None
     return _single(destination, cases[0]) if len(cases) == 1 else _list(destination, cases)
 
@@ -176,7 +174,11 @@ def _instant(
     interval_ms = REPLACE_INTERVAL_MS if replaces else FLOOD_WINDOW_MS
     if (is_outstanding or not is_single) and now_ms < last.at_ms + interval_ms:
         return None
-    return _single(destination, news[0]) if is_single else _list(destination, cases)
+    # An agent who has missed a customer during a pause gets the whole list.
+    is_late = now_ms > min(news[0].steps.values()) + FLOOD_WINDOW_MS
+    if not is_single or (is_late and news[0].row not in reported and len(cases) > 1):
+        return _list(destination, cases)
+    return _single(destination, news[0])
 
 
 def _has_just_arrived(case: UnattendedCase, now_ms: int) -> bool:

@@ -55,11 +55,11 @@ def list_contacts(database: Database, config: Config, now_ms: int) -> list[Agent
     contacts = []
     for account in accounts.list_agents(database):
         user = account.name
-        is_unused_desk = user == config.support.account and account.password_hash is None
-        if is_unused_desk or account.role is Role.BOT:
+        ids = [device.id for device in subscribed if device.user == user]
+        is_in_use = account.password_hash or account.email or ids
+        if account.role is Role.BOT or (user == config.support.account and not is_in_use):
             continue
         own = preferences.get(user, alert_preferences.AlertPreferences())
-        ids = [device.id for device in subscribed if device.user == user]
         has_email = bool(config.mail.server and account.email and own.email)
         pause_end = own.pause_end(now_ms)
         contacts.append(AgentContact(user, account.display_name, pause_end, ids, has_email))

@@ -93,6 +93,7 @@ def describe_alert(
             if stop_token
             else f"{base_url}/settings/alerts",
             stop_token and f"{base_url}/api/mail/stop-alerts?token={stop_token}",
+            "mail.stop" if stop_token else "alert_mail.settings",
         ),
     )
 

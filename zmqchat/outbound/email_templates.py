@@ -64,6 +64,7 @@ class MailLinks(NamedTuple):
     open: str
     stop: str = ""  # a page that asks for confirmation
     one_click_stop: str = ""  # for mail clients, which send a POST
+    stop_label: str = "mail.stop"  # a catalogue key
 
 
 class MailQuote(NamedTuple):
@@ -175,7 +176,7 @@ def _render_text(content: MailContent, t: Translator) -> str:
         f"{content.button}: {content.links.open}\n{content.note}",
     ]
     if content.links.stop:
-        paragraphs.append(f"{t('mail.stop')}: {content.links.stop}")
+        paragraphs.append(f"{t(content.links.stop_label)}: {content.links.stop}")
     return "\n\n".join(paragraphs) + "\n"
 
 
@@ -195,7 +196,7 @@ def _render_html(content: MailContent, t: Translator, branding: Branding) -> str
         url=html.escape(links.open),
         button=_to_html(content.button),
         note=_to_html(content.note),
-        footer=f"<br>{_to_html(t('mail.stop'), links.stop)}" if links.stop else "",
+        footer=f"<br>{_to_html(t(links.stop_label), links.stop)}" if links.stop else "",
     )
 
 
