@@ -68,6 +68,15 @@ def replace_password(
         )
 
 
+def find_by_name_or_email(database: Database, text: str) -> AccountRecord | None:
+    """Find the account to sign in to. A name takes precedence, and an address must be unique."""
+    named = None if name_problem(text) else accounts.find_for_sign_in(database, text)
+    matches = find_for_reset(database, text)  # always, so that the time reveals nothing
+    if named is not None and named.password_hash is not None:
+        return named
+    return matches[0] if len(matches) == 1 else named
+
+
 def find_for_reset(database: Database, text: str) -> list[AccountRecord]:
     """Find the accounts that can get a reset link, by name or e-mail address as typed."""
     named = None if name_problem(text) else accounts.find_for_sign_in(database, text)

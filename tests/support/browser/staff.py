@@ -93,7 +93,7 @@ def staffed(folder: Path, *, nodes: int = 2) -> Iterator[Staff]:
 
 
 def fill_in(page: Page, name: str, password: str = PASSWORD) -> None:
-    page.get_by_label("Account", exact=True).fill(name)
+    page.get_by_label("Account or e-mail address", exact=True).fill(name)
     page.get_by_label("Password", exact=True).fill(password)
     page.keyboard.press("Enter")
 

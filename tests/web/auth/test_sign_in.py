@@ -1,16 +1,19 @@
-"""Case and Unicode normalisation of sign-in names."""
+"""Sign-in names: case, Unicode normalisation and e-mail addresses."""
 
 from __future__ import annotations
 
 import unicodedata
 from pathlib import Path
 
+import pytest
+
 from tests.support.accounts import PASSWORD, ask, data_of, error_of, sign_in
 from tests.web.auth.test_rights import world
 from zmqchat.protocol.client_events import Role
-from zmqchat.store import accounts
+from zmqchat.store import accounts, profiles
 from zmqchat.store.models import UserTable
 from zmqchat.store.transactions import open_database
+from zmqchat.web.limits import failed_sign_ins
 
 
 async def test_sign_in_name_is_case_insensitive(tmp_path: Path) -> None:
@@ -55,3 +58,26 @@ async def test_names_are_stored_in_one_form(tmp_path: Path) -> None:
         reply = {"name": pasted, "en": "Hello", "zh": ""}
         saved = await ask(f"{here.url}/api/replies", root, reply, **headers)
         assert data_of(saved)["name"] == "Zoë Müller"
+
+
+async def test_sign_in_by_email_address(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    for name, value in {"ACCOUNT_THRESHOLD": 2, "INITIAL_DELAY_S": 900, "MAX_DELAY_S": 900}.items():
+        monkeypatch.setattr(failed_sign_ins, name, value)
+    async with world(tmp_path) as here:
+
+        async def is_rejected(name: str, password: str = PASSWORD) -> bool:
+            answer = await ask(f"{here.url}/api/sign-in", body={"name": name, "password": password})
+            return error_of(answer) == (401, "sign_in_failed")
+
+        with open_database(here.database) as transactions:
+            for name in ("anna", "root"):
+                profiles.update(transactions, name, by=name, email="all@shop.example")
+            assert await is_rejected("all@shop.example")
+            profiles.update(transactions, "anna", by="anna", email="a@shop.example")
+            accounts.save_customer(transactions, "A@shop.example", "A site user")
+        assert (await sign_in(here.url, " A@shop.example")).user == "anna"
+        for _ in range(2):
+            assert await is_rejected("anna", "a guess or two")
+        # The address gives no further guesses, and looks like an unknown one.
+        assert await is_rejected("a@shop.example")
+        assert await is_rejected("unknown@shop.example")

@@ -78,26 +78,35 @@ class SignIns:
     # Accounts.
 
     async def by_password(self, name: str, password: str, request: HTTPServerRequest) -> Identity:
-        account = await self.check_credentials(name, password, request)
+        """Sign in with an account name or an e-mail address."""
+        name = normalize_name(name)
+        found = await self._store.read(profiles.find_by_name_or_email, name)
+        account = await self._verify(name, found, password, request)
         return self._complete_sign_in(account, "sign_in", request)
 
     async def check_credentials(
         self, name: str, password: str, request: HTTPServerRequest
     ) -> AccountRecord:
+        """Check the password of a signed-in account, or raise `Refused`."""
+        account = await self._store.read(accounts.find, name)
+        return await self._verify(name, account, password, request)
+
+    async def _verify(
+        self, name: str, account: AccountRecord | None, password: str, request: HTTPServerRequest
+    ) -> AccountRecord:
         """Check a password; raise `Refused` without revealing whether the account exists."""
-        name = normalize_name(name)
         account_key = None if name_problem(name) else name_key(name)[:MAX_NAME_CHARS]
-        account = None
-        if account_key is not None:
-            account = await self._store.read(accounts.find_for_sign_in, name)
         device = self.authenticator.known_device(request, account)
+        owner = account.name if account and device is None else None
         self._limiter.sign_ins.check(account_key, request, device)
         async with self._hashing_slot(device):
             # Parallel attempts may have failed while this one was waiting.
             self._limiter.sign_ins.check(account_key, request, device)
-            if not await self._matches(account, password) or account is None:
-                self._limiter.sign_ins.record_failure(account_key, request, device)
-                self._audit_failure(request, name, "a wrong name or password")
+            is_delayed = self._limiter.sign_ins.is_owner_delayed(owner)
+            if not await self._matches(account, password) or account is None or is_delayed:
+                self._limiter.sign_ins.record_failure(account_key, request, device, owner)
+                user = account.name if account else name
+                self._audit_failure(request, user, "a wrong name or password")
                 raise Refused(ErrorCode.SIGN_IN_FAILED, "wrong name or password")
         return account
 

@@ -9,6 +9,8 @@
 - A successful sign-in does not reset the count, or an attacker with one account could guess other
   passwords indefinitely. Instead it registers a new device with no failures.
 - Unknown account names are throttled too, so that attackers cannot find out which accounts exist.
+- Failures with a name and with an e-mail address also add up for their owner. That delay is
+  reported as a wrong password, or it would reveal that the two belong to the same account.
 
 The most recent `MAX_KEYS` accounts, addresses and devices are tracked. Throttled entries are stored
 separately, so that a flood of made-up names cannot evict them.
@@ -34,6 +36,7 @@ class FailedSignIns:
 
     def __init__(self) -> None:
         self._accounts = _Failures(ACCOUNT_THRESHOLD)
+        self._owners = _Failures(ACCOUNT_THRESHOLD)
         self._addresses = _Failures(ADDRESS_THRESHOLD)
         self._devices = _Failures(ACCOUNT_THRESHOLD)
 
@@ -43,7 +46,14 @@ class FailedSignIns:
             return self._devices.wait_s(device, now)
         return max(self._accounts.wait_s(account, now), self._addresses.wait_s(address, now))
 
-    def failed(self, account: str, address: str, device: str | None, now: float) -> None:
+    def owner_wait_s(self, owner: str, now: float) -> float:
+        return self._owners.wait_s(owner, now)
+
+    def failed(
+        self, account: str, address: str, device: str | None, now: float, owner: str | None = None
+    ) -> None:
+        if owner is not None:
+            self._owners.add(owner, now)
         if device is not None:
             self._devices.add(device, now)
         else:

@@ -36,10 +36,20 @@ class SignInLimiter:
             text = f"too many failed sign-ins; try again in {wait_s:.0f} s"
             raise Limited(ErrorCode.RATE_LIMITED, text, wait_s)
 
+    def is_owner_delayed(self, owner: str | None) -> bool:
+        """Whether an account is throttled, counting its name and e-mail address together."""
+        now = self._context.now()
+        return owner is not None and self._failed_sign_ins.owner_wait_s(owner, now) > 0
+
     def record_failure(
-        self, account: str | None, request: HTTPServerRequest, device: str | None = None
+        self,
+        account: str | None,
+        request: HTTPServerRequest,
+        device: str | None = None,
+        owner: str | None = None,
     ) -> None:
-        self._failed_sign_ins.failed(*self._keys(account, request, device), self._context.now())
+        keys = self._keys(account, request, device)
+        self._failed_sign_ins.failed(*keys, self._context.now(), owner)
 
     def check_reset_request(self, request: HTTPServerRequest) -> None:
         """Count a reset request against the client address. Raises `Limited` if over the limit."""

@@ -4,6 +4,7 @@ export const phrases = Object.freeze({
   "sign_in.title": "Sign in",
   "sign_in.intro": "For the support team.",
   "sign_in.account": "Account",
+  "sign_in.name": "Account or e-mail address",
   "sign_in.password": "Password",
   "sign_in.used_link": "This link was used already, or is too old. Sign in with your password, or ask your administrator for a new link.",
 

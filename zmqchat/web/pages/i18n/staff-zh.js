@@ -8,6 +8,7 @@ export const phrases = Object.freeze({
   "sign_in.title": "登录",
   "sign_in.intro": "供客服人员使用。",
   "sign_in.account": "账号",
+  "sign_in.name": "账号或邮箱",
   "sign_in.password": "密码",
   "sign_in.used_link": "此链接已使用过或已过期。请用密码登录，或向管理员索取新链接。",
 
