@@ -66,9 +66,16 @@ export const phrases = Object.freeze({
   "invalid.duplicate": "This has already been added.",
   "invalid.too_long": "This is too long. Please shorten it.",
   "invalid.https_required": "The address must start with https://.",
+  "invalid.https_required.secret":
+    "The address must start with https://. A server in your own network must be added under channels in nodes.yaml, with internal: true.",
   "invalid.internal_address":
-    "This address is in a private network. Ask the person who installed the chat to allow it (in nodes.yaml).",
-  "invalid.not_public": "Nothing was sent: the address is in a private network.",
+    "This address is in a private network. Ask the person who installed the chat to add it under webhooks in nodes.yaml, with internal: true.",
+  "invalid.internal_address.secret":
+    "This address is in a private network. Ask the person who installed the chat to add it under channels in nodes.yaml, with internal: true.",
+  "invalid.internal_address.server":
+    "This address is in a private network. Ask the person who installed the chat to set mail.internal to true in nodes.yaml.",
+  "invalid.not_public":
+    "Nothing was sent: the address is in a private network. To allow it, set internal: true for this mail server, channel or webhook in nodes.yaml (for devices, alerts.internal_push).",
   "invalid.encryption_required": "This server needs encryption. Choose STARTTLS or SSL/TLS.",
   "invalid.secret_required": "While only signed-in customers can chat, a website must have a key.",
   "invalid.in_use":
@@ -240,7 +247,10 @@ export const phrases = Object.freeze({
   "alerts.delay": "When to alert: {recipients}",
   "alerts.assignee": "The assigned agent, or everyone on duty",
   "alerts.on_duty": "Everyone on duty",
+  "alerts.on_duty_hint": "Each agent who hasn't paused their alerts, during opening hours.",
   "alerts.team": "The whole team",
+  "alerts.team_hint":
+    "A shared mailbox and your channels, no matter who is on duty. A channel is a group chat in an app such as Slack or Teams.",
   "alerts.push": "Phone and computer",
   "alerts.team_email": "Team e-mail address",
   "alerts.team_email_hint":
@@ -250,6 +260,8 @@ export const phrases = Object.freeze({
   "alerts.end":
     "Alerts stop as soon as someone replies, takes the conversation or marks it as done.",
   "alerts.rule": "Alerts start only if no one who could answer is looking at the inbox.",
+  "alerts.mail_limit":
+    "Each recipient gets at most one e-mail in 15 minutes, listing everyone who is waiting. The morning e-mail is never delayed.",
   "alerts.no_mail": "No e-mails are sent until a mail server is set up.",
   "alerts.closed": "While you're closed",
   "alerts.morning": "One e-mail in the morning, with everything that came in",
@@ -265,7 +277,7 @@ export const phrases = Object.freeze({
   "alerts.private_body": "Open the desk to answer.",
   "alerts.content": "Show the customer's name and first words",
   "alerts.content_hint":
-    "They pass through the browser's push service, encrypted. The words also appear in e-mails and channels.",
+    "They travel encrypted through the push service: the server of Apple, Google or another browser maker that delivers notifications. E-mails and channels always show the name, and the words only if this is on.",
 
   "duty.on": { one: "{names} is on duty.", other: "{names} are on duty." },
   "duty.none": "No one is on duty.",
@@ -292,7 +304,9 @@ export const phrases = Object.freeze({
   "devices.remove": "Sign out device",
   "devices.remove_question": "Sign out {name}? It will no longer get alerts.",
   "devices.add_phone":
-    "To add a phone, sign in on it at the chat's public HTTPS address and turn alerts on. On an iPhone, add the inbox to the Home Screen first.",
+    "To add a phone, open {address} on it, sign in as {user} or with your profile's e-mail address, and turn alerts on. On an iPhone, add the inbox to the Home Screen first.",
+  "devices.needs_password": "Set a password in your profile first: you need it on the phone.",
+  "devices.public_address": "/desk at the chat's public HTTPS address",
   "devices.needs_https":
     "Alerts on this device need an HTTPS address. Ask your server's operator to set one up.",
   "devices.needs_install":
@@ -361,11 +375,11 @@ export const phrases = Object.freeze({
   "channels.name_example": "#shop on Slack",
   "channels.url": "Webhook address",
   "channels.url_hint":
-    "Create an incoming webhook in Slack, Microsoft Teams, Discord, Mattermost, Rocket.Chat, Feishu, DingTalk or WeCom, and paste its address here.",
+    "An incoming webhook is a secret address that lets other apps post to a group chat. Create one in the settings of Slack, Microsoft Teams, Discord, Mattermost, Rocket.Chat, Feishu, DingTalk or WeCom, and paste it here.",
   "channels.url_stored": "Saved. Leave empty to keep it.",
   "channels.secret": "Signing secret (optional)",
   "channels.secret_hint":
-    "Only for Feishu and DingTalk. Always enter it together with the address.",
+    "A code from the bot's security settings in Feishu or DingTalk, which proves that messages come from you. Always enter it together with the address. For other apps, leave it empty.",
   "channels.teams_hint": "If none is ticked, this channel receives all alerts.",
   "channels.save": "Save",
   "channels.test": "Save and test",

@@ -68,8 +68,14 @@ export const phrases = Object.freeze({
   "invalid.duplicate": "已添加过此项。",
   "invalid.too_long": "内容过长，请缩短。",
   "invalid.https_required": "地址必须以 https:// 开头。",
-  "invalid.internal_address": "此地址属于内部网络，请联系安装聊天服务的人员在 nodes.yaml 中允许。",
-  "invalid.not_public": "未发送：此地址属于内部网络。",
+  "invalid.https_required.secret":
+    "地址必须以 https:// 开头。内部网络中的服务器须添加到 nodes.yaml 的 channels 中，并设置 internal: true。",
+  "invalid.internal_address": "此地址属于内部网络，请联系安装人员将其添加到 nodes.yaml 的 webhooks 中，并设置 internal: true。",
+  "invalid.internal_address.secret":
+    "此地址属于内部网络，请联系安装人员将其添加到 nodes.yaml 的 channels 中，并设置 internal: true。",
+  "invalid.internal_address.server": "此地址属于内部网络，请联系安装人员在 nodes.yaml 中将 mail.internal 设为 true。",
+  "invalid.not_public":
+    "未发送：此地址属于内部网络。如需允许，请在 nodes.yaml 中为此邮件服务器、群聊或 Webhook 设置 internal: true（设备则为 alerts.internal_push）。",
   "invalid.encryption_required": "此服务器需要加密，请选择 STARTTLS 或 SSL/TLS。",
   "invalid.secret_required": "仅允许已登录客户聊天时，必须有网站已创建密钥。",
   "invalid.in_use": "此网站已有客户，无法删除。可以改为清空其地址。",
@@ -227,7 +233,9 @@ export const phrases = Object.freeze({
   "alerts.delay": "提醒时间：{recipients}",
   "alerts.assignee": "负责的客服，或所有值班客服",
   "alerts.on_duty": "所有值班客服",
+  "alerts.on_duty_hint": "营业时间内未暂停提醒的每位客服。",
   "alerts.team": "整个团队",
+  "alerts.team_hint": "无论谁在值班，都发送到公共邮箱和飞书、钉钉等应用中的群聊。",
   "alerts.push": "手机和电脑",
   "alerts.team_email": "团队邮箱",
   "alerts.team_email_hint": "此团队客户的提醒将发到这里，而不是“提醒”页面中的邮箱。",
@@ -235,6 +243,7 @@ export const phrases = Object.freeze({
   "alerts.answered": "已回复",
   "alerts.end": "一旦有人回复、接手或将对话标记为完成，提醒即停止。",
   "alerts.rule": "仅当能回复的客服都没有在查看收件箱时，才会开始提醒。",
+  "alerts.mail_limit": "每位收件人每 15 分钟最多收到一封邮件，其中列出所有等待的客户。早上的汇总邮件不受此限制。",
   "alerts.no_mail": "设置邮件服务器后才会发送邮件。",
   "alerts.closed": "非营业时间",
   "alerts.morning": "早上用一封邮件汇总收到的咨询",
@@ -248,7 +257,8 @@ export const phrases = Object.freeze({
   "alerts.private_title": "有客户正在等待",
   "alerts.private_body": "请打开工作台回复。",
   "alerts.content": "显示客户姓名和消息开头",
-  "alerts.content_hint": "这些内容会加密后经过浏览器的推送服务。消息开头也会出现在邮件和群聊中。",
+  "alerts.content_hint":
+    "这些内容会加密后经过推送服务，即 Apple、Google 等浏览器厂商用来发送通知的服务器。邮件和群聊始终显示姓名，仅在开启此项时显示消息开头。",
 
   "duty.on": "{names}正在值班。",
   "duty.none": "目前无人值班。",
@@ -273,7 +283,9 @@ export const phrases = Object.freeze({
   "devices.test_failed": "测试未送达：{reason}",
   "devices.remove": "退出该设备",
   "devices.remove_question": "要退出 {name} 吗？该设备将不再收到提醒。",
-  "devices.add_phone": "要添加手机，请在手机上通过公开的 HTTPS 地址登录并开启提醒。iPhone 需先将收件箱添加到主屏幕。",
+  "devices.add_phone": "要添加手机，请在手机上打开 {address}，用账号 {user} 或个人资料中的邮箱登录，并开启提醒。iPhone 需先将收件箱添加到主屏幕。",
+  "devices.needs_password": "请先在个人资料中设置密码，在手机上登录时需要用到。",
+  "devices.public_address": "聊天服务公开 HTTPS 地址下的 /desk",
   "devices.needs_https": "此设备需要通过 HTTPS 地址访问才能接收提醒。请联系服务器管理员。",
   "devices.needs_install":
     "在 iPhone 或 iPad 上，请打开收件箱，轻点“共享”和“添加到主屏幕”，再在该应用中开启提醒（需要 iOS 16.4 或更高版本）。",
@@ -336,10 +348,10 @@ export const phrases = Object.freeze({
   "channels.name_example": "飞书客服群",
   "channels.url": "Webhook 地址",
   "channels.url_hint":
-    "在飞书、钉钉、企业微信、Slack、Microsoft Teams、Discord、Mattermost 或 Rocket.Chat 中添加群机器人，并将其 Webhook 地址粘贴到这里。",
+    "Webhook 地址是供其他应用向群聊发消息的保密地址。在飞书、钉钉、企业微信、Slack、Microsoft Teams、Discord、Mattermost 或 Rocket.Chat 中添加群机器人，并将其地址粘贴到这里。",
   "channels.url_stored": "已保存，留空则不修改。",
   "channels.secret": "签名密钥（可选）",
-  "channels.secret_hint": "仅用于飞书和钉钉，须与地址一起填写。",
+  "channels.secret_hint": "飞书或钉钉机器人安全设置中的密钥，用于证明消息由您发出，须与地址一起填写。其他应用请留空。",
   "channels.teams_hint": "如果都不勾选，此群聊会收到所有提醒。",
   "channels.save": "保存",
   "channels.test": "保存并测试",

@@ -39,10 +39,10 @@ export class PreferencesCard {
     this.#load();
   }
 
-  /** Explain why e-mails would not arrive. */
+  /** Explain how often e-mails arrive, or why they would not. */
   async checkMail() {
     const [{ email }, { hasMailServer }] = await Promise.all([fetchProfile(), request(PATH)]);
-    const note = email ? "" : link(t("my_alerts.no_address"), "/profile");
+    const note = email ? t("alerts.mail_limit") : link(t("my_alerts.no_address"), "/profile");
     this.#mailNote.replaceChildren(hasMailServer ? note : t("alerts.no_mail"));
   }
 

@@ -26,8 +26,8 @@ export function stepsCard(alerts) {
     [make("b", "", t("alerts.answered")), make("div", "", hint(t("alerts.end")))],
   ];
   const list = make("ol", "alert-steps", ...steps.map((parts) => make("li", "", ...parts)));
-  const notes = canSendMail() ? [] : [hint(link(t("alerts.no_mail"), "/settings/mail"))];
-  return formCard(t("alerts.steps"), list, hint(t("alerts.rule")), ...notes);
+  const mail = canSendMail() ? t("alerts.mail_limit") : link(t("alerts.no_mail"), "/settings/mail");
+  return formCard(t("alerts.steps"), list, hint(t("alerts.rule")), hint(mail));
 }
 
 /**
@@ -52,7 +52,8 @@ function agentStep(alerts, step, recipients) {
     unlabelledField(alerts, `${step}.push`, recipients, chipControl("phone", t("alerts.push"))),
     unlabelledField(alerts, `${step}.email`, recipients, chipControl("mail", t("pages.mail"))),
   ];
-  return make("div", "", make("h3", "", recipients), make("div", "chips", ...chips));
+  const help = step === "on_duty" ? hint(t("alerts.on_duty_hint")) : "";
+  return make("div", "", make("h3", "", recipients), help, make("div", "chips", ...chips));
 }
 
 /**
@@ -63,7 +64,8 @@ function teamStep(alerts, recipients) {
   const address = textControl({ ...NO_AUTOCORRECT, inputMode: "email" });
   const help = getCards("team").length > 0 ? link(t("alerts.per_team"), "/settings/teams") : "";
   const field = settingField(alerts, "team.email", t("alerts.team_email"), address, { help });
-  return make("div", "", make("h3", "", recipients), field, make("div", "chips", channelChips()));
+  const channels = make("div", "chips", channelChips());
+  return make("div", "", make("h3", "", recipients), hint(t("alerts.team_hint")), field, channels);
 }
 
 /**

@@ -10,7 +10,16 @@
  * @property {number} usedAt milliseconds since 1970
  */
 
-import { button, ensureId, formCard, hint, iconButton, liveRegion, row } from "../forms/parts.js";
+import {
+  button,
+  ensureId,
+  formCard,
+  hint,
+  iconButton,
+  link,
+  liveRegion,
+  row,
+} from "../forms/parts.js";
 import { disable, enable, state } from "../net/push.js";
 import { confirmDialog } from "../ui/confirm.js";
 import { icon, make, setText } from "../ui/dom.js";
@@ -53,7 +62,7 @@ export class DevicesCard {
       setText(this.#obstacle, obstacle ? t(obstacle) : "");
       rows.show(devices);
     });
-    const help = account.auditor ? [] : [this.#obstacle, hint(t("devices.add_phone"))];
+    const help = account.auditor ? [] : [this.#obstacle, phoneHint()];
     this.element = formCard(t("devices.title"), this.#list, this.#result, this.#problem, ...help);
   }
 
@@ -126,4 +135,11 @@ export class DevicesCard {
 /** @param {Device} device */
 function deviceName({ label }) {
   return label || t("devices.unknown");
+}
+
+function phoneHint() {
+  const address =
+    location.protocol === "https:" ? `${location.origin}/desk` : t("devices.public_address");
+  const password = account.hasPassword ? "" : link(t("devices.needs_password"), "/profile");
+  return hint(t("devices.add_phone", { address, user: account.user }), " ", password);
 }
