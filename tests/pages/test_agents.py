@@ -229,13 +229,11 @@ def test_signing_out_where_no_node_can_be_reached(shift: Shift) -> None:
 
 @pytest.mark.parametrize("learns_it_by", ["a close", "a refusal"])
 def test_signed_out_elsewhere(shift: Shift, staff: Staff, learns_it_by: str) -> None:
-    """A page whose sign-in ended says so, and links to the sign-in page."""
+    """A page whose sign-in ended stops showing customers."""
     desk = shift.open()
     staff.set_password(shift.agent, "another good password")
     if learns_it_by == "a refusal":
         shift.traffic.wires[0].close()
-    expect(desk.status).to_have_text("Disconnected: signed out")
-    desk.page.get_by_role("button", name="Sign in").click()
     desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
 
 

@@ -15,6 +15,13 @@ SET_VISIBILITY = """(value) => {
     Object.defineProperty(document, "visibilityState", { value, configurable: true });
     document.dispatchEvent(new Event("visibilitychange"));
 }"""
+RECORD_TEXTS = """
+    window.texts = new Set();
+    new MutationObserver(() => {
+        const elements = document.querySelectorAll("#selected, #waiting-panel .empty");
+        for (const { textContent } of elements) texts.add(textContent);
+    }).observe(document, { childList: true, subtree: true });
+"""
 
 
 def test_looking_and_away_follow_the_device_in_use(windows, staff):
@@ -51,3 +58,20 @@ def test_looking_and_away_follow_the_device_in_use(windows, staff):
     expect(away).to_have_text("Away")
     computer.page.keyboard.press("Shift")
     wait_until_looking(name)
+
+
+def test_reloaded_desk_shows_the_pause_and_no_premature_state(windows, staff):
+    windows.peers.customer(staff.urls[0], "Emma", "Hello?")
+    desk = staff.desk(windows, staff.hire("Ben"))
+    page, strip = desk.page, desk.page.get_by_text("Your alerts are paused until")
+    desk.select("Emma")
+    page.locator("#away").click()
+    page.get_by_role("option", name="Pause alerts for 1 hour").click()
+    expect(strip).to_be_visible()
+    page.add_init_script(RECORD_TEXTS)
+    page.reload()
+    expect(desk.selected).to_have_text("Emma")
+    expect(strip).to_be_visible()
+    assert [text for text in page.evaluate("[...texts]") if text.startswith(("v-", "Nobody"))] == []
+    page.get_by_role("button", name="Resume alerts").click()
+    expect(strip).to_be_hidden()

@@ -114,6 +114,16 @@ export function watchSignOut({ user }, session) {
   });
 }
 
+/** Leave the page if the sign-in has ended, so that it shows no customer data. Drafts remain. */
+export async function leaveIfSignedOut() {
+  try {
+    await currentAccount(); // with a valid cookie, the sign-in page would redirect straight back
+  } catch (error) {
+    if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
+    goToSignIn();
+  }
+}
+
 /**
  * Clear local data and leave the page, because the account was disabled.
  * @param {string} user

@@ -1,7 +1,7 @@
 /** Creates the desk's components and connects them to each other. */
 
 import { goToSignIn } from "../net/account.js";
-import { onDisabled, requireSignIn } from "./agent.js";
+import { leaveIfSignedOut, onDisabled, requireSignIn } from "./agent.js";
 import { AwayStatus } from "./away.js";
 import { ChangeSync } from "./changes.js";
 import { Checklist } from "./checklist.js";
@@ -161,8 +161,10 @@ const session = startSession(account?.user ?? desk, {
     changes.disconnected();
     away?.disconnected();
   },
-  onEnded: (closeKind) => {
-    if (account && closeKind === "banned") onDisabled(account.user);
+  onEnded: (closeKind, cause) => {
+    if (!account || cause === "signed_out") return; // the sign-out button leaves the page itself
+    if (closeKind === "banned") onDisabled(account.user);
+    if (closeKind === "signed-out" || closeKind === "unknown") leaveIfSignedOut();
   },
   onSignIn: account ? () => goToSignIn() : undefined,
 });

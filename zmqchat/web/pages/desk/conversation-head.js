@@ -25,11 +25,12 @@ watchPhoneLayout((isPhone) => {
 /**
  * @param {string | null} name the open conversation
  * @param {Case | null} caseState
+ * @param {boolean} isLoading whether the display name has yet to arrive
  */
-export function showConversationHead(name, caseState) {
+export function showConversationHead(name, caseState, isLoading) {
   const displayName = name === null ? t("desk.nobody") : names.get(name);
   const texts = {
-    selected: displayName,
+    selected: isLoading ? "…" : displayName,
     "selected-account": name && lists.hasDuplicateName(name) && displayName !== name && name,
     "customer-presence": name && presenceText(presence.people.get(name) ?? "offline"),
     "case-timing": caseState && timingText(caseState),

@@ -9,6 +9,7 @@ import { byId } from "../ui/dom.js";
 import { findWorker, ignoreBrowserRefusal, startWorker } from "../ui/service-worker.js";
 import { Switch } from "../ui/switches.js";
 import { showError, showToast } from "../ui/toasts.js";
+import { activatePause } from "./alert-pause.js";
 import { saveOfflinePage } from "./offline-page.js";
 
 /** @type {Partial<Record<string, import("../i18n.js").Key>>} by push state */
@@ -20,6 +21,7 @@ const OFFERS = {
 
 const installed = matchMedia("(display-mode:standalone)");
 const offer = byId("push-offer", HTMLElement);
+const activeNote = byId("push-active", HTMLElement);
 const enableButton = byId("push-offer-enable", HTMLButtonElement);
 
 /** @param {import("../net/protocol.js").Account | null} account null in open mode */
@@ -32,6 +34,7 @@ export function activateDevice(account) {
       const device = { installed: installed.matches, language: currentLanguage() };
       await postSignedIn("/api/me/device", device);
       const state = await refresh();
+      activeNote.hidden = state !== "on";
       if (!account.auditor && (wantsOffer.isOn || state === "failed")) showOffer(state);
     } catch (error) {
       // The next start tries again.
@@ -46,6 +49,7 @@ export function activateDevice(account) {
   watchLanguage(update);
   installed.addEventListener("change", update); // installing moves this page to the app's window
   update();
+  if (account && !account.auditor) activatePause();
 }
 
 /** @param {string} state */
@@ -59,6 +63,7 @@ function showOffer(state) {
 async function turnOnPush() {
   try {
     const state = await enable();
+    activeNote.hidden = state !== "on";
     await prepareOffline();
     showOffer(state);
     if (state === "on") showToast(t("push_offer.on"), "good");

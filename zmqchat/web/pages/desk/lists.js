@@ -86,9 +86,9 @@ export class Lists {
 
   /**
    * @param {string | null} selected
-   * @param {boolean} hasMore whether older conversations remain to be loaded
+   * @param {import("./inbox.js").Inbox} inbox
    */
-  show(selected, hasMore) {
+  show(selected, inbox) {
     const { roster, presence } = this.#sources;
     const { people, isLoaded } = presence;
     this.#selected = selected;
@@ -107,10 +107,10 @@ export class Lists {
       const shown = unfiltered[list].filter((name) => this.#filter?.(this.#getCase(name)) ?? true);
       this.#accounts[list] = shown;
       if (list === this.#currentList) this.#overdue = findOverdue(shown, this.#getCase, Date.now());
-      const more = hasMore && list === "all";
+      const more = inbox.isLoaded && inbox.hasMore && list === "all";
       const emptyText = unfiltered[list].length > 0 ? t("people.none_match") : empty[list];
       const below = list === "waiting" ? othersText : "";
-      const footer = shown.length > 0 ? below : emptyText;
+      const footer = shown.length > 0 || !inbox.isLoaded ? below : emptyText;
       this.#lists[list].show(shown, { selected, footer, hasMore: more });
       setText(byId(`${list}-count`, HTMLElement), `${shown.length}${more ? "+" : ""}`);
     }

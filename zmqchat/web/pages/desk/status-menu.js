@@ -1,9 +1,12 @@
-/** The menu in which agents set themselves available or away. */
+/** The menu in which agents set themselves available or away, and pause their alerts. */
 
 import { make } from "../ui/dom.js";
 import { Listbox } from "../ui/listbox.js";
 import { Popover } from "../ui/popover.js";
 import { t } from "../i18n.js";
+import { isPaused, setPause } from "./alert-pause.js";
+
+const PAUSE_MS = 3600_000;
 
 /**
  * @param {HTMLElement} anchor
@@ -17,12 +20,19 @@ export function openStatusMenu(anchor, isAway, onChoose) {
     label: title,
     onPick: ({ key }) => {
       popover.close();
-      onChoose(key === "away");
+      if (key === "pause") setPause(Date.now() + PAUSE_MS);
+      else if (key === "resume") setPause(null);
+      else if (key === "more") location.assign("/profile");
+      else onChoose(key === "away");
     },
   });
   const options = [
     { key: "available", label: t("away.is_not"), icon: make("span", "agent-status") },
     { key: "away", label: t("away.is"), icon: make("span", "agent-status away") },
+    isPaused()
+      ? { key: "resume", label: t("pause.resume") }
+      : { key: "pause", label: t("pause.hour") },
+    { key: "more", label: t("pause.more") },
   ];
   list.show(options, isAway ? "away" : "available");
   const content = [list.element, make("p", "status-hint", t("away.hint"))];

@@ -4,7 +4,7 @@ import { watchTime } from "./relative-time.js";
 import { closeHandledNotifications } from "./handled-notifications.js";
 import { byId, setText } from "../ui/dom.js";
 import { showEmptyPane } from "./empty-pane.js";
-import { names } from "../chat/session.js";
+import { accounts, names } from "../chat/session.js";
 import { showConversationHead } from "./conversation-head.js";
 import { t, watchLanguage } from "../i18n.js";
 import {
@@ -34,7 +34,7 @@ export function startRendering() {
 }
 
 function renderNow() {
-  lists.show(chat.name, inbox.hasMore);
+  lists.show(chat.name, inbox);
   byId("all-panel", HTMLElement).setAttribute("aria-busy", String(!inbox.isLoaded));
   showSelected(chat.name);
   const { isLoaded, people } = presence;
@@ -55,8 +55,9 @@ function renderNow() {
 function showSelected(name) {
   const summary = roster.summary(name ?? "");
   const caseState = name === null ? null : (summary.case ?? entries.case);
-  showConversationHead(name, caseState);
-  customer.show(name);
-  if (name === null) return;
+  const isLoading = accounts && name !== null && !names.has(name) && !inbox.isLoaded;
+  showConversationHead(name, caseState, isLoading);
+  customer.show(isLoading ? null : name);
+  if (name === null || isLoading) return;
   details.show(names.get(name), presence.people.has(name));
 }

@@ -117,6 +117,8 @@ export const phrases = Object.freeze({
   "push_offer.enable": "Turn on alerts",
   "push_offer.hide": "No, thanks",
   "push_offer.on": "Alerts are on for this device.",
+  "push_offer.active":
+    "Alerts about waiting customers are on for this device. Desktop notifications add every new message while the inbox is open.",
 
   "offline.title": "No connection",
   "offline.text": "Your inbox opens as soon as the server can be reached again.",
@@ -359,6 +361,10 @@ export const phrases = Object.freeze({
   "away.left": "You are away. Colleagues will soon see your customers.",
   "away.back": "You are available again.",
   "away.hint": "While everybody is away, customers are told when somebody will be back.",
+  "pause.hour": "Pause alerts for 1 hour",
+  "pause.until": "Your alerts are paused until {time}.",
+  "pause.resume": "Resume alerts",
+  "pause.more": "Devices and longer pauses…",
 
   "numbers.title": "Statistics",
 

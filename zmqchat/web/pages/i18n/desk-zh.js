@@ -105,6 +105,7 @@ export const phrases = Object.freeze({
   "push_offer.enable": "开启提醒",
   "push_offer.hide": "不用了",
   "push_offer.on": "已在此设备上开启提醒。",
+  "push_offer.active": "此设备已开启客户等待提醒。浏览器通知会在收件箱打开时额外提示每条新消息。",
 
   "offline.title": "无法连接",
   "offline.text": "与服务器恢复连接后，收件箱会自动打开。",
@@ -347,6 +348,10 @@ export const phrases = Object.freeze({
   "away.left": "您已离开，同事稍后会看到您的客户。",
   "away.back": "您已回到岗位。",
   "away.hint": "所有人都离开时，客户会看到何时恢复服务。",
+  "pause.hour": "暂停提醒 1 小时",
+  "pause.until": "您的提醒已暂停至 {time}。",
+  "pause.resume": "恢复提醒",
+  "pause.more": "设备和更长的暂停…",
 
   "numbers.title": "数据统计",
 

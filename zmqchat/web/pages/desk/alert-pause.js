@@ -1,0 +1,55 @@
+/** Pauses and resumes the agent's alerts, and shows a strip over the lists during a pause. */
+
+import { t, watchLanguage } from "../i18n.js";
+import { postSignedIn, requestOwnNode } from "../net/account.js";
+import { describeError } from "../net/failures.js";
+import { Refused, Unreachable } from "../net/rest.js";
+import { byId, setText } from "../ui/dom.js";
+import { showError } from "../ui/toasts.js";
+import { formatDueTime, watchTime } from "./relative-time.js";
+
+const PATH = "/api/me/alerts";
+
+let endMs = 0;
+let changeCount = 0;
+
+export function activatePause() {
+  byId("pause-end", HTMLElement).addEventListener("click", () => setPause(null));
+  document.addEventListener("visibilitychange", () => document.hidden || load());
+  watchLanguage(render);
+  watchTime(render);
+  load();
+}
+
+export function isPaused() {
+  return endMs > Date.now();
+}
+
+/** @param {number | null} pausedUntil milliseconds since 1970; null resumes alerts */
+export async function setPause(pausedUntil) {
+  try {
+    await postSignedIn(PATH, { pausedUntil });
+    changeCount += 1;
+    endMs = pausedUntil ?? 0;
+    render();
+  } catch (error) {
+    showError(describeError(error));
+  }
+}
+
+async function load() {
+  const before = changeCount;
+  try {
+    const { data } = await requestOwnNode({ path: PATH });
+    if (before === changeCount) endMs = data.pausedUntil ?? 0;
+    render();
+  } catch (error) {
+    if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
+  }
+}
+
+function render() {
+  const text = isPaused() ? t("pause.until", { time: formatDueTime(new Date(endMs)) }) : "";
+  byId("pause-strip", HTMLElement).hidden = text === "";
+  setText(byId("pause-text", HTMLElement), text);
+}
