@@ -240,6 +240,7 @@ function select(name, from = 0) {
  * @param {number} [from] seq of the message to begin with
  */
 export function openConversation(name, from) {
+  byId("desk", HTMLElement).classList.remove("idle"); // at once: the heading may get the focus
   panes.saveConversation(name);
   chat.open(name, from);
   chat.composer.setVisible(!isReadOnly);
@@ -261,6 +262,7 @@ export function closeConversation() {
   panes.showLists();
   typingReporter.open(null);
   chat.close();
+  byId("desk", HTMLElement).classList.add("idle");
   render();
 }
 

@@ -23,7 +23,6 @@ export function showEmptyPane(waiting) {
   const isOpen = chat.name !== null;
   const pane = byId("empty-pane", HTMLElement);
   const state = getState(waiting);
-  byId("desk", HTMLElement).classList.toggle("idle", !isOpen);
   pane.hidden = isOpen || !inbox.isLoaded;
   pane.dataset.state = state;
   if (isOpen) setText(byId("hidden-notice", HTMLElement), "");
