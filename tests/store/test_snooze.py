@@ -26,6 +26,7 @@ STORIES = {
     "ask snooze cancel answer": [(1, 4, "anna")],
     "ask snooze urgent answer": [(1, 4, "anna")],
     "ask snooze answer cancel": [(1, 3, "anna")],
+    "ask snooze answer reopen cancel": [(1, 3, "anna")],
     "ask snooze answer due done": [(1, 3, "anna")],
     "ask snooze snooze due snooze due answer": [(1, 7, "anna")],
     "ask snooze due done": [(1, 4, None)],

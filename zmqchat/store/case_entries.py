@@ -37,11 +37,17 @@ SYSTEM_AUTHOR = ("", "zmqchat")  # account and display name in automatic entries
 MAX_ENTRIES = 500  # per case; the newest are returned
 
 
+def lock_case(database: Database, conversation: str) -> None:
+    """Lock a conversation's row, if it exists, until the transaction ends."""
+    table = ConversationTable
+    table.update(entries=table.entries).where(table.customer == conversation).execute(database)
+
+
 def check_access(database: Database, viewer: Viewer, conversation: str) -> None:
     """Lock a conversation against transfers; raise `Refused` if the viewer may not change it."""
     if viewer.restricted or viewer.auditor:
         table, where = ConversationTable, ConversationTable.customer == conversation
-        table.update(entries=table.entries).where(where).execute(database)
+        lock_case(database, conversation)
         rows = fetch_rows(database, table.select(table.team, table.assignee).where(where))
         if not any(may_change(viewer, *row) for row in rows):
             raise Refused(ErrorCode.NOT_FOUND, f"there is no conversation with {conversation!r}")

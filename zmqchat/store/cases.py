@@ -121,6 +121,7 @@ def _plan_wait(
     """Return since when the customer waits after an action, and the id of a wait it resumes."""
     if act not in _WAIT_ACTS:
         return None, None
+    snooze.record_answer(database, conversation)
     last = last_wait(database, conversation)
     if act in _WAIT_UNLESS_ANSWERED and is_answered(database, last, act):
         # Start a new wait, so that the earlier answer stays in the statistics.

@@ -24,6 +24,7 @@ from zmqchat.store.case_entries import (
     SYSTEM_AUTHOR,
     add_entry,
     check_access,
+    lock_case,
     read_case,
     read_entries,
     update_case,
@@ -120,6 +121,13 @@ def remove_from_queue(database: Database, now_ms: int, conversation: str) -> Non
     _clear(database, row)
 
 
+def record_answer(database: Database, conversation: str) -> None:
+    """If the desk has replied during a snooze, record the interrupted wait as answered."""
+    row = _lock(database, conversation)
+    if row.snoozed_at is not None and row.back_since is None and row.waiting_since is None:
+        waits.correct_after_snooze(database, row.id, row.customer, row.snoozed_at, None)
+
+
 def purge_reminders(database: Database, purged_entries: Sequence[int]) -> None:
     """Clear the text of reminders whose entries were purged; their cases still come back."""
     table, entry = ConversationTable, CaseEntryTable
@@ -188,7 +196,7 @@ def _wake(transactions: Transactions, now_ms: int, row: _SnoozeRow) -> tuple[Cas
 def _lock(database: Database, conversation: str, viewer: Viewer = UNRESTRICTED) -> _SnoozeRow:
     check_access(database, viewer, conversation)
     table, where = ConversationTable, ConversationTable.customer == conversation
-    table.update(entries=table.entries).where(where).execute(database)
+    lock_case(database, conversation)
     columns = (getattr(table, name) for name in _SnoozeRow._fields)
     for row in fetch_rows(database, table.select(*columns).where(where)):
         return _SnoozeRow(*row)

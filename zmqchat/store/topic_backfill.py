@@ -41,9 +41,11 @@ def _step(transactions: Transactions) -> None:
     database, table = transactions.database, ConversationTable
     with transactions.write() as now_ms:
         for customer in _find_pending(database):  # sorted, which is the writer's lock order
-            where = table.customer == customer
-            table.update(entries=table.entries).where(where).execute(database)  # locks the row
+            case_entries.lock_case(database, customer)
+            if (conversation := topics.find_conversation(database, customer)) is None:
+                continue  # erased in the meantime
             before = case_entries.read_case(database, customer)
-            topics.sync(database, table.select().where(where).get(database))
+            topics.sync(database, conversation)
             if case_entries.read_case(database, customer) != before:
+                where = table.id == conversation.id
                 case_entries.update_case(database, now_ms, where, {}, new_entries=0)
