@@ -11,9 +11,10 @@ from tests.store.stores import draft, one_batch, opened, send, store_draft
 from zmqchat.config import Routing
 from zmqchat.protocol.cases import Act, ClosingReason, Rating
 from zmqchat.protocol.webhooks import EventKind
-from zmqchat.store import cases, topics
+from zmqchat.store import cases, statistics, topics
 from zmqchat.store.case_entries import read_case
 from zmqchat.store.events import Receiver
+from zmqchat.store.models import EndedWaitTable
 from zmqchat.store.thanks import is_thanks
 
 EXAMPLES = tomllib.loads(Path(__file__).with_name("thanks_examples.toml").read_text("utf-8"))
@@ -72,6 +73,22 @@ async def test_agent_marks_a_message_as_thanks(db):
         await store.write(cases.act, "zoe", Act.DONE, ANNA, reason=ClosingReason.THANKS)
         assert len(await store.read(topics.list_topics, "zoe")) == 1
         assert (await store.read(cases.find_rating, "zoe")).kind == "good"
+        assert await store.read(statistics._count_unanswered, EndedWaitTable.id > 0) == 0
+        case, _ = await store.write(cases.act, "zoe", Act.REOPEN, ANNA)  # Undo
+        assert case.waiting_since is not None
+
+
+async def test_thanks_that_may_be_consent_reopens_the_case(db):
+    async with opened(db) as store:
+        await answer_and_close(store, "informed", "asked", "inactive", "closed")
+        await store_draft(store, draft("informed", "It has shipped.", agent="Anna"))
+        for name in ("asked", "inactive", "closed"):
+            await store_draft(store, draft(name, "Shall I send another?", agent="Anna"))
+        await store.write(cases.act, "inactive", Act.DONE, ANNA, reason=ClosingReason.INACTIVE)
+        await store.write(cases.act, "closed", Act.DONE, ANNA)
+        expected = {"informed": "done", "asked": "open", "inactive": "open", "closed": "done"}
+        for name, status in expected.items():
+            assert (await store_draft(store, draft(name, "OK, thanks"))).case.status == status, name
 
 
 async def test_each_conversation_of_a_batch_is_judged_by_all_its_messages(db):

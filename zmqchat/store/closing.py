@@ -7,14 +7,16 @@ from typing import Any, NamedTuple
 
 import peewee
 
-from zmqchat.store.case_entries import SYSTEM_AUTHOR
+from zmqchat.protocol.cases import Act, ClosingReason
+from zmqchat.store.case_entries import SYSTEM_AUTHOR, update_case
 from zmqchat.store.dialects.base import Database, HeadRow
-from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
+from zmqchat.store.models import CaseEntryTable, ConversationTable, MessageTable, fetch_rows
 from zmqchat.store.records import Draft, Revision
 from zmqchat.store.thanks import is_thanks
 
 MAX_CASES_PER_STEP = 20
 _LOOK_BACK = 20  # messages that are searched for the latest answer
+_QUESTION_MARKS = frozenset("?？\u061f")
 
 KeepDone = Callable[[Sequence[Draft], Mapping[str, HeadRow], int], set[str]]  # see `keep_done`
 
@@ -43,11 +45,28 @@ def keep_done(
             continue
         if draft.file or not is_thanks(draft.msg, agents[name] or ""):
             kept.remove(name)
+    kept = {name for name in kept if not _awaits_reply(database, heads[name])}
     if kept:
-        table, version = ConversationTable, ConversationTable.case_version
-        newer = peewee.Case(None, [(version >= now_ms, version + 1)], now_ms)
-        table.update(case_version=newer).where(table.customer.in_(kept)).execute(database)
+        update_case(database, now_ms, ConversationTable.customer.in_(kept), {}, new_entries=0)
     return kept
+
+
+def _awaits_reply(database: Database, head: HeadRow) -> bool:
+    """Whether a closed case may have an open question, to which "OK, thanks" would be consent."""
+    entry, message = CaseEntryTable, MessageTable
+    closings = entry.select(entry.reason, entry.seq).where(
+        entry.conversation == head.id, entry.kind == str(Act.DONE)
+    )
+    latest = fetch_rows(database, closings.order_by(entry.id.desc()).limit(1))
+    reason, seq = latest[0] if latest else (None, None)
+    if reason == ClosingReason.INACTIVE:
+        return True
+    later = message.select(message.msg).where(
+        message.conversation == head.id,
+        message.seq > max(seq or 0, head.last_seq - _LOOK_BACK),
+        message.author != head.customer,
+    )
+    return any(not _QUESTION_MARKS.isdisjoint(msg) for (msg,) in fetch_rows(database, later))
 
 
 def _last_agents(database: Database, customers: Collection[str]) -> dict[str, str | None]:

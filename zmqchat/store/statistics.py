@@ -17,7 +17,7 @@ import msgspec
 import peewee
 from peewee import fn
 
-from zmqchat.protocol.cases import Rating
+from zmqchat.protocol.cases import ClosingReason, Rating
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.store import accounts
 from zmqchat.store.dialects.base import Database
@@ -103,9 +103,6 @@ def read(
     if teams is not None:
         in_range &= EndedWaitTable.conversation.in_(_conversations_in(teams))
     answered = in_range & EndedWaitTable.agent.is_null(False)
-    unanswered = (
-        EndedWaitTable.select().where(in_range & EndedWaitTable.agent.is_null()).bind(database)
-    )
     ratings = _ratings(database, days, teams)
 
     def by(key: Any, key_of: Callable[[_RatingRow], Any]) -> dict[Any, Figures]:
@@ -121,7 +118,7 @@ def read(
         longest_ms=None if since is None else max(0, now_ms - since),
         median_ms=_percentile(database, answered, total.answers, 50),
         most_ms=_percentile(database, answered, total.answers, 90),
-        unanswered=unanswered.count(),
+        unanswered=_count_unanswered(database, in_range),
         total=msgspec.structs.replace(total, name=""),
         agents=_busiest_first(agents),
         sites=_busiest_first(by(EndedWaitTable.site, lambda item: item.site)),
@@ -132,6 +129,18 @@ def read(
         display_names=accounts.display_names(database, [name for name in agents if name]),
         topics=count_topics(database, days.boundaries[0], days.boundaries[-1] - 1, teams),
     )
+
+
+def _count_unanswered(database: Database, in_range: Any) -> int:
+    """Count the waits that ended without an answer, unless the customer only said thanks."""
+    wait, entry = EndedWaitTable, CaseEntryTable
+    thanks = entry.select().where(
+        entry.conversation == wait.conversation,
+        entry.create_time == wait.ended_at,
+        entry.reason == str(ClosingReason.THANKS),
+    )
+    query = wait.select().where(in_range, wait.agent.is_null(), ~fn.EXISTS(thanks))
+    return int(query.count(database))
 
 
 def _conversations_in(teams: Collection[str]) -> Any:

@@ -46,7 +46,7 @@ class Topic(msgspec.Struct, rename="camel"):
     first_seq: int
     started_at: str
     ended_at: str | None = None
-    agent: str | None = None  # display name of the agent who closed it; "" if automatic
+    agent: str | None = None  # display name of the agent who closed it
     labels: list[int] = []
     rating: str | None = None  # a `Rating`
 
@@ -174,10 +174,8 @@ def _last_agent(database: Database, conversation: ConversationTable, before: int
     """Return the name of the agent whom the customer may be thanking."""
     table = MessageTable
     answers = _messages(conversation).where(table.seq < before, table.agent.is_null(False))
-    answers = answers.where(table.author != "")  # not an automatic reminder
-    return str(
-        answers.select(table.agent).order_by(table.seq.desc()).limit(1).scalar(database) or ""
-    )
+    latest = answers.select(table.agent).order_by(table.seq.desc()).limit(1)
+    return str(latest.scalar(database) or "")
 
 
 def list_topics(database: Database, customer: str) -> list[Topic]:
