@@ -161,7 +161,6 @@ export const phrases = Object.freeze({
   "case.take": "Take",
   "case.give": "Assign to…",
   "case.teams": "Teams",
-  "case.colleagues": "Colleagues",
   "case.no_team": "No team",
   "case.give_back": "Unassign",
   "case.wait": "Mark as unanswered",

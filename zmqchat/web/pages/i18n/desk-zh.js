@@ -148,7 +148,6 @@ export const phrases = Object.freeze({
   "case.take": "接手",
   "case.give": "转交给…",
   "case.teams": "团队",
-  "case.colleagues": "同事",
   "case.no_team": "无团队",
   "case.give_back": "取消接手",
   "case.wait": "标为未回复",
