@@ -12,7 +12,8 @@ const DURATION_MS = 8000;
  */
 export function showResult(text, undo) {
   document.querySelector(".action-result")?.remove();
-  const toast = make("p", "toast action-result", text);
+  const toast = make("p", "toast", text);
+  toast.classList.add("action-result");
   toast.dataset.kind = "good";
   byId("toasts", HTMLElement).append(toast);
   byId("case-result", HTMLElement).textContent = text;
