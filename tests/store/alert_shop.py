@@ -96,10 +96,15 @@ class AlertShop:
         for sender in self._senders:
             await sender.poll()
             await sender.flush()
-        return {to: summarize(alert) for to, alert in self.arrived[before:]}
+        received = {}
+        for to, alert in self.arrived[before:]:
+            received.setdefault(to, []).append(summarize(alert))
+        return {to: ", ".join(sorted(alerts)) for to, alerts in received.items()}
 
 
 def summarize(alert):
+    if alert.item is not None:
+        return f"{alert.kind} {alert.item.conversation}"
     return alert.customers[0].account if alert.kind == "waiting" else f"{alert.kind} {alert.total}"
 
 
