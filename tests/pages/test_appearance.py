@@ -13,6 +13,7 @@ from tests.support.browser.pages import PHONE_WIDTH_PX, Windows
 from tests.support.browser.search import SearchBox
 from tests.support.browser.sites import finish_animations
 from tests.support.browser.staff import Staff
+from tests.support.browser.timers import TOAST_MS, hold_timers, release_timers
 from tests.support.processes import wait_until
 from zmqchat.protocol.client_events import Key, MarkRead
 
@@ -272,9 +273,11 @@ def test_toasts_come_and_go(windows: Windows, urls: list[str]) -> None:
     traffic.wires[0].close()
     wait_for(customer, 2, traffic.wires)
     expect(customer.status).to_have_text("Connected")
+    hold_timers(customer.page, TOAST_MS)
     traffic.wires[-1].close(4503)
     toast = customer.page.locator(".toast", has_text="Disconnected")
     expect(toast).to_be_visible()
+    release_timers(customer.page)
     expect(customer.page.locator(".toast")).to_have_count(0)
     told = customer.page.evaluate("window.toasts")
     assert told == [
@@ -290,6 +293,7 @@ def test_reduced_motion_disables_animations(windows: Windows, urls: list[str]) -
     customer.page.emulate_media(reduced_motion="reduce")
     customer.enter("Sina")
     customer.is_connected("n1")
+    hold_timers(customer.page, TOAST_MS)
     traffic.wires[0].close()
     toast = customer.page.locator(".toast").first
     assert toast.evaluate("toast => getComputedStyle(toast).animationName") == "none"

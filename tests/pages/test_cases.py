@@ -13,6 +13,7 @@ from playwright.sync_api import Locator, Route, ViewportSize, expect
 from tests.pages.traffic import wait_for
 from tests.support.browser.pages import CustomerPage, DeskPage, Windows
 from tests.support.browser.staff import Staff, staffed
+from tests.support.browser.timers import TOAST_MS, hold_timers
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -266,6 +267,7 @@ def test_layout_is_stable_on_a_small_screen(windows: Windows, staff: Staff) -> N
     assert desk.log.bounding_box() == before
     desk.draft_note("@dora look")
     assert desk.log.bounding_box() == before
+    hold_timers(desk.page, TOAST_MS)
     desk.note.press("Enter")
     toast = desk.page.locator(".toast").bounding_box()
     buttons = desk.page.locator("#composer").bounding_box()

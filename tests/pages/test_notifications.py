@@ -10,6 +10,7 @@ from playwright.sync_api import Page, expect
 from tests.pages.traffic import MESSAGE, Traffic, wait_for
 from tests.support.browser.pages import CustomerPage, DeskPage, Prepare, Windows
 from tests.support.browser.peers import Peer
+from tests.support.browser.timers import hold_timers, release_timers
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -41,6 +42,8 @@ COUNT_NOTICES = """() => {
 }"""
 NOTES = 2  # per chime
 BURST_MS = 3000
+BACKGROUND_DELAY_MS = 200
+CLAIM_MS = 10_000
 
 
 def prepare(page: Page) -> None:
@@ -189,9 +192,13 @@ def test_only_one_tab_notifies(windows: Windows, urls: list[str]) -> None:
     expect(second.status).to_have_text("Connected")
     desk = windows.peers.agent(urls[1])
     leave(first.page)
+    hold_timers(first.page, BACKGROUND_DELAY_MS)
+    hold_timers(second.page, CLAIM_MS)
     desk.say("you see this", to="Rahel")
     second.sees("you see this")
     first.sees("you see this")
+    second.page.evaluate("navigator.locks.query()")  # answered after its claim
+    release_timers(first.page)
     leave(second.page)
     desk.say("you do not", to="Rahel")
     wait_for(first, NOTES, lambda: [1] * sum(noticed(one)[0] for one in (first.page, page)))

@@ -7,7 +7,7 @@ from collections.abc import Callable
 import pytest
 from playwright.sync_api import Route, expect
 
-from tests.pages.traffic import wait_for
+from tests.pages.traffic import disable_timeouts, wait_for
 from tests.support.browser.pages import DeskPage, Windows
 from tests.support.browser.search import SearchBox
 from tests.support.processes import wait_until
@@ -117,6 +117,7 @@ def test_enter_waits_for_the_latest_query(
     """Text that is typed during a request causes one more request, after that one."""
     windows.peers.customer(urls[1], "Uma", "a plumber, please", "a plum cake")
     held: list[Route] = []
+    disable_timeouts(desk.page)
     desk.page.route("**/api/search*", lambda route, _request: held.append(route))
     search = SearchBox(desk.page)
     search.field.fill("plum")

@@ -125,6 +125,7 @@ def test_customers_are_routed_queued_and_assigned(company, windows):
     desk = company.desk(windows, company.sara)
     rows = desk.page.get_by_role("tabpanel")
     expect(rows.locator(".team-name")).to_have_text(["Sales", "Sales"])
+    desk.page.mouse.move(40, desk.page.viewport_size["height"] - 30)  # keeps the toast open
     company.save("routing/-", auto_assign=True, max_open=1)
     desk.page.locator(".bell-toast", has_text="was assigned to you").get_by_text("Open").click()
     expect(desk.log).to_contain_text("Automatically assigned to Sara")

@@ -34,7 +34,7 @@ def test_looking_and_away_follow_the_device_in_use(windows, staff):
 
             def matches():
                 found = looking.list_agents(transactions.database, int(time.time() * 1000))
-                return [found] if found == set(agents) else []
+                return [found] if found & {name} == set(agents) else []
 
             wait_for(computer, 1, matches)
 

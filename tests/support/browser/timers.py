@@ -1,0 +1,27 @@
+"""Holds selected timers of a page, so that a slow test cannot lose a race against them."""
+
+from playwright.sync_api import Page
+
+TOAST_MS = 3000  # as in ui/toasts.js
+
+_HOLD = """(heldMs) => {
+    const [start, held] = [window.setTimeout, []];
+    window.setTimeout = (callback, ms) => start(
+        ms === heldMs ? () => (window.setTimeout === start ? callback() : held.push(callback))
+            : callback,
+        ms,
+    );
+    window.releaseTimers = () => {
+        window.setTimeout = start;
+        for (const callback of held) callback();
+    };
+}"""
+
+
+def hold_timers(page: Page, delay_ms: int) -> None:
+    """Keep new timers with exactly this delay from firing before `release_timers`."""
+    page.evaluate(_HOLD, delay_ms)
+
+
+def release_timers(page: Page) -> None:
+    page.evaluate("releaseTimers()")
