@@ -12,9 +12,11 @@ from tests.pages.test_appearance import fits
 from tests.pages.test_phone import overlay_keyboard
 from tests.support.browser.pages import Windows
 from tests.support.browser.staff import staffed
+from tests.support.browser.timers import TOAST_MS, hold_timers, release_timers
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
+SNOOZED = "/api/conversations?list=snoozed"
 IS_ABOVE_KEYBOARD = """() => {
     const { bottom, width } = document.querySelector("#composer").getBoundingClientRect();
     return bottom <= visualViewport.height && width === innerWidth;
@@ -40,17 +42,22 @@ def test_desk_shows_the_state_of_a_conversation(windows: Windows, tmp_path: Path
         snooze = {"act": "snooze", "until": until, "msg": "Ask the carrier"}
         ben.request(case, {**snooze, "seen": account, "seq": 1})
         expect(empty).to_contain_text("You're all caught up")
+        assert [head["conversation"] for head in ben.request(SNOOZED)] == [emma.user]
         desk.open_tab("Snoozed")
         expect(desk.person("Emma")).to_contain_text("Ask the carrier")
         empty.get_by_role("button", name="Emma").click()
         expect(page.locator("#case-timing")).to_contain_text("snoozed until")
 
         emma.say("Any news?")
+        assert ben.request(SNOOZED) == []
         desk.open_tab("Waiting")
         expect(desk.person("Emma").locator(".line")).to_have_text("Back: Ask the carrier")
         expect(page.locator("#case-reminder")).to_have_text("Reminder: Ask the carrier")
 
+        hold_timers(page, TOAST_MS)
         page.get_by_role("button", name="Copy link").click()
+        expect(page.locator("#toasts")).to_contain_text("copied")
+        release_timers(page)
         desk.box.press("ControlOrMeta+v")
         expect(desk.box).to_have_value(page.url)
 

@@ -19,7 +19,7 @@ from zmqchat.store.models import (
     UserTable,
     fetch_rows,
 )
-from zmqchat.store.snooze import IS_SNOOZED
+from zmqchat.store.rows import IS_SNOOZED
 from zmqchat.store.transactions import Transactions
 
 _LOCK_KEY = "assignment_lock"

@@ -17,12 +17,16 @@ from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
 from zmqchat.store.paging import batched, first_page
 from zmqchat.store.records import ConversationHead, ConversationState, Page
-from zmqchat.store.rows import CASE_ROW, MESSAGE_ROW, MessageRow, make_case
+from zmqchat.store.rows import CASE_ROW, IS_SNOOZED, MESSAGE_ROW, MessageRow, make_case
 from zmqchat.store.topics import has_label
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
 
 _BATCH_ROWS = 50  # kept small, since each row can hold 64 KiB of text
 _CURSOR = re.compile("([0-9]{1,18})-([0-9]{1,18})")  # each fits a BIGINT
+# The subquery and its range select the index on `snoozed_at`, instead of a scan in list order.
+_SNOOZED_IDS = ConversationTable.select(ConversationTable.id).where(
+    ConversationTable.snoozed_at >= 0, IS_SNOOZED
+)
 
 
 def read_page(
@@ -168,6 +172,7 @@ def list_heads(
     before: str | None,
     limit: int,
     assignee: str | None = None,
+    only_snoozed: bool = False,
     label: int | None = None,
     viewer: Viewer = UNRESTRICTED,
 ) -> list[ConversationHead]:
@@ -180,6 +185,8 @@ def list_heads(
     query = query.order_by(changed.desc(), ConversationTable.id.desc()).limit(limit)
     if assignee is not None:
         query = query.where(ConversationTable.assignee == assignee, ConversationTable.is_done == 0)
+    if only_snoozed:
+        query = query.where(ConversationTable.id.in_(_SNOOZED_IDS))
     if before is not None:
         updated_at, row_id = _resolve_cursor(database, before, changed, viewer)
         # Split into two conditions so that the first can use an index range scan.

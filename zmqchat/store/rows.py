@@ -164,3 +164,11 @@ def account_from_row(row: tuple[Any, ...]) -> AccountRecord:
         picture,
         bool(is_auditor),
     )
+
+
+IS_SNOOZED = (
+    ConversationTable.snoozed_at.is_null(False)
+    & ConversationTable.back_since.is_null()
+    & ConversationTable.waiting_since.is_null()
+    & (ConversationTable.is_done == 0)
+)

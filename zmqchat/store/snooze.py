@@ -39,13 +39,6 @@ from zmqchat.store.visibility import UNRESTRICTED, Viewer
 MAX_SNOOZE_MS = 366 * 24 * 3600 * 1000
 MAX_DUE = 20  # per step of the timed job
 
-IS_SNOOZED = (
-    ConversationTable.snoozed_at.is_null(False)
-    & ConversationTable.back_since.is_null()
-    & ConversationTable.waiting_since.is_null()
-    & (ConversationTable.is_done == 0)
-)
-
 
 class _SnoozeRow(NamedTuple):
     """The columns of a conversation that snoozing depends on."""

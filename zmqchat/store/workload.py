@@ -10,7 +10,7 @@ from peewee import fn
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import ConversationTable, fetch_rows
-from zmqchat.store.snooze import IS_SNOOZED
+from zmqchat.store.rows import IS_SNOOZED
 from zmqchat.store.visibility import Viewer, visible
 
 

@@ -71,7 +71,7 @@ class ConversationsHandler(ApiHandler):
             "before": str,
             "limit": bounded_int(LIST_MAX),
             "label": bounded_int(MAX_NUMBER),
-            "list": Literal["all", "waiting", "mine"],
+            "list": Literal["all", "waiting", "mine", "snoozed"],
         },
         response=list[ConversationHead],
         extra={"hasMore": bool, "listVersion": int, "displayNames": DisplayNames},
@@ -80,7 +80,7 @@ class ConversationsHandler(ApiHandler):
         """`list` selects the conversations, and `label` filters them by their current topic.
 
         `waiting` returns those with a waiting customer, longest wait first. `mine` returns those
-        that are assigned to the caller and not done.
+        that are assigned to the caller and not done, and `snoozed` those that are snoozed.
         """
         limit = self.limit(LIST_DEFAULT, LIST_MAX)
         before = self.get_query_argument("before", None) or None
@@ -95,20 +95,21 @@ class ConversationsHandler(ApiHandler):
                 label=label,
                 viewer=self.viewer,
             )
-        elif list_name in ("all", "mine"):
+        elif list_name in ("all", "mine", "snoozed"):
             assignee = self.caller.user if list_name == "mine" else None
             found = await store.read(
                 conversations.list_heads,
                 before=before,
                 limit=limit + 1,
                 assignee=assignee,
+                only_snoozed=list_name == "snoozed",
                 label=label,
                 viewer=self.viewer,
             )
         else:
             excerpt = list_name[:MAX_NAME_CHARS]
             raise Refused(
-                ErrorCode.BAD_ARGUMENT, f"list: expected all, waiting or mine: {excerpt!r}"
+                ErrorCode.BAD_ARGUMENT, f"list: expected all, waiting, mine or snoozed: {excerpt!r}"
             )
         rows, has_more = first_page(found, limit)
         names = await self.services.store.read(

@@ -10,6 +10,7 @@
  */
 
 import { CoalescedLoad } from "../net/coalesced-load.js";
+import { Refused } from "../net/rest.js";
 
 const BATCH_SIZE = 2000; // conversations per batch
 const PAGE_SIZE = 500;
@@ -101,13 +102,25 @@ export class Inbox {
       this.#cursor = page.heads[page.heads.length - 1]?.cursor;
       this.#atEnd = !page.hasMore;
     }
+    if (this.#isFullLoad && !this.#atEnd) await this.#loadSnoozed();
+    if (this.#needsRestart) return;
     if (this.#isFullLoad) this.#finishFullLoad();
     this.#onChanged();
   }
 
+  /** Snoozed conversations can be older than the loaded part of the list. */
+  async #loadSnoozed() {
+    try {
+      await this.#loadAllPages("snoozed");
+    } catch (error) {
+      const isOlderNode = error instanceof Refused && error.code === "bad_argument";
+      if (!isOlderNode) throw error;
+    }
+  }
+
   /**
    * Load every page of a list, so that waiting customers appear however old their conversation is.
-   * @param {"waiting" | "mine"} list
+   * @param {"waiting" | "mine" | "snoozed"} list
    */
   async #loadAllPages(list) {
     /** @type {string | undefined} */

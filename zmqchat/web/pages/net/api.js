@@ -167,7 +167,7 @@ export class Api {
    * assigned to this agent.
    * @param {string | undefined} before the cursor of the last loaded row
    * @param {number} limit
-   * @param {"all" | "waiting" | "mine"} [list]
+   * @param {"all" | "waiting" | "mine" | "snoozed"} [list]
    * @param {number} [label]
    * @returns {Promise<HeadPage>}
    */
