@@ -33,6 +33,7 @@ def test_conversation_closes_by_itself_and_agent_corrects_thanks(shop, windows):
     desk.select("Zoe")
     desk.say("which model?")
     zoe.sees(built_in)
+    expect(desk.bubble(built_in).locator(".author")).to_have_text("Support")
     expect(log).to_contain_text("Closed automatically")
     expect(bar).to_be_hidden()
 

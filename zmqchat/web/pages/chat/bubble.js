@@ -81,9 +81,10 @@ const ACTION_LABELS = Object.freeze({
  * @returns {Entry}
  */
 export function storedEntry(message, { side, desk, names, files, otherRead }) {
+  const sender = message.sender === desk ? t("service.author") : names.get(message.sender);
   return {
     key: String(message.seq),
-    author: message.agent === null ? names.get(message.sender) : names.agentLabel(message.agent),
+    author: message.agent === null ? sender : names.agentLabel(message.agent),
     account: message.sender,
     picture: names.agentPicture(message.agent),
     byDesk: message.sender === desk,

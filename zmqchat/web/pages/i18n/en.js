@@ -6,6 +6,7 @@
  */
 
 export const phrases = Object.freeze({
+  "service.author": "Support",
   "service.name": "Chat with us",
 
   "announcement.close": "Close this notice",

@@ -5,6 +5,7 @@
  */
 
 export const phrases = Object.freeze({
+  "service.author": "客服",
   "service.name": "在线客服",
 
   "announcement.close": "关闭通知",
