@@ -1,6 +1,7 @@
 /** Confirms the latest action in a toast, with a button to undo it. */
 
 import { byId, make } from "../ui/dom.js";
+import { showToast } from "../ui/toasts.js";
 import { t } from "../i18n.js";
 import { describeShortcut } from "./shortcuts.js";
 
@@ -12,12 +13,9 @@ const DURATION_MS = 8000;
  */
 export function showResult(text, undo) {
   document.querySelector(".action-result")?.remove();
-  const toast = make("p", "toast", text);
+  const toast = showToast(text, "good", DURATION_MS);
   toast.classList.add("action-result");
-  toast.dataset.kind = "good";
-  byId("toasts", HTMLElement).append(toast);
   byId("case-result", HTMLElement).textContent = text;
-  setTimeout(() => toast.remove(), DURATION_MS);
   if (undo === null) return;
   const button = make("button", "quiet", t("case.undo"));
   button.id = "case-undo";

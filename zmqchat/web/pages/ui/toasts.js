@@ -6,27 +6,21 @@
 import { byId, make } from "./dom.js";
 
 const DURATION_MS = 3000;
-const CLICKABLE_MS = 8000; // for clickable toasts
 const MAX_TOASTS = 3;
 
 /**
  * @param {string} text
  * @param {"good" | "bad"} kind
- * @param {() => void} [onClick] opens the subject of the toast
+ * @param {number} [durationMs]
  */
-export function showToast(text, kind, onClick) {
+export function showToast(text, kind, durationMs = DURATION_MS) {
   const container = byId("toasts", HTMLElement);
   const toast = make("p", "toast", text);
   toast.dataset.kind = kind;
   while (container.childElementCount >= MAX_TOASTS) container.firstElementChild?.remove();
   container.append(toast);
-  setTimeout(() => toast.remove(), onClick ? CLICKABLE_MS : DURATION_MS);
-  if (onClick === undefined) return;
-  toast.classList.add("offer");
-  toast.addEventListener("click", () => {
-    toast.remove();
-    onClick();
-  });
+  setTimeout(() => toast.remove(), durationMs);
+  return toast;
 }
 
 /**
