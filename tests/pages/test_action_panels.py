@@ -21,6 +21,8 @@ def test_snooze_then_assign_with_a_note(staff, windows):
 
     desk.act("Snooze")
     expect(panel.get_by_label("Remind me to")).to_be_focused()
+    expect(panel).to_contain_text("Odile is waiting for an answer")
+    expect(panel.get_by_role("option", name="Until the customer writes")).to_have_count(0)
     keys.type("ask the carrier")
     keys.press("ArrowUp")
     panel.get_by_label("Date and time").fill("2020-01-01T09:00")

@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.pages.test_day import PICTURE
-from tests.pages.traffic import CASE, MESSAGE, RESUME, Traffic
+from tests.pages.traffic import CASE, MESSAGE, RESUME, Traffic, disable_timeouts, wait_for
 from tests.support.browser.pages import DeskPage, Windows
 from tests.support.browser.peers import Peer
 from tests.support.browser.staff import Staff
@@ -148,6 +148,24 @@ def test_colleague_answers_first(windows, staff, queue):
         ada.sees(f"mine by {key}")
         expect(notice).to_be_hidden()
     is_ready(desk, "Bea")
+
+
+@pytest.mark.usefixtures("queue")
+def test_typing_during_a_slow_done_stays_in_the_conversation(windows, staff):
+    """Otherwise, the rest of a note or a search would be sent to the next customer."""
+    desk, held = open_desk(windows, staff), []
+    page = desk.page
+    disable_timeouts(page)
+    page.route("**/case", lambda route, _request: held.append(route))
+    for name, key, field in (("Ada", "Alt+n", "#note-text"), ("Bea", "Control+k", "#search-text")):
+        desk.select(name)
+        desk.act("Done")
+        wait_for(desk, 1, held)
+        page.keyboard.press(key)
+        held.pop().continue_()
+        expect(page.locator("#case-result")).to_contain_text(name)
+        expect(desk.selected).to_have_text(name)
+        expect(page.locator(field)).to_be_focused()
 
 
 def test_send_and_done_snooze_and_undo(windows, staff, queue):

@@ -19,7 +19,9 @@ import {
   currentCase,
   directory,
   navigation,
+  noteForm,
   roster,
+  search,
   team,
 } from "./components.js";
 import { askForLabel } from "./labels.js";
@@ -63,6 +65,7 @@ export async function sendAndDone() {
   if (!(await askForLabel()) || chat.name !== target.conversation) return;
   chat.composer.focus();
   if (!chat.composer.send()) return;
+  const input = inputState();
   const unsent = chat.unsent.filter(({ refusal }) => !refusal);
   /** @type {number[]} */
   const seqs = await Promise.all(
@@ -71,21 +74,24 @@ export async function sendAndDone() {
   // The node cannot check this: the answer ends the wait for a message that the agent never saw.
   const seq = Math.max(...seqs);
   if (seq > target.seq + seqs.length) showError(t("case.kept_open"));
-  else await close({ ...target, seq });
+  else await close({ ...target, seq }, input);
 }
 
 /** @param {HTMLElement} anchor */
 export async function assign(anchor) {
-  const submit = panelSubmitter();
+  const [submit, name] = [panelSubmitter(), chat.name];
   const [module, typed] = await bufferKeys(loadAssignPanel());
-  if (team) module?.openAssignPanel({ anchor, api, team, directory, typed, submit });
+  if (chat.name !== name || team === null) return;
+  module?.openAssignPanel({ anchor, api, team, directory, typed, submit });
 }
 
 /** @param {HTMLElement} anchor */
 export async function snooze(anchor) {
-  const [submit, customerName] = [panelSubmitter(), names.get(chat.name ?? "")];
+  const [submit, name] = [panelSubmitter(), chat.name ?? ""];
   const [module, typed] = await bufferKeys(loadSnoozePanel());
-  module?.openSnoozePanel({ anchor, customerName, typed, submit });
+  if (chat.name !== name) return;
+  const isUnanswered = roster.summary(name).newest?.sender === name;
+  module?.openSnoozePanel({ anchor, customerName: names.get(name), isUnanswered, typed, submit });
 }
 
 /** @returns {SeenCase} */
@@ -93,6 +99,11 @@ function snapshot() {
   const conversation = chat.name ?? "";
   const seen = currentCase()?.assignee ?? null;
   return { conversation, seen, seq: roster.summary(conversation).lastSeq };
+}
+
+/** A value that changes when the agent starts an answer, a note or a search. */
+function inputState() {
+  return JSON.stringify([chat.composer.text, noteForm.mode.isOn, noteForm.text, search.hasFocus]);
 }
 
 /** Changes made while a panel is open cause one refusal; the next attempt accepts them. */
@@ -104,11 +115,14 @@ function panelSubmitter() {
     });
 }
 
-/** @param {SeenCase} target */
-async function close(target) {
+/**
+ * @param {SeenCase} target
+ * @param {string} [input] see `finish`
+ */
+async function close(target, input) {
   if (closing.has(target.conversation)) return;
   closing.add(target.conversation);
-  await showFailure(finish(target, { act: "done" }));
+  await showFailure(finish(target, { act: "done" }, input));
   closing.delete(target.conversation);
 }
 
@@ -116,10 +130,10 @@ async function close(target) {
  * Send an action and move on, unless the agent has started typing or has moved on already.
  * @param {SeenCase} target
  * @param {Action} action
+ * @param {string} [input] the input state when the agent chose the action
  */
-async function finish(target, action) {
+async function finish(target, action, input = inputState()) {
   const { conversation } = target;
-  const draft = chat.composer.text;
   await caseRequests.send(target, action);
   const act = UNDO_ACTS[action.act];
   const undo = () => {
@@ -128,8 +142,10 @@ async function finish(target, action) {
   };
   // Deferred until a modal panel has closed and released the focus.
   setTimeout(() => {
-    const isUntouched = chat.name === conversation && chat.composer.text === draft;
-    if (isUntouched || chat.name === null) navigation.openLongestWaiting(conversation);
+    const isBusy = inputState() !== input || document.querySelector("dialog[open]") !== null;
+    // A handover can hide the conversation, which clears its fields.
+    const movesOn = chat.name === null ? !search.hasFocus : chat.name === conversation && !isBusy;
+    if (movesOn) navigation.openLongestWaiting(conversation);
     showResult(resultText(conversation, action), act ? undo : null);
   });
 }

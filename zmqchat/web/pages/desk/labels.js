@@ -69,6 +69,7 @@ function currentLabels() {
 async function pick(isClosing) {
   const [conversation, applied] = [chat.name ?? "", currentCase()?.labels ?? []];
   const [module, typed] = await bufferKeys(loadPicker());
+  if (chat.name !== conversation) return false;
   // If the picker fails to load, the conversation can still be closed.
   return module?.pickLabel({ anchor: button, conversation, applied, typed, isClosing }) ?? true;
 }

@@ -62,12 +62,17 @@ export class NoteForm {
     });
   }
 
+  get text() {
+    return this.#field.value;
+  }
+
   /** @param {string} name the open conversation's name */
   open(name) {
     this.#name = name;
     this.#picker?.close();
     this.#field.value = this.#getDraft(name);
-    this.mode.show(false);
+    if (document.activeElement === this.#field) this.mode.switchTo(false);
+    else this.mode.show(false);
     this.#showHint();
   }
 

@@ -18,6 +18,8 @@ export class NoteMode {
       event.preventDefault();
       this.switchTo(false);
     });
+    // A picture pasted into a note must not be attached to the answer.
+    this.#field.addEventListener("paste", (event) => event.stopPropagation());
     watchLanguage(() => this.show(this.isOn));
   }
 

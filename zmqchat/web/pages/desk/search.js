@@ -45,6 +45,10 @@ export class Search {
     this.#sources.labels = labels;
   }
 
+  get hasFocus() {
+    return document.activeElement === this.#field;
+  }
+
   focus() {
     this.#field.focus();
     this.#field.select();

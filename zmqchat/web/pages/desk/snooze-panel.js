@@ -11,6 +11,7 @@ import { ActionPanel, makeField } from "./action-panel.js";
 
 const MINUTE_MS = 60_000;
 const MORNING_HOUR = 9;
+const REPLY = "reply";
 const CUSTOM = "custom";
 
 const formatTime = dateFormatter({ weekday: "short", hour: "numeric", minute: "2-digit" });
@@ -19,10 +20,11 @@ const formatTime = dateFormatter({ weekday: "short", hour: "numeric", minute: "2
  * @param {object} options
  * @param {HTMLElement} options.anchor
  * @param {string} options.customerName
+ * @param {boolean} options.isUnanswered requires a time, because the customer may not write again
  * @param {string} [options.typed] text that was typed while the panel was loading
  * @param {import("./action-panel.js").SubmitAct} options.submit
  */
-export function openSnoozePanel({ anchor, customerName, typed = "", submit }) {
+export function openSnoozePanel({ anchor, customerName, isUnanswered, typed = "", submit }) {
   const [reminder, date] = [make("input"), make("input")];
   const dateField = makeField(t("snooze.date"), date);
   Object.assign(reminder, { value: typed, maxLength: 200, autocomplete: "off" });
@@ -45,14 +47,14 @@ export function openSnoozePanel({ anchor, customerName, typed = "", submit }) {
     }
     return { act: "snooze", until: until?.toISOString() ?? null, msg: reminder.value };
   };
-  list.show(listOptions());
+  list.show(listOptions().filter(({ key }) => !isUnanswered || key !== REPLY));
   const panel = new ActionPanel({
     id: "snooze-panel",
     title: t("snooze.title"),
     anchor,
     content: [list.element, makeField(t("snooze.reminder"), reminder), dateField],
     focus: reminder,
-    hint: t("snooze.hint", { name: customerName }),
+    hint: t(isUnanswered ? "snooze.hint_waiting" : "snooze.hint", { name: customerName }),
     getFields,
     submit,
   });
@@ -71,7 +73,7 @@ function listOptions() {
     at(t("snooze.hours"), new Date(Date.now() + 120 * MINUTE_MS)),
     at(t("snooze.tomorrow"), morningAfter(1)),
     ...(daysToMonday > 1 ? [at(t("snooze.next_week"), morningAfter(daysToMonday))] : []),
-    { key: "reply", label: t("snooze.until_reply"), icon: icon("speech") },
+    { key: REPLY, label: t("snooze.until_reply"), icon: icon("speech") },
     { key: CUSTOM, label: t("snooze.custom"), icon: icon("calendar") },
   ];
 }

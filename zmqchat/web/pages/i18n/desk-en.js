@@ -202,6 +202,7 @@ export const phrases = Object.freeze({
   "snooze.custom": "Pick a date and time…",
   "snooze.date": "Date and time",
   "snooze.reminder": "Remind me to… (optional)",
+  "snooze.hint_waiting": "{name} is waiting for an answer, so choose a time",
   "snooze.hint": "Comes back sooner if {name} writes",
   "refused.bad_argument.until": "Choose a future time, at most a year from now.",
 

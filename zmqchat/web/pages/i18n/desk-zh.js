@@ -189,6 +189,7 @@ export const phrases = Object.freeze({
   "snooze.custom": "选择日期和时间…",
   "snooze.date": "日期和时间",
   "snooze.reminder": "提醒我…（选填）",
+  "snooze.hint_waiting": "{name}仍在等待回复，请选择提醒时间",
   "snooze.hint": "{name}发来消息时会提前恢复",
   "refused.bad_argument.until": "请选择未来一年内的时间。",
 
