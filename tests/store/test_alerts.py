@@ -72,7 +72,8 @@ async def test_only_an_agent_ends_an_alert_by_taking_the_case(db):
         await shop.write("zoe")
         assert await shop.after(1) == {"push anna": "zoe"}
         await shop.act("zoe", Act.GIVE, "anna", seen="anna", to="cleo")
-        assert await shop.after(1) == {"push cleo": "assigned zoe, zoe"}  # they share a tag
+        assert await shop.after(1) == {"push cleo": "assigned zoe"}
+        assert await shop.after(0) == {"push cleo": "zoe"}
         shop.now_ms += 700_000
         await shop.decide()
         await shop.act("zoe", Act.DONE, "cleo")  # after the deliveries were queued
@@ -207,7 +208,8 @@ async def test_waiting_cases_are_reread_only_after_a_change(db, monkeypatch):
         await shop.after(10)
         read.assert_not_called()
         await shop.act("zoe", Act.GIVE, "anna", to="cleo")
-        assert await shop.after(1) == {"push cleo": "assigned zoe, zoe"}
+        assert await shop.after(1) == {"push cleo": "assigned zoe"}
+        assert await shop.after(0) == {"push cleo": "zoe"}
 
 
 @pytest.mark.long
