@@ -51,3 +51,24 @@ def test_snooze_then_assign_with_a_note(staff, windows):
     expect(page.locator("#case-result")).to_contain_text("Odile to Quinn")
     desk.return_to("Odile")
     expect(desk.log).to_contain_text("needs a refund")
+
+
+def test_typing_continues_at_the_caret_after_a_panel_closes(staff, windows):
+    windows.peers.customer(staff.urls[0], "Rosa", "Is it in stock?")
+    desk = staff.desk(windows, staff.hire("Stefan"))
+    keys, panel = desk.page.keyboard, desk.page.get_by_role("dialog")
+    desk.select("Rosa")
+    desk.sees("Is it in stock?")
+    desk.box.fill("()")
+    keys.press("ArrowLeft")
+
+    typed = ""
+    for letter, closing_key in [("l", "Escape"), ("z", "Escape"), ("o", "Escape"), ("l", "Enter")]:
+        keys.press(f"Alt+{letter}")
+        expect(panel.locator("input:focus")).to_be_visible()
+        keys.type("stock")
+        keys.press(closing_key)
+        expect(panel).to_have_count(0)
+        keys.type(letter)
+        typed += letter
+        expect(desk.box).to_have_value(f"({typed})")

@@ -49,6 +49,7 @@ export class Popover {
     if (!this.element.isConnected) return;
     this.element.close();
     this.element.remove();
+    restoreCaret();
     removeEventListener("resize", this.#place);
     this.#anchor.setAttribute("aria-expanded", "false");
     this.#onClose?.();
@@ -84,4 +85,12 @@ export class Popover {
     style.setProperty("--popover-x", `${Math.max(x, MARGIN_PX)}px`);
     style.setProperty("--popover-y", `${(isAbove ? innerHeight - top : bottom) + MARGIN_PX}px`);
   };
+}
+
+/** After a dialog, Chromium refocuses a field without its caret, so the field ignores typing. */
+function restoreCaret() {
+  const field = document.activeElement;
+  if (!(field instanceof HTMLTextAreaElement || field instanceof HTMLInputElement)) return;
+  field.blur();
+  field.focus();
 }
