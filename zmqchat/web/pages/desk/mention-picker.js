@@ -1,7 +1,7 @@
 /**
  * Suggests colleagues and teams after an @ in a note, and reports whom a note has reached.
  *
- * @typedef {import("../ui/listbox.js").ListOption} ListOption
+ * @typedef {import("../ui/listbox.js").ListOption & {label: string}} MentionOption
  *
  * @typedef {object} Mentionable
  * @property {import("../net/protocol.js").Colleague[]} colleagues available ones first
@@ -20,7 +20,7 @@ const TYPED = /(?:^|[^\p{Script=Latin}\p{N}_.+/-])[@＠]((?:[^\s@＠][^\n@＠]{0
 export class MentionPicker {
   #field;
   #getMentionable;
-  /** @type {Listbox<ListOption>} the key of an option is the text to insert */
+  /** @type {Listbox<MentionOption>} the key of an option is the text to insert */
   #list;
   #hasOptions = false;
 
@@ -95,7 +95,7 @@ export class MentionPicker {
 
 /**
  * @param {Mentionable} mentionable
- * @returns {ListOption[]}
+ * @returns {MentionOption[]}
  */
 function makeOptions({ colleagues, teams }) {
   const people = colleagues.map(({ user, displayName, picture, here }) => {

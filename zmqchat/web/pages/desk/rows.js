@@ -28,7 +28,7 @@ export function makeRow() {
     "span",
     "first",
     make("span", "who", make("bdi", "name"), make("bdi", "account")),
-    make("span", "unread unseen"),
+    makeScreenReaderText("unread"),
     make("span", "urgent", icon("flag"), make("span", "unseen")),
     make("span", "label", make("bdi", "label-name"), make("span", "label-count")),
     make("time", "when"),
@@ -42,11 +42,18 @@ export function makeRow() {
     make("bdi", "tag"),
     make("bdi", "team-name"),
     make("span", "assignee", makeAvatar(), make("span", "unseen")),
-    make("span", "presence unseen"),
+    makeScreenReaderText("presence"),
   );
   const row = make("button", "person", first, second);
   row.type = "button";
   return make("li", "", row);
+}
+
+/** @param {string} className */
+function makeScreenReaderText(className) {
+  const element = make("span", className);
+  element.classList.add("unseen");
+  return element;
 }
 
 export class RowRenderer {

@@ -16,8 +16,6 @@ export class Search {
   constructor(sources) {
     this.#sources = sources;
     const field = this.#field;
-    const isApple = /Mac|iP/.test(navigator.platform);
-    byId("search-key", HTMLElement).append(isApple ? "⌘" : "Ctrl", " K");
     field.addEventListener("input", (event) => {
       // Pinyin is not a query yet, but on-screen keyboards compose ordinary words, too.
       const isComposing = event instanceof InputEvent && event.isComposing;

@@ -50,7 +50,7 @@ const IS_APPLE = /^(Mac|iP)/.test(navigator.platform);
 /** @type {Readonly<Record<string, string>>} */
 const MODIFIERS = IS_APPLE ? { Alt: "Control+Alt", Control: "Meta" } : {};
 /** @type {Readonly<Record<string, string>>} */
-const KEYCAPS = IS_APPLE ? { Control: "⌃", Alt: "⌥", Meta: "⌘" } : { Control: "Ctrl" };
+const APPLE_KEYCAPS = { Control: "⌃", Alt: "⌥", Meta: "⌘" };
 
 const enabled = new Switch("shortcuts", true);
 const loadHelp = onDemand(() => import("./shortcut-help.js"));
@@ -87,6 +87,7 @@ export function describeShortcut(element) {
 }
 
 function describeAll() {
+  byId("search-key", HTMLElement).textContent = getKeycaps({ keys: "Control+K" }).join(" ");
   for (const { button } of SHORTCUTS) if (button) describeShortcut(document.getElementById(button));
 }
 
@@ -112,14 +113,16 @@ function getKeyCombo({ code, key, altKey, ctrlKey, metaKey, shiftKey, target }) 
   return `${altKey ? "Alt" : "Control"}+${name}`;
 }
 
-/** @param {Shortcut} shortcut */
+/** @param {{keys: string}} shortcut */
 function platformKeys({ keys }) {
   return keys.replace(/^\w+/, (modifier) => MODIFIERS[modifier] ?? modifier);
 }
 
-/** @param {Shortcut} shortcut */
+/** @param {{keys: string}} shortcut */
 function getKeycaps(shortcut) {
-  return platformKeys(shortcut).split("+").map((key) => KEYCAPS[key] ?? key);
+  /** @type {Readonly<Record<string, string>>} */
+  const keycaps = IS_APPLE ? APPLE_KEYCAPS : { Control: t("shortcuts.control_key") };
+  return platformKeys(shortcut).split("+").map((key) => keycaps[key] ?? key);
 }
 
 async function showHelp() {

@@ -26,9 +26,11 @@ export function openStatusMenu(anchor, isAway, onChoose) {
       else onChoose(key === "away");
     },
   });
+  const awayIcon = make("span", "agent-status");
+  awayIcon.classList.add("away");
   const options = [
     { key: "available", label: t("away.is_not"), icon: make("span", "agent-status") },
-    { key: "away", label: t("away.is"), icon: make("span", "agent-status away") },
+    { key: "away", label: t("away.is"), icon: awayIcon },
     isPaused()
       ? { key: "resume", label: t("pause.resume") }
       : { key: "pause", label: t("pause.hour") },

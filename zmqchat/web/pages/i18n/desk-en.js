@@ -315,6 +315,7 @@ export const phrases = Object.freeze({
   "search.too_vague": "Type at least two letters to search messages and notes.",
 
   "shortcuts.title": "Keyboard shortcuts",
+  "shortcuts.control_key": "Ctrl",
   "shortcuts.next": "Next conversation",
   "shortcuts.previous": "Previous conversation",
   "shortcuts.waiting": "Next customer who is waiting",

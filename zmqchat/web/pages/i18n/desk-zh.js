@@ -302,6 +302,7 @@ export const phrases = Object.freeze({
   "search.too_vague": "请输入至少两个字母或一个汉字。",
 
   "shortcuts.title": "快捷键",
+  "shortcuts.control_key": "Ctrl",
   "shortcuts.next": "下一个对话",
   "shortcuts.previous": "上一个对话",
   "shortcuts.waiting": "下一位等待中的客户",
