@@ -17,6 +17,8 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 # Which node serves documents, and which serves their scripts and styles.
 WAYS = {"old, new": ("old", "new"), "new, old": ("new", "old"), "any": ("any", "any")}
+# The desk treats these as optional, but the browser still logs an old node's 404.
+NEW_ROUTES = re.compile(r"status of 404 .*/api/(labels|alerts/closed|conversations/[^/]+/topics)\)")
 BALANCER = """
 defaults
     mode http
@@ -64,6 +66,11 @@ def entrances(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, st
             yield dict(zip((*WAYS, "old", "new"), (*urls, *cluster.urls), strict=True))
 
 
+@pytest.fixture(autouse=True)
+def _allow_missing_routes(windows: Windows) -> None:
+    windows.expected_error = NEW_ROUTES
+
+
 @pytest.mark.parametrize("way", WAYS)
 @pytest.mark.parametrize("path", ["/", "/desk"])
 def test_a_page_has_the_files_of_its_version(
@@ -106,6 +113,8 @@ def test_pages_move_to_a_node_of_the_other_version(
     desk.sees("hello")
     desk.say("hi")
     customer.sees("hi")
+    expect(desk.page.locator("#problem")).to_be_empty()
+    expect(desk.page.locator("#failure")).to_be_empty()
 
 
 @pytest.mark.parametrize(("listed", "saved"), [("old", "old"), ("old", "new"), ("new", "old")])

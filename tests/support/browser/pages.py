@@ -204,6 +204,7 @@ class Windows:
         self._outage_expected = False
         self.context: dict[str, Any] = {}  # extra browser context options, such as locale
         self.complaints: list[str] = []
+        self.expected_error: re.Pattern[str] | None = None  # matches entries of `console`
 
     def customer(
         self, url: str, *, node: str | None = None, prepare: Prepare | None = None
@@ -266,8 +267,10 @@ class Windows:
         if message.type not in {"error", "warning"}:
             return
         self.console.append(f"{message.text} ({message.location['url']})")
+        if self.expected_error and self.expected_error.search(self.console[-1]):
+            return
         if not (self._outage_expected and OUTAGE.search(message.text)):
-            self.complaints.append(message.text)
+            self.complaints.append(self.console[-1])
 
 
 def pause_clock(page: Page) -> None:
