@@ -9,6 +9,8 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.support.browser.pages import ChatPage, Windows
+from tests.support.browser.staff import Staff
+from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -78,3 +80,14 @@ def test_a_page_is_light_and_loads_nothing_from_elsewhere(
         "elements => elements.map((element) => new URL(element.href ?? element.src).pathname)"
     )
     assert sorted(named) == sorted(wire.scripts)
+
+
+def test_the_desk_of_an_admin_is_light(windows: Windows, staff: Staff) -> None:
+    """This is the heaviest page: it also loads teams, notifications and the setup checklist."""
+    wire = Wire()
+    admin = staff.hire("Ada", password=None, role=Role.ADMIN)
+    page = staff.desk(windows, admin, prepare=wire.tap).page
+    expect(page.locator("#checklist")).to_be_visible()
+    page.wait_for_load_state("networkidle")
+    assert wire.requests > 10
+    assert wire.bytes <= MAX_PAGE_BYTES, f"{wire.bytes} bytes in {wire.requests} requests"

@@ -133,10 +133,12 @@ def _warm_up() -> None:
         importlib.import_module(module)
     from zmqchat.config.loading import default_config  # noqa: PLC0415 - only the server needs them
     from zmqchat.web import bundle, static  # noqa: PLC0415
+    from zmqchat.web.server.compression import compress_bundle  # noqa: PLC0415
 
     default_config("127.0.0.1:0", {})
     for entry in ("customer.js", "desk.js", "framed.js", "sign-in.js"):
         bundle.page_scripts(entry, static.version())
+    compress_bundle(bundle.page_scripts("desk.js", static.version()).main)
     gc.freeze()  # or each child's collector would copy all inherited memory pages
 
 

@@ -76,6 +76,18 @@ def test_bundle_behaves_like_its_modules(tmp_path: Path) -> None:
     assert run(tmp_path, "whole.js") == apart
 
 
+def test_private_names_are_shortened_but_strings_are_not(tmp_path: Path) -> None:
+    text = (
+        "class Box{#counter=1;#text=2;#a=3;"
+        'show(){console.log(`${this.#counter}`,this.#text,this.#a,"#text, #a, #fff")}}'
+        "new Box().show()"
+    )
+    script = bundle("main.js", lambda _: text).main
+    assert b"#counter" not in script
+    (tmp_path / "main.mjs").write_bytes(script)
+    assert run(tmp_path, "main.mjs") == "1 2 3 #text, #a, #fff\n"
+
+
 def test_modules_that_import_each_other_are_refused() -> None:
     """They would deadlock."""
     texts = {"a.js": 'import{b}from"./b.js";', "b.js": 'import{a}from"./a.js";'}

@@ -20,6 +20,8 @@ import functools
 import json
 import posixpath
 import re
+import string
+from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
@@ -36,6 +38,8 @@ _MODULE = r'"(?P<module>\.{1,2}/(?!i18n/)(?:[\w-]+/)?[\w-]+\.js)"'
 _IMPORT = re.compile(rf"import(?:\{{(?P<names>[^}}]*)\}}from)?{_MODULE};?")
 _DYNAMIC_IMPORT = re.compile(rf"(?P<lazy>\(\)=>)?\bimport\({_MODULE}\)")
 _EXPORT = re.compile(r"\bexport (?=(?:async )?(?:function|class|const) (?P<name>\w+))")
+_PRIVATE_NAME = re.compile(r"#[\w$]+")
+_PRIVATE_USE = re.compile(rf"\bthis\.({_PRIVATE_NAME.pattern})")
 _CSS_IMPORT = re.compile(rb'@import ?"([\w-]+\.css)";')
 
 _WIDGET = (
@@ -138,6 +142,19 @@ def _resolve(importer: str, module: str) -> str:
     return posixpath.normpath(posixpath.join(posixpath.dirname(importer), module))
 
 
+def _shorten_private_names(text: str) -> str:
+    """Rename the private members of a module's classes to single letters.
+
+    A name is only renamed if it occurs exactly once without ``this.``, which must then be its
+    declaration. Any other occurrence could be part of a string, such as a CSS selector.
+    """
+    counts, uses = Counter(_PRIVATE_NAME.findall(text)), Counter(_PRIVATE_USE.findall(text))
+    names = (name for name, count in counts.items() if name in uses and count == uses[name] + 1)
+    unused = (f"#{letter}" for letter in string.ascii_letters if f"#{letter}" not in counts)
+    short = dict(zip(names, unused, strict=False))
+    return _PRIVATE_NAME.sub(lambda match: short.get(match[0], match[0]), text)
+
+
 def _as_function(name: str, text: str) -> str:
     def use(match: re.Match[str]) -> str:
         names = match["names"]
@@ -149,5 +166,5 @@ def _as_function(name: str, text: str) -> str:
         return f'{call}("{_resolve(name, match["module"])}")'
 
     exported = ",".join(match["name"] for match in _EXPORT.finditer(text))
-    text = _DYNAMIC_IMPORT.sub(use_dynamic, _IMPORT.sub(use, text))
+    text = _DYNAMIC_IMPORT.sub(use_dynamic, _IMPORT.sub(use, _shorten_private_names(text)))
     return f"{_EXPORT.sub('', text)}\nreturn{{{exported}}}"

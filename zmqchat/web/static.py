@@ -27,8 +27,10 @@ from zmqchat.web.bundle import ASSET_SUFFIXES, PAGES_DIR, page_scripts, read_min
 from zmqchat.web.handler import ReadHandler, set_asset_headers, set_security_headers
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.other_versions import PEER_HEADER, OtherVersions
+from zmqchat.web.server.compression import accepts_brotli, compress_bundle_in_thread
 
 IMMUTABLE = "max-age=31536000, immutable"
+LARGE_BUNDLE_BYTES = 200_000  # pages with smaller bundles are light enough with fast compression
 
 # The script for a page whose version is no longer on any node.
 _RELOAD = """\
@@ -161,7 +163,11 @@ class PageScriptHandler(_AssetHandler):
         self.set_header("Content-Type", SCRIPT_TYPE)
         self.set_header("Cache-Control", _cache_control(self.request.path))
         scripts = page_scripts(entry, version())
-        self.finish(scripts.lazy if kind == "lazy" else scripts.main)
+        script = scripts.lazy if kind == "lazy" else scripts.main
+        if len(script) >= LARGE_BUNDLE_BYTES and accepts_brotli(self.request):
+            script = await compress_bundle_in_thread(script)
+            self.set_header("Content-Encoding", "br")
+        self.finish(script)
 
 
 def _cache_control(path: str) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import functools
 import gzip
+from concurrent.futures import ThreadPoolExecutor
 
 import brotli
 from tornado.httputil import (
@@ -15,7 +16,11 @@ from tornado.web import GZipContentEncoding
 
 MIN_THREADED_BYTES = 16 * 1024  # larger responses take over 0.5 ms to compress
 BROTLI_QUALITY = 6  # as fast as gzip, and 7% smaller; the highest quality is 40 times slower
+BUNDLE_QUALITY = 11  # another 9% smaller, for up to a second of CPU time per bundle
 PAGE_TYPES = frozenset({"text/html", "text/javascript", "text/css", "image/svg+xml"})
+
+# A single thread, so that concurrent first requests compress a bundle only once.
+_BUNDLE_EXECUTOR = ThreadPoolExecutor(max_workers=1, thread_name_prefix="brotli")
 
 
 class Compression(GZipContentEncoding):
@@ -30,7 +35,7 @@ class Compression(GZipContentEncoding):
 
     def __init__(self, request: HTTPServerRequest) -> None:
         super().__init__(request)
-        self._accepted = request.headers.get("Accept-Encoding", "")
+        self._request = request
 
     def transform_first_chunk(
         self, status_code: int, headers: HTTPHeaders, chunk: bytes, finishing: bool
@@ -39,15 +44,19 @@ class Compression(GZipContentEncoding):
 
         Setting Content-Encoding stops Tornado from compressing the response again.
         """
-        self._gzipping &= finishing
+        self._gzipping &= finishing and "Content-Encoding" not in headers
         kind = headers.get("Content-Type", "").partition(";")[0]
         if self._gzipping and kind in PAGE_TYPES and len(chunk) >= self.MIN_LENGTH:
-            # Browsers accept Brotli only over HTTPS and from localhost.
-            encoding = "br" if "br" in map(str.strip, self._accepted.split(",")) else "gzip"
+            encoding = "br" if accepts_brotli(self._request) else "gzip"
             chunk = compress_cached(chunk, encoding)
             headers["Content-Encoding"] = encoding
             headers["Content-Length"] = str(len(chunk))
         return super().transform_first_chunk(status_code, headers, chunk, finishing)
+
+
+def accepts_brotli(request: HTTPServerRequest) -> bool:
+    """Browsers accept Brotli only over HTTPS and from localhost."""
+    return "br" in map(str.strip, request.headers.get("Accept-Encoding", "").split(","))
 
 
 @functools.lru_cache(maxsize=1024)  # all static assets and rendered pages, in both encodings
@@ -55,6 +64,15 @@ def compress_cached(text: bytes, encoding: str) -> bytes:
     if encoding == "br":
         return bytes(brotli.compress(text, quality=BROTLI_QUALITY))
     return gzip.compress(text, mtime=0)
+
+
+@functools.lru_cache(maxsize=128)  # large enough to cache every bundle
+def compress_bundle(script: bytes) -> bytes:
+    return bytes(brotli.compress(script, quality=BUNDLE_QUALITY))
+
+
+async def compress_bundle_in_thread(script: bytes) -> bytes:
+    return await asyncio.wrap_future(_BUNDLE_EXECUTOR.submit(compress_bundle, script))
 
 
 async def compress_in_thread(text: bytes, request: HTTPServerRequest) -> bytes | None:
