@@ -228,6 +228,6 @@ def test_fits_a_phone(windows: Windows, urls: list[str], desk: DeskPage) -> None
     desk.sees("w" * 500)
     for page in (customer.page, desk.page):
         page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": 760})
-        expect(page.get_by_role("button", name="Send")).to_be_in_viewport(ratio=1)
+        expect(page.get_by_role("button", name="Send", exact=True)).to_be_in_viewport(ratio=1)
         assert page.evaluate("document.documentElement.scrollWidth") == PHONE_WIDTH_PX
         assert page.locator("#log").evaluate("log => log.scrollWidth - log.clientWidth") == 0
