@@ -115,7 +115,7 @@ def test_ten_common_actions_take_two_keys_or_clicks(windows, staff, queue, event
         option = f"dialog [role=option]:has-text('{colleague}')"
         expect(page.locator(option)).to_be_visible()
         hands.type(colleague)
-        hands.use("Enter", option)
+        hands.use("Enter", f"{option} .listbox-action")
         is_ready(desk, "Cem")
     ada.say("and where is the invoice?")
     expect(page.locator("#mine-waiting")).to_be_visible()
@@ -186,7 +186,7 @@ def test_send_and_done_snooze_and_undo(windows, staff, queue):
     expect(desk.log).to_contain_text("reopened")
     is_ready(desk, "Bea")
     page.keyboard.press("Alt+z")
-    page.get_by_role("dialog").get_by_role("option").first.click()
+    page.get_by_role("dialog").get_by_role("option").first.get_by_text("Snooze").click()
     expect(page.locator("#case-result")).to_have_text("Snoozed: Bea")
     expect(desk.log).to_contain_text("ended the snooze")
 

@@ -28,8 +28,8 @@ def test_assignment_and_mention_are_marked_until_opened(windows, staff):
     page.reload()
     desk.open_tab("Mine")
     expect(page.get_by_role("tab", name="Mine 2 (2 new for you)")).to_be_visible()
-    for name in ("Mia Peak", "Max Peak"):
-        expect(desk.person(name)).to_contain_text("from Bodo")
+    for name, tag in (("Mia Peak", "from Bodo"), ("Max Peak", "With Bodo")):
+        expect(desk.person(name)).to_contain_text(tag)
         expect(desk.person(name).locator(".name")).to_have_css("font-weight", "600")
     with page.expect_response("**/api/notifications/read"):
         desk.select("Mia Peak")

@@ -1,6 +1,6 @@
 /** The menu of the action buttons that the stylesheet hides. */
 
-import { make } from "../ui/dom.js";
+import { byId, make } from "../ui/dom.js";
 import { loadStyles } from "../ui/on-demand.js";
 import { Popover } from "../ui/popover.js";
 import { t } from "../i18n.js";
@@ -12,16 +12,17 @@ await loadStyles("desk-dialogs.css");
  * @param {HTMLElement} group contains the buttons
  */
 export function openActionMenu(anchor, group) {
-  const items = [...group.querySelectorAll("button")]
+  const tools = ["case-label", "case-urgent"].map((id) => byId(id, HTMLButtonElement));
+  const items = [...group.querySelectorAll("button"), ...tools]
     .filter((button) => !button.hidden && button.offsetParent === null)
     .map((button) => {
-      const item = make("button", "quiet", button.textContent ?? "");
+      const item = make("button", "quiet", itemText(button));
       item.title = button.title;
       item.disabled = button.disabled;
       item.addEventListener("click", () => {
         menu.close();
         // A toggle has flipped if a colleague made the same change meanwhile.
-        if (item.textContent === button.textContent) button.click();
+        if (item.textContent === itemText(button)) button.click();
       });
       return item;
     });
@@ -34,4 +35,10 @@ export function openActionMenu(anchor, group) {
     content,
     focus: items[0],
   });
+}
+
+/** @param {HTMLElement} button */
+function itemText(button) {
+  if (button.matches("#case-urgent[aria-pressed=true]")) return t("case.mark_not_urgent");
+  return button.getAttribute("aria-label") ?? button.textContent ?? "";
 }

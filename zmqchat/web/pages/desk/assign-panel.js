@@ -10,6 +10,7 @@ import { t } from "../i18n.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { icon, make, setText } from "../ui/dom.js";
+import { hasTouchKeyboard } from "../ui/enter-key.js";
 import { Listbox } from "../ui/listbox.js";
 import { fold, matcher } from "../ui/search-text.js";
 import { ActionPanel, makeField } from "./action-panel.js";
@@ -20,10 +21,11 @@ import { ActionPanel, makeField } from "./action-panel.js";
  * @param {import("../net/api.js").Api} options.api
  * @param {import("./team.js").Team} options.team
  * @param {import("./team-directory.js").TeamDirectory | null} options.directory
+ * @param {string | null} options.assignee
  * @param {string} [options.typed] text that was typed while the panel was loading
  * @param {import("./action-panel.js").SubmitAct} options.submit
  */
-export function openAssignPanel({ anchor, api, team, directory, typed = "", submit }) {
+export function openAssignPanel({ anchor, api, team, directory, assignee, typed = "", submit }) {
   const [search, note, empty] = [make("input"), make("textarea"), make("p", "empty")];
   Object.assign(search, { value: typed, placeholder: t("assign.search"), autocomplete: "off" });
   Object.assign(note, { rows: 1, placeholder: t("assign.note_hint") });
@@ -35,6 +37,7 @@ export function openAssignPanel({ anchor, api, team, directory, typed = "", subm
     label: t("assign.recipients"),
     control: search,
     onPick: () => panel.send(),
+    onClickSelect: () => hasTouchKeyboard() || note.focus(),
     onSelect: (recipient) => {
       panel.button.disabled = recipient === null;
       const name = recipient?.team === "" ? "" : recipient?.label;
@@ -66,8 +69,13 @@ export function openAssignPanel({ anchor, api, team, directory, typed = "", subm
     const active = new Set(workload.map(({ user }) => user));
     const colleagues = team.others.filter(({ user }) => active.size === 0 || active.has(user));
     const all = listRecipients(colleagues, directory?.all ?? [], workload);
+    for (const recipient of all) {
+      recipient.action = t("assign.submit");
+      if (recipient.to === assignee) recipient.detail = t("assign.current");
+    }
     const found = all.filter(({ label }) => matches(label));
-    list.show(found, selectedKey ?? findByPrefix(found, search.value)?.key);
+    const candidates = search.value ? found : found.filter(({ to }) => to !== assignee);
+    list.show(found, selectedKey ?? findByPrefix(candidates, search.value)?.key);
   };
   search.addEventListener("input", () => render());
   render();

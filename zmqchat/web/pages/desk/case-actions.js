@@ -9,6 +9,7 @@ import { api, names, observers } from "../chat/session.js";
 import { describeError } from "../net/failures.js";
 import { KEY } from "../net/protocol.js";
 import { Refused, Unreachable } from "../net/rest.js";
+import { byId } from "../ui/dom.js";
 import { bufferKeys, onDemand } from "../ui/on-demand.js";
 import { showError } from "../ui/toasts.js";
 import { t } from "../i18n.js";
@@ -55,6 +56,7 @@ export function markAsThanks() {
 }
 
 export async function markDone() {
+  if (revealUnseen()) return;
   const target = snapshot();
   if (await askForLabel()) await close(target);
 }
@@ -82,16 +84,26 @@ export async function assign(anchor) {
   const [submit, name] = [panelSubmitter(), chat.name];
   const [module, typed] = await bufferKeys(loadAssignPanel());
   if (chat.name !== name || team === null) return;
-  module?.openAssignPanel({ anchor, api, team, directory, typed, submit });
+  module?.openAssignPanel({ anchor, api, team, directory, assignee: snapshot().seen, typed, submit });
 }
 
 /** @param {HTMLElement} anchor */
 export async function snooze(anchor) {
+  if (revealUnseen()) return;
   const [submit, name] = [panelSubmitter(), chat.name ?? ""];
   const [module, typed] = await bufferKeys(loadSnoozePanel());
   if (chat.name !== name) return;
   const isUnanswered = roster.summary(name).newest?.sender === name;
   module?.openSnoozePanel({ anchor, customerName: names.get(name), isUnanswered, typed, submit });
+}
+
+/** Scroll to messages that have arrived but have not been on the screen, if there are any. */
+function revealUnseen() {
+  const newest = byId("newest", HTMLElement);
+  if (newest.hidden) return false;
+  newest.click();
+  showError(t("refused.unread"));
+  return true;
 }
 
 /** @returns {SeenCase} */

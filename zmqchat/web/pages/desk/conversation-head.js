@@ -12,6 +12,7 @@ import { showError, showToast } from "../ui/toasts.js";
 import { t } from "../i18n.js";
 import { deskPath } from "./address.js";
 import { directory, lists, presence, team, typingTracker } from "./components.js";
+import { labels } from "./label-directory.js";
 import { watchPhoneLayout } from "./phone.js";
 import { presenceText } from "./presence.js";
 import { isBack } from "./queue.js";
@@ -35,6 +36,7 @@ export function showConversationHead(name, caseState, isLoading) {
     "customer-presence": name && presenceText(presence.people.get(name) ?? "offline"),
     "case-timing": caseState && timingText(caseState),
     "case-whose": caseState && ownerText(caseState),
+    "case-marks": caseState && marksText(caseState),
     "case-reminder": caseState && reminderText(caseState),
     typing: name && typingText(typingTracker.get(name), name),
   };
@@ -51,6 +53,12 @@ function timingText({ waitingSince, snoozed, snoozedUntil }) {
     return t("case.snoozed_until", { time: formatDueTime(new Date(snoozedUntil)) });
   }
   return waitingSince && formatWaitTime(new Date(waitingSince), t("case.waiting"));
+}
+
+/** @param {Case} caseState */
+function marksText(caseState) {
+  const marks = labels.find(caseState.labels).map(({ name }) => name);
+  return (caseState.urgent ? [t("case.urgent"), ...marks] : marks).join(" · ");
 }
 
 /** @param {Case} caseState */

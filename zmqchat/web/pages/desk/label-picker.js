@@ -19,6 +19,7 @@ import { MAX_LABEL_CHARS, labelChip } from "../ui/label-chip.js";
 import { Listbox } from "../ui/listbox.js";
 import { Popover } from "../ui/popover.js";
 import { fold } from "../ui/search-text.js";
+import { showToast } from "../ui/toasts.js";
 import { t } from "../i18n.js";
 import { onCase } from "./components.js";
 import { labels } from "./label-directory.js";
@@ -119,6 +120,7 @@ class LabelPicker {
       const path = `${conversationPath(conversation)}/labels`;
       const { data } = await api.request({ path, body: { [change]: [id] } });
       onCase({ conversation, case: data, entry: null });
+      showToast(t(change === "add" ? "labels.added" : "labels.removed", { name }), "good");
       this.#confirm();
     } catch (error) {
       setText(this.#error, describeError(error));

@@ -267,6 +267,7 @@ export class Lists {
       isSelected: name === this.#selected,
       isOverdue: this.#overdue.has(name),
       isInQueue: list === "waiting",
+      isInMine: list === "mine",
       hasDuplicateName: this.hasDuplicateName(name),
     });
   }

@@ -5,6 +5,7 @@
  * @typedef {"list" | "chat" | "customer"} Pane
  */
 
+import { byId } from "../ui/dom.js";
 import { conversationAt, deskPath } from "./address.js";
 
 export class Panes {
@@ -33,6 +34,11 @@ export class Panes {
     buttons.back.addEventListener("click", () => this.showLists());
     buttons.details.addEventListener("click", () => this.#switchTo("customer", buttons.close));
     buttons.close.addEventListener("click", () => this.#switchTo("chat", buttons.details));
+    // On phones the customer panel hides the thread, so it repeats the count of unseen messages.
+    const [newest, unseen] = ["newest", "customer-unseen"].map((id) => byId(id, HTMLElement));
+    const observer = new MutationObserver(() => (unseen.textContent = newest.textContent));
+    observer.observe(newest, { childList: true });
+    unseen.addEventListener("click", () => this.showChat());
   }
 
   /** @param {(conversation: string | null) => void} onRestore called now, and on Back or Forward */

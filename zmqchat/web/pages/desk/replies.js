@@ -1,6 +1,6 @@
 /**
  * The saved replies picker. A slash in the empty composer opens it, and further text filters it.
- * A button also opens it, to add to an existing text.
+ * A button also toggles it, and leaves the text as it is.
  * The chosen reply is inserted in the customer's language.
  *
  * @typedef {import("../net/api.js").Api} Api
@@ -56,7 +56,9 @@ export class ReplyPicker {
     field.addEventListener("input", () => this.#onInput());
     field.addEventListener("blur", () => this.#hide());
     field.addEventListener("keydown", (event) => this.#onKey(event), { capture: true });
-    byId("replies-open", HTMLElement).addEventListener("click", () => this.#open());
+    const button = byId("replies-open", HTMLElement);
+    button.addEventListener("click", () => (this.#list.hidden ? this.#open() : this.#hide()));
+    button.addEventListener("mousedown", (event) => event.preventDefault()); // a blur closes the list
     this.#list.addEventListener("mousedown", (event) => event.preventDefault()); // keeps the focus
     this.#list.addEventListener("click", ({ target }) => {
       const option = /** @type {HTMLElement} */ (target).closest("[role=option]");
@@ -72,8 +74,8 @@ export class ReplyPicker {
   }
 
   async #open() {
-    const text = this.#field.value.trim() ? this.#field.value : "/";
-    this.#setText(text);
+    const text = this.#field.value;
+    this.#field.focus();
     if (SLASH.test(text)) return this.#onInput();
     await this.#load();
     if (document.activeElement !== this.#field || this.#field.value !== text) return;

@@ -9,6 +9,7 @@
  * @property {boolean} [isSelected]
  * @property {boolean} [isOverdue]
  * @property {boolean} [isInQueue] whether every row of the list is waiting
+ * @property {boolean} [isInMine] whether the list is "Mine", where a colleague's row names them
  * @property {boolean} [hasDuplicateName] whether another customer has the same display name
  */
 
@@ -100,7 +101,7 @@ export class RowRenderer {
     showRowTime(/** @type {HTMLTimeElement} */ (part("when")), summary, state);
     this.#showLabels(part, summary.case);
     this.#showLine(part, name);
-    this.#showTag(part, name, from);
+    this.#showTag(part, name, from, state);
     this.#showAssignee(part, summary.case);
   }
 
@@ -140,14 +141,17 @@ export class RowRenderer {
    * @param {PartLookup} part
    * @param {string} name
    * @param {string} from the colleague who assigned or mentioned this agent, or ""
+   * @param {RowState} state
    */
-  #showTag(part, name, from) {
+  #showTag(part, name, from, { isInMine }) {
     const { roster, typingTracker, directory } = this.#sources;
     const caseState = roster.summary(name).case;
     const viewers = typingTracker
       .get(name)
       .filter(({ user, typing }) => !typing && user !== name && user !== caseState?.assignee);
+    const owner = isInMine && this.#sources.team?.assigneeName(caseState);
     const tag =
+      (owner && t("case.is_of", { name: owner })) ||
       (from && t("people.from", { name: from })) ||
       (this.#hasDraft(name) && t("people.draft")) ||
       (caseState?.status === "done" && t("people.done")) ||

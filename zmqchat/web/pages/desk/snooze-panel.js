@@ -63,9 +63,10 @@ export function openSnoozePanel({ anchor, customerName, isUnanswered, typed = ""
 
 /** @returns {SnoozeOption[]} */
 function listOptions() {
+  const action = t("snooze.title");
   /** @type {(label: string, until: Date) => SnoozeOption} */
   const at = (label, until) => {
-    return { key: label, label, until, detail: formatTime(until), icon: icon("later") };
+    return { key: label, label, until, detail: formatTime(until), icon: icon("later"), action };
   };
   const daysToMonday = (8 - new Date().getDay()) % 7 || 7;
   return [
@@ -73,7 +74,7 @@ function listOptions() {
     at(t("snooze.hours"), new Date(Date.now() + 120 * MINUTE_MS)),
     at(t("snooze.tomorrow"), morningAfter(1)),
     ...(daysToMonday > 1 ? [at(t("snooze.next_week"), morningAfter(daysToMonday))] : []),
-    { key: REPLY, label: t("snooze.until_reply"), icon: icon("speech") },
+    { key: REPLY, label: t("snooze.until_reply"), icon: icon("speech"), action },
     { key: CUSTOM, label: t("snooze.custom"), icon: icon("calendar") },
   ];
 }

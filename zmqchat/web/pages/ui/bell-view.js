@@ -19,7 +19,7 @@ const TOAST_MS = 8000;
 export class BellView {
   #bell;
   #toasts;
-  #onOpen;
+  #callbacks;
   #list = make("ul", "bell-list");
   #empty = make("p", "bell-empty");
   #readAll = makeButton("quiet", () => this.#markAllRead());
@@ -30,13 +30,16 @@ export class BellView {
   /**
    * @param {import("./bell.js").Bell} bell
    * @param {HTMLElement} toasts
-   * @param {import("./bell.js").OpenItem} onOpen
+   * @param {{onOpen: import("./bell.js").OpenItem, shown?: () => string | null}} callbacks
    */
-  constructor(bell, toasts, onOpen) {
+  constructor(bell, toasts, callbacks) {
     this.#bell = bell;
     this.#toasts = toasts;
-    this.#onOpen = onOpen;
+    this.#callbacks = callbacks;
     toasts.replaceChildren();
+    new ResizeObserver(() => {
+      document.body.style.setProperty("--bell-toast-height", `${toasts.offsetHeight}px`);
+    }).observe(toasts);
     this.#list.addEventListener("keydown", (event) => this.#moveFocus(event));
   }
 
@@ -61,7 +64,9 @@ export class BellView {
   update() {
     const { items } = this.#bell;
     for (const toast of [...this.#toasts.children]) {
-      if (!items.some((item) => toastId(item) === toast.id)) toast.remove();
+      const item = items.find((one) => toastId(one) === toast.id);
+      if (item === undefined) toast.remove();
+      else queueMicrotask(() => this.#markIfShown(toast, item)); // the desk may be switching to it
     }
     if (this.#panel === null || this.#shown === JSON.stringify(items)) return;
     const focused = this.#list.querySelector(":focus");
@@ -77,12 +82,21 @@ export class BellView {
     close.setAttribute("aria-label", t("files.close"));
     toast.append(makeButton("light", () => this.#open(item, false), t("bell.open")), close);
     toast.id = toastId(item);
+    this.#markIfShown(toast, item);
     this.#toasts.replaceChildren(toast); // a stack would hide the list
     const timer = setInterval(() => {
       if (toast.matches(":hover,:focus-within")) return;
       clearInterval(timer);
       toast.remove();
     }, TOAST_MS);
+  }
+
+  /**
+   * @param {Element} toast
+   * @param {BellItem} item
+   */
+  #markIfShown(toast, { conversation }) {
+    toast.classList.toggle("bell-shown", conversation === this.#callbacks.shown?.());
   }
 
   #fillPanel() {
@@ -129,7 +143,7 @@ export class BellView {
   #open(item, isReply) {
     this.#panel?.close();
     document.getElementById(toastId(item))?.remove();
-    this.#onOpen(item, isReply); // the desk marks the conversation's notifications as read
+    this.#callbacks.onOpen(item, isReply); // the desk marks the conversation's notifications as read
   }
 }
 

@@ -44,6 +44,7 @@ export class Bell {
    * @param {OpenItem} callbacks.onOpen
    * @param {() => void} [callbacks.onChanged]
    * @param {(item: BellItem) => void} [callbacks.onNew]
+   * @param {() => string | null} [callbacks.shown] the conversation on the screen
    */
   constructor(source, callbacks) {
     this.#source = source;
@@ -117,7 +118,7 @@ export class Bell {
 
   async #getView() {
     const module = await this.#loadView();
-    this.#view ??= module && new module.BellView(this, this.#toasts, this.#callbacks.onOpen);
+    this.#view ??= module && new module.BellView(this, this.#toasts, this.#callbacks);
     return this.#view;
   }
 }

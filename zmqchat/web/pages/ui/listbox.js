@@ -8,6 +8,7 @@
  * @property {string} [group] the heading of consecutive options
  * @property {string} [detail]
  * @property {Node} [icon]
+ * @property {string} [action] the text of a button that picks; a click beside it only selects
  */
 
 import { make } from "./dom.js";
@@ -27,6 +28,7 @@ export class Listbox {
   #control;
   #onPick;
   #onSelect;
+  #onClickSelect;
 
   /**
    * @param {object} options
@@ -35,12 +37,14 @@ export class Listbox {
    * @param {HTMLElement} [options.control] has the focus; by default, the list itself
    * @param {(option: T, event: Event) => void} options.onPick
    * @param {(option: T | null) => void} [options.onSelect]
+   * @param {() => void} [options.onClickSelect] called after a click that only selects
    */
-  constructor({ id, label, control, onPick, onSelect }) {
+  constructor({ id, label, control, onPick, onSelect, onClickSelect }) {
     const { element } = this;
     this.#control = control ?? element;
     this.#onPick = onPick;
     this.#onSelect = onSelect;
+    this.#onClickSelect = onClickSelect;
     element.id = id;
     element.tabIndex = control ? -1 : 0;
     element.setAttribute("role", "listbox");
@@ -90,9 +94,13 @@ export class Listbox {
     const row = make("div", "listbox-option", option.icon ?? "", label, detail);
     row.id = `${this.element.id}-${index}`;
     row.setAttribute("role", "option");
+    // An option cannot contain a real button. Enter does the same.
+    const action = option.action ? row.appendChild(make("span", "listbox-action", option.action)) : null;
+    action?.setAttribute("aria-hidden", "true");
     row.addEventListener("click", (event) => {
       this.#select(index);
-      this.#onPick(option, event);
+      if (action === null || event.target === action) this.#onPick(option, event);
+      else this.#onClickSelect?.();
     });
     return row;
   }
