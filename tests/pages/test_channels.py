@@ -49,7 +49,7 @@ def test_admin_manages_channels(windows, start, server, tmp_path):
     is_accessible(page)
     dialog.get_by_label("Webhook address").fill("https://chat.invalid/hooks/token")
     click(page, "Save")
-    chip = page.get_by_role("checkbox", name="#shop")
+    chip = page.get_by_role("checkbox", name="shop", exact=True)
     expect(chip).to_be_checked()
     with page.expect_response("**/api/settings/channel/*"):
         chip.uncheck()

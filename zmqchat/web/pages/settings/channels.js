@@ -61,7 +61,8 @@ function channelChip(card, problem, nextFocus) {
   card.watch(() => {
     const name = channelName(card);
     box.checked = card.values["enabled"];
-    setText(text, hasAddress(card) ? name : t("channels.no_address", { name }));
+    const label = name.replace(/^#(?=.)/, ""); // the icon is a "#" already
+    setText(text, hasAddress(card) ? label : t("channels.no_address", { name: label }));
     edit.title = t("channels.edit", { name });
     labelled(edit, edit.title);
   });
