@@ -42,6 +42,15 @@ def fetch(page, path):
     return page.evaluate("async (path) => (await (await fetch(path)).json()).data", path)
 
 
+def test_failing_deliveries_show_a_warning(windows, shop):
+    page = open_as(windows, shop, "Greta", "/settings/alerts")
+    body = page.evaluate("async () => (await fetch('/api/alerts/duty')).json()")
+    body["data"]["failing"] = ["mail"]
+    page.route("**/api/alerts/duty", lambda route: route.fulfill(json=body))
+    page.reload()
+    expect(page.get_by_text("Alert e-mails aren't getting through")).to_be_visible()
+
+
 def test_admin_edits_the_steps_and_turns_on_a_device(windows, shop):
     page = open_as(windows, shop, "Greta", "/settings/alerts")
     unreachable = page.get_by_text("Alerts don't reach anyone yet")

@@ -5,7 +5,9 @@ import datetime
 import pytest
 
 from tests.web.teams import call, configure, start_conversation, two_teams
-from zmqchat.store import alert_preferences
+from zmqchat.store import alert_preferences, notifications, unattended
+from zmqchat.store.models import EventTable
+from zmqchat.store.notifications import Medium, Notification, NotificationKind
 
 FAR_FUTURE_MS = 4_000_000_000_000
 
@@ -31,3 +33,22 @@ async def test_duty_and_after_hours_customers(tmp_path):
         assert not any([duty["open"], *(one["onDuty"] for one in duty["agents"])])
         assert await call(here, "anna", "/api/alerts/closed") == {"customers": [here["ann"].user]}
         assert await call(here, "sam", "/api/alerts/closed") == {"customers": []}
+
+
+def queue_failed_mail(transactions, tries):
+    database = transactions.database
+    with transactions.write() as now_ms:
+        (case,) = unattended.read(database, now_ms)
+        notification = Notification(None, NotificationKind.WAITING, case.row, case.since_ms)
+        notifications.add(database, now_ms, notification, [(Medium.MAIL, "sales")])
+        EventTable.update(tries=tries, due_at=FAR_FUTURE_MS).execute(database)
+
+
+@pytest.mark.long
+async def test_repeated_failures_are_reported_except_to_restricted_agents(tmp_path):
+    async with two_teams(tmp_path) as here:
+        await start_conversation(here, "ann", "sales")
+        for tries, failing in (1, []), (2, ["mail"]):
+            await here.node.services.store.write(queue_failed_mail, tries)
+            assert (await call(here, "root", "/api/alerts/duty"))["failing"] == failing
+        assert (await call(here, "sam", "/api/alerts/duty"))["failing"] == []

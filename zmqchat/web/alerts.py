@@ -6,6 +6,7 @@ import msgspec
 
 from zmqchat.chat import alerts
 from zmqchat.config.site_hours import is_open
+from zmqchat.store import alert_queue
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler
 from zmqchat.web.operations import operation
@@ -23,10 +24,15 @@ class AgentDuty(msgspec.Struct, rename="camel"):
 
 
 class DutyList(msgspec.Struct):
-    """Whether any site is within its opening hours, and all enabled agents."""
+    """Whether any site is within its opening hours, and all enabled agents.
+
+    ``failing`` lists the media whose deliveries keep failing. It is empty for agents who are
+    restricted to teams.
+    """
 
     open: bool
     agents: list[AgentDuty]
+    failing: list[str]
 
 
 class AfterHoursCustomers(msgspec.Struct):
@@ -43,12 +49,14 @@ class DutyHandler(ApiHandler):
         config, now_ms = self.services.config, self.services.clock.now_ms()
         sites = [site.name for site in config.auth.sites] or [""]
         any_open = any(is_open(config, site, now_ms) for site in sites)
-        contacts = await self.services.store.read(alerts.list_contacts, config, now_ms)
+        store = self.services.store
+        contacts = await store.read(alerts.list_contacts, config, now_ms)
         agents = [
             AgentDuty(user, name, any_open and not pause_end, pause_end, bool(devices), has_email)
             for user, name, pause_end, devices, has_email in contacts
         ]
-        self.respond(DutyList(any_open, agents))
+        failing = [] if self.viewer.restricted else await store.read(alert_queue.list_failing)
+        self.respond(DutyList(any_open, agents, [medium.value for medium in failing]))
 
 
 class AfterHoursHandler(ApiHandler):

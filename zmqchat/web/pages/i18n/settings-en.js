@@ -280,6 +280,9 @@ export const phrases = Object.freeze({
     "They travel encrypted through the push service: the server of Apple, Google or another browser maker that delivers notifications. E-mails and channels always show the name, and the words only if this is on.",
 
   "duty.on": { one: "{names} is on duty.", other: "{names} are on duty." },
+  "duty.mail_failing": "Alert e-mails aren't getting through. Check the mail server.",
+  "duty.push_failing": "Some push notifications aren't getting through.",
+  "duty.channel_failing": "Alerts to a channel aren't getting through. Test your channels.",
   "duty.none": "No one is on duty.",
   "duty.closed": "You're closed, so no one is on duty.",
   "duty.more": "{count} more",

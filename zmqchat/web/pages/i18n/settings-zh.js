@@ -261,6 +261,9 @@ export const phrases = Object.freeze({
     "这些内容会加密后经过推送服务，即 Apple、Google 等浏览器厂商用来发送通知的服务器。邮件和群聊始终显示姓名，仅在开启此项时显示消息开头。",
 
   "duty.on": "{names}正在值班。",
+  "duty.mail_failing": "提醒邮件发送失败，请检查邮件服务器。",
+  "duty.push_failing": "部分推送通知发送失败。",
+  "duty.channel_failing": "发往群聊的提醒发送失败，请测试各个群聊。",
   "duty.none": "目前无人值班。",
   "duty.closed": "现在是非营业时间，无人值班。",
   "duty.more": "另外 {count} 人",

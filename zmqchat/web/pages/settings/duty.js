@@ -10,7 +10,7 @@
  * @property {boolean} hasPush
  * @property {boolean} hasEmail
  *
- * @typedef {{open: boolean, agents: AgentDuty[]}} Duty
+ * @typedef {{open: boolean, agents: AgentDuty[], failing: string[]}} Duty
  */
 
 import { liveRegion } from "../forms/parts.js";
@@ -33,7 +33,8 @@ export function dutyCard(alerts) {
     if (duty === undefined) return;
     line.dataset["tone"] = duty.agents.some((agent) => agent.onDuty) ? "good" : "";
     setText(line, [describeDuty(duty), ...describePauses(duty.agents)].join(" "));
-    setText(warning, describeUnreachable(duty.agents, alerts));
+    const problems = [...describeFailures(duty), describeUnreachable(duty.agents, alerts)];
+    setText(warning, problems.join(" ").trim());
   };
   alerts.watch(show);
   const reload = poll("/api/alerts/duty", (data) => {
@@ -41,6 +42,16 @@ export function dutyCard(alerts) {
     show();
   });
   return { element: make("div", "form-card", line, warning), reload };
+}
+
+/** @param {Duty} duty */
+function describeFailures({ failing }) {
+  const texts = {
+    mail: t("duty.mail_failing"),
+    push: t("duty.push_failing"),
+    channel: t("duty.channel_failing"),
+  };
+  return Object.entries(texts).flatMap(([medium, text]) => (failing.includes(medium) ? text : []));
 }
 
 /** @param {Duty} duty */
