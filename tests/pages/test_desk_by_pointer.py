@@ -1,0 +1,55 @@
+"""The desk on a phone's screen, operated by its buttons."""
+
+import pytest
+from playwright.sync_api import expect
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+def test_mark_read_and_hand_over(staff, windows):
+    customer = windows.peers.customer(staff.urls[0], "Thea", "Is it waterproof?")
+    ben = staff.peer(windows, staff.hire("Ben"))
+    ben.say("One moment", to=customer.user)
+    staff.hire("Greta")
+    desk = staff.desk(windows, staff.hire("Mina"))
+    page, panel = desk.page, desk.page.get_by_role("dialog")
+    page.set_viewport_size({"width": 360, "height": 640})
+    desk.select("Thea")
+    desk.sees("One moment")
+
+    for is_open in (True, False):
+        page.locator("#replies-open").click()
+        expect(page.locator("#replies")).to_be_visible(visible=is_open)
+        expect(desk.box).to_have_value("")
+
+    for item in ("Mark as urgent", "Add label"):
+        desk.act("More actions")
+        panel.get_by_role("button", name=item).click()
+    panel.get_by_role("combobox").fill("Tents")
+    panel.get_by_role("option").click()
+    expect(page.get_by_text("Urgent · Tents")).to_be_visible()
+
+    page.get_by_role("button", name="About this customer").click()
+    customer.say("A long list\n" * 40)
+    page.locator("#customer").get_by_role("button", name="1 new message").click()
+    expect(page.locator("#newest")).to_be_empty()
+    desk.log.hover()  # waits until the layout is stable
+    desk.log.evaluate("""(log) => new Promise((resolve) => {
+        log.addEventListener("scroll", resolve);
+        log.scrollTop = 0;
+    })""")
+    customer.say("And the pegs?")
+    expect(page.locator("#newest")).to_be_visible()
+    desk.act("Snooze")
+    expect(desk.log.get_by_text("And the pegs?")).to_be_in_viewport()
+    expect(panel).to_have_count(0)
+
+    desk.act("Assign to…")
+    expect(
+        panel.get_by_role("option", name="Ben Currently assigned", selected=False)
+    ).to_be_visible()
+    panel.get_by_role("option", name="Greta").click()
+    page.keyboard.type("knows tents")
+    expect(panel.get_by_label("Add a note")).to_have_value("knows tents")
+    panel.get_by_role("button", name="Assign to Greta").click()
+    expect(page.locator("#case-result")).to_have_text("Assigned Thea to Greta")
