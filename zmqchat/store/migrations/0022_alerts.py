@@ -22,7 +22,7 @@ def up(migrator: Any, db: Any) -> None:  # noqa: ARG001 - the runner passes it
 
     class Notification(peewee.Model):
         id = peewee.BigAutoField(constraints=never_reused)
-        agent = peewee.ForeignKeyField(User, User.name, null=True, on_delete="CASCADE")
+        agent = peewee.ForeignKeyField(User, User.name, null=True, index=False, on_delete="CASCADE")
         kind = peewee.CharField(16)
         conversation = peewee.ForeignKeyField(Conversation, on_delete="CASCADE")
         about = peewee.BigIntegerField(null=True)
@@ -34,6 +34,7 @@ def up(migrator: Any, db: Any) -> None:  # noqa: ARG001 - the runner passes it
         class Meta:
             database = db
             table_name = "notification"
+            indexes = ((("agent", "read_at", "kind"), False),)
 
     class AlertStep(peewee.Model):
         id = peewee.BigAutoField()

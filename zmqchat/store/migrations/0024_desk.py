@@ -20,7 +20,6 @@ _COLUMNS = (
 _INDEXES = (
     ("conversation", ("snoozed_at",)),
     ("case_entry", ("kind", "seq")),
-    ("notification", ("agent_id", "read_at", "kind")),
 )
 
 
@@ -80,5 +79,3 @@ def up(migrator: Any, db: Any) -> None:  # noqa: ARG001 - the runner passes it
         name = "_".join((table, *columns))
         if name not in {index.name for index in db.get_indexes(table)}:
             db.execute_sql(f"CREATE INDEX {name} ON {table} ({', '.join(columns)})")
-    if is_sqlite:  # the new index covers this foreign key; a server drops the old one by itself
-        db.execute_sql("DROP INDEX IF EXISTS notification_agent_id")
