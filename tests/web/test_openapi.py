@@ -119,6 +119,6 @@ async def test_responses_have_the_declared_types(tmp_path):
             assert fields.keys() == types.keys(), path
             for name, kind in types.items():
                 converted = msgspec.convert(fields[name], kind)
-                assert msgspec.to_builtins(converted) == fields[name], (path, name)
+                assert json.loads(msgspec.json.encode(converted)) == fields[name], (path, name)
             checked.add(declared.id)
     assert len(checked) > 20
