@@ -33,7 +33,7 @@ def test_snooze_then_assign_with_a_note(staff, windows):
     desk.return_to("Odile")
     expect(desk.log).to_contain_text("Pavel snoozed this conversation")
     customer.say("Any news?")
-    expect(desk.person("Odile")).to_contain_text("Back: ask the carrier")
+    expect(desk.person("Odile")).to_contain_text("Back: Any news?")
 
     desk.act("Assign to…")
     panel.get_by_role("combobox").fill("no such name")
@@ -73,3 +73,13 @@ def test_typing_continues_at_the_caret_after_a_panel_closes(staff, windows):
         keys.type(letter)
         typed += letter
         expect(desk.box).to_have_value(f"({typed})")
+
+    keys.press("Control+k")
+    expect(desk.page.locator("#search-text")).to_be_focused()
+    keys.press("Escape")
+    keys.type("k")
+    expect(desk.box).to_have_value(f"({typed}k)")
+
+    desk.page.get_by_role("button", name="More actions").click()
+    panel.get_by_role("button", name="Keyboard shortcuts").click()
+    expect(panel).to_contain_text("Go to the message field")

@@ -82,7 +82,7 @@ def test_two_agents_share_the_work(windows: Windows, staff: Staff) -> None:
     expect(boris.person(ZOE)).to_have_count(0)
     zoe.say("thank you, and the pegs?")
     expect(boris.person(ZOE)).to_be_visible()
-    expect(boris.page.get_by_role("tab", name="Mine 1 (1 waits)")).to_be_visible()
+    expect(boris.page.get_by_role("tab", name="Mine 1 1 waiting")).to_be_visible()
     boris.open_tab("Waiting")
     expect(boris.person(ZOE)).to_contain_text("Yours")
 

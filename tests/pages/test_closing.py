@@ -38,7 +38,7 @@ def test_conversation_closes_by_itself_and_agent_corrects_thanks(shop, windows):
     expect(bar).to_be_hidden()
 
     zoe.say("fixed it myself, you're a star")
-    bar.get_by_role("button", name="Only thanks").click()
+    bar.get_by_role("button", name="Close as a thank-you").click()
     expect(log).to_contain_text("Anna marked this as only thanks")
     zoe.say("Thanks, Anna!")
     expect(bar).to_contain_text("it stays done")

@@ -238,7 +238,7 @@ def test_thousands_of_conversations(windows: Windows, crowded: str, steps: int) 
     search.open_first("customer 4321")
     desk.sees("text 4321")
     search.field.press("Escape")
-    expect(last).to_be_in_viewport()
+    expect(panel.locator(".person[aria-current=true]")).to_be_in_viewport()
 
 
 def test_thousands_of_waiting_customers(windows: Windows, crowded: str) -> None:

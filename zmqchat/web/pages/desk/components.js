@@ -18,7 +18,7 @@ import { Lists } from "./lists.js";
 import { LookingReporter } from "./looking.js";
 import { describeItem } from "../ui/bell-text.js";
 import { Mentions } from "./mentions.js";
-import { Navigation } from "./navigation.js";
+import { focusComposer, Navigation } from "./navigation.js";
 import { MessageAlerts } from "../ui/notices.js";
 import { Panes } from "./panes.js";
 import { Presence } from "./presence.js";
@@ -128,6 +128,8 @@ export const search = new Search({
   directory,
   onJump: (name, seq, entry) => navigation.jump(name, seq, entry),
   focusList: () => lists.focus(),
+  focusComposer,
+  revealSelected: () => lists.reveal(chat.name ?? ""),
 });
 export const alerts = new MessageAlerts({
   isIncoming: (message) => message.sender !== desk && !isReadOnly && !roster.isDoneAfter(message),

@@ -125,9 +125,9 @@ export class Lists {
   /** @param {Record<ListName, string[]>} lists */
   #showTabs({ waiting, snoozed }) {
     const count = waiting.filter((name) => this.#isMine(name)).length;
-    const dot = byId("mine-waiting", HTMLElement);
-    dot.hidden = count === 0;
-    setText(/** @type {HTMLElement} */ (dot.firstChild), t("desk.mine_waiting", { count }));
+    const badge = byId("mine-waiting", HTMLElement);
+    badge.hidden = count === 0;
+    setText(badge, t("desk.mine_waiting", { count }));
     const snoozedTab = byId("snoozed-tab", HTMLElement);
     snoozedTab.hidden = snoozed.length === 0 && this.#currentList !== "snoozed";
     snoozedTab.title = t("desk.snoozed");

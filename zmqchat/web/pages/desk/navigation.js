@@ -105,7 +105,7 @@ export class Navigation {
 }
 
 /** Focus the composer, unless an on-screen keyboard would cover the conversation. */
-function focusComposer() {
+export function focusComposer() {
   if (!desktop.matches) return;
   for (const id of ["text", "note-text"]) byId(id, HTMLElement).focus(); // only one is visible
 }

@@ -120,7 +120,7 @@ export class RowRenderer {
   }
 
   /**
-   * Show who is typing, or else the reminder of a snooze, or else the latest message.
+   * Show who is typing, or else the latest message or the reminder of a snooze, whichever is newer.
    * @param {PartLookup} part
    * @param {string} name
    */
@@ -129,7 +129,10 @@ export class RowRenderer {
     const { newest, case: caseState } = roster.summary(name);
     const typing = typingText(typingTracker.get(name).filter((hint) => hint.typing), name);
     const hasClock = caseState?.snoozed || isBack(caseState);
-    const text = (hasClock && caseState?.reminder) || (newest ? this.#preview(newest) : "");
+    const since = caseState?.waitingSince;
+    const hasWritten = since && newest?.sender === name && newest.createTime >= since;
+    const reminder = hasClock && !hasWritten && caseState?.reminder;
+    const text = reminder || (newest ? this.#preview(newest) : "");
     setText(part("line"), typing || (isBack(caseState) ? t("people.back", { text }) : text));
     part("line").classList.toggle("doing", typing !== "");
     part("icon-clock").hidden = !hasClock;
@@ -198,6 +201,7 @@ function showRowTime(element, { lastTime, case: caseState }, { isOverdue = false
   else if (!snoozed) showTime(element, lastTime);
   else if (snoozedUntil) showTime(element, snoozedUntil, formatDueTime);
   else showTime(element, lastTime, () => t("people.until_reply"));
+  if (waitingSince) element.title += `\n${t("people.overdue_hint")}`;
 }
 
 /**

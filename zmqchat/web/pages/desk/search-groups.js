@@ -11,6 +11,8 @@
  * @property {import("./team-directory.js").TeamDirectory | null} directory
  * @property {(conversation: string, seq?: number, entry?: number) => void} onJump
  * @property {() => void} focusList
+ * @property {() => void} focusComposer
+ * @property {() => void} revealSelected scrolls to the row of the open conversation
  * @property {LabelSource} [labels]
  *
  * @typedef {object} LabelSource

@@ -54,8 +54,10 @@ export class Search {
 
   /** Show the lists again. */
   close() {
+    if (this.#field.value === "") return;
     this.#field.value = "";
     this.#results?.find("");
+    this.#sources.revealSelected();
   }
 
   /** @param {string} conversation an erased or hidden conversation */
@@ -70,16 +72,20 @@ export class Search {
       this.#results ??= new module.SearchResults(this.#field, this.#sources);
     }
     this.#results.find(this.#field.value.trim());
+    if (this.#field.value === "") this.#sources.revealSelected();
   }
 
   /** @param {KeyboardEvent} event */
   #onKey(event) {
     const { key, target } = event;
     if (!(target instanceof Element)) return;
-    if (key === "Escape" && target.closest("#search, #found, #text, #log")) {
+    const isInEmptyField = target === this.#field && this.#field.value === "";
+    if (key === "Escape" && isInEmptyField) {
+      this.#sources.focusComposer();
+    } else if (key === "Escape" && target.closest("#search, #found, #text, #log")) {
       if (target.closest("#search, #found")) this.#field.focus();
       this.close();
-    } else if (key === "ArrowDown" && target === this.#field && this.#field.value === "") {
+    } else if (key === "ArrowDown" && isInEmptyField) {
       event.preventDefault();
       this.#sources.focusList();
     }

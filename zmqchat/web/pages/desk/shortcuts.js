@@ -25,7 +25,7 @@ import { t, watchLanguage } from "../i18n.js";
 /** @type {readonly Shortcut[]} */
 const SHORTCUTS = [
   { keys: "Alt+U", text: "shortcuts.waiting", button: "case-next", command: "waiting" },
-  { keys: "Alt+M", text: "shortcuts.mine", command: "mine" },
+  { keys: "Alt+M", text: "shortcuts.mine", button: "mine-waiting", command: "mine" },
   { keys: "Alt+J", text: "shortcuts.next", command: "next", repeats: true },
   { keys: "Alt+K", text: "shortcuts.previous", command: "previous", repeats: true },
   { keys: "Control+K", text: "shortcuts.search", button: "search-text", command: "search" },
@@ -59,7 +59,9 @@ const loadHelp = onDemand(() => import("./shortcut-help.js"));
 export function activateShortcuts(commands) {
   const isComposing = watchComposition(document.documentElement);
   enabled.bind("shortcuts");
-  byId("shortcuts-help", HTMLButtonElement).addEventListener("click", showHelp);
+  for (const id of ["shortcuts-help", "menu-shortcuts", "empty-shortcuts"]) {
+    byId(id, HTMLButtonElement).addEventListener("click", showHelp);
+  }
   describeAll();
   watchLanguage(describeAll);
   const onKey = (/** @type {KeyboardEvent} */ event) => {

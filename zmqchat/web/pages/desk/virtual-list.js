@@ -9,6 +9,7 @@
 import { KeyedList } from "../ui/keyed-list.js";
 
 const OVERSCAN_ROWS = 6; // rendered beyond each edge for smooth scrolling
+const CLEARANCE_ROWS = 3; // kept below a revealed row, where toasts appear
 
 /** @type {Readonly<Record<string, (at: number, page: number) => number>>} */
 const MOVES = Object.freeze({
@@ -84,10 +85,8 @@ export class VirtualList {
     if (index === undefined || this.#panel.clientHeight === 0) return;
     const [top, height] = [index * rowHeightPx(), rowHeightPx()];
     const { scrollTop, clientHeight } = this.#panel;
-    if (top < scrollTop) this.#panel.scrollTop = top;
-    else if (top + height > scrollTop + clientHeight) {
-      this.#panel.scrollTop = top + height - clientHeight;
-    }
+    const bottom = top + (1 + CLEARANCE_ROWS) * height;
+    this.#panel.scrollTop = Math.min(top, Math.max(scrollTop, bottom - clientHeight));
     this.#render();
   }
 
