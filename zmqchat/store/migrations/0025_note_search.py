@@ -41,4 +41,5 @@ def up(migrator: Any, db: Any) -> None:  # noqa: ARG001 - the runner passes it
     make_tables(db, NoteWord)
     if not any(index.columns == ["create_time"] for index in db.get_indexes("case_entry")):
         db.execute_sql("CREATE INDEX caseentry_create_time ON case_entry (create_time)")
-    Setting.insert(key="note_words_since", value="0").on_conflict_ignore().execute()
+    if not Setting.select().where(Setting.key == "note_words_since").exists():
+        Setting.create(key="note_words_since", value="0")
