@@ -29,6 +29,7 @@ ASSIGNMENT_ACTS = {Act.TAKE, Act.GIVE, Act.GIVE_BACK}
 # After these actions the customer waits for an answer.
 _WAIT_ACTS = {Act.GIVE, Act.REOPEN, Act.WAIT, Act.URGENT}
 _WAIT_UNLESS_ANSWERED = {Act.GIVE, Act.REOPEN}
+_CLOSING_ACTS = {Act.DONE, Act.BLOCK}
 _BLOCK_ACTS = {Act.BLOCK, Act.UNBLOCK}
 _STATUS_NEUTRAL_ACTS = {Act.UNBLOCK, Act.NOT_URGENT}
 
@@ -67,37 +68,21 @@ def act(
         database, events = transactions.database, transactions.events
         check_access(database, viewer, conversation)
         before = events.before(database.cursor(), [conversation])
-        where = ConversationTable.customer == conversation
-        closes_case = act in (Act.DONE, Act.BLOCK)
-        values: dict[Any, Any] = (
-            {} if act in _STATUS_NEUTRAL_ACTS else {ConversationTable.is_done: closes_case}
-        )
-        if closes_case or act in (Act.URGENT, Act.NOT_URGENT):
-            values[ConversationTable.is_urgent] = act is Act.URGENT
         if act in _BLOCK_ACTS:
             blocked = act is Act.BLOCK
             accounts.set_blocked(transactions, now_ms, conversation, agent[0], blocked=blocked)
         to_queue = team is not None and to is None
         since, resumed_wait_id = _plan_wait(database, now_ms, conversation, act, to_queue=to_queue)
-        if since is not None:
-            waiting_since = ConversationTable.waiting_since
-            values[waiting_since] = fn.COALESCE(waiting_since, since)
+        values = _status_values(act, since)
+        where = _unchanged(conversation, seq if act is Act.DONE else None, requires)
         if act in ASSIGNMENT_ACTS:
             values |= _handover(database, to, team) if act is Act.GIVE else {}
             assignee = agent[0] if act is Act.TAKE else to
             where &= _assigned_to(seen) | _assigned_to(assignee)  # already set if this is a retry
             values[ConversationTable.assignee] = assignee
-        if act is Act.DONE and seq is not None:
-            where &= (ConversationTable.last_seq <= seq) | ConversationTable.waiting_since.is_null()
-        if requires is not None:
-            where &= ConversationTable.last_seq == requires.last_seq
-            where &= ConversationTable.case_version == requires.case_version
         if not update_case(database, now_ms, where, values):
             raise _refusal(database, conversation, act)
-        if resumed_wait_id is not None:  # the wait continues, and must not count twice
-            EndedWaitTable.delete().where(EndedWaitTable.id == resumed_wait_id).execute(database)
-        if closes_case:
-            snooze.remove_from_queue(database, now_ms, conversation)
+        _settle_waits(database, now_ms, conversation, act, resumed_wait_id)
         why = str(reason) if reason and act is Act.DONE else None
         case, entry = add_entry(
             database,
@@ -113,6 +98,38 @@ def act(
         )
         events.add_change(database.cursor(), before, conversation, case, now_ms)
         return case, entry
+
+
+def _status_values(act: Act, waiting_since: int | None) -> dict[Any, Any]:
+    """Return the column updates for a case's status, urgency and wait."""
+    table, closes_case = ConversationTable, act in _CLOSING_ACTS
+    values: dict[Any, Any] = {} if act in _STATUS_NEUTRAL_ACTS else {table.is_done: closes_case}
+    if closes_case or act in (Act.URGENT, Act.NOT_URGENT):
+        values[table.is_urgent] = act is Act.URGENT
+    if waiting_since is not None:
+        values[table.waiting_since] = fn.COALESCE(table.waiting_since, waiting_since)
+    return values
+
+
+def _unchanged(conversation: str, seq: int | None, requires: Revision | None) -> Any:
+    """Match a case unless a message after ``seq`` awaits an answer, or its revision differs."""
+    table = ConversationTable
+    where = table.customer == conversation
+    if seq is not None:
+        where &= (table.last_seq <= seq) | table.waiting_since.is_null()
+    if requires is not None:
+        where &= table.last_seq == requires.last_seq
+        where &= table.case_version == requires.case_version
+    return where
+
+
+def _settle_waits(
+    database: Database, now_ms: int, conversation: str, act: Act, resumed_wait_id: int | None
+) -> None:
+    if resumed_wait_id is not None:  # the wait continues, and must not count twice
+        EndedWaitTable.delete().where(EndedWaitTable.id == resumed_wait_id).execute(database)
+    if act in _CLOSING_ACTS:
+        snooze.remove_from_queue(database, now_ms, conversation)
 
 
 def _plan_wait(
