@@ -24,7 +24,6 @@ import {
 import { activateActionRow } from "./desk/action-row.js";
 import { activateLabels } from "./desk/labels.js";
 import { handleServerEvents } from "./desk/server-events.js";
-import { activateThanksBar } from "./desk/thanks-bar.js";
 import { startRendering } from "./desk/view.js";
 
 startRendering();
@@ -32,7 +31,6 @@ handleServerEvents();
 activateLabels();
 activateTabs(byId("tabs", HTMLElement));
 activateActionRow();
-activateThanksBar();
 activateShortcuts({
   next: () => navigation.moveSelection(1),
   previous: () => navigation.moveSelection(-1),

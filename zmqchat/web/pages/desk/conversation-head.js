@@ -6,17 +6,17 @@
 
 import { names } from "../chat/session.js";
 import { typingText } from "../chat/typing-text.js";
-import { copyText } from "../ui/clipboard.js";
 import { byId, setText } from "../ui/dom.js";
-import { showError, showToast } from "../ui/toasts.js";
+import { onDemand } from "../ui/on-demand.js";
 import { t } from "../i18n.js";
-import { deskPath } from "./address.js";
 import { directory, lists, presence, team, typingTracker } from "./components.js";
 import { labels } from "./label-directory.js";
 import { watchPhoneLayout } from "./phone.js";
 import { presenceText } from "./presence.js";
 import { isBack } from "./queue.js";
 import { formatDueTime, formatWaitTime } from "./relative-time.js";
+
+const loadCopyLink = onDemand(() => import("./copy-link.js"));
 
 // On phones the name needs the room, so the label, flag and link move to the customer panel.
 watchPhoneLayout((isPhone) => {
@@ -43,7 +43,7 @@ export function showConversationHead(name, caseState, isLoading) {
   for (const [id, text] of Object.entries(texts)) setText(byId(id, HTMLElement), text || "");
   const linkButton = byId("copy-link", HTMLElement);
   linkButton.title = t("case.copy_link");
-  linkButton.onclick = () => copyLink(name);
+  linkButton.onclick = async () => (await loadCopyLink())?.copyLink(name);
 }
 
 /** @param {Case} caseState */
@@ -78,13 +78,4 @@ function assigneeText(caseState) {
   if (team?.isMine(caseState)) return t("case.is_mine");
   const name = team?.assigneeName(caseState);
   return name && t("case.is_of", { name });
-}
-
-/** @param {string | null} name */
-function copyLink(name) {
-  const heading = byId("copy-link", HTMLElement).closest(".chat-head");
-  const isCopied = copyText(/** @type {HTMLElement} */ (heading), location.origin + deskPath(name));
-  getSelection()?.removeAllRanges();
-  if (isCopied) showToast(t("case.link_copied"), "good");
-  else showError(t("case.link_not_copied"));
 }

@@ -19,6 +19,7 @@ export function activateThanksBar() {
     if (decision() === "kept") changeCase("wait");
     else if (decision() === "reopened") markAsThanks();
   });
+  show();
 }
 
 function show() {

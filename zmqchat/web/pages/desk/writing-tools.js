@@ -13,6 +13,7 @@ import { activateAddressedBars } from "./addressed-bars.js";
 import { chat, isReadOnly, mentions, noteForm } from "./components.js";
 import { ScheduledList } from "./scheduled-list.js";
 import { openSendLaterPanel } from "./send-later-panel.js";
+import { activateThanksBar } from "./thanks-bar.js";
 
 await loadStyles("writing-tools.css");
 
@@ -23,6 +24,7 @@ export class WritingTools {
 
   constructor() {
     if (mentions) activateAddressedBars(mentions);
+    activateThanksBar();
     activateMessageActions(chat, () => noteForm.mode.switchTo(false));
     byId("log", HTMLElement).addEventListener("click", (event) => {
       const button = /** @type {HTMLElement} */ (event.target);
