@@ -132,8 +132,8 @@ def test_ten_common_actions_take_two_keys_or_clicks(windows, staff, queue, event
     assert "a regular" not in ada.texts()
 
 
-def test_colleague_answers_first(windows, staff, queue):
-    """The first attempt shows the answer, even that of a namesake; the second one sends."""
+def test_new_messages_and_drafts_hold_back_an_action_once(windows, staff, queue):
+    """The first attempt shows what is in the way, even a namesake's answer; the second works."""
     ada = queue[0]
     colleague = staff.peer(windows, staff.hire("Anna"))
     desk = open_desk(windows, staff)
@@ -150,6 +150,18 @@ def test_colleague_answers_first(windows, staff, queue):
         ada.sees(f"mine by {key}")
         expect(notice).to_be_hidden()
     is_ready(desk, "Bea")
+
+    desk.box.fill("goodbye")
+    queue[1].say("and the pegs?")
+    desk.sees("and the pegs?")
+    desk.box.press("Alt+Enter")
+    expect(notice).to_contain_text("Bea wrote while you were typing:and the pegs?")
+    desk.box.press("Alt+c")
+    expect(notice).to_contain_text("You have an unsent draft")
+    desk.box.press("Alt+c")
+    is_ready(desk, "Cem")
+    expect(notice).to_be_hidden()
+    assert "goodbye" not in queue[1].texts()
 
 
 @pytest.mark.usefixtures("queue")
@@ -209,6 +221,7 @@ def test_send_and_done_snooze_and_undo(windows, staff, queue):
     expect(page.locator("#failure")).to_contain_text("not marked as done")
     is_ready(desk, "Ada")
     expect(page.locator("#case-done")).to_have_text("Done")
+    expect(desk.log).to_contain_text("marked this as unanswered")
 
 
 def test_what_is_addressed_to_me_comes_first(windows, staff, queue):

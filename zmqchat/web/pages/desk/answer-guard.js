@@ -1,6 +1,6 @@
 /**
- * Prevents duplicate answers. If a colleague answers while this agent has a draft, the first
- * attempt to send shows that answer instead.
+ * Holds back an action once, and says why: an answer if a colleague answered while the agent was
+ * typing, "Send and done" if the customer wrote meanwhile, and "Done" if there is a draft.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  */
@@ -17,6 +17,9 @@ export class AnswerGuard {
   #ownIds = new Set();
   /** @type {Map<string, Message>} answers to show before sending, by conversation */
   #answers = new Map();
+  /** @type {Map<string, Message>} customers' messages to show before closing, by conversation */
+  #questions = new Map();
+  #warnedOfDraft = ""; // a conversation
 
   /** @param {(conversation: string) => boolean} hasDraft */
   constructor(hasDraft) {
@@ -31,29 +34,62 @@ export class AnswerGuard {
   /** @param {Message} message */
   onMessage(message) {
     const { conversation, receiver, clientId } = message;
-    const isByColleague = receiver === conversation && !this.#ownIds.has(clientId ?? "");
-    if (isByColleague && this.#hasDraft(conversation)) this.#answers.set(conversation, message);
+    if (this.#ownIds.has(clientId ?? "") || !this.#hasDraft(conversation)) return;
+    (receiver === conversation ? this.#answers : this.#questions).set(conversation, message);
   }
 
   /** @param {string | null} conversation */
   maySend(conversation) {
     const answer = this.#answers.get(conversation ?? "");
-    this.reset(conversation);
+    this.#answers.delete(conversation ?? "");
+    this.#notice.replaceChildren();
     if (answer === undefined) return true;
     const { agent, sender, msg } = answer;
     const name = agent && agent !== sender ? agent : t("composer.colleague");
-    const quote = truncate(msg, MAX_QUOTE_CHARS);
-    this.#notice.append(
-      make("b", "", t("composer.answered_first", { name })),
-      make("bdi", "", quote === msg ? quote : `${quote}…`),
-      t("composer.send_anyway"),
-    );
+    this.#showMessage(t("composer.answered_first", { name }), msg);
+    return false;
+  }
+
+  /**
+   * @param {string} conversation
+   * @param {string} name the customer's display name
+   */
+  maySendAndClose(conversation, name) {
+    const question = this.#questions.get(conversation);
+    this.#questions.delete(conversation);
+    if (question) this.#showMessage(t("composer.wrote_meanwhile", { name }), question.msg);
+    return !question;
+  }
+
+  /** @param {string} conversation */
+  mayCloseWithDraft(conversation) {
+    if (this.#warnedOfDraft === conversation) return true;
+    this.#warnedOfDraft = conversation;
+    this.#notice.replaceChildren(t("composer.done_with_draft"));
     return false;
   }
 
   /** @param {string | null} conversation a conversation whose draft is gone */
   reset(conversation) {
-    this.#answers.delete(conversation ?? "");
+    for (const held of [this.#answers, this.#questions]) held.delete(conversation ?? "");
+    this.hideNotice();
+  }
+
+  hideNotice() {
+    this.#warnedOfDraft = "";
     this.#notice.replaceChildren();
+  }
+
+  /**
+   * @param {string} title
+   * @param {string} msg
+   */
+  #showMessage(title, msg) {
+    const quote = truncate(msg, MAX_QUOTE_CHARS);
+    this.#notice.replaceChildren(
+      make("b", "", title),
+      make("bdi", "", quote === msg ? quote : `${quote}…`),
+      t("composer.send_anyway"),
+    );
   }
 }

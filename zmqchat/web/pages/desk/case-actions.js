@@ -15,6 +15,7 @@ import { showError } from "../ui/toasts.js";
 import { t } from "../i18n.js";
 import { showResult } from "./action-result.js";
 import {
+  answerGuard,
   caseRequests,
   chat,
   currentCase,
@@ -58,14 +59,18 @@ export function markAsThanks() {
 export async function markDone() {
   if (revealUnseen()) return;
   const target = snapshot();
+  const hasDraft = chat.composer.hasContent || noteForm.text.trim() !== "";
+  if (hasDraft && !answerGuard.mayCloseWithDraft(target.conversation)) return;
   if (await askForLabel()) await close(target);
 }
 
 /** Send the answer, and close the case once it is stored, unless anyone else wrote meanwhile. */
 export async function sendAndDone() {
   const target = snapshot();
-  if (!(await askForLabel()) || chat.name !== target.conversation) return;
+  const { conversation } = target;
+  if (!(await askForLabel()) || chat.name !== conversation) return;
   chat.composer.focus();
+  if (!answerGuard.maySendAndClose(conversation, names.get(conversation))) return;
   if (!chat.composer.send()) return;
   const input = inputState();
   const unsent = chat.unsent.filter(({ refusal }) => !refusal);
@@ -75,8 +80,9 @@ export async function sendAndDone() {
   );
   // The node cannot check this: the answer ends the wait for a message that the agent never saw.
   const seq = Math.max(...seqs);
-  if (seq > target.seq + seqs.length) showError(t("case.kept_open"));
-  else await close({ ...target, seq }, input);
+  if (seq <= target.seq + seqs.length) return close({ ...target, seq }, input);
+  showError(t("case.kept_open"));
+  await showFailure(caseRequests.send(target, { act: "wait" }));
 }
 
 /** @param {HTMLElement} anchor */

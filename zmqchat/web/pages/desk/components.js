@@ -266,6 +266,7 @@ export function openConversation(name, from) {
   chat.composer.setVisible(!isReadOnly);
   typingReporter.open(name);
   noteForm.open(name);
+  answerGuard.hideNotice();
   reportErrors(entries.open(name));
   reportErrors(details.open(name));
   reportErrors(directory?.reloadIfStale());
