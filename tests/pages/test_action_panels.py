@@ -52,6 +52,9 @@ def test_snooze_then_assign_with_a_note(staff, windows):
     expect(page.locator("#case-result")).to_contain_text("Odile to Quinn")
     desk.return_to("Odile")
     expect(desk.log).to_contain_text("needs a refund")
+    keys.press("Alt+r")
+    expect(desk.log).to_contain_text("Pavel gave this conversation back")
+    expect(page.locator("#case-whose")).to_be_empty()
 
 
 def test_typing_continues_at_the_caret_after_a_panel_closes(staff, windows):

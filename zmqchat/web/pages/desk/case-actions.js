@@ -167,11 +167,11 @@ async function close(target, input) {
  */
 async function finish(target, action, input = inputState()) {
   const { conversation } = target;
+  const reverse = reverseAction(target, action);
   await caseRequests.send(target, action);
-  const act = UNDO_ACTS[action.act];
   const undo = () => {
     navigation.resume(conversation);
-    showFailure(caseRequests.send(target, { act }));
+    showFailure(caseRequests.send({ ...target, seen: action.to ?? null }, reverse));
   };
   // Deferred until a modal panel has closed and released the focus.
   setTimeout(() => {
@@ -179,8 +179,20 @@ async function finish(target, action, input = inputState()) {
     // A handover can hide the conversation, which clears its fields.
     const movesOn = chat.name === null ? !search.hasFocus : chat.name === conversation && !isBusy;
     if (movesOn) navigation.openLongestWaiting(conversation);
-    showResult(resultText(conversation, action), act ? undo : null);
+    showResult(resultText(conversation, action), roster.has(conversation) ? undo : null);
   });
+}
+
+/**
+ * @param {SeenCase} target
+ * @param {Action} action not yet applied
+ * @returns {Action}
+ */
+function reverseAction({ conversation, seen }, { act, team: newTeam }) {
+  if (act !== "give") return { act: UNDO_ACTS[act] };
+  const oldTeam = roster.summary(conversation).case?.team ?? "";
+  if (newTeam !== undefined) return { act, to: seen ?? undefined, team: oldTeam };
+  return seen ? { act, to: seen } : { act: "give_back" };
 }
 
 /**
