@@ -66,7 +66,8 @@ def test_panel_and_suggestions_work_by_keyboard(windows, staff):
     page.keyboard.press("ArrowDown")
     page.keyboard.press("Enter")
     expect(desk.log.locator("[aria-current]")).to_contain_text("first")
-    expect(desk.box).to_be_focused()
+    expect(desk.note).to_be_focused()
+    page.keyboard.press("Escape")
 
     suggestions = page.get_by_role("listbox", name="Colleagues and teams")
     desk.draft_note("@Xerxes or @qu")

@@ -226,9 +226,11 @@ function reportTakeover({ conversation, entry }) {
 }
 
 /** @type {import("../ui/bell.js").OpenItem} */
-function openNotification({ conversation, entry, authorName }, isReply) {
+function openNotification({ conversation, entry, authorName, kind }, isReply) {
   navigation.jump(conversation, 0, entry);
+  if (kind === "mention") noteForm.mode.show(true);
   if (isReply) noteForm.replyTo(authorName);
+  else focusComposer();
 }
 
 /**
@@ -252,7 +254,7 @@ function select(name, from = 0) {
   const mention = mentions?.opened.find(({ kind }) => kind === "mention");
   if (!mention || from > 0) return;
   chat.goToRow(`entry ${mention.entry}`);
-  if (team?.reservedFor(currentCase())) noteForm.mode.show(true); // the colleague answers the customer
+  noteForm.mode.show(true); // a reply to a colleague must not reach the customer
 }
 
 /**
