@@ -2,58 +2,70 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from zmqchat.errors import ErrorCode
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import SignOutTable
 from zmqchat.store.paging import batched
-from zmqchat.store.records import Access, TokenStatus
+from zmqchat.store.records import Access, AccountRecord, TokenStatus
 from zmqchat.store.rows import ACCOUNT_ROW, account_from_row
 
 SIGN_OUT_RETENTION_MS = 24 * 3600 * 1000  # longer than ordinary cookies and renewal tokens last
 
-
-# Nearly every request runs one of these. They are plain SQL, because peewee takes longer to build a
-# statement than SQLite takes to run it.
-_COLUMNS = ", ".join(f"user.{field.column_name}" for field in ACCOUNT_ROW)
-_TOKEN_STATUS_SQL = (
-    f"SELECT {_COLUMNS},"  # nosec B608 # noqa: S608 - column names only
-    " EXISTS (SELECT 1 FROM erasure WHERE name_hash = ?),"
-    " EXISTS (SELECT 1 FROM sign_out WHERE sign_in = ?)"
-    " FROM (SELECT 1 AS one) AS sent LEFT JOIN user ON user.name = ?"
-)
-_CUSTOMER_ACCESS_SQL = (
-    "SELECT name, display_name, password_version, disabled_at IS NOT NULL"
-    " FROM user WHERE name IN (?)"
-    " UNION ALL SELECT name_hash, '', 0, 0 FROM erasure WHERE name_hash IN (?) AND erased_at > 0"
+# Nearly every request and connection runs this statement. It is plain SQL, because peewee takes
+# longer to build a statement than SQLite takes to run it. The first column names the table.
+_COLUMNS = ", ".join(field.column_name for field in ACCOUNT_ROW)
+_PADDING = ", NULL" * (len(ACCOUNT_ROW) - 1)
+_ACCOUNT, _ERASURE, _SIGN_OUT = range(3)
+_STATUS_SQL = (
+    f"SELECT {_ACCOUNT}, {_COLUMNS} FROM user WHERE name IN ({{each}})"  # nosec B608 # noqa: S608
+    # The second condition keeps MariaDB from scanning a covering index.
+    f" UNION ALL SELECT {_ERASURE}, name_hash{_PADDING} FROM erasure"
+    " WHERE name_hash IN ({each}) AND erased_at > 0"
+    f" UNION ALL SELECT {_SIGN_OUT}, sign_in{_PADDING} FROM sign_out WHERE sign_in = {{one}}"
 )
 
 
 def read_token_status(database: Database, name: str, name_hash: str, sign_in: str) -> TokenStatus:
     """Read the data needed to check a token, given its account name and sign-in id."""
-    sql = _TOKEN_STATUS_SQL.replace("?", database.param)
-    row = database.execute_sql(sql, (name_hash, sign_in, name)).fetchone()
-    *account, is_erased, is_signed_out = row
-    record = None if account[0] is None else account_from_row(tuple(account))
-    return TokenStatus(record, is_erased=bool(is_erased), is_signed_out=bool(is_signed_out))
+    return _read_statuses(database, [name], [name_hash], sign_in)[name]
 
 
 def read_customer_access(database: Database, names: Mapping[str, str]) -> dict[str, Access]:
-    """Return which customers may connect; ``names`` maps hashes to names."""
-    access = dict.fromkeys(names.values(), Access())
+    """Return which users may connect; ``names`` maps hashes to names."""
+    statuses: dict[str, TokenStatus] = {}
     for hashes in batched(names):
-        placeholders = ", ".join([database.param] * len(hashes))
-        sql = _CUSTOMER_ACCESS_SQL.replace("?", placeholders)
-        rows = database.execute_sql(sql, [*(names[key] for key in hashes), *hashes]).fetchall()
-        for text, display_name, version, is_disabled in rows:
-            if text in names:
-                access[names[text]] = Access(refusal=ErrorCode.ERASED)
-            else:
-                refusal = ErrorCode.DISABLED if is_disabled else None
-                access[text] = Access(display_name, version, refusal)
-    return access
+        statuses |= _read_statuses(database, [names[key] for key in hashes], hashes)
+    return {name: _to_access(status) for name, status in statuses.items()}
+
+
+def _read_statuses(
+    database: Database, names: Sequence[str], hashes: Sequence[str], sign_in: str = ""
+) -> dict[str, TokenStatus]:
+    sql = _STATUS_SQL.format(each=", ".join([database.param] * len(names)), one=database.param)
+    accounts: dict[str, AccountRecord] = {}
+    listed: set[tuple[int, str]] = set()
+    for row in database.execute_sql(sql, [*names, *hashes, sign_in]).fetchall():
+        if row[0] == _ACCOUNT:
+            accounts[row[1]] = account_from_row(row[1:])
+        else:
+            listed.add(row[:2])
+    is_signed_out = (_SIGN_OUT, sign_in) in listed
+    return {
+        name: TokenStatus(accounts.get(name), (_ERASURE, name_hash) in listed, is_signed_out)
+        for name, name_hash in zip(names, hashes, strict=True)
+    }
+
+
+def _to_access(status: TokenStatus) -> Access:
+    if status.is_erased:
+        return Access(refusal=ErrorCode.ERASED)
+    if (account := status.account) is None:
+        return Access()
+    refusal = ErrorCode.DISABLED if account.disabled else None
+    return Access(account.display_name, account.password_version, refusal)
 
 
 def revoke(database: Database, now_ms: int, sign_in: str, *, until_ms: int = 0) -> None:
