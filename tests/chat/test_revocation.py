@@ -162,10 +162,11 @@ async def test_new_password_closes_older_sessions(tmp_path: Path) -> None:
             lambda it: accounts.add_user(it, "Ann", role=Role.AGENT, password=PASSWORD)
         )
         old = await site.here.enter("Ann", agent=True, password_version=1)
-        open_mode = await site.there.enter("Ann", agent=True)
         site.there.revocation._check_passwords = False
+        open_mode = await site.there.enter("Ann", agent=True)
+        await site.here.store.write(accounts.set_password, "Ann", PASSWORD)
         new = await site.here.enter("Ann", agent=True, password_version=2)
-        await site.run_command(lambda it: accounts.set_password(it, "Ann", PASSWORD))
+        site.here.revocation.recheck.run_soon()
         await wait_closed(old, CloseCode.SIGN_IN_AGAIN)
         await site.rechecked()
         assert (new.ended_with, open_mode.ended_with) == (None, None)

@@ -81,7 +81,9 @@ class Shop:
             await node.settings.reload()
 
     async def agent(self, name, node=None, **options):
-        client = await (node or self.second).enter(name, agent=True, password_version=9, **options)
+        account = await self.first.store.read(accounts.find, name)
+        options["password_version"] = account.password_version if account else 0
+        client = await (node or self.second).enter(name, agent=True, **options)
         await self.settle()
         return client
 

@@ -65,11 +65,11 @@ class Client:
 
     def _end(self, code: CloseCode) -> None:
         self.ended_with = code
-        self._take()
+        self._take(self.session.farewell)
         self.leave()
 
-    def _take(self) -> None:
-        piece = self.session.outbox.take()
+    def _take(self, farewell: bytes = b"") -> None:
+        piece = self.session.outbox.take() + farewell
         while piece:
             size, start = piece[1], 2
             if size == 126:
@@ -145,12 +145,10 @@ class Node(Chat):
         """Open a session; ``identity`` sets further fields of the user's identity."""
         self._sessions += 1
         client = Client(self._sessions, user, agent=agent, v1=v1, **identity)
-
-        def greet(continue_: str | None) -> None:
-            client.proof = continue_
-
-        await self.open(client.session, proof, greet)
+        client.proof = await self.open(client.session, proof, lambda: client.ended_with is not None)
         client.leave = lambda: self.close(client.session)
+        if client.ended_with is not None:
+            client.leave()
         return client
 
     async def say(self, client: Client, text: str, client_id: str | None = None) -> None:

@@ -71,7 +71,7 @@ async def test_an_agent_may_not_write_under_another_name(tmp_path: Path) -> None
         await desk.close()
 
 
-async def _raw_connection(url: str, user: str) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+async def raw_connection(url: str, user: str) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
     """Open a WebSocket manually, to send frames that no library would."""
     parts = urlsplit(url)
     reader, writer = await asyncio.open_connection(parts.hostname, parts.port)
@@ -101,7 +101,7 @@ async def test_protocol_violation_closes_as_the_rfc_requires(
     """The close frame arrives and the connection ends at once, whatever the client does."""
     monkeypatch.setattr(websocket, "DISCARD_S", 10 * PATIENCE_S)
     async with one_node(tmp_path) as node:
-        reader, writer = await _raw_connection(node.record.url, "u1")
+        reader, writer = await raw_connection(node.record.url, "u1")
         await reader.readuntil(b"\r\n\r\n")
         writer.write(sent)
         head = await asyncio.wait_for(reader.readexactly(2), PATIENCE_S)
@@ -322,7 +322,7 @@ async def test_a_client_that_leaves_during_its_login_leaves_nothing(
     async with one_node(tmp_path) as node:
         queue = node.services.store.counts
         with TempSqlite(tmp_path).held():
-            _, writer = await _raw_connection(node.record.url, DESK)
+            _, writer = await raw_connection(node.record.url, DESK)
             await until("it logs in", lambda: queue.queue_length == 1, lambda: queue)
             writer.close()
             await writer.wait_closed()

@@ -165,28 +165,30 @@ class Chat:
     # Sessions.
 
     async def open(
-        self, session: Session, proof: str | None, greet: Callable[[str | None], None]
-    ) -> None:
-        """Log a session in, greet it, and subscribe it to its conversations.
+        self, session: Session, proof: str | None, has_ended: Callable[[], bool]
+    ) -> str | None:
+        """Subscribe a session, check its account, and log it in.
 
-        ``greet`` gets the proof with which the page can continue the login. Await this before
-        sending WELCOME, so that no message is missing between the history that the client then
-        loads and the live messages. Raise `StoreUnavailable`, or `Refused` if the account is
-        disabled or erased, or this identity is no longer valid.
+        Return the proof with which the page can continue the login. Send WELCOME afterwards, so
+        that no message is missing between the history that the client then loads and the live
+        messages. Raise `StoreUnavailable`, or `Refused` if the account is disabled or erased, or
+        this identity is no longer valid; otherwise the caller must `close` the session.
+
+        A login closes the user's other sessions, so it is skipped if the session ``has_ended``: a
+        page that gave up waiting has already connected again.
         """
+        if session.agent:  # the ticket's issuer may have seen newer access rights
+            await with_open_timeout(self._settings.reload())
+        # A customer's account is read together with the start of the feed, in one batch.
+        await self.feeds.open(session, self.revocation.check)
         try:
-            if session.agent:  # the ticket's issuer may have seen newer access rights
-                await with_open_timeout(self._settings.reload())
-            elif self.single_session.applies_to(session):
-                # Do this before logging in, which closes the user's other sessions.
+            if session.agent:
+                self._on_agents_changed()
                 self.revocation.check(session, await self.feeds.read_access(session.user))
-            greet(await self.single_session.log_in(session, proof))
-            await self.feeds.open(session, self.revocation.check)
+            return None if has_ended() else await self.single_session.log_in(session, proof)
         except BaseException:
-            self.single_session.close(session)
+            self.close(session)
             raise
-        if session.agent:
-            self._on_agents_changed()
 
     async def announce(self, session: Session) -> None:
         """Publish a connected session to the cluster, and send an agent the online customers."""

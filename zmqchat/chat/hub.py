@@ -75,6 +75,11 @@ class Outbox:
         self._events.append(event)
         return True
 
+    def prepend(self, event: bytes) -> None:
+        """Queue an event ahead of all others, regardless of the limits."""
+        self._bytes += len(event)
+        self._events.insert(0, event)
+
     def take(self) -> bytes:
         """Empty the outbox and return its events as a single byte string."""
         events = self._events
@@ -109,6 +114,7 @@ class Session:
     viewer: Viewer = UNRESTRICTED  # an agent's current access, set by the hub
     login_epoch: int | None = None  # set only for users limited to a single session
     since_ms: int = 0  # when the session opened (Unix time)
+    farewell: bytes = b""  # the last event before the close; sent even if the session never opened
     in_flight_bytes: int = 0  # bytes taken from the outbox but not yet written
     # Conversation being resumed -> whether a live message has arrived in the meantime.
     resuming: dict[str, bool] = dataclasses.field(default_factory=dict)

@@ -1,6 +1,6 @@
 """Ends the sessions of accounts that were disabled, erased or signed out, or got a new password.
 
-Customers are also checked when they connect; for agents, authentication has already done that.
+Every user's account is also checked when the user connects.
 
 CLI commands change only the database, and a sign-out reaches only one node. Every node therefore
 polls for changed accounts every `ACCOUNT_RECHECK_S`, and also when the store rejects a write by a
@@ -77,11 +77,15 @@ class Revocation:
         self.rechecks += 1
         now_ms = await self._store.time_ms()
         since_ms = min(now_ms, self._checked_ms or now_ms) - LOOK_BACK_MS
+        # A session that opens from now on may be newer than the results: an account that is read
+        # as disabled may be enabled again by then. It is checked when it opens.
+        known = set(self._hub.sessions)
         changed = await self._store.read(accounts.changed_since, since_ms)
         erased = await self._store.read(erased_names.erased_since, since_ms)
         signed_out = await self._store.read(access_checks.signed_out_since, since_ms)
         for account in changed:
-            self._check_account(account)
+            sessions = self._hub.sessions_by_user(account.name)
+            self._check_account(account, [session for session in sessions if session in known])
         self._close_signed_out(signed_out)
         await self._on_erased({row.name_hash for row in erased})
         self._checked_ms = now_ms
@@ -89,7 +93,7 @@ class Revocation:
     # Accounts and sign-ins.
 
     def check(self, session: Session, access: Access) -> None:
-        """Check the account of a connecting customer; raise `Refused` if it is not allowed."""
+        """Check the account of a connecting user; raise `Refused` if it is not allowed."""
         if access.refusal is not None:
             raise Refused(access.refusal)
         if not self._check_passwords:
@@ -100,8 +104,7 @@ class Revocation:
         if access.display_name is not None:
             session.identity = identity._replace(display_name=access.display_name)
 
-    def _check_account(self, account: AccountRecord) -> None:
-        sessions = self._hub.sessions_by_user(account.name)
+    def _check_account(self, account: AccountRecord, sessions: list[Session]) -> None:
         if account.disabled:
             self._close_sessions(account.name, sessions, CloseCode.BANNED, ErrorCode.DISABLED.text)
         elif self._check_passwords:
@@ -201,5 +204,5 @@ class Revocation:
         event = erased_frame(name)
         for session in sessions:
             if session.v1 and not session.agent:
-                session.push(event)
+                session.farewell = event
         self._close_sessions(name, sessions, CloseCode.BANNED, ErrorCode.ERASED.text)

@@ -88,9 +88,6 @@ class SingleSession:
         self._sessions = ExclusiveSessions()
         self._tasks = Tasks()
 
-    def applies_to(self, session: Session) -> bool:
-        return session.identity.role in self._roles
-
     async def log_in(self, session: Session, proof: str | None) -> str | None:
         """Log a session in; return the proof with which its page can continue the login.
 
@@ -98,7 +95,7 @@ class SingleSession:
         superseded, close the session and return None. Raise `Refused` if the account is disabled or
         erased, and `StoreUnavailable` on a database error.
         """
-        if not self.applies_to(session):
+        if session.identity.role not in self._roles:
             return None
         continued_login = None if proof is None else self._proofs.check(session.user, proof)
         own = self._peers.own
@@ -141,7 +138,7 @@ class SingleSession:
         for session, code in superseded:
             if code is CloseCode.LOGGED_IN_ELSEWHERE:
                 now = iso_time(time.time_ns() // 1_000_000)
-                session.push(re_open_frame(self._peers.node_name(newest.node), now))
+                session.farewell = re_open_frame(self._peers.node_name(newest.node), now)
             session.end(code)
 
     async def _publish(self, login: Login) -> None:

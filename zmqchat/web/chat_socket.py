@@ -52,9 +52,8 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         self._message_bytes = services.limiter.limits.message_bytes
         self._slot: Slot | None = None
         self._session: Session | None = None
-        self._rejected_session: Session | None = (
-            None  # a rejected session that is still owed the reason
-        )
+        self._connecting: Session | None = None  # until it is welcomed; its events are held back
+        self._has_left = False
         self._allowance: Allowance | None = None
         self._writing = False
         self._received_data = True
@@ -92,7 +91,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
                 self._slot.release()
 
     async def admit(self) -> bool:
-        """Log the user in and follow the conversation; return False if the client was refused."""
+        """Open the user's session; return False if the handshake was refused."""
         user = self.open_args[0]
         try:
             self._limiter.sockets.check_handshake(self.request)
@@ -113,35 +112,47 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             )
             self._end_code = CloseCode.SIGN_IN_AGAIN
             return True
-        session = self._new_session(identity)
-        proof = find_proof(self.request.headers.get("Sec-WebSocket-Protocol", ""))
         try:
-            slot = self._slot = self._limiter.sockets.open_websocket(
-                self.request, user, agent=session.agent
-            )
-            await self._services.chat.open(
-                session, proof, functools.partial(self._send_welcome, session)
-            )
+            await self._open_session(identity)
         except Limited as limited:
             return self._reject_limited(limited)
-        except Refused as refused:
-            slot.release()  # the name's rightful user may need the slot
-            self._services.access.audit_trail.refused(
-                "refused", self.request, refused.code.text, user=user
-            )
-            is_unknown = refused.code is ErrorCode.UNAUTHENTICATED
-            self._end_code = CloseCode.UNKNOWN if is_unknown else CloseCode.BANNED
-            if refused.code is ErrorCode.ERASED and session.v1:
-                session.outbox.take()  # discard events meant for an admitted client
-                session.push(erased_frame(user))
-                self._rejected_session = session
-            return True
         except StoreUnavailable as error:
             _throttled_log.warn("connection rejected, database unavailable", "clients", str(error))
             return self._reject(ErrorCode.UNAVAILABLE, ErrorCode.UNAVAILABLE.text)
-        self._session = session
-        self._allowance = self._limiter.events.start_session(user, agent=session.agent)
         return True
+
+    async def _open_session(self, identity: Identity) -> None:
+        """Open a session and queue its WELCOME, or set the close code for `open`."""
+        chat, user, agent = self._services.chat, identity.user, identity.agent
+        proof = find_proof(self.request.headers.get("Sec-WebSocket-Protocol", ""))
+        slot = self._slot = self._limiter.sockets.open_websocket(self.request, user, agent=agent)
+        session = self._connecting = self._new_session(identity)
+        try:
+            continue_ = await chat.open(session, proof, self._has_ended)
+        except Refused as refused:
+            slot.release()  # the name's rightful user may need the slot
+            self._refuse_session(session, refused.code)
+            return
+        if self._has_ended():
+            chat.close(session)
+            return
+        self._session, self._connecting = session, None
+        self._allowance = self._limiter.events.start_session(user, agent=agent)
+        if session.v1:
+            session.outbox.prepend(self._welcome(session, continue_))
+
+    def _has_ended(self) -> bool:
+        return self._has_left or self._end_code is not None
+
+    def _refuse_session(self, session: Session, code: ErrorCode) -> None:
+        audit_trail = self._services.access.audit_trail
+        audit_trail.refused("refused", self.request, code.text, user=session.user)
+        if code is ErrorCode.UNAUTHENTICATED:
+            self._end_code = CloseCode.SIGN_IN_AGAIN if session.agent else CloseCode.UNKNOWN
+        else:
+            self._end_code = CloseCode.BANNED
+        if code is ErrorCode.ERASED and session.v1:
+            session.farewell = erased_frame(session.user)
 
     def _reject_limited(self, limited: Limited) -> bool:
         self.set_header("Retry-After", str(math.ceil(limited.retry_after_s)))
@@ -158,7 +169,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             identity,
             v1=self._offers_v1(),
             wake=self._wake,
-            drain=self.write_outbox,
+            drain=self._make_room,
             end=self._end_session,
             since_ms=self._services.clock.now_ms(),
         )
@@ -167,24 +178,16 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         offered = self.request.headers.get("Sec-WebSocket-Protocol", "").split(",")
         return self.select_subprotocol([name.strip() for name in offered]) == PROTOCOL_V1
 
-    def _send_welcome(self, session: Session, continue_: str | None) -> None:
-        """Send WELCOME to a v1 client, unless a newer login has already replaced it."""
-        if session.v1 and self._end_code is None:
-            session.push(self._welcome(session, continue_))
-
     async def open(self, user: str) -> None:
         session = self._session
         if session is None:
-            if self._rejected_session is not None:
-                self._flush_before_close(self._rejected_session)
+            if self._connecting is not None:  # it was not admitted, so it gets no held events
+                self._flush_before_close(self._connecting.farewell)
             self.end(self._end_code or CloseCode.PROTOCOL, name_problem(user))
-            return
-        if self._end_code is not None:  # replaced by a newer login during the handshake
-            self._end_session(self._end_code)
             return
         self.set_nodelay(True)
         self._sockets.add(session.number, self)
-        self._wake()
+        self._wake()  # `Session.push` wakes only for an empty outbox
         await self._services.chat.announce(session)
 
     def _welcome(self, session: Session, continue_: str | None) -> bytes:
@@ -270,6 +273,18 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         if not self._writing:
             self._sockets.wake(self)
 
+    def _make_room(self) -> None:
+        """Empty a full outbox.
+
+        Before WELCOME nothing can be written, and a busy node may fill the outbox in the time that
+        a login takes. The events are then dropped, as if the session had subscribed later: a client
+        loads the history, or resumes, after WELCOME.
+        """
+        if self._connecting is not None:
+            self._connecting.outbox.take()
+        else:
+            self.write_outbox()
+
     def write_outbox(self) -> None:
         """Write all queued events with one call, unless a write is in progress."""
         connection, session = self.ws_connection, self._session
@@ -314,12 +329,11 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             return
         self._release_session()
         if code is not CloseCode.TOO_SLOW:
-            self._flush_before_close(session)
+            self._flush_before_close(session.outbox.take() + session.farewell)
         self.end(code)
 
-    def _flush_before_close(self, session: Session) -> None:
+    def _flush_before_close(self, data: bytes) -> None:
         connection = self.ws_connection
-        data = session.outbox.take()
         if not (data and isinstance(connection, WebSocketConnection)) or connection.is_closing():
             return
         with contextlib.suppress(StreamClosedError):
@@ -340,6 +354,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             self.end(code)
 
     def on_close(self) -> None:
+        self._has_left = True
         code = self._end_code or self.close_code or NO_CLOSE_FRAME
         self._sockets.closed(code)
         self._release_session()
