@@ -91,9 +91,9 @@ async def test_thanks_edited_into_a_question_reopens_the_case(db):
         assert (await change(store, "And the receipt?", 2)).case_change is None
 
         (alerted,) = await store.read(unattended.read, now[0])
-        assert await store.read(alerts._first_words, alerted) == "And the receipt?"
+        assert await store.read(alerts._quote_unanswered, alerted) == "And the receipt?"
         await change(store, None, 2)
-        assert await store.read(alerts._first_words, alerted) == ""
+        assert await store.read(alerts._quote_unanswered, alerted) == ""
 
 
 async def test_search_finds_only_the_current_text(db, monkeypatch):

@@ -1,8 +1,8 @@
 """Decides which steps of an alert are due, and who is notified; see docs/alerts.md.
 
-Steps are decided per case, and notifications per destination, from the steps since its last one.
-Whatever a throttle or a pause holds back therefore needs no queue: it is found again later, unless
-the alert has ended by then.
+Steps are decided per case. Notifications are decided per destination, from the steps taken since
+that destination's last notification. A notification that is delayed by a throttle or a pause
+therefore needs no queue: a later run computes it again, unless the alert has ended by then.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from zmqchat.store.unattended import EscalationStep, UnattendedCase
 FLOOD_WINDOW_MS = 65_000  # a minute, plus the time that it takes to notice a customer
 MAIL_INTERVAL_MS = 15 * 60_000
 REPLACE_INTERVAL_MS = 5000  # between push notifications about the same customer
-SUMMARY_COVERS_MS = 5 * 60_000  # further messages of its customers cause no push for this long
+SUMMARY_COOLDOWN_MS = 5 * 60_000  # after a summary, new messages cause no push for this long
 BOT_GRACE_MS = 2500  # lets a bot answer first
 
 
@@ -70,17 +70,21 @@ def decide(
             continue
         steps = dict.fromkeys(_reached_steps(case, roster, config, now_ms), now_ms) | case.steps
         due += [(case, step) for step in steps if step not in case.steps]
-        own: dict[Destination, dict[EscalationStep, int]] = collections.defaultdict(dict)
+        steps_by_destination: dict[Destination, dict[EscalationStep, int]] = (
+            collections.defaultdict(dict)
+        )
         for step, at_ms in steps.items():
             for destination in audience(step, case.team, case.assignee):
-                own[destination][step] = at_ms
-        for destination, own_steps in own.items():
+                steps_by_destination[destination][step] = at_ms
+        for destination, own_steps in steps_by_destination.items():
             addressed[destination].append(case._replace(steps=own_steps))
     notifications = {}
     for destination, own_cases in addressed.items():
-        notify = _mail if destination.medium is Medium.MAIL else _instant
+        decide_notification = (
+            _decide_mail if destination.medium is Medium.MAIL else _decide_push_or_channel
+        )
         last = last_alerts.get(destination, LastAlert())
-        if notification := notify(destination, own_cases, last, now_ms):
+        if notification := decide_notification(destination, own_cases, last, now_ms):
             notifications[destination] = notification
     return AlertDecision(now_ms, due, notifications)
 
@@ -130,13 +134,13 @@ def _audience(
 ) -> Iterator[Destination]:
     assigned = {assignee} if assignee and roster.is_on_duty(assignee) else set()
     agents = roster.on_duty(team) | assigned
-    own_address = next((one.id for one in config.teams if one.id == team and one.email), "")
+    mail_target = next((item.id for item in config.teams if item.id == team and item.email), "")
     if step is EscalationStep.TEAM:
-        yield Destination(Medium.MAIL, target=own_address)
+        yield Destination(Medium.MAIL, target=mail_target)
         channels = (channel for channel in config.channels if channel.receives(team))
         yield from (Destination(Medium.CHANNEL, target=channel.id) for channel in channels)
     elif step is EscalationStep.MORNING:
-        yield Destination(Medium.MAIL, target=own_address)
+        yield Destination(Medium.MAIL, target=mail_target)
         yield from (Destination(Medium.MAIL, agent) for agent in agents)
     else:
         is_first = step is EscalationStep.ASSIGNEE
@@ -148,37 +152,45 @@ def _audience(
                 yield Destination(Medium.MAIL, agent)
 
 
-def _mail(
+def _decide_mail(
     destination: Destination, cases: Sequence[UnattendedCase], last: LastAlert, now_ms: int
 ) -> Notification | None:
     if any(case.steps.get(EscalationStep.MORNING, 0) > last.at_ms for case in cases):
-        return _list(destination, cases, NotificationKind.MORNING)
+        return _summary_notification(destination, cases, NotificationKind.MORNING)
     if now_ms < last.at_ms + MAIL_INTERVAL_MS or all(_was_reported(case, last) for case in cases):
         return None
-    return _single(destination, cases[0]) if len(cases) == 1 else _list(destination, cases)
+    return (
+        _single_notification(destination, cases[0])
+        if len(cases) == 1
+        else _summary_notification(destination, cases)
+    )
 
 
-def _instant(
+def _decide_push_or_channel(
     destination: Destination, cases: Sequence[UnattendedCase], last: LastAlert, now_ms: int
 ) -> Notification | None:
     """Return the push notification or channel message that is due, if any."""
     reported = {case.row for case in cases if _was_reported(case, last)}
-    repeats = destination.medium is Medium.PUSH
-    news = [one for one in cases if one.row not in reported or (repeats and _has_update(one, last))]
-    if not news:
+    allows_repeats = destination.medium is Medium.PUSH
+    to_report = [
+        case
+        for case in cases
+        if case.row not in reported or (allows_repeats and _has_update(case, last))
+    ]
+    if not to_report:
         return None
-    is_single = len(news) == 1 or all(_has_just_arrived(case, now_ms) for case in news)
-    # Once the last notification has been dealt with, the next customer is reported immediately.
+    is_single = len(to_report) == 1 or all(_has_just_arrived(case, now_ms) for case in to_report)
+    # If the customers in the last notification are no longer unattended, skip the throttle.
     is_outstanding = bool(reported) if last.conversation is None else last.conversation in reported
-    replaces = [case.row for case in news] == [last.conversation]
-    interval_ms = REPLACE_INTERVAL_MS if replaces else FLOOD_WINDOW_MS
+    is_replacement = [case.row for case in to_report] == [last.conversation]
+    interval_ms = REPLACE_INTERVAL_MS if is_replacement else FLOOD_WINDOW_MS
     if (is_outstanding or not is_single) and now_ms < last.at_ms + interval_ms:
         return None
     # An agent who has missed a customer during a pause gets the whole list.
-    is_late = now_ms > min(news[0].steps.values()) + FLOOD_WINDOW_MS
-    if not is_single or (is_late and news[0].row not in reported and len(cases) > 1):
-        return _list(destination, cases)
-    return _single(destination, news[0])
+    is_late = now_ms > min(to_report[0].steps.values()) + FLOOD_WINDOW_MS
+    if not is_single or (is_late and to_report[0].row not in reported and len(cases) > 1):
+        return _summary_notification(destination, cases)
+    return _single_notification(destination, to_report[0])
 
 
 def _has_just_arrived(case: UnattendedCase, now_ms: int) -> bool:
@@ -187,7 +199,7 @@ def _has_just_arrived(case: UnattendedCase, now_ms: int) -> bool:
 
 def _was_reported(case: UnattendedCase, last: LastAlert) -> bool:
     first_step_ms = min(case.steps.values())
-    if first_step_ms == last.at_ms:  # of those who arrive together, only the first is reported
+    if first_step_ms == last.at_ms:  # of simultaneous arrivals, only the first is reported
         return last.conversation in (None, case.row)
     return first_step_ms < last.at_ms
 
@@ -195,15 +207,15 @@ def _was_reported(case: UnattendedCase, last: LastAlert) -> bool:
 def _has_update(case: UnattendedCase, last: LastAlert) -> bool:
     """Whether a further message or step justifies another push about a reported case."""
     if last.conversation is None:
-        return case.wrote_at_ms > last.at_ms + SUMMARY_COVERS_MS
+        return case.wrote_at_ms > last.at_ms + SUMMARY_COOLDOWN_MS
     return max(case.wrote_at_ms, *case.steps.values()) > last.at_ms
 
 
-def _single(destination: Destination, case: UnattendedCase) -> Notification:
+def _single_notification(destination: Destination, case: UnattendedCase) -> Notification:
     return Notification(destination.agent, NotificationKind.WAITING, case.row, case.since_ms)
 
 
-def _list(
+def _summary_notification(
     destination: Destination,
     cases: Sequence[UnattendedCase],
     kind: NotificationKind = NotificationKind.SUMMARY,

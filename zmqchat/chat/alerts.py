@@ -37,7 +37,7 @@ class AgentContact(NamedTuple):
     user: str
     name: str
     paused_until_ms: int | None
-    devices: list[str]  # the ids of those with a push subscription
+    devices: list[str]  # the ids of the devices with a push subscription
     has_email: bool
 
 
@@ -60,11 +60,13 @@ def list_contacts(database: Database, config: Config, now_ms: int) -> list[Agent
         is_in_use = account.password_hash or account.email or ids
         if account.role is Role.BOT or (user == config.support.account and not is_in_use):
             continue
-        own = preferences.get(user, alert_preferences.AlertPreferences())
+        own_preferences = preferences.get(user, alert_preferences.AlertPreferences())
         has_email = bool(
-            config.mail.server and own.email and sso_sessions.alert_address(database, account)
+            config.mail.server
+            and own_preferences.email
+            and sso_sessions.alert_address(database, account)
         )
-        pause_end = own.pause_end(now_ms)
+        pause_end = own_preferences.pause_end(now_ms)
         contacts.append(AgentContact(user, account.display_name, pause_end, ids, has_email))
     return contacts
 
@@ -75,10 +77,16 @@ def list_after_hours(database: Database, config: Config, viewer: Viewer, now_ms:
     return [case.customer for case in cases if wrote_while_closed(case, config)]
 
 
-def _reachable(config: Config, contacts: Sequence[AgentContact]) -> Iterator[Destination]:
+def _reachable_destinations(
+    config: Config, contacts: Sequence[AgentContact]
+) -> Iterator[Destination]:
     yield from (Destination(Medium.PUSH, agent.user) for agent in contacts if agent.devices)
     yield from (Destination(Medium.MAIL, agent.user) for agent in contacts if agent.has_email)
-    yield from (Destination(Medium.CHANNEL, None, one.id) for one in config.channels if one.enabled)
+    yield from (
+        Destination(Medium.CHANNEL, None, channel.id)
+        for channel in config.channels
+        if channel.enabled
+    )
     if config.mail.server:
         yield from (Destination(Medium.MAIL, None, team.id) for team in config.teams if team.email)
         if config.alerts.team.email:
@@ -101,13 +109,13 @@ class Alerter:
         self._now_ms = now_ms
         self._wake_senders = wake_senders
         self._planned: _AlertPlan | None = None
-        self._pause_ms = range(0)  # a range, so that it also ends if the clock is set back
+        self._pause_period_ms = range(0)  # a range also ends if the clock is set back
         # The last input for which nothing was due, and the period in which that remains true.
-        self._settled_input: object = None
-        self._settled_ms = range(0)
+        self._idle_input: object = None
+        self._idle_period_ms = range(0)
 
     async def _is_due(self) -> bool:
-        if self._now_ms() in self._pause_ms:
+        if self._now_ms() in self._pause_period_ms:
             return False
         self._planned = await self._store.read(self._plan)
         return self._planned is not None
@@ -119,29 +127,34 @@ class Alerter:
 
     def _plan(self, database: Database) -> _AlertPlan | None:
         config, now_ms = self._settings.config, self._now_ms()
-        if not unattended.is_anybody_waiting(database, now_ms):
+        if not unattended.has_waiting_cases(database, now_ms):
             return None
         contacts = list_contacts(database, config, now_ms)
-        reachable = set(_reachable(config, contacts))
+        reachable = set(_reachable_destinations(config, contacts))
         if not reachable or restore_hold.is_held(database):
             return None
-        previous_ms = alert_decisions.last_decision_ms(database)  # before the state that it guards
-        roster = self._roster(contacts, reachable, looking.list_agents(database, now_ms))
+        # Read this before the cases, so that the commit detects any decision made in between.
+        previous_ms = alert_decisions.last_decision_ms(database)
+        roster = self._build_roster(contacts, reachable, looking.list_agents(database, now_ms))
         current_input = (previous_ms, unattended.fingerprint(database, now_ms), roster, config)
-        if now_ms in self._settled_ms and current_input == self._settled_input:
+        if now_ms in self._idle_period_ms and current_input == self._idle_input:
             return None
         cases, last = unattended.read(database, now_ms), alert_decisions.last_alerts(database)
-        self._pause_ms = range(now_ms, now_ms + min(MAX_PAUSE_MS, PAUSE_PER_CASE_MS * len(cases)))
-        # A message that this decision covers must not look newer than it.
+        self._pause_period_ms = range(
+            now_ms, now_ms + min(MAX_PAUSE_MS, PAUSE_PER_CASE_MS * len(cases))
+        )
+        # The decision's timestamp must not be earlier than any message that it covers.
         at_ms = max(now_ms, previous_ms + 1, *(case.wrote_at_ms for case in cases))
         decision = decide(cases, roster, last, config, at_ms)
         if decision.steps or decision.notifications:
-            return _AlertPlan(decision, previous_ms, {one.user: one.devices for one in contacts})
-        self._settled_input = current_input
-        self._settled_ms = range(now_ms, next_deadline_ms(cases, last, config, at_ms))
+            return _AlertPlan(
+                decision, previous_ms, {agent.user: agent.devices for agent in contacts}
+            )
+        self._idle_input = current_input
+        self._idle_period_ms = range(now_ms, next_deadline_ms(cases, last, config, at_ms))
         return None
 
-    def _roster(
+    def _build_roster(
         self, contacts: Sequence[AgentContact], reachable: set[Destination], at_desk: set[str]
     ) -> Roster:
         teams = self._settings.teams
@@ -151,5 +164,7 @@ class Alerter:
             looking=at_desk,
             reachable=reachable,
             members={team: teams.members(team) for team in teams.by_id},
-            has_bots=any(one.active and one.role is Role.BOT for one in teams.staff.values()),
+            has_bots=any(
+                member.active and member.role is Role.BOT for member in teams.staff.values()
+            ),
         )

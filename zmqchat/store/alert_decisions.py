@@ -1,7 +1,8 @@
 """Stores decisions about alerts exactly once, together with their notifications.
 
-Each decision names the one that it follows, and is discarded if another has been stored since. So
-a node that lost its lease, or retries a commit, cannot repeat a step or bypass a throttle.
+Each decision carries the timestamp of the previous one, and is discarded if another decision has
+been stored since (compare-and-swap). So a node that lost its lease, or retries a commit, cannot
+repeat a step or bypass a throttle.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ from zmqchat.store.paging import MAX_PARAMETERS, batched
 from zmqchat.store.transactions import Transactions
 from zmqchat.store.unattended import MAX_AGE_MS, EscalationStep, UnattendedCase
 
-_KEY = "alerts_decided_at"
+_LAST_DECISION_KEY = "alerts_decided_at"
 
 
 class Destination(NamedTuple):
@@ -38,7 +39,7 @@ class LastAlert(NamedTuple):
     """The latest notification for a destination."""
 
     at_ms: int = 0
-    conversation: int | None = None  # None for a list
+    conversation: int | None = None  # None if the notification listed several conversations
 
 
 class AlertDecision(NamedTuple):
@@ -50,15 +51,15 @@ class AlertDecision(NamedTuple):
 
 
 def last_decision_ms(database: Database) -> int:
-    return int(settings.get(database, _KEY) or 0)
+    return int(settings.get(database, _LAST_DECISION_KEY) or 0)
 
 
 def last_alerts(database: Database) -> dict[Destination, LastAlert]:
     table = AlertThrottleTable
     query = table.select(table.medium, table.agent, table.target, table.at, table.conversation)
     return {
-        Destination(Medium(medium), agent, target): LastAlert(at, conversation)
-        for medium, agent, target, at, conversation in fetch_rows(database, query)
+        Destination(Medium(medium), agent, target): LastAlert(at_ms, conversation)
+        for medium, agent, target, at_ms, conversation in fetch_rows(database, query)
     }
 
 
@@ -70,18 +71,18 @@ def commit(
 ) -> None:
     """Store a decision unless it is outdated; ``devices`` lists device ids by agent."""
     database = transactions.database
-    settings.set_default(database, _KEY, "0")
+    settings.set_default(database, _LAST_DECISION_KEY, "0")
     with transactions.write() as now_ms:
         if _involves_erased(transactions, decision):
             return
-        if not settings.swap(database, _KEY, str(previous_ms), str(decision.at_ms)):
+        if not settings.swap(database, _LAST_DECISION_KEY, str(previous_ms), str(decision.at_ms)):
             return
         _add_steps(database, decision)
         targets: dict[Notification, list[tuple[Medium, str]]] = {}
         for destination, notification in decision.notifications.items():
             medium, agent, target = destination
             ids = devices[agent] if agent and medium is Medium.PUSH else [target]
-            targets.setdefault(notification, []).extend((medium, one) for one in ids)
+            targets.setdefault(notification, []).extend((medium, target_id) for target_id in ids)
             _set_last_alert(database, destination, notification, decision.at_ms)
         for notification, deliveries in targets.items():
             notifications.add(database, now_ms, notification, deliveries)
@@ -90,13 +91,17 @@ def commit(
 
 def _involves_erased(transactions: Transactions, decision: AlertDecision) -> bool:
     database, planned = transactions.database, decision.notifications.values()
-    rows = {case.row for case, _ in decision.steps} | {one.conversation for one in planned}
-    found = sum(
+    conversation_ids = {case.row for case, _ in decision.steps} | {
+        item.conversation for item in planned
+    }
+    existing_count = sum(
         ConversationTable.select().where(ConversationTable.id.in_(batch)).bind(database).count()
-        for batch in batched(rows)
+        for batch in batched(conversation_ids)
     )
-    agents = {one.agent for one in planned if one.agent}
-    return found < len(rows) or any(transactions.names.is_erased(database, one) for one in agents)
+    agents = {item.agent for item in planned if item.agent}
+    return existing_count < len(conversation_ids) or any(
+        transactions.names.is_erased(database, agent) for agent in agents
+    )
 
 
 def _add_steps(database: Database, decision: AlertDecision) -> None:
@@ -114,8 +119,10 @@ def _set_last_alert(
     table, (medium, agent, target) = AlertThrottleTable, destination
     is_single = notification.kind is NotificationKind.WAITING
     values = {"at": at_ms, "conversation": notification.conversation if is_single else None}
-    same = (table.medium == medium.value) & (table.agent == agent) & (table.target == target)
-    if not table.update(**values).where(same).execute(database):
+    is_destination = (
+        (table.medium == medium.value) & (table.agent == agent) & (table.target == target)
+    )
+    if not table.update(**values).where(is_destination).execute(database):
         table.insert(medium=medium.value, agent=agent, target=target, **values).execute(database)
 
 

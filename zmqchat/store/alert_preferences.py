@@ -34,10 +34,10 @@ class QuietHours(msgspec.Struct, frozen=True, rename="camel"):
         if not is_zone(self.time_zone):
             raise Refused(ErrorCode.BAD_ARGUMENT, "timeZone: expected a name such as Europe/Berlin")
 
-    def skip(self, at_ms: int) -> int:
+    def next_allowed_ms(self, at_ms: int) -> int:
         """Return the first time from ``at_ms`` on that is outside the quiet hours."""
-        at = datetime.datetime.fromtimestamp(at_ms // 1000, datetime.UTC)
-        start_ms, end_ms = openings([f"{self.start}-{self.end}"] * 7, self.time_zone, (), at)[0]
+        moment = datetime.datetime.fromtimestamp(at_ms // 1000, datetime.UTC)
+        start_ms, end_ms = openings([f"{self.start}-{self.end}"] * 7, self.time_zone, (), moment)[0]
         return end_ms if start_ms <= at_ms else at_ms
 
 
@@ -47,13 +47,13 @@ class AlertPreferences(msgspec.Struct, frozen=True, rename="camel"):
     paused_until: int | None = None  # milliseconds since 1970
     quiet_hours: QuietHours | None = None
     email: bool = True
-    language: str = ""  # of the desk that was opened last; "" if unknown
+    language: str = ""  # the language in which the agent last opened the desk; "" if unknown
 
     def pause_end(self, now_ms: int) -> int | None:
         """Return when alerts resume, or None if neither a pause nor quiet hours apply now."""
         end_ms = max(now_ms, self.paused_until or 0)
         if self.quiet_hours is not None:
-            end_ms = self.quiet_hours.skip(end_ms)
+            end_ms = self.quiet_hours.next_allowed_ms(end_ms)
         return end_ms if end_ms > now_ms else None
 
 

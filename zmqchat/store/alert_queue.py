@@ -12,7 +12,7 @@ from zmqchat.store.transactions import Transactions
 
 MAX_AGE_MS = 15 * 60 * 1000
 MAX_BACKOFF_MS = 60 * 1000
-FAILING_TRIES = 2  # a single failure is not worth a warning
+WARN_AFTER_TRIES = 2  # a single failure is not worth a warning
 
 
 class QueuedAlert(NamedTuple):
@@ -39,7 +39,7 @@ def list_failing(database: Database) -> list[Medium]:
     return [
         medium
         for medium in Medium
-        if any(queued.tries >= FAILING_TRIES for queued in read(database, medium))
+        if any(queued.tries >= WARN_AFTER_TRIES for queued in read(database, medium))
     ]
 
 
@@ -49,7 +49,7 @@ def delete(transactions: Transactions, queued: QueuedAlert) -> None:
 
 
 def postpone(transactions: Transactions, queued: QueuedAlert, min_delay_ms: int) -> None:
-    """Record a failed attempt. The delivery is due again when it expires, at the latest."""
+    """Record a failed attempt. The retry is scheduled no later than the delivery's expiry."""
     tries = queued.tries + 1
     delay_ms = max(min_delay_ms, min(backoff_ms(tries), MAX_BACKOFF_MS))
     with transactions.write() as now_ms:

@@ -50,34 +50,43 @@ class Alert(NamedTuple):
     total: int
     email: str = ""  # the agent's address
     language: str = ""  # the agent's language, if known
-    item: bell.BellItem | None = None  # replaces the customers; only sent by push
+    item: bell.BellItem | None = None  # a bell item, set instead of ``customers``; push only
 
 
-def load(database: Database, row: int, viewer_for: Callable[[str], Viewer]) -> Alert | None:
+def load(
+    database: Database, notification_id: int, viewer_for: Callable[[str], Viewer]
+) -> Alert | None:
     """Return the alert for a notification id, or None if there is nothing left to deliver."""
-    found = NotificationTable.select().where(NotificationTable.id == row).bind(database).first()
-    if found is None:
+    notification = (
+        NotificationTable.select()
+        .where(NotificationTable.id == notification_id)
+        .bind(database)
+        .first()
+    )
+    if notification is None:
         return None
-    agent, viewer, email, language = found.agent_id, UNRESTRICTED, "", ""
+    agent, viewer, email, language = notification.agent_id, UNRESTRICTED, "", ""
     if agent is not None:
         account = accounts.find(database, agent)
         if account is None or account.disabled or account.auditor or not account.role.is_agent:
             return None
         viewer, email = viewer_for(agent), sso_sessions.alert_address(database, account)
         language = alert_preferences.get(database, agent).language
-    kind = NotificationKind(found.kind)
+    kind = NotificationKind(notification.kind)
     if kind in bell.KINDS:
-        item = bell.find_unread(database, viewer, row)
+        item = bell.find_unread(database, viewer, notification_id)
         return (
             None
             if item is None
-            else Alert(row, kind, found.at, agent, (), 0, email, language, item)
+            else Alert(notification_id, kind, notification.at, agent, (), 0, email, language, item)
         )
-    cases = _remaining_cases(database, found, viewer)
+    cases = _remaining_cases(database, notification, viewer)
     if not cases:
         return None
-    customers = [_describe(database, case) for case in cases[:MAX_LISTED]]
-    return Alert(row, kind, found.at, agent, customers, len(cases), email, language)
+    customers = [_load_customer(database, case) for case in cases[:MAX_LISTED]]
+    return Alert(
+        notification_id, kind, notification.at, agent, customers, len(cases), email, language
+    )
 
 
 def _remaining_cases(database: Database, notification: Any, viewer: Viewer) -> list[UnattendedCase]:
@@ -90,7 +99,7 @@ def _remaining_cases(database: Database, notification: Any, viewer: Viewer) -> l
     return [case for case in cases if case.steps and case.team in teams]
 
 
-def _describe(database: Database, case: UnattendedCase) -> WaitingCustomer:
+def _load_customer(database: Database, case: UnattendedCase) -> WaitingCustomer:
     account = accounts.find(database, case.customer)
     visit = customer_profile.find(database, case.customer).visit
     return WaitingCustomer(
@@ -100,16 +109,16 @@ def _describe(database: Database, case: UnattendedCase) -> WaitingCustomer:
         page=visit.address,
         page_title=visit.title,
         site=get_customer_site(case.customer),
-        words=_first_words(database, case),
+        words=_quote_unanswered(database, case),
     )
 
 
-def _first_words(database: Database, case: UnattendedCase) -> str:
+def _quote_unanswered(database: Database, case: UnattendedCase) -> str:
     table = MessageTable
-    own = (table.conversation == case.row) & (table.author == case.customer)
+    is_from_customer = (table.conversation == case.row) & (table.author == case.customer)
     since = case.waiting_since_ms
     is_new = (table.create_time >= since) | (table.edit_time >= since)
-    unanswered = own & is_new & ~table.is_withdrawn
+    unanswered = is_from_customer & is_new & ~table.is_withdrawn
     rows = conversations.message_rows(database, unanswered, table.seq, MAX_QUOTED_MESSAGES)
     messages = [row.to_message() for row in rows]
     texts = [message.msg or (message.file.name if message.file else "") for message in messages]

@@ -43,15 +43,15 @@ def recent_ids(database: Database) -> list[int]:
 
 def list_unseen(database: Database, seen_ids: Collection[int]) -> list[tuple[Announcement, To]]:
     """Return the recent announcements that are not in ``seen_ids``, each with its audience."""
-    new = AnnouncementTable.id.not_in(list(seen_ids))
+    is_unseen = AnnouncementTable.id.not_in(list(seen_ids))
     if len(seen_ids) >= TRACKED_IDS:
-        new &= AnnouncementTable.id > min(seen_ids)
+        is_unseen &= AnnouncementTable.id > min(seen_ids)
     query = AnnouncementTable.select(
         AnnouncementTable.id,
         AnnouncementTable.msg,
         AnnouncementTable.create_time,
         AnnouncementTable.audience,
-    ).where(new)
+    ).where(is_unseen)
     return [
         (Announcement(row_id, msg, iso_time(create_time)), To(audience))
         for row_id, msg, create_time, audience in fetch_rows(

@@ -24,7 +24,7 @@ from zmqchat.store.transactions import Transactions
 
 _LOCK_KEY = "assignment_lock"
 
-# Unlike IS NOT NULL, a range always uses the index.
+# ">= 0" instead of IS NOT NULL, so that the database always uses the index.
 _IS_WAITING = ConversationTable.waiting_since >= 0
 
 
@@ -36,7 +36,7 @@ class WaitingCase(NamedTuple):
     assignee: str | None
     version: int  # also the time of the last change to the case, in milliseconds
     known_agent: str | None = None  # the last person who answered this customer
-    tried: Sequence[str] = ()  # agents who received or gave up the case during this wait
+    tried: Sequence[str] = ()  # agents who were assigned or released the case during this wait
 
 
 class Assignment(NamedTuple):
@@ -59,7 +59,8 @@ def list_unassigned(database: Database) -> list[tuple[str, str | None]]:
     """List waiting customers without an assignee, and their teams, in queue order."""
     table = ConversationTable
     rows = _read_queue(database, table.customer, table.team, table.assignee)
-    # Filtering in SQL would select the assignee index, which also contains closed cases.
+    # Filtering in SQL would make the database use the assignee index, which also contains closed
+    # cases.
     return [(customer, team) for customer, team, assignee in rows if assignee is None]
 
 

@@ -197,12 +197,14 @@ def _structure_problems(file: Path) -> list[str]:
     with _open_read_only(file) as connection:
         results = [str(text) for (text,) in connection.execute("PRAGMA integrity_check")]
         problems = [text for text in results if text != "ok"]
-        for table, row, other, _ in connection.execute("PRAGMA foreign_key_check"):
-            problems.append(f"row {row} of {table} refers to a row of {other} that does not exist")
-        for customer, count, first, last, head in connection.execute(_GAPS_SQL):
+        for table, row, parent_table, _ in connection.execute("PRAGMA foreign_key_check"):
+            problems.append(
+                f"row {row} of {table} refers to a row of {parent_table} that does not exist"
+            )
+        for customer, count, first, last, last_seq in connection.execute(_GAPS_SQL):
             problems.append(
                 f"conversation of {customer!r}: messages are missing; found {count}, numbered"
-                f" {first} to {last}, expected up to {head}"
+                f" {first} to {last}, expected up to {last_seq}"
             )
     return problems
 
@@ -316,12 +318,12 @@ def _reapply_erasures(transactions: Transactions, revocations: _Revocations, des
     for name in sorted(to_erase):
         privacy.erase(transactions, name, desk=desk)
     with database.connection_context(), database.atomic():
-        for sign_in, at in revocations.signed_out:
-            SignOutTable.insert(sign_in=sign_in, at=at).on_conflict_ignore().execute(database)
+        for sign_in, at_ms in revocations.signed_out:
+            SignOutTable.insert(sign_in=sign_in, at=at_ms).on_conflict_ignore().execute(database)
         # Also copy the erasures of people who are not in the backup, provided the hash keys match.
         if revocations.names.hash_name("") == transactions.names.hash_name(""):
-            for name_hash, at in revocations.erased.items():
-                row = ErasureTable.insert(name_hash=name_hash, erased_at=at)
+            for name_hash, at_ms in revocations.erased.items():
+                row = ErasureTable.insert(name_hash=name_hash, erased_at=at_ms)
                 row.on_conflict_ignore().execute(database)
     return len(to_erase)
 

@@ -15,7 +15,7 @@ from zmqchat.store.transactions import Transactions
 
 
 def renew(transactions: Transactions, name: str, display_name: str | None) -> AccountRecord:
-    """Create or enable a bot's account for a new token; its earlier tokens become invalid.
+    """Create or re-enable a bot's account before a token is issued; earlier tokens become invalid.
 
     Raise `Refused` if the account is not a bot's.
     """

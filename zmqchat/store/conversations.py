@@ -1,4 +1,4 @@
-"""Conversation queries: messages, heads, read marks and the desk's lists."""
+"""Conversation queries: messages, latest seqs, read marks and the desk's conversation lists."""
 
 from __future__ import annotations
 
@@ -23,7 +23,8 @@ from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
 
 _BATCH_ROWS = 50  # kept small, since each row can hold 64 KiB of text
 _CURSOR = re.compile("([0-9]{1,18})-([0-9]{1,18})")  # each fits a BIGINT
-# The subquery and its range select the index on `snoozed_at`, instead of a scan in list order.
+# A subquery with ">= 0" makes the database use the index on `snoozed_at`, instead of scanning all
+# conversations in list order.
 _SNOOZED_IDS = ConversationTable.select(ConversationTable.id).where(
     ConversationTable.snoozed_at >= 0, IS_SNOOZED
 )
@@ -43,30 +44,34 @@ def read_page(
     """
     if limit < 1:
         raise ValueError(f"limit {limit}; expected at least 1")
-    found = _iter_messages(database, conversation, before, after, min(limit + 1, _BATCH_ROWS))
-    messages, has_more = first_page(found, limit)
+    candidates = _iter_messages(database, conversation, before, after, min(limit + 1, _BATCH_ROWS))
+    messages, has_more = first_page(candidates, limit)
     return Page(messages if after is not None else messages[::-1], has_more)
 
 
 def _iter_messages(
-    database: Database, conversation: str, before: int | None, after: int | None, batch_size: int
+    database: Database,
+    conversation: str,
+    before_seq: int | None,
+    after_seq: int | None,
+    batch_size: int,
 ) -> Iterator[client_events.Message]:
     """Yield the messages before or after a seq, reading small batches since each may be large."""
-    order = MessageTable.seq.desc() if after is None else MessageTable.seq
+    order = MessageTable.seq.desc() if after_seq is None else MessageTable.seq
     while True:
         where = ConversationTable.customer == conversation
-        if before is not None:
-            where &= MessageTable.seq < _clamp(before)
-        if after is not None:
-            where &= MessageTable.seq > _clamp(after)
+        if before_seq is not None:
+            where &= MessageTable.seq < _clamp(before_seq)
+        if after_seq is not None:
+            where &= MessageTable.seq > _clamp(after_seq)
         rows = message_rows(database, where, order, batch_size)
         yield from (row.to_message() for row in rows)
         if len(rows) < batch_size:
             return
-        if after is None:
-            before = rows[-1].seq
+        if after_seq is None:
+            before_seq = rows[-1].seq
         else:
-            after = rows[-1].seq
+            after_seq = rows[-1].seq
 
 
 def read_range(
@@ -109,10 +114,10 @@ def _last_seq_before(database: Database, conversation: str, before_ms: int) -> i
     if newest is not None:
         return int(newest)
     # If older messages have been purged, return the seq before the oldest remaining one.
-    # The head is read first: messages that arrive between the two reads are newer.
-    head = last_seq(database, conversation)
+    # Read the latest seq first, so that it excludes messages that arrive between the two reads.
+    latest_seq = last_seq(database, conversation)
     oldest = seqs.order_by(MessageTable.seq).limit(1).bind(database).scalar()
-    return head if oldest is None else int(oldest) - 1
+    return latest_seq if oldest is None else int(oldest) - 1
 
 
 def changed_since(database: Database, since_ms: int, limit: int) -> list[ConversationState]:
@@ -134,12 +139,12 @@ def get_states(database: Database, conversations: Collection[str]) -> list[Conve
     This runs for each customer who connects. It is plain SQL, because peewee takes longer to build
     a statement than SQLite takes to run it.
     """
-    found: list[ConversationState] = []
+    states: list[ConversationState] = []
     for batch in batched(conversations):
         names = ", ".join([database.param] * len(batch))
         sql = f"SELECT {_STATE_COLUMNS} FROM conversation WHERE customer IN ({names})"  # nosec B608 # noqa: S608 - placeholders only
-        found += map(_state_from_row, database.execute_sql(sql, batch).fetchall())
-    return found
+        states += map(_state_from_row, database.execute_sql(sql, batch).fetchall())
+    return states
 
 
 def is_visible(database: Database, conversation: str, viewer: Viewer) -> bool:
@@ -180,20 +185,20 @@ def list_heads(
 
     ``assignee`` restricts the list to that agent's open conversations.
     """
-    changed = ConversationTable.updated_at
+    sort_column = ConversationTable.updated_at
     query = _heads_query(viewer, label)
-    query = query.order_by(changed.desc(), ConversationTable.id.desc()).limit(limit)
+    query = query.order_by(sort_column.desc(), ConversationTable.id.desc()).limit(limit)
     if assignee is not None:
         query = query.where(ConversationTable.assignee == assignee, ConversationTable.is_done == 0)
     if only_snoozed:
         query = query.where(ConversationTable.id.in_(_SNOOZED_IDS))
     if before is not None:
-        updated_at, row_id = _resolve_cursor(database, before, changed, viewer)
+        updated_at, row_id = _resolve_cursor(database, before, sort_column, viewer)
         # Split into two conditions so that the first can use an index range scan.
-        query = query.where(changed <= updated_at)
+        query = query.where(sort_column <= updated_at)
         if row_id is not None:
-            query = query.where((changed < updated_at) | (ConversationTable.id < row_id))
-    return _read_heads(database, query, changed, viewer)
+            query = query.where((sort_column < updated_at) | (ConversationTable.id < row_id))
+    return _read_heads(database, query, sort_column, viewer)
 
 
 def list_waiting(
@@ -233,7 +238,7 @@ def _read_heads(
     return [_head_from_row(row, row[sort_index], viewer) for row in fetch_rows(database, query)]
 
 
-def _head_from_row(row: tuple[Any, ...], ordered_by: int, viewer: Viewer) -> ConversationHead:
+def _head_from_row(row: tuple[Any, ...], sort_value: int, viewer: Viewer) -> ConversationHead:
     row_id, state = row[0], _state_from_row(row[1 : 1 + len(_STATE_ROW)])
     newest = MessageRow._make(row[1 + len(_STATE_ROW) :])
     return ConversationHead(
@@ -245,7 +250,7 @@ def _head_from_row(row: tuple[Any, ...], ordered_by: int, viewer: Viewer) -> Con
         last_message=None if newest.id is None else newest.to_message(),
         updated_at=iso_time(state.updated_at_ms),
         case=state.case,
-        cursor=f"{ordered_by}-{_cursor_key(state.conversation) if viewer.restricted else row_id}",
+        cursor=f"{sort_value}-{_cursor_key(state.conversation) if viewer.restricted else row_id}",
     )
 
 
@@ -290,8 +295,8 @@ def _read_states(database: Database, query: Any) -> list[ConversationState]:
 
 def _state_from_row(row: tuple[Any, ...]) -> ConversationState:
     customer, last_seq, customer_read_seq, desk_read_seq, updated_at, *case = row
-    read = (customer_read_seq, desk_read_seq)
-    return ConversationState(customer, last_seq, *read, updated_at, make_case(*case))
+    read_seqs = (customer_read_seq, desk_read_seq)
+    return ConversationState(customer, last_seq, *read_seqs, updated_at, make_case(*case))
 
 
 def _clamp(number: int) -> int:

@@ -31,17 +31,18 @@ class Dataset(NamedTuple):
     page_rows: int = 500
 
 
-def _same(*columns: str) -> dict[str, Source]:
+def _same_names(*columns: str) -> dict[str, Source]:
     return {column: column for column in columns}
 
 
-# Records come before those they refer to, so references resolve even if the chat is in use.
+# Each dataset is exported before the datasets that it refers to, so its references resolve even if
+# rows are added during the export.
 DATASETS = {
     "earlier-texts": Dataset(
         models.MessageEditTable,
         {
             "message": ("message", format_id),
-            **_same("conversation", "version", "msg"),
+            **_same_names("conversation", "version", "msg"),
             "fileName": "file_name",
             "replaceTime": ("at", iso_time),
         },
@@ -50,7 +51,9 @@ DATASETS = {
         models.MessageTable,
         {
             "id": ("id", format_id),
-            **_same("conversation", "seq", "kind", "author", "sender", "receiver", "agent", "msg"),
+            **_same_names(
+                "conversation", "seq", "kind", "author", "sender", "receiver", "agent", "msg"
+            ),
             "createTime": ("create_time", iso_time),
             "file": ("file", decode),
             "replyTo": "reply_to",
@@ -62,7 +65,7 @@ DATASETS = {
     "scheduled-messages": Dataset(
         models.ScheduledMessageTable,
         {
-            **_same("author", "receiver", "msg", "file"),
+            **_same_names("author", "receiver", "msg", "file"),
             "replyTo": "reply_to",
             "dueAt": ("due_at", iso_time),
             "held": ("is_held", bool),
@@ -72,7 +75,7 @@ DATASETS = {
         models.FileTable,
         {
             "id": "key",
-            **_same("conversation", "uploader", "name", "type", "bytes"),
+            **_same_names("conversation", "uploader", "name", "type", "bytes"),
             "message": ("message", format_id),
             "createTime": ("created_at", iso_time),
         },
@@ -81,7 +84,7 @@ DATASETS = {
     "entries": Dataset(
         models.CaseEntryTable,
         {
-            **_same("id", "conversation", "kind", "author", "agent", "team", "reason", "msg"),
+            **_same_names("id", "conversation", "kind", "author", "agent", "team", "reason", "msg"),
             "to": "given_to",
             "createTime": ("create_time", iso_time),
         },
@@ -89,27 +92,27 @@ DATASETS = {
     "waits": Dataset(
         models.EndedWaitTable,
         {
-            **_same("conversation", "site", "agent"),
+            **_same_names("conversation", "site", "agent"),
             "since": ("since", iso_time),
             "endedAt": ("ended_at", iso_time),
         },
     ),
-    "topic-labels": Dataset(models.TopicLabelTable, _same("topic", "label")),
+    "topic-labels": Dataset(models.TopicLabelTable, _same_names("topic", "label")),
     "topics": Dataset(
         models.TopicTable,
         {
-            **_same("id", "conversation", "team"),
+            **_same_names("id", "conversation", "team"),
             "firstSeq": "first_seq",
             "startedAt": ("started_at", iso_time),
             "endedAt": ("ended_at", iso_time),
         },
     ),
-    "labels": Dataset(models.LabelTable, _same("id", "name", "colour")),
+    "labels": Dataset(models.LabelTable, _same_names("id", "name", "colour")),
     "conversations": Dataset(
         ConversationTable,
         {
             "conversation": "customer",
-            **_same("assignee", "team"),
+            **_same_names("assignee", "team"),
             "done": ("is_done", bool),
             "urgent": ("is_urgent", bool),
             "waitingSince": ("waiting_since", iso_time),
@@ -123,12 +126,12 @@ DATASETS = {
         models.CustomerDetailsTable, {"customer": "customer", "details": ("told", decode)}
     ),
     "team-members": Dataset(
-        models.TeamMemberTable, {**_same("team", "agent"), "lead": ("is_lead", bool)}
+        models.TeamMemberTable, {**_same_names("team", "agent"), "lead": ("is_lead", bool)}
     ),
     "accounts": Dataset(
         models.UserTable,
         {
-            **_same("name", "role", "email", "picture"),
+            **_same_names("name", "role", "email", "picture"),
             "displayName": "display_name",
             "bot": ("is_bot", bool),
             "auditor": ("is_auditor", bool),
@@ -143,13 +146,13 @@ DATASETS = {
     ),
     "read-log": Dataset(
         models.ReadLogTable,
-        {"at": ("at", iso_time), **_same("agent", "kind", "conversation", "detail")},
+        {"at": ("at", iso_time), **_same_names("agent", "kind", "conversation", "detail")},
     ),
     "audit-log": Dataset(
         models.AuditTable,
         {
             "at": ("at", iso_time),
-            **_same("node", "action", "actor", "subject", "address", "detail"),
+            **_same_names("node", "action", "actor", "subject", "address", "detail"),
             "before": ("old_values", decode),
             "after": ("new_values", decode),
         },
@@ -161,11 +164,13 @@ def last_id(database: Database, dataset: Dataset) -> int:
     return int(dataset.table.select(fn.MAX(dataset.table.id)).bind(database).scalar() or 0)
 
 
-def read_page(database: Database, dataset: Dataset, after: int, last: int) -> dict[int, Record]:
-    """Return the next records by row id, up to the id ``last``."""
+def read_page(
+    database: Database, dataset: Dataset, after_id: int, max_id: int
+) -> dict[int, Record]:
+    """Return the next records by row id, up to and including ``max_id``."""
     table, fields = dataset.table, dataset.fields
     query = table.select(table.id, *(_column(table, source) for source in fields.values()))
-    query = query.where(table.id > after, table.id <= last, dataset.where).order_by(table.id)
+    query = query.where(table.id > after_id, table.id <= max_id, dataset.where).order_by(table.id)
     return {
         row_id: dict(zip(fields, map(_convert, fields.values(), values), strict=True))
         for row_id, *values in fetch_rows(database, query.limit(dataset.page_rows))

@@ -22,9 +22,9 @@ from zmqchat.store.transactions import Transactions
 # How long a sign-in lasts after its last use.
 SHORT_TTL_MS = 12 * 3600 * 1000
 LONG_TTL_MS = 30 * 24 * 3600 * 1000  # if the desk is installed or receives push notifications
-USE_PRECISION_MS = 5 * 60_000
+USE_UPDATE_INTERVAL_MS = 5 * 60_000
 CHECKPOINT_INTERVAL_MS = 3600 * 1000
-_CHECKPOINT = "sign_outs_checked_at"
+_CHECKPOINT_KEY = "sign_outs_checked_at"
 _NO_SUBSCRIPTION = {"endpoint": None, "p256dh": None, "auth": None}
 
 
@@ -55,7 +55,7 @@ class Device(NamedTuple):
 
 
 class DeviceUpdate(NamedTuple):
-    """What a request reveals about its device. The defaults leave the stored values unchanged."""
+    """Device properties taken from a request. The defaults leave the stored values unchanged."""
 
     label: str = ""
     installed: bool = False  # never reset: browser tabs can share the installed desk's cookie
@@ -91,23 +91,23 @@ def record_use(
 
     Raises `Refused` if the sign-in has been revoked.
     """
-    database, is_this = transactions.database, DeviceTable.sign_in == sign_in
-    recently_ms = transactions.now_ms() - USE_PRECISION_MS
-    for device in _read(transactions.reader, is_this, _is_signed_in()):
-        if device.used_at_ms > recently_ms and update.apply(device) == device:
+    database, matches_sign_in = transactions.database, DeviceTable.sign_in == sign_in
+    cutoff_ms = transactions.now_ms() - USE_UPDATE_INTERVAL_MS
+    for device in _read(transactions.reader, matches_sign_in, _is_signed_in()):
+        if device.used_at_ms > cutoff_ms and update.apply(device) == device:
             return device  # the usual case, without a write transaction
     with transactions.exclusive() as now_ms:
-        if not _read(database, is_this):
+        if not _read(database, matches_sign_in):
             _create(database, now_ms, user, sign_in, password_version)
-        found = _read(database, is_this, _is_signed_in())
-        if not found:
+        signed_in_devices = _read(database, matches_sign_in, _is_signed_in())
+        if not signed_in_devices:
             raise Refused(ErrorCode.UNAUTHENTICATED, "this session was signed out")
-        if update.subscription is not None:  # it may belong to the browser's previous sign-in
+        if update.subscription is not None:
+            # The subscription may still be stored with this browser's previous sign-in.
             _unsubscribe(database, DeviceTable.endpoint == update.subscription.endpoint)
-        DeviceTable.update(_columns(update.apply(found[0]), now_ms)).where(is_this).execute(
-            database
-        )
-        return _read(database, is_this)[0]
+        values = _to_columns(update.apply(signed_in_devices[0]), now_ms)
+        DeviceTable.update(values).where(matches_sign_in).execute(database)
+        return _read(database, matches_sign_in)[0]
 
 
 def _create(database: Database, now_ms: int, user: str, sign_in: str, version: int) -> None:
@@ -120,7 +120,7 @@ def _create(database: Database, now_ms: int, user: str, sign_in: str, version: i
     ).execute(database)
 
 
-def _columns(device: Device, now_ms: int) -> dict[str, Any]:
+def _to_columns(device: Device, now_ms: int) -> dict[str, Any]:
     subscription = device.subscription
     ttl_ms = LONG_TTL_MS if device.is_installed or subscription else SHORT_TTL_MS
     return {
@@ -128,7 +128,7 @@ def _columns(device: Device, now_ms: int) -> dict[str, Any]:
         "language": device.language,
         "is_installed": device.is_installed,
         "used_at": now_ms,
-        "expires_at": max(device.expires_at_ms, now_ms + ttl_ms),  # covers every issued cookie
+        "expires_at": max(device.expires_at_ms, now_ms + ttl_ms),  # never before a cookie expires
         **(subscription._asdict() if subscription else {}),
     }
 
@@ -158,40 +158,40 @@ def sign_out(transactions: Transactions, sign_in: str) -> None:
 def clean_up(transactions: Transactions) -> None:
     """Remove invalid devices, without a write transaction if there is nothing to do."""
     reader, now_ms = transactions.reader, transactions.now_ms()
-    checked_ms = int(settings.get(reader, _CHECKPOINT) or 0)
-    unchecked = _unchecked(reader, checked_ms, now_ms - CHECKPOINT_INTERVAL_MS)
-    if unchecked or _invalid(reader, now_ms):
+    checked_ms = int(settings.get(reader, _CHECKPOINT_KEY) or 0)
+    unchecked = _list_unchecked(reader, checked_ms, now_ms - CHECKPOINT_INTERVAL_MS)
+    if unchecked or _list_invalid(reader, now_ms):
         database = transactions.database
-        settings.set_default(database, _CHECKPOINT, "0")
+        settings.set_default(database, _CHECKPOINT_KEY, "0")
         with transactions.exclusive() as now_ms:
-            unverifiable = _unverifiable(database, now_ms, checked_ms)
-            _remove(database, now_ms, unverifiable + _invalid(database, now_ms))
-            settings.swap(database, _CHECKPOINT, str(checked_ms), str(now_ms))
+            unverifiable = _list_unverifiable(database, now_ms, checked_ms)
+            _remove(database, now_ms, unverifiable + _list_invalid(database, now_ms))
+            settings.swap(database, _CHECKPOINT_KEY, str(checked_ms), str(now_ms))
 
 
-def _unchecked(database: Database, checked_ms: int, since_ms: int) -> list[Device]:
+def _list_unchecked(database: Database, checked_ms: int, since_ms: int) -> list[Device]:
     """List the long-lived devices that were last known to be signed in before ``since_ms``."""
     unused = _read(database, DeviceTable.used_at < since_ms) if checked_ms < since_ms else []
     return [device for device in unused if device.is_long_lived]
 
 
-def _unverifiable(database: Database, now_ms: int, checked_ms: int) -> list[Device]:
+def _list_unverifiable(database: Database, now_ms: int, checked_ms: int) -> list[Device]:
     """List the devices whose revocation may have been lost while only older nodes ran.
 
     With each sign-out, those nodes delete the revocations that are more than a day old.
     """
     latest = SignOutTable.select(fn.MAX(SignOutTable.at)).where(SignOutTable.at <= now_ms)
     complete_since_ms = (latest.scalar(database) or 0) - access_checks.SIGN_OUT_RETENTION_MS
-    return _unchecked(database, checked_ms, complete_since_ms)
+    return _list_unchecked(database, checked_ms, complete_since_ms)
 
 
-def _invalid(database: Database, now_ms: int) -> list[Device]:
+def _list_invalid(database: Database, now_ms: int) -> list[Device]:
     return _read(database, ~_is_valid(now_ms))
 
 
 def remove_invalid(database: Database, now_ms: int) -> None:
     """Delete the devices of expired and revoked sign-ins, inside a transaction."""
-    _remove(database, now_ms, _invalid(database, now_ms))
+    _remove(database, now_ms, _list_invalid(database, now_ms))
 
 
 def _remove(database: Database, now_ms: int, removed: list[Device]) -> None:

@@ -20,7 +20,7 @@ class EditRef(NamedTuple):
 
     conversation: str
     message: int
-    version: int  # the version that it created
+    version: int  # the message's version after the edit
     at_ms: int
 
 
@@ -28,12 +28,14 @@ def read(database: Database, message_ids: Collection[int]) -> dict[int, list[Ear
     """Return the earlier texts by message id, oldest first; unchanged messages are omitted."""
     edit = MessageEditTable
     query = edit.select(edit.message, edit.version, edit.msg, edit.file_name, edit.at)
-    found: dict[int, list[EarlierText]] = {}
+    history: dict[int, list[EarlierText]] = {}
     for batch in batched(message_ids):
         rows = fetch_rows(database, query.where(edit.message.in_(batch)).order_by(edit.version))
-        for message, version, msg, file_name, at in rows:
-            found.setdefault(message, []).append(EarlierText(version, msg, file_name, iso_time(at)))
-    return found
+        for message, version, msg, file_name, at_ms in rows:
+            history.setdefault(message, []).append(
+                EarlierText(version, msg, file_name, iso_time(at_ms))
+            )
+    return history
 
 
 def read_by_seq(database: Database, conversation: str, seq: int) -> list[EarlierText]:

@@ -34,7 +34,7 @@ _CHANGED_COLUMNS = ("msg", "kind", "file", "version", "edit_time", "is_withdrawn
 
 
 class EditResult(NamedTuple):
-    """The current message, and the change to its case if the customer now waits."""
+    """The current message, and the case change if the edit put the customer in the queue."""
 
     message: Message
     case_change: tuple[Case, Entry] | None = None

@@ -1,4 +1,4 @@
-"""Keyed hashes of erased names, which keep a name from being used again.
+"""Keyed hashes of erased names, which prevent a name from being reused.
 
 The hashes alone don't reveal the names. The key is in the same database, because every node needs
 it to check a name.

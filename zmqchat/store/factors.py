@@ -1,7 +1,7 @@
 """Second factors: passkeys, authenticator apps and recovery codes.
 
 Challenges, counters and recovery codes are consumed in exclusive transactions, so each is accepted
-once in the whole cluster. A used challenge is stored as a revoked sign-in.
+once in the whole cluster. Used challenges are recorded in the table of revoked sign-ins.
 """
 
 from __future__ import annotations
@@ -78,9 +78,10 @@ def enrolled_users(database: Database) -> set[str]:
 
 
 def add(transactions: Transactions, factor: Factor, challenge: str, sign_in: str) -> list[str]:
-    """Store a factor; an app replaces the previous one. ``sign_in`` is empty during sign-in.
+    """Store a factor; a new authenticator app replaces the previous app.
 
-    The first factor signs out all other devices, and returns new recovery codes.
+    ``sign_in`` is empty if the user is enrolling while signing in. Adding the first factor signs
+    out all other devices, and returns new recovery codes.
     """
     database, user = transactions.database, factor.user
     with accounts.audited(
@@ -121,7 +122,7 @@ def remove(transactions: Transactions, user: str, key: str, *, keep_last: bool) 
 
 
 def reset(transactions: Transactions, user: str, *, by: str | None = None) -> None:
-    """Remove all factors, and revoke all sign-ins, since a lost device may have one."""
+    """Remove all factors, and revoke all sign-ins, since a lost device may be signed in."""
     database = transactions.database
     with accounts.audited(transactions, "factors_reset", user, by=by, exclusive=True) as now_ms:
         account = accounts.get(database, user)
@@ -153,22 +154,22 @@ def _replace_recovery_codes(database: Database, now_ms: int, user: str) -> list[
 
 
 def count_attempt(transactions: Transactions, key: str, now_ms: int) -> None:
-    """Count a code before it is checked, so that parallel guesses count too. Raises `Limited`."""
-    database, is_this = transactions.database, FactorTable.key == key
+    """Count an attempt before verifying its code, to limit parallel guesses. Raises `Limited`."""
+    database, matches_key = transactions.database, FactorTable.key == key
     with transactions.exclusive():
-        for row in list(FactorTable.select().where(is_this).bind(database)):
+        for row in list(FactorTable.select().where(matches_key).bind(database)):
             if (wait_s := (row.locked_until - now_ms) / 1000) > 0:
                 text = f"too many wrong codes; try again in {wait_s:.0f} s"
                 raise Limited(ErrorCode.RATE_LIMITED, text, wait_s)
             excess = min(row.attempts + 1 - MAX_ATTEMPTS, MAX_DOUBLINGS)
             until_ms = 0 if excess < 0 else now_ms + INITIAL_DELAY_MS * 2**excess
             update = FactorTable.update(attempts=row.attempts + 1, locked_until=until_ms)
-            update.where(is_this).execute(database)
+            update.where(matches_key).execute(database)
 
 
 def use(transactions: Transactions, factor: Factor, challenge: str) -> None:
-    """Consume a challenge and a verified factor's new counter. Raises `Refused` for a replay."""
-    database, is_this = transactions.database, FactorTable.key == factor.key
+    """Mark a challenge as used, and store the factor's new counter. Raises `Refused` on replay."""
+    database, matches_key = transactions.database, FactorTable.key == factor.key
     with transactions.exclusive() as now_ms:
         _consume_challenge(database, now_ms, challenge)
         stored = find(database, factor.kind, factor.key)
@@ -176,12 +177,11 @@ def use(transactions: Transactions, factor: Factor, challenge: str) -> None:
         if stored is None or (stored.counter and factor.counter <= stored.counter):
             raise Refused(ErrorCode.SIGN_IN_FAILED, "the code or signature was already used")
         if factor.kind is FactorKind.RECOVERY_CODE:
-            _delete(database, factor.user, is_this)
+            _delete(database, factor.user, matches_key)
         else:
             values = {"counter": factor.counter, "used_at": now_ms}
-            FactorTable.update(attempts=0, locked_until=0, **values).where(is_this).execute(
-                database
-            )
+            update = FactorTable.update(attempts=0, locked_until=0, **values)
+            update.where(matches_key).execute(database)
 
 
 def _consume_challenge(database: Database, now_ms: int, challenge: str) -> None:
@@ -215,18 +215,20 @@ def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]
         }
 
 
-def _owner(user: str) -> Any:
+def _owner_id_query(user: str) -> Any:
     return UserTable.select(UserTable.id).where(UserTable.name == user)
 
 
 def _insert(database: Database, now_ms: int, factor: Factor) -> None:
     values = factor._replace(created_at=now_ms)._asdict()
-    owner = _owner(values.pop("user"))
+    owner = _owner_id_query(values.pop("user"))
     FactorTable.insert(owner=owner, **values).execute(database)
 
 
 def _delete(database: Database, user: str, *conditions: Any) -> None:
-    FactorTable.delete().where(FactorTable.owner == _owner(user), *conditions).execute(database)
+    FactorTable.delete().where(FactorTable.owner == _owner_id_query(user), *conditions).execute(
+        database
+    )
 
 
 def _read(database: Database, *conditions: Any) -> list[Factor]:

@@ -48,9 +48,9 @@ class MessageIds:
         ]
 
 
-def lowest_id(ms: int) -> int:
-    """Return the lowest possible id for a message created at Unix time ``ms`` or later."""
-    return max(0, ms - EPOCH_MS) << _NODE_BITS + _COUNTER_BITS
+def lowest_id(unix_ms: int) -> int:
+    """Return the lowest possible id for a message created at ``unix_ms`` or later."""
+    return max(0, unix_ms - EPOCH_MS) << _NODE_BITS + _COUNTER_BITS
 
 
 def format_id(message_id: int) -> str:

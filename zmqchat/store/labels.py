@@ -39,7 +39,7 @@ def create(transactions: Transactions, name: str, colour: int | None = None) -> 
     """Return the label with this name, creating it if necessary, in the least used colour."""
     database, values = transactions.database, _parse_name(name)
     with transactions.exclusive():
-        if (existing := _find_namesake(database, values)) is not None:
+        if (existing := _find_by_name(database, values)) is not None:
             return existing
         used = [label.colour for label in read(database)]
         if len(used) >= MAX_LABELS:
@@ -52,12 +52,12 @@ def create(transactions: Transactions, name: str, colour: int | None = None) -> 
 def update(
     transactions: Transactions, label_id: int, name: str | None, colour: int | None
 ) -> Label:
-    """Change a label's name or colour; None leaves it as it is."""
+    """Change a label's name or colour; None leaves that value unchanged."""
     database = transactions.database
     with transactions.exclusive():
         label = _get(database, label_id)
         values = _parse_name(label.name if name is None else name)
-        if _find_namesake(database, values) not in (None, label):
+        if _find_by_name(database, values) not in (None, label):
             raise Refused(ErrorCode.BAD_ARGUMENT, f"label {values['name']!r} already exists")
         change = LabelTable.update(values, colour=colour or label.colour)
         change.where(LabelTable.id == label_id).execute(database)
@@ -100,7 +100,7 @@ def apply(
 
 
 def _parse_name(text: str) -> dict[str, Any]:
-    """Return the columns for a name as it was typed."""
+    """Validate a label name, and return the values of its two columns."""
     name = " ".join(text.split())
     if is_blank(name) or len(name) > MAX_CHARS or min(name) < " ":
         raise Refused(ErrorCode.BAD_ARGUMENT, f"a label has 1 to {MAX_CHARS} printable characters")
@@ -112,7 +112,7 @@ def _find(database: Database, where: Any) -> Label | None:
     return None if row is None else Label(row.id, row.name, row.colour)
 
 
-def _find_namesake(database: Database, values: dict[str, Any]) -> Label | None:
+def _find_by_name(database: Database, values: dict[str, Any]) -> Label | None:
     return _find(database, LabelTable.folded_name == values["folded_name"])
 
 

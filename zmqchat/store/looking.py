@@ -1,4 +1,4 @@
-"""The agents who are looking at the desk. Each node renews its own rows until it dies."""
+"""The agents who are viewing the desk page. Each node renews its rows, which otherwise expire."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ TTL_MS = 30_000
 
 
 def replace(transactions: Transactions, node: int, agents: Collection[str]) -> None:
-    """Replace the rows of a node, and delete those that dead nodes have left."""
+    """Replace the rows of a node, and delete the expired rows of all nodes."""
     database, table = transactions.database, LookingTable
     with transactions.write() as now_ms:
         # Deleting by id avoids locking the rows that other nodes are renewing.
@@ -29,7 +29,7 @@ def replace(transactions: Transactions, node: int, agents: Collection[str]) -> N
 
 
 def list_agents(database: Database, now_ms: int) -> set[str]:
-    """Return who is looking, except for auditors, bots, and agents who are away or disabled."""
+    """Return the agents viewing the desk, except auditors, bots, and away or disabled agents."""
     unavailable = UserTable.select(UserTable.id).where(
         UserTable.name == LookingTable.agent,
         UserTable.away_at.is_null(False) | UserTable.disabled_at.is_null(False),

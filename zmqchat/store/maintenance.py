@@ -25,13 +25,13 @@ MAX_UNDERESTIMATE_MS = 250  # limits the effect of a response that was delayed
 
 
 def describe_skew(behind_ms: int) -> str:
-    """Describe how far a clock is off the database's.
+    """Describe a clock's offset from the database's clock.
 
     >>> describe_skew(2500), describe_skew(-60_000)
     ("2.5 s behind the database's clock", "60.0 s ahead of the database's clock")
     """
-    side = "behind" if behind_ms > 0 else "ahead of"
-    return f"{abs(behind_ms) / 1000:.1f} s {side} the database's clock"
+    direction = "behind" if behind_ms > 0 else "ahead of"
+    return f"{abs(behind_ms) / 1000:.1f} s {direction} the database's clock"
 
 
 def wall_ms() -> int:

@@ -62,15 +62,15 @@ class _Runner(Runner):
         self._breaking = breaking
 
     def migrations(self) -> list[Any]:
-        found = super().migrations()
-        return [item for item in found if (item.idx in _BREAKING) is self._breaking]
+        all_migrations = super().migrations()
+        return [item for item in all_migrations if (item.idx in _BREAKING) is self._breaking]
 
 
 def _status(database: Database, scripts: Path) -> list[tuple[Any, _Runner]]:
     """Return all migrations by number, each with its runner."""
     runners = [_Runner(database, scripts, breaking=breaking) for breaking in (True, False)]
-    found = [(script, runner) for runner in runners for script in runner.status()]
-    return sorted(found, key=lambda item: item[0].idx)
+    pairs = [(script, runner) for runner in runners for script in runner.status()]
+    return sorted(pairs, key=lambda item: item[0].idx)
 
 
 def _run(dialect: Dialect, database: Database, scripts: Path) -> list[str]:

@@ -48,8 +48,8 @@ from zmqchat.store.models import (
     WebhookDeliveryTable,
 )
 
-# Columns that don't contain account names, though a text may happen to be the same. Display names
-# and messages are not account names.
+# Columns that don't contain account names, although their text may match one by coincidence.
+# Display names and messages are not account names.
 COLUMNS_WITHOUT_NAMES = frozenset(
     {
         CaseEntryTable.kind,

@@ -38,35 +38,39 @@ def register(
             with database.atomic():
                 nodes = list(NodeTable.select().bind(database))
                 number = next((node.number for node in nodes if node.name == name), None)
-                number = number or _free_number(nodes)
-                last = next((node for node in nodes if node.number == number), None)
+                number = number or _find_free_number(nodes)
+                previous = next((node for node in nodes if node.number == number), None)
                 record = NodeRecord(
                     number=number,
                     name=name,
-                    incarnation=now_ms if last is None else max(last.incarnation + 1, now_ms),
+                    incarnation=now_ms
+                    if previous is None
+                    else max(previous.incarnation + 1, now_ms),
                     http=http,
                     url=url,
                     mesh=mesh,
                 )
-                written = _write(database, record, last)
-                if written:
+                is_written = _write(database, record, previous)
+                if is_written:
                     level = f"{record.incarnation} {FEATURE_LEVEL}"
                     settings.put(database, _level_key(record), level)
-                highest = (
+                max_message_id = (
                     MessageTable.select(peewee.fn.MAX(MessageTable.id)).bind(database).scalar()
                 )
-            if written:
-                return record, highest or 0
+            if is_written:
+                return record, max_message_id or 0
 
 
-def _write(database: Database, record: NodeRecord, last: NodeTable | None) -> bool:
+def _write(database: Database, record: NodeRecord, previous: NodeTable | None) -> bool:
     """Write a row unless another process has just taken its name or number."""
     values = msgspec.structs.asdict(record)
     try:
-        if last is None:
+        if previous is None:
             NodeTable.insert(values).execute(database)
             return True
-        unchanged = (NodeTable.number == last.number) & (NodeTable.incarnation == last.incarnation)
+        unchanged = (NodeTable.number == previous.number) & (
+            NodeTable.incarnation == previous.incarnation
+        )
         return bool(NodeTable.update(values).where(unchanged).execute(database))
     except peewee.IntegrityError:
         return False
@@ -184,7 +188,7 @@ def database_epoch(transactions: Transactions) -> str:
     )
 
 
-def _free_number(nodes: Collection[NodeTable]) -> int:
+def _find_free_number(nodes: Collection[NodeTable]) -> int:
     """Find an unused number, or else reuse the number of the oldest stopped node."""
     taken = {node.number for node in nodes}
     for number in range(1, MAX_NODE + 1):

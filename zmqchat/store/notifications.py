@@ -10,16 +10,16 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import ConversationTable, EventTable, NotificationTable, fetch_rows
 
-RECEIVER = "alerts"  # in the event queue; nodes of the previous release ignore its rows
+RECEIVER = "alerts"  # the receiver name in the event queue; the previous release ignores it
 
 
 class NotificationKind(enum.StrEnum):
-    """What a notification reports. For lists, ``text`` holds the teams that they cover, as JSON."""
+    """The type of a notification. For SUMMARY and MORNING, ``text`` is a JSON list of teams."""
 
     WAITING = "waiting"  # one customer; ``about`` is `UnattendedCase.since_ms`
     SUMMARY = "summary"  # a list of waiting customers
     MORNING = "morning"  # the same list, at opening time
-    # Under the bell; ``about`` is the id of a case entry. See `zmqchat.store.bell`.
+    # Shown in the desk's notification list (`zmqchat.store.bell`); ``about`` is a case entry id.
     ASSIGNED = "assigned"
     MENTION = "mention"  # ``text`` is the name of the mentioned team, if any
     RATING = "rating"
@@ -39,7 +39,7 @@ class Notification(NamedTuple):
 
     agent: str | None  # None for the team
     kind: NotificationKind
-    conversation: int  # the row id; for a list, that of one of its conversations
+    conversation: int  # the row id; a summary uses one of the conversations that it lists
     about: int | None = None
     author: str | None = None
     text: str = ""
@@ -70,16 +70,20 @@ def add(
 
 def _involves(name: str) -> Any:
     table = NotificationTable
-    own = ConversationTable.select(ConversationTable.id).where(ConversationTable.customer == name)
-    return (table.agent == name) | (table.author == name) | table.conversation.in_(own)
+    own_conversation = ConversationTable.select(ConversationTable.id).where(
+        ConversationTable.customer == name
+    )
+    return (table.agent == name) | (table.author == name) | table.conversation.in_(own_conversation)
 
 
 def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
     """Yield the notifications for, by and about a person."""
     table = NotificationTable
     query = table.select(ConversationTable.customer, table.kind, table.at).join(ConversationTable)
-    for customer, kind, at in fetch_rows(database, query.where(_involves(name)).order_by(table.id)):
-        yield {"conversation": customer, "type": kind, "createTime": iso_time(at)}
+    for customer, kind, at_ms in fetch_rows(
+        database, query.where(_involves(name)).order_by(table.id)
+    ):
+        yield {"conversation": customer, "type": kind, "createTime": iso_time(at_ms)}
 
 
 def delete_for_person(database: Database, name: str) -> int:

@@ -23,12 +23,12 @@ _hasher = PasswordHasher(time_cost=2, memory_cost=19_456, parallelism=1)
 
 def check_password(password: str, name: str) -> str:
     """Return a new password unchanged, or raise `Refused` if it breaks a rule."""
-    if (problem := _problem(password, name)) is not None:
+    if (problem := _find_problem(password, name)) is not None:
         raise Refused(ErrorCode.BAD_ARGUMENT, problem)
     return password
 
 
-def _problem(password: str, name: str) -> str | None:
+def _find_problem(password: str, name: str) -> str | None:
     if not MIN_PASSWORD_CHARS <= len(password) <= MAX_PASSWORD_CHARS:
         return (
             f"the password has {len(password)} characters; expected {MIN_PASSWORD_CHARS} to"

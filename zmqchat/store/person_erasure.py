@@ -39,9 +39,9 @@ class Person(NamedTuple):
 
 def erase_pictures(database: Database, person: Person) -> int:
     """Delete the person's uploads, except for logos in use."""
-    rows = pictures.delete_except_logos(database, pictures.uploaded_by(database, person.name))
+    row_count = pictures.delete_except_logos(database, pictures.uploaded_by(database, person.name))
     logos = PictureTable.update(uploader=person.pseudonym)
-    return rows + int(logos.where(PictureTable.uploader == person.name).execute(database))
+    return row_count + int(logos.where(PictureTable.uploader == person.name).execute(database))
 
 
 def erase_settings(database: Database, person: Person) -> int:
@@ -50,21 +50,21 @@ def erase_settings(database: Database, person: Person) -> int:
 
 
 def erase_reads(database: Database, person: Person) -> int:
-    """Anonymize the person's entries, and clear searches for their name or e-mail address."""
-    table, rows = ReadLogTable, 0
+    """Anonymize the person's read log entries, and clear searches for their name or address."""
+    table, row_count = ReadLogTable, 0
     for column in (table.agent, table.conversation):
         anonymized = table.update({column: person.pseudonym, table.detail: None})
-        rows += anonymized.where(column == person.name).execute(database)
+        row_count += anonymized.where(column == person.name).execute(database)
     account = accounts.find(database, person.name)
     details = customer_profile.find(database, person.name)
     terms = [person.name, details.email, details.said.email, details.proven.email]
     terms += [account.display_name, account.email] if account else []
     for term in filter(None, terms):
         # Not a substring match: a customer named "e" would clear most of the log.
-        prefixes = [term[:end] for end in range(4, len(term))]  # searched for while typing
+        prefixes = [term[:end] for end in range(4, len(term))]  # from search-as-you-type
         matches = fn.LOWER(table.detail).in_([fn.LOWER(text) for text in (*prefixes, term)])
-        rows += table.update(detail=None).where(matches).execute(database)
-    return rows
+        row_count += table.update(detail=None).where(matches).execute(database)
+    return row_count
 
 
 def erase_events(database: Database, person: Person) -> int:
@@ -73,8 +73,8 @@ def erase_events(database: Database, person: Person) -> int:
     return event_queue.delete_for_person(database, person.name)
 
 
-def _own_conversation(database: Database, person: Person) -> list[int]:
-    """Find the row of a person's conversation, if there is one."""
+def _find_conversation_ids(database: Database, person: Person) -> list[int]:
+    """Return the row id of the person's own conversation as a list, empty if there is none."""
     query = ConversationTable.select(ConversationTable.id).where(
         ConversationTable.customer == person.name
     )
@@ -82,10 +82,10 @@ def _own_conversation(database: Database, person: Person) -> list[int]:
 
 
 def erase_entries(database: Database, person: Person) -> int:
-    in_own_case = CaseEntryTable.conversation.in_(_own_conversation(database, person))
-    rows: int = CaseEntryTable.delete().where(in_own_case).execute(database)
+    in_own_case = CaseEntryTable.conversation.in_(_find_conversation_ids(database, person))
+    row_count: int = CaseEntryTable.delete().where(in_own_case).execute(database)
     anonymized = {CaseEntryTable.author: person.pseudonym, CaseEntryTable.agent: person.pseudonym}
-    rows += (
+    row_count += (
         CaseEntryTable.update(anonymized)
         .where(CaseEntryTable.author == person.name)
         .execute(database)
@@ -93,24 +93,24 @@ def erase_entries(database: Database, person: Person) -> int:
     assigned = CaseEntryTable.update(given_to=person.pseudonym).where(
         CaseEntryTable.given_to == person.name
     )
-    rows += assigned.execute(database)
+    row_count += assigned.execute(database)
     ConversationTable.update(assignee=None).where(
         ConversationTable.assignee == person.name
     ).execute(database)
-    return rows
+    return row_count
 
 
 def erase_waits(database: Database, person: Person) -> int:
-    in_own_case = EndedWaitTable.conversation.in_(_own_conversation(database, person))
-    rows: int = EndedWaitTable.delete().where(in_own_case).execute(database)
+    in_own_case = EndedWaitTable.conversation.in_(_find_conversation_ids(database, person))
+    row_count: int = EndedWaitTable.delete().where(in_own_case).execute(database)
     anonymized = EndedWaitTable.update(agent=person.pseudonym).where(
         EndedWaitTable.agent == person.name
     )
-    return rows + int(anonymized.execute(database))
+    return row_count + int(anonymized.execute(database))
 
 
 def erase_messages(database: Database, person: Person) -> int:
-    ids = _own_conversation(database, person)
+    ids = _find_conversation_ids(database, person)
     return int(MessageTable.delete().where(MessageTable.conversation.in_(ids)).execute(database))
 
 
@@ -120,15 +120,15 @@ def erase_files(database: Database, person: Person) -> int:
 
 def erase_audit(database: Database, person: Person) -> int:
     """Anonymize the audit entries by removing the name, address and details."""
-    rows = 0
+    row_count = 0
     for column in (AuditTable.actor, AuditTable.subject):
         values = {
             column: person.pseudonym,
             AuditTable.address: None,
             AuditTable.detail: None,
         }
-        rows += AuditTable.update(values).where(column == person.name).execute(database)
-    return rows
+        row_count += AuditTable.update(values).where(column == person.name).execute(database)
+    return row_count
 
 
 def delete_by(column: Any) -> Callable[[Database, Person], int]:

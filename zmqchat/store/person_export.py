@@ -61,7 +61,7 @@ def export_pictures(database: Database, name: str) -> Iterator[Record]:
 
 
 def export_settings(database: Database, name: str) -> Iterator[Record]:
-    """Yield the settings cards that the person changed last."""
+    """Yield the settings sections whose latest change was made by the person."""
     for row in ShopSettingTable.select().where(ShopSettingTable.changed_by == name).bind(database):
         yield {"section": row.section, "item": row.item, "changedAt": iso_time(row.changed_at)}
 
@@ -72,7 +72,7 @@ def export_memberships(database: Database, name: str) -> Iterator[Record]:
 
 
 def export_reads(database: Database, name: str) -> Iterator[Record]:
-    """Yield the person's own reads, and reads of their conversation without the agent's name."""
+    """Yield read log entries by the person, and those about them without the agent's name."""
     involves_person = (ReadLogTable.agent == name) | (ReadLogTable.conversation == name)
     for row in (
         ReadLogTable.select().where(involves_person).order_by(ReadLogTable.id).bind(database)

@@ -15,7 +15,7 @@ from zmqchat.store.transactions import Transactions
 
 KEY_BYTES = 16
 MAX_PER_UPLOADER = 200
-GRACE_MS = 3600 * 1000  # time to save the profile or setting that uses an upload
+GRACE_MS = 3600 * 1000  # a new upload is retained this long, even if nothing uses it yet
 
 
 class Picture(NamedTuple):
@@ -58,7 +58,10 @@ def uploaded_by(database: Database, name: str) -> list[str]:
 
 
 def delete_unused(transactions: Transactions, logos: Iterable[str | None] = ()) -> int:
-    """Delete pictures that no profile or setting uses; ``logos`` has the URLs in nodes.yaml."""
+    """Delete pictures that no profile or stored setting uses.
+
+    ``logos`` lists the logo URLs from nodes.yaml; those pictures are retained too.
+    """
     database, urls = transactions.database, " ".join(filter(None, logos))
     with transactions.exclusive() as now_ms:
         in_profile = (UserTable.name == PictureTable.uploader) & (

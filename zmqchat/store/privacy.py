@@ -1,9 +1,9 @@
 """Personal data export and erasure; `personal_data` lists the kinds of data.
 
 An erasure is one transaction. It inserts a tombstone row, which notifies other nodes and prevents
-the name from being reused. An agent is first disabled, and their messages to customers are then
-anonymized in batches ahead of the erasure, since there may be many and the erasure blocks all other
-writes. Customers only write in their own conversation.
+the name from being reused. That transaction blocks all other writes, and an agent may have many
+messages. An agent is therefore disabled first, and their messages are anonymized in batches before
+the erasure. Customers need no such step: they only write in their own conversation.
 """
 
 from __future__ import annotations
@@ -53,15 +53,15 @@ def export(transactions: Transactions, name: str) -> Iterator[Record]:
 
     Raises `Refused` if no data is stored about the person.
     """
-    records = _records(transactions, name)
+    records = _iter_records(transactions, name)
     first = next(records, None)
     if first is None:
-        raise _not_found(transactions, name)
+        raise _not_found_error(transactions, name)
     audit_log.record(transactions, AuditEntry("export", OPERATOR, subject=name))
     return itertools.chain([first], records)
 
 
-def _records(transactions: Transactions, name: str) -> Iterator[Record]:
+def _iter_records(transactions: Transactions, name: str) -> Iterator[Record]:
     for data in PERSONAL_DATA:
         for record in data.export(transactions.database, name):
             yield {"kind": data.kind, **record}
@@ -76,7 +76,7 @@ def erase(transactions: Transactions, name: str, *, desk: str) -> dict[str, int]
     if name == desk:
         raise Refused(ErrorCode.FORBIDDEN, f"{name!r} is the desk's account and cannot be erased")
     if not any(count_remaining(transactions, name).values()):
-        raise _not_found(transactions, name)
+        raise _not_found_error(transactions, name)
     account = accounts.find(transactions.database, name)
     if account is not None and account.role.is_agent:
         accounts.disable_user(transactions, name)
@@ -87,22 +87,22 @@ def erase(transactions: Transactions, name: str, *, desk: str) -> dict[str, int]
 
 
 def _anonymize_messages(transactions: Transactions, person: Person) -> int:
-    """Anonymize a person's messages in other conversations, with pauses as in a purge."""
-    database, rows = transactions.database, 0
+    """Anonymize a person's messages in other conversations, pausing between batches."""
+    database, row_count = transactions.database, 0
     for batch in batched(find_sent_messages(database, person.name)):
         started = time.monotonic()
         with transactions.write():
             anonymized = MessageTable.update(author=person.pseudonym, agent=None)
-            rows += anonymized.where(MessageTable.id.in_(batch)).execute(database)
+            row_count += anonymized.where(MessageTable.id.in_(batch)).execute(database)
         time.sleep(max(PAUSE_S, time.monotonic() - started))
-    return rows
+    return row_count
 
 
 def _erase(transactions: Transactions, person: Person) -> dict[str, int]:
     database, names = transactions.database, transactions.names
     with transactions.exclusive() as now_ms:
         if names.is_erased(database, person.name):
-            raise _not_found(transactions, person.name)
+            raise _not_found_error(transactions, person.name)
         tombstone = {"name_hash": names.hash_name(person.name), "erased_at": now_ms}
         ErasureTable.insert(tombstone).execute(database)
         rows = {data.kind: data.erase(database, person) for data in reversed(PERSONAL_DATA)}
@@ -143,7 +143,7 @@ def count_orphans(transactions: Transactions) -> dict[str, int]:
     return counts
 
 
-def _not_found(transactions: Transactions, name: str) -> Refused:
+def _not_found_error(transactions: Transactions, name: str) -> Refused:
     if transactions.names.is_erased(transactions.database, name):
         return Refused(ErrorCode.ERASED, repr(name))
     return Refused(ErrorCode.NOT_FOUND, f"no data is stored about {name!r}")

@@ -12,7 +12,7 @@ from zmqchat.store.records import AccountRecord, AuditEntry
 from zmqchat.store.transactions import Transactions
 
 RESET_MINUTES = 60  # lifetime of a reset link
-# Reset requests per account within `RESET_MINUTES`. Links already sent stay valid at the limit.
+# Reset requests per account within `RESET_MINUTES`. Reaching the limit does not revoke sent links.
 MAX_RESETS = 3
 
 
@@ -73,22 +73,22 @@ def replace_password(
 
 def find_by_name_or_email(database: Database, text: str) -> AccountRecord | None:
     """Find the account to sign in to. A name takes precedence, and an address must be unique."""
-    named = None if name_problem(text) else accounts.find_for_sign_in(database, text)
-    matches = find_for_reset(database, text)  # always, so that the time reveals nothing
-    if named is not None and named.password_hash is not None:
-        return named
-    return matches[0] if len(matches) == 1 else named
+    by_name = None if name_problem(text) else accounts.find_for_sign_in(database, text)
+    matches = find_for_reset(database, text)  # always runs, to prevent a timing leak
+    if by_name is not None and by_name.password_hash is not None:
+        return by_name
+    return matches[0] if len(matches) == 1 else by_name
 
 
 def find_for_reset(database: Database, text: str) -> list[AccountRecord]:
     """Find the accounts that can get a reset link, by name or e-mail address as typed."""
-    named = None if name_problem(text) else accounts.find_for_sign_in(database, text)
+    by_name = None if name_problem(text) else accounts.find_for_sign_in(database, text)
     return [
         account
         for account in accounts.list_agents(database, disabled=True)
         if not account.disabled
         if account.email and account.password_hash is not None and account.role is not Role.BOT
-        if account == named or account.email.casefold() == text.casefold()
+        if account == by_name or account.email.casefold() == text.casefold()
     ]
 
 

@@ -46,24 +46,24 @@ DAY_MS = 24 * 3600 * 1000
 class PurgeRule(NamedTuple):
     """A kind of row to delete, and the condition that selects those older than a cutoff.
 
-    ``after`` deletes dependent data in the same transaction. ``chars`` is the length of
-    a row's text, and is used to limit the transaction size. ``before`` receives the condition
-    for the rows that are about to be deleted.
+    Both hooks run in the deleting transaction: ``before_delete`` receives the condition that
+    selects the rows, and ``after_delete`` their keys. ``chars`` is the length of a row's text, and
+    is used to limit the transaction size.
     """
 
     kind: str
     model: type[Table]
     older_than: Callable[[int], Any]
-    after: Callable[[Database, Sequence[int]], object] | None = None
+    after_delete: Callable[[Database, Sequence[int]], object] | None = None
     chars: Any = Value(0)
-    before: Callable[[Database, Any], object] | None = None
+    before_delete: Callable[[Database, Any], object] | None = None
 
     @property
     def key(self) -> Any:
         return self.model._meta.primary_key  # noqa: SLF001 - public in peewee
 
 
-def _idle_customer(cutoff_ms: int) -> Any:
+def _is_idle_customer(cutoff_ms: int) -> Any:
     """Match customers who never wrote; disabled accounts are kept, so that they stay disabled."""
     conversation = ConversationTable.select(ConversationTable.id).where(
         ConversationTable.customer == UserTable.name
@@ -73,7 +73,7 @@ def _idle_customer(cutoff_ms: int) -> Any:
     return (UserTable.role == Role.CUSTOMER) & idle & never_wrote
 
 
-def _old_details(cutoff_ms: int) -> Any:
+def _is_old_details(cutoff_ms: int) -> Any:
     """Match details of customers without a visit or message since the cutoff."""
     is_related = ConversationTable.customer == CustomerDetailsTable.customer
     newer = ConversationTable.select().where(
@@ -82,7 +82,7 @@ def _old_details(cutoff_ms: int) -> Any:
     return (CustomerDetailsTable.changed_at < cutoff_ms) & ~fn.EXISTS(newer)
 
 
-def _old_announcement(cutoff_ms: int) -> Any:
+def _is_old_announcement(cutoff_ms: int) -> Any:
     """Match expired announcements, except the newest.
 
     If the newest row were deleted, SQLite would reuse an id that nodes have already announced.
@@ -94,8 +94,8 @@ def _old_announcement(cutoff_ms: int) -> Any:
     return (AnnouncementTable.create_time < cutoff_ms) & (AnnouncementTable.id < newest_id)
 
 
-def _old_alert_step(cutoff_ms: int) -> Any:
-    """Match the steps of ended waits; those of a current wait would be decided again."""
+def _is_old_alert_step(cutoff_ms: int) -> Any:
+    """Match the steps of ended waits only: deleting a current step would repeat its alert."""
     still_waiting = ConversationTable.select().where(
         ConversationTable.id == AlertStepTable.conversation,
         ConversationTable.waiting_since <= AlertStepTable.waiting_since,
@@ -103,7 +103,7 @@ def _old_alert_step(cutoff_ms: int) -> Any:
     return (AlertStepTable.at < cutoff_ms) & ~fn.EXISTS(still_waiting)
 
 
-def _old_file(cutoff_ms: int) -> Any:
+def _is_old_file(cutoff_ms: int) -> Any:
     """Match by the time of sending: a scheduled message is sent long after its upload."""
     is_related = MessageTable.id == FileTable.message
     return fn.EXISTS(
@@ -111,7 +111,7 @@ def _old_file(cutoff_ms: int) -> Any:
     )
 
 
-FILES = PurgeRule("files", FileTable, _old_file, chars=FileTable.bytes)  # their messages remain
+FILES = PurgeRule("files", FileTable, _is_old_file, chars=FileTable.bytes)  # their messages remain
 AUDIT_ENTRIES = PurgeRule("audit entries", AuditTable, lambda cutoff_ms: AuditTable.at < cutoff_ms)
 MESSAGES = PurgeRule(
     "messages",
@@ -127,23 +127,23 @@ PURGE_RULES = (
         ScheduledMessageTable,
         lambda cutoff_ms: ScheduledMessageTable.due_at < cutoff_ms,
     ),
-    PurgeRule("topics", TopicTable, topics.older_than, before=topics.clear_label_copies),
+    PurgeRule("topics", TopicTable, topics.older_than, before_delete=topics.clear_label_copies),
     PurgeRule(
         "case entries",
         CaseEntryTable,
         lambda cutoff_ms: CaseEntryTable.create_time < cutoff_ms,
         snooze.purge_reminders,
     ),
-    PurgeRule("announcements", AnnouncementTable, _old_announcement),
+    PurgeRule("announcements", AnnouncementTable, _is_old_announcement),
     PurgeRule("waits", EndedWaitTable, lambda cutoff_ms: EndedWaitTable.ended_at < cutoff_ms),
     PurgeRule("events", EventTable, lambda cutoff_ms: EventTable.at < cutoff_ms),
     PurgeRule(
         "notifications", NotificationTable, lambda cutoff_ms: NotificationTable.at < cutoff_ms
     ),
-    PurgeRule("alert steps", AlertStepTable, _old_alert_step),
+    PurgeRule("alert steps", AlertStepTable, _is_old_alert_step),
     AUDIT_ENTRIES,
-    PurgeRule("customer details", CustomerDetailsTable, _old_details),
-    PurgeRule("accounts", UserTable, _idle_customer),
+    PurgeRule("customer details", CustomerDetailsTable, _is_old_details),
+    PurgeRule("accounts", UserTable, _is_idle_customer),
 )
 
 
@@ -186,14 +186,14 @@ def _delete(
     report: ProgressCallback,
 ) -> int:
     database, expired = transactions.database, rule.older_than(cutoff_ms)
-    rows, last = 0, -1
-    while batch := next_batch(database, rule, (rule.key > last) & expired, BATCH_ROWS):
-        started, last = time.monotonic(), batch[-1]
+    row_count, last_key = 0, -1
+    while batch := next_batch(database, rule, (rule.key > last_key) & expired, BATCH_ROWS):
+        started, last_key = time.monotonic(), batch[-1]
         with transactions.write():
-            rows += delete_batch(database, rule, cutoff_ms, batch)
-        report(f"deleted {rows:,} {rule.kind}")
+            row_count += delete_batch(database, rule, cutoff_ms, batch)
+        report(f"deleted {row_count:,} {rule.kind}")
         pause(max(PAUSE_S, time.monotonic() - started))
-    return rows
+    return row_count
 
 
 def next_batch(database: Database, rule: PurgeRule, where: Any, limit: int) -> list[int]:
@@ -214,11 +214,11 @@ def delete_batch(database: Database, rule: PurgeRule, cutoff_ms: int, keys: Sequ
     # Check the condition again: the customer may have written or returned in the meantime.
     expired = rule.key.in_(keys) & rule.older_than(cutoff_ms)
     if rule is FILES:  # their chunks must be deleted first
-        found = fetch_rows(database, FileTable.select(FileTable.message).where(expired))
-        return files.delete_for_messages(database, [message for (message,) in found])
-    if rule.before is not None:
-        rule.before(database, expired)
-    rows = int(rule.model.delete().where(expired).execute(database))
-    if rule.after is not None:
-        rule.after(database, keys)
-    return rows
+        file_rows = fetch_rows(database, FileTable.select(FileTable.message).where(expired))
+        return files.delete_for_messages(database, [message for (message,) in file_rows])
+    if rule.before_delete is not None:
+        rule.before_delete(database, expired)
+    row_count = int(rule.model.delete().where(expired).execute(database))
+    if rule.after_delete is not None:
+        rule.after_delete(database, keys)
+    return row_count

@@ -19,7 +19,7 @@ from zmqchat.store.records import Draft, Side
 
 
 class Append(msgspec.Struct, gc=False):
-    """A draft waiting to be stored; retries keep its ``id``."""
+    """A new message waiting to be stored; retries reuse its ``id``."""
 
     draft: Draft
     done: Callable[[Any], None]  # called with an Outcome
@@ -63,7 +63,7 @@ class JobQueue:
         self._max_bytes = max_bytes
         self._put_jobs = self._put_bytes = 0
         self._finished_jobs = self._finished_bytes = 0
-        self._closed = False
+        self._is_closed = False
 
     def __len__(self) -> int:
         return self._put_jobs - self._finished_jobs
@@ -74,7 +74,7 @@ class JobQueue:
         Call `wake` afterwards, or a waiting consumer may not notice the job.
         """
         if (
-            self._closed
+            self._is_closed
             or self._put_jobs - self._finished_jobs >= self._max_jobs
             or self._put_bytes - self._finished_bytes + job.size > self._max_bytes
         ):
@@ -92,7 +92,7 @@ class JobQueue:
 
     def close(self) -> None:
         """Accept no more jobs; queued ones can still be taken."""
-        self._closed = True
+        self._is_closed = True
         self._wakeups.put(None)
 
     def take(self, max_jobs: int, max_bytes: int) -> list[Job]:
@@ -104,7 +104,7 @@ class JobQueue:
             self._is_waiting = True
             # Set the flag, then check again: a job put in between is seen here or wakes us.
             if not self._jobs:
-                if self._closed:
+                if self._is_closed:
                     return []
                 self._wakeups.get()
             self._is_waiting = False

@@ -49,5 +49,7 @@ def read(
         .offset(offset)
         .limit(limit)
     )
-    rows = [ListedRating(iso_time(at), *row) for at, *row in fetch_rows(database, page)]
+    rows = [
+        ListedRating(iso_time(created_ms), *row) for created_ms, *row in fetch_rows(database, page)
+    ]
     return RatingPage(counts.get(Rating.GOOD, 0), counts.get(Rating.BAD, 0), rows)

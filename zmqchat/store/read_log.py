@@ -91,8 +91,8 @@ def list_entries(
     rows = fetch_rows(database, query)
     names = accounts.display_names(database, {name for _, _, name, *_ in rows})
     return [
-        ReadLogEntry(row_id, iso_time(at), name, names.get(name, name), *rest)
-        for row_id, at, name, *rest in rows
+        ReadLogEntry(row_id, iso_time(at_ms), name, names.get(name, name), *rest)
+        for row_id, at_ms, name, *rest in rows
     ]
 
 
@@ -111,17 +111,17 @@ def read_log_expiry_job(
     )
 
 
-def _expired(cutoff_ms: int) -> Any:
+def _select_expired(cutoff_ms: int) -> Any:
     return ReadLogTable.select(ReadLogTable.id).where(ReadLogTable.at < cutoff_ms)
 
 
 def _is_expiry_due(database: Database, cutoff_ms: int) -> bool:
-    return _expired(cutoff_ms).bind(database).exists() and not restore_hold.is_held(database)
+    return _select_expired(cutoff_ms).bind(database).exists() and not restore_hold.is_held(database)
 
 
 def _delete_expired(transactions: Transactions, cutoff_ms: int) -> None:
     database = transactions.database
     with transactions.write():
-        batch = fetch_rows(database, _expired(cutoff_ms).limit(MAX_PARAMETERS))
+        batch = fetch_rows(database, _select_expired(cutoff_ms).limit(MAX_PARAMETERS))
         ids = [row_id for (row_id,) in batch]
         ReadLogTable.delete().where(ReadLogTable.id.in_(ids)).execute(database)

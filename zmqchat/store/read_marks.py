@@ -28,31 +28,35 @@ def advance_marks(
     ``added`` maps each conversation to its message counts in this batch: [total, from the desk].
     """
     seqs: dict[int, int] = {}
-    moved: dict[str, Marks] = {}
+    advanced: dict[str, Marks] = {}
     for index, mark in jobs:
         head = heads.get(mark.conversation)
         if head is None:
             continue
-        marks = moved.get(head.customer) or Marks(
+        marks = advanced.get(head.customer) or Marks(
             head.customer_read_seq, head.desk_read_seq, head.id
         )
         seq = _clamp(mark, head, added)
         field = _FIELD_BY_SIDE[mark.side]
         if seq > getattr(marks, field):
-            moved[head.customer] = marks._replace(**{field: seq})
+            advanced[head.customer] = marks._replace(**{field: seq})
             seqs[index] = seq
-    if moved:
-        statements.set_marks(cursor, list(moved.values()))
+    if advanced:
+        statements.set_marks(cursor, list(advanced.values()))
     return seqs
 
 
 def _clamp(mark: Mark, head: HeadRow, added: dict[str, list[int]]) -> int:
-    """Clamp a read mark to the head before this batch; the reader cannot have seen anything later.
+    """Clamp a read mark to the last seq before this batch; the reader cannot have seen more.
 
-    If the reader has read up to there and wrote all messages of this batch, those count as
-    read, too.
+    If the reader has read up to that seq and wrote all of the conversation's messages in this
+    batch, those messages count as read too.
     """
-    messages, by_desk = added.get(head.customer, (0, 0))
-    known_head = head.last_seq - messages
-    wrote_all = by_desk == (messages if mark.side is Side.DESK else 0)
-    return head.last_seq if wrote_all and mark.seq >= known_head else min(mark.seq, known_head)
+    added_count, desk_count = added.get(head.customer, (0, 0))
+    previous_last_seq = head.last_seq - added_count
+    wrote_all = desk_count == (added_count if mark.side is Side.DESK else 0)
+    return (
+        head.last_seq
+        if wrote_all and mark.seq >= previous_last_seq
+        else min(mark.seq, previous_last_seq)
+    )

@@ -101,7 +101,7 @@ class FoundCustomer(msgspec.Struct, frozen=True):
 class FoundNote(msgspec.Struct, frozen=True, rename="camel"):
     """An internal note found by a search."""
 
-    id: int  # of the case entry
+    id: int  # the id of the case entry
     conversation: str
     agent: str  # the author's display name
     msg: str
@@ -113,7 +113,7 @@ class SearchPage(msgspec.Struct, frozen=True):
 
     hits: list[Hit]
     next: str | None  # the cursor of the next page, None at the end
-    complete: bool  # False: too many messages are not indexed yet to search all of them
+    complete: bool  # False if the indexing backlog was too large to search every message
 
 
 class ConversationHead(msgspec.Struct, frozen=True, rename="camel"):

@@ -1,8 +1,9 @@
 """The agents' saved replies and their translations.
 
-``saved_reply`` has the English and Chinese texts. Nodes of the last release replace that row when
-they save, so the other languages are in ``reply_translation``, with a copy of those two. If such a
-node renames a reply, the copy identifies its translations.
+``saved_reply`` has the English and Chinese texts. Nodes of the previous release replace that row
+when they save, so the other languages are in ``reply_translation``, along with a copy of the
+English and Chinese texts. If an older node renames a reply, that copy is used to match the reply to
+its translations.
 """
 
 from __future__ import annotations
@@ -34,10 +35,10 @@ class Reply(msgspec.Struct, frozen=True):
 
 
 def read(database: Database) -> list[Reply]:
-    return sorted(_by_stored_name(database).values(), key=lambda reply: reply.name.casefold())
+    return sorted(_read_by_stored_name(database).values(), key=lambda reply: reply.name.casefold())
 
 
-def _by_stored_name(database: Database) -> dict[str, Reply]:
+def _read_by_stored_name(database: Database) -> dict[str, Reply]:
     """Read all replies, by the name under which their translations are stored."""
     query = SavedReplyTable.select(SavedReplyTable.name, SavedReplyTable.en, SavedReplyTable.zh)
     rows = fetch_rows(database, query.order_by(SavedReplyTable.id))
@@ -67,7 +68,7 @@ def save(
     """Save a reply, or replace the one called ``replaces``; a reply without text is deleted."""
     database = transactions.database
     with transactions.write():
-        stored = _by_stored_name(database)
+        stored = _read_by_stored_name(database)
         current = {reply.name: reply for reply in stored.values()}
         if keep_other_languages and replaces in current:
             texts = current[replaces].texts | texts
@@ -78,7 +79,7 @@ def save(
             raise Refused(ErrorCode.BAD_ARGUMENT, f"saved reply {name!r} already exists")
         if reply.texts and len(others) >= MAX_REPLIES:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"too many saved replies; at most {MAX_REPLIES}")
-        _follow_renames(database, stored)
+        _rename_translations(database, stored)
         SavedReplyTable.delete().where(SavedReplyTable.name == replaced).execute(database)
         obsolete = ReplyTranslationTable.name.in_([name, replaced])
         ReplyTranslationTable.delete().where(obsolete).execute(database)
@@ -89,7 +90,7 @@ def save(
     return reply
 
 
-def _follow_renames(database: Database, stored: dict[str, Reply]) -> None:
+def _rename_translations(database: Database, stored: dict[str, Reply]) -> None:
     for stored_name, reply in stored.items():
         if stored_name != reply.name:
             rename = ReplyTranslationTable.update(name=reply.name)

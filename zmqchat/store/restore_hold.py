@@ -1,6 +1,7 @@
 """The restore hold: a restored database sends and deletes nothing until an admin confirms it.
 
-Nodes running the previous release are unaware of the hold, so it also takes every receiver's lease.
+Nodes running the previous release are unaware of the hold. To stop them from sending, the hold also
+takes the delivery lease of every webhook and of the mail sender.
 """
 
 from __future__ import annotations

@@ -69,14 +69,14 @@ def step(transactions: Transactions, periods: Retention) -> None:
         run = _Run(transactions.now_ms(), [0])
     rule = _RULES[len(run.deleted) - 1]
     cutoff_ms = _cutoff_ms(rule, periods, run.started_ms)
-    keys, after = _scan(transactions.reader, rule, cutoff_ms, run.after)
+    keys, after_key = _scan(transactions.reader, rule, cutoff_ms, run.after)
     with transactions.write() as now_ms:
         if not settings.swap(database, _KEY, stored, ""):
             return  # another node has done this step
         if keys:
             run.deleted[-1] += purge.delete_batch(database, rule, cutoff_ms, keys)
-        if after is not None:
-            run.after = after
+        if after_key is not None:
+            run.after = after_key
         elif rule is not _RULES[-1]:
             run = _Run(run.started_ms, [*run.deleted, 0])
         else:
@@ -94,18 +94,18 @@ def _cutoff_ms(rule: PurgeRule, periods: Retention, now_ms: int) -> int:
 
 
 def _scan(
-    database: Database, rule: PurgeRule, cutoff_ms: int, after: int
+    database: Database, rule: PurgeRule, cutoff_ms: int, after_key: int
 ) -> tuple[list[int], int | None]:
     """Return the next expired keys, and the key to continue after: None at the table's end."""
     if not cutoff_ms:
         return [], None
-    window = rule.key > after
+    window = rule.key > after_key
     following = rule.model.select(rule.key).where(window).order_by(rule.key)
-    end: int | None = following.offset(SCAN_ROWS).limit(1).bind(database).scalar()
-    if end is not None:
-        window &= rule.key <= end
+    end_key: int | None = following.offset(SCAN_ROWS).limit(1).bind(database).scalar()
+    if end_key is not None:
+        window &= rule.key <= end_key
     keys = purge.next_batch(database, rule, window & rule.older_than(cutoff_ms), BATCH_ROWS)
-    return keys, keys[-1] if keys else end
+    return keys, keys[-1] if keys else end_key
 
 
 def _audit(transactions: Transactions, now_ms: int, run: _Run) -> None:

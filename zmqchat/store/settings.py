@@ -21,8 +21,8 @@ def set_default(database: Database, key: str, value: str) -> str:
     Blocking. ``database`` must be writable.
     """
     with database.connection_context():
-        if (found := get(database, key)) is not None:
-            return found
+        if (stored := get(database, key)) is not None:
+            return stored
         with database.atomic():
             SettingTable.insert(key=key, value=value).on_conflict_ignore().execute(database)
         return get(database, key) or value

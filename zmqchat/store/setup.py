@@ -1,4 +1,4 @@
-"""Shop setup progress, for the welcome page and the checklist shown on an empty desk."""
+"""Setup progress, for the welcome page and the checklist shown on an empty desk."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _FINISHED_KEY = "first_start_finished"
 
 
 class SetupSteps(msgspec.Struct, frozen=True, rename="camel"):
-    """The checklist of a new shop; true means done."""
+    """The checklist of a new installation; true means done."""
 
     tried_chat: bool
     pasted_code: bool

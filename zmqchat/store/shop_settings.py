@@ -1,5 +1,6 @@
 """Rows of the settings that admins change, and of their encrypted secrets.
 
+Each row holds one *card*: a section of the settings, such as a site, a webhook or the mail server.
 Functions that write must run inside a transaction. `zmqchat.settings` validates the values.
 """
 
@@ -13,7 +14,7 @@ from zmqchat.store.models import ConversationTable, SecretTable, ShopSettingTabl
 
 
 class CardRow(NamedTuple):
-    """A stored settings card. The defaults represent a card that was never saved."""
+    """A stored settings section. The defaults represent a section that was never saved."""
 
     value: str = "{}"  # JSON
     version: int = 0

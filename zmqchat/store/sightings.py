@@ -1,4 +1,4 @@
-"""Sightings: when each site's widget was last loaded on each of its origins."""
+"""Records when each site's widget was last loaded (a *sighting*) on each of its origins."""
 
 from __future__ import annotations
 
@@ -16,10 +16,13 @@ def read(database: Database, site: str) -> dict[str, int]:
     return dict(fetch_rows(database, query))
 
 
-def record(transactions: Transactions, site: str, origin: str, listed: Sequence[str]) -> None:
-    """Store a sighting, and delete the sightings for origins that are no longer ``listed``."""
+def record(
+    transactions: Transactions, site: str, origin: str, allowed_origins: Sequence[str]
+) -> None:
+    """Store a sighting, and delete those of origins that the site no longer allows."""
     table, database = SiteSightingTable, transactions.database
     with transactions.write() as now_ms:
         row = table.insert(site=site, origin=origin, seen_at=now_ms)
         row.on_conflict_replace().execute(database)
-        table.delete().where(table.site == site, table.origin.not_in(listed)).execute(database)
+        is_obsolete = table.origin.not_in(allowed_origins)
+        table.delete().where(table.site == site, is_obsolete).execute(database)

@@ -1,6 +1,7 @@
 """Limits the lifetime of sign-ins that lack a required second factor or bypass single sign-on.
 
-They predate the setting, or come from a one-time link. Other sign-ins are renewed indefinitely.
+Such sign-ins were created before the requirement was enabled, or through a one-time link. All other
+sign-ins are renewed indefinitely.
 """
 
 from __future__ import annotations
@@ -24,16 +25,19 @@ def are_active(config: Config) -> bool:
 
 
 def is_overdue(database: Database, config: Config, now_ms: int, user: str, sign_in: str) -> bool:
-    """Whether a sign-in must end. One without a device has outlived it, so it is not recent."""
+    """Whether a sign-in violates a rule and is past its grace period.
+
+    A sign-in whose device row is gone counts as past the grace period.
+    """
     if any(session.sign_in == sign_in for session in sso_sessions.read(database, user)):
         return False
     recent = DeviceTable.select().where(
         DeviceTable.sign_in == sign_in, DeviceTable.created_at > now_ms - GRACE_MS
     )
-    return not recent.exists(database) and _is_restricted(database, config, user)
+    return not recent.exists(database) and _needs_stronger_sign_in(database, config, user)
 
 
-def _is_restricted(database: Database, config: Config, user: str) -> bool:
+def _needs_stronger_sign_in(database: Database, config: Config, user: str) -> bool:
     account = accounts.find(database, user)
     if account is None or account.role not in (Role.AGENT, Role.ADMIN):
         return False
@@ -46,7 +50,10 @@ def _is_restricted(database: Database, config: Config, user: str) -> bool:
 def find_overdue(
     database: Database, config: Config, now_ms: int, connected: Mapping[str, str]
 ) -> dict[str, str]:
-    """Check all devices and the ``connected`` sign-ins. Both mappings are from sign-in to user."""
+    """Return the sign-ins that must expire, among all devices and the ``connected`` sign-ins.
+
+    ``connected`` and the result both map sign-in ids to users.
+    """
     stored = DeviceTable.select(DeviceTable.sign_in, UserTable.name).join(UserTable)
     return {
         sign_in: user

@@ -1,7 +1,7 @@
 """Links accounts to users of the identity provider, and maps their groups to roles and teams.
 
-An account has a password or a link, never both: a password would still work after the user has
-been removed at the provider.
+An account either has a password or is linked to the provider, never both: a password would still
+work after the user has been removed at the provider.
 """
 
 from __future__ import annotations
@@ -89,7 +89,7 @@ class _AccountSync:
     def create(self) -> AccountRecord:
         if not self._config.sso.create_accounts:
             raise Refused(ErrorCode.SSO_DENIED, "no linked account, and sso.create_accounts is off")
-        self._role("agent")  # users without access must not learn which names exist
+        self._role_from_groups("agent")  # check access first, to hide which names exist
         name = _account_name(self._user)
         accounts.check_name_available(self._database, name)
         display_name = clean_name(self._user.display_name) or name
@@ -122,7 +122,7 @@ class _AccountSync:
         if self._user.email not in ("", account.email):
             self._change(account.name, email=self._user.email)
 
-    def _role(self, current: str) -> str:
+    def _role_from_groups(self, current: str) -> str:
         sso = self._config.sso
         if (role := sso.role_for(self._user.groups, current)) is None:
             raise Refused(ErrorCode.SSO_DENIED, f"no allowed group in claim {sso.groups_claim!r}")
@@ -130,29 +130,31 @@ class _AccountSync:
 
     def _update_role(self, account: AccountRecord) -> None:
         name, current = account.name, role_name(account.role, auditor=account.auditor)
-        new = self._role(current)
-        if new == current or name == self._config.support.account:
+        new_role = self._role_from_groups(current)
+        if new_role == current or name == self._config.support.account:
             return
         if accounts.is_last_admin(self._database, name):
             return
-        role = Role.ADMIN if new == "admin" else Role.AGENT
-        self._change(name, **role_columns(self._database, account, role, auditor=new == "auditor"))
-        self._audit("role_set", name, f"role {new}")
+        role = Role.ADMIN if new_role == "admin" else Role.AGENT
+        self._change(
+            name, **role_columns(self._database, account, role, auditor=new_role == "auditor")
+        )
+        self._audit("role_set", name, f"role {new_role}")
 
     def _update_teams(self, name: str) -> None:
         table, database = TeamMemberTable, self._database
         memberships = table.select(table.team).where(table.agent == name)
         current = {team for (team,) in fetch_rows(database, memberships)}
         for team in self._config.teams:
-            belongs = not self._user.groups.isdisjoint(team.sso_groups)
-            if not team.sso_groups or belongs == (team.id in current):
+            is_member = not self._user.groups.isdisjoint(team.sso_groups)
+            if not team.sso_groups or is_member == (team.id in current):
                 continue
-            if belongs:
+            if is_member:
                 table.insert(team=team.id, agent=name).execute(database)
             else:
                 table.delete().where(table.team == team.id, table.agent == name).execute(database)
-            self._change(name)  # see `LiveSettings.catch_up`
-            action = "team_member_set" if belongs else "team_member_removed"
+            self._change(name)  # updates changed_at; see `LiveSettings.catch_up`
+            action = "team_member_set" if is_member else "team_member_removed"
             self._audit(action, name, f"team/{team.id}")
 
     def _change(self, name: str, **values: object) -> AccountRecord:

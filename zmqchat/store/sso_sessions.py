@@ -1,7 +1,8 @@
 """Sign-ins through the identity provider, and when each must be confirmed again.
 
-A session is not part of its device's row, because tokens can outlive that row. Deleting a session
-always revokes its sign-in. A user's newest session is kept after signing out, for `alert_address`.
+Sessions are stored separately from devices, because tokens can outlive a device's row. Deleting a
+session always revokes its sign-in. A user's newest session is kept after signing out, for
+`alert_address`.
 """
 
 from __future__ import annotations
@@ -47,7 +48,7 @@ class SsoSession(NamedTuple):
 
 
 class NewSsoSession(NamedTuple):
-    """The values that are known before the account is."""
+    """The values of a new session that are known before its account has been looked up."""
 
     sign_in: str
     sid: str
@@ -81,15 +82,15 @@ def add(
     database: Database, now_ms: int, user: str, session: NewSsoSession, groups: frozenset[str]
 ) -> None:
     owner = UserTable.select(UserTable.id).where(UserTable.name == user).scalar(database)
-    values = session._asdict() | _confirmation(now_ms, groups)
+    values = session._asdict() | _confirmation_columns(now_ms, groups)
     SsoSessionTable.insert(owner=owner, **values).execute(database)
 
 
 def confirm(database: Database, now_ms: int, session: SsoSession, groups: frozenset[str]) -> None:
-    _update(session, **_confirmation(now_ms, groups)).execute(database)
+    _update_query(session, **_confirmation_columns(now_ms, groups)).execute(database)
 
 
-def _confirmation(now_ms: int, groups: frozenset[str]) -> dict[str, Any]:
+def _confirmation_columns(now_ms: int, groups: frozenset[str]) -> dict[str, Any]:
     return {
         "group_names": json.dumps(sorted(groups)),
         "confirmed_at": now_ms,
@@ -97,7 +98,7 @@ def _confirmation(now_ms: int, groups: frozenset[str]) -> dict[str, Any]:
     }
 
 
-def _update(session: SsoSession, **values: Any) -> Any:
+def _update_query(session: SsoSession, **values: Any) -> Any:
     return SsoSessionTable.update(values).where(SsoSessionTable.sign_in == session.sign_in)
 
 
@@ -105,13 +106,13 @@ def claim(transactions: Transactions, session: SsoSession) -> bool:
     """Reserve a due check for this node, since a refresh token may be valid only once."""
     with transactions.write() as now_ms:
         is_unclaimed = SsoSessionTable.check_at == session.check_at_ms
-        query = _update(session, check_at=now_ms + RETRY_MS).where(is_unclaimed)
+        query = _update_query(session, check_at=now_ms + RETRY_MS).where(is_unclaimed)
         return bool(query.execute(transactions.database))
 
 
 def set_refresh_token(transactions: Transactions, session: SsoSession, encrypted: str) -> None:
     with transactions.write():
-        _update(session, refresh_token=encrypted).execute(transactions.database)
+        _update_query(session, refresh_token=encrypted).execute(transactions.database)
 
 
 def end(transactions: Transactions, session: SsoSession, reason: str) -> None:
@@ -124,7 +125,7 @@ def _end(transactions: Transactions, now_ms: int, session: SsoSession, reason: s
     if table.delete().where(table.sign_in == session.sign_in).execute(database):
         access_checks.revoke(database, now_ms, session.sign_in)
         devices.remove_invalid(database, now_ms)
-        if session.has_device:  # otherwise it had already ended
+        if session.has_device:  # without a device, the user had already signed out
             entry = AuditEntry("sso_sign_out", PROVIDER, session.user, detail=reason)
             audit_log.add(transactions, now_ms, entry)
 
@@ -134,7 +135,7 @@ def log_out(
 ) -> bool:
     """End the sessions that a logout token names; return False if the token was used before."""
     with transactions.exclusive() as now_ms:
-        if not _use(transactions.database, now_ms, f"logout {token_id}", expires_at_ms):
+        if not _consume_nonce(transactions.database, now_ms, f"logout {token_id}", expires_at_ms):
             return False
         for session in read(transactions.database):
             if session.sid == sid if sid and session.sid else session.subject == subject:
@@ -145,10 +146,10 @@ def log_out(
 def use_state(transactions: Transactions, state: str, expires_at_ms: int) -> bool:
     """Mark a sign-in attempt as finished; return False if it already was."""
     with transactions.exclusive() as now_ms:
-        return _use(transactions.database, now_ms, f"state {state}", expires_at_ms)
+        return _consume_nonce(transactions.database, now_ms, f"state {state}", expires_at_ms)
 
 
-def _use(database: Database, now_ms: int, nonce: str, expires_at_ms: int) -> bool:
+def _consume_nonce(database: Database, now_ms: int, nonce: str, expires_at_ms: int) -> bool:
     table, key = SsoNonceTable, hashlib.sha256(nonce.encode()).hexdigest()
     if table.select().where(table.key == key).exists(database):
         return False

@@ -1,8 +1,8 @@
 """Team statistics: the waits, answers and ratings of a range of days; see docs/statistics.md.
 
 An answer is a message that ends a wait, so consecutive messages count once. The median and the 90th
-percentile are actual waiting times (nearest rank). Waits are attributed to the day they ended, and
-those that continue to today.
+percentile are actual waiting times (nearest rank). A completed wait is attributed to the day on
+which it ended, and an ongoing wait to today.
 """
 
 from __future__ import annotations
@@ -37,14 +37,14 @@ _Grouping = Literal["total", "agent", "site", "team", "label", "day"]
 class Figures(msgspec.Struct, rename="camel"):
     """The statistics of an agent, a site, a team, a label or a day, or the total."""
 
-    name: str  # an account, site, team id, label name or date; "" for the total, or for none
+    name: str  # an account, site, team id, label name or date; "" if total or unassigned
     conversations: int = 0  # conversations with at least one answer
     answers: int = 0
     prompt: int = 0  # answers within two minutes
-    late: int = 0  # longer waits, including those that continue
-    median_ms: int | None = None  # the waiting time, including waits that continue
-    most_ms: int | None = None  # its 90th percentile
-    good: int = 0  # ratings
+    late: int = 0  # waits longer than two minutes, including ongoing ones
+    median_ms: int | None = None  # the median waiting time, including ongoing waits
+    most_ms: int | None = None  # the 90th percentile of the waiting time
+    good: int = 0  # the number of good ratings
     bad: int = 0
 
 
@@ -53,7 +53,7 @@ class Numbers(msgspec.Struct, rename="camel"):
 
     waiting: int  # customers who are currently waiting
     longest_ms: int | None  # the longest current wait
-    median_ms: int | None  # as in the total
+    median_ms: int | None  # this and the next field repeat those of ``total``
     most_ms: int | None
     unanswered: int  # waits that ended without an answer, because the case was closed
     total: Figures
@@ -104,7 +104,7 @@ def read(
 
 @dataclasses.dataclass
 class _Aggregator:
-    """Groups waits and ratings in the database, so that long ranges cost a node no memory."""
+    """Groups waits and ratings in the database, so that long ranges need no memory on the node."""
 
     database: Database
     days: DayRange
@@ -126,8 +126,8 @@ class _Aggregator:
         wait, since = EndedWaitTable, ConversationTable.waiting_since
         columns = (wait.ended_at - wait.since).alias("waited"), wait.conversation.alias("answered")
         ended = self._select(sources.ended_waits(), by, *columns).where(wait.agent.is_null(False))
-        so_far = peewee.Case(None, [(since < self.now_ms, self.now_ms - since)], 0)
-        current = self._select(sources.current_waits(self.now_ms), by, so_far, SQL("NULL"))
+        elapsed_ms = peewee.Case(None, [(since < self.now_ms, self.now_ms - since)], 0)
+        current = self._select(sources.current_waits(self.now_ms), by, elapsed_ms, SQL("NULL"))
         return ended.union_all(current)
 
     def _select(self, source: ReportSource, by: _Grouping, *columns: Any) -> Any:
@@ -143,13 +143,13 @@ class _Aggregator:
             "site": source.site,
             "team": fn.COALESCE(ConversationTable.team, ""),
             "label": fn.COALESCE(LabelTable.name, ""),
-            "day": self.days.truncate(self.database, source.at),
+            "day": self.days.truncate(self.database, source.timestamp),
         }
         return query.select(keys[by].alias("bucket"), *columns)
 
 
 def _summarize(waits: Any) -> Any:
-    """Aggregate waits into the fields of `Figures`, up to the ratings."""
+    """Aggregate waits into all fields of `Figures` except the ratings."""
     bucket, waited, answered, share = map(SQL, ("bucket", "waited", "answered", "cumulative"))
     rank = fn.CUME_DIST().over(partition_by=[bucket], order_by=[waited]).alias("cumulative")
     ranked = waits.select_from(bucket, waited, answered, rank)
@@ -159,7 +159,7 @@ def _summarize(waits: Any) -> Any:
         fn.COUNT(answered),
         _count_if((waited <= PROMPT_MS) & answered.is_null(False)),
         _count_if(waited > PROMPT_MS),
-        *(fn.MIN(peewee.Case(None, [(share >= part, waited)])) for part in (0.5, 0.9)),
+        *(fn.MIN(peewee.Case(None, [(share >= quantile, waited)])) for quantile in (0.5, 0.9)),
     ).group_by(bucket)
 
 

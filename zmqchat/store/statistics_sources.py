@@ -43,13 +43,13 @@ class DayRange(NamedTuple):
 
     def truncate(self, database: Database, column: Any) -> Any:
         """Return SQL that truncates a timestamp to its day, allowing for DST changes."""
-        on_server = isinstance(database, peewee.MySQLDatabase)
+        is_mysql = isinstance(database, peewee.MySQLDatabase)
 
         def day_start(start: int) -> Any:
             # SQLite may lack MOD(), and the MySQL driver treats % as a placeholder.
             elapsed = column - start
             remainder = peewee.Expression(elapsed, peewee.OP.MOD, DAY_MS)
-            return column - (fn.MOD(elapsed, DAY_MS) if on_server else remainder)
+            return column - (fn.MOD(elapsed, DAY_MS) if is_mysql else remainder)
 
         changes: list[tuple[Any, Any]] = []
         start = self.boundaries[0]
@@ -79,7 +79,7 @@ class ReportScope(NamedTuple):
     def restrict(self, query: Any, topic: Any) -> Any:
         """Apply all filters except the agent to a query that includes `ConversationTable`."""
         if self.teams is not None:
-            # COALESCE keeps the database on the time index; a team's index spans all history.
+            # COALESCE makes the database use the time index; the team index would scan all history.
             query = query.where(fn.COALESCE(ConversationTable.team, "").in_(sorted(self.teams)))
         if self.label is not None:
             link = TopicLabelTable.alias()
@@ -95,7 +95,7 @@ class ReportSource(NamedTuple):
     """A query that includes `ConversationTable`, and SQL for the properties of its rows."""
 
     query: Any
-    at: Any
+    timestamp: Any
     agent: Any
     site: Any
     topic: Any
@@ -104,44 +104,48 @@ class ReportSource(NamedTuple):
         query = scope.restrict(self.query, self.topic)
         if scope.agent is not None:
             query = query.where(fn.COALESCE(self.agent, "") == scope.agent)
-        return query if days is None else query.where(days.includes(self.at))
+        return query if days is None else query.where(days.includes(self.timestamp))
 
 
 def ended_waits() -> ReportSource:
     wait = EndedWaitTable
-    query, at = wait.select().join(ConversationTable), wait.ended_at
-    return ReportSource(query, at, wait.agent, wait.site, _topic_open_at(at))
+    query, timestamp = wait.select().join(ConversationTable), wait.ended_at
+    return ReportSource(query, timestamp, wait.agent, wait.site, _topic_open_at(timestamp))
 
 
 def current_waits(now_ms: int) -> ReportSource:
     """Customers who are still waiting count as if their assignee answered now."""
-    table, at = ConversationTable, peewee.Value(now_ms)
+    table, timestamp = ConversationTable, peewee.Value(now_ms)
     query = table.select().where(table.waiting_since >= 0)  # unlike IS NOT NULL, uses the index
-    return ReportSource(query, at, table.assignee, _customer_site(), _topic_open_at(at))
+    return ReportSource(
+        query, timestamp, table.assignee, _customer_site(), _topic_open_at(timestamp)
+    )
 
 
 def ratings() -> ReportSource:
     entry = CaseEntryTable
     query = entry.select().join(ConversationTable).where(entry.kind.in_(list(map(str, Rating))))
-    at = entry.create_time
-    return ReportSource(query, at, entry.given_to, _customer_site(), _latest_topic(at))
+    timestamp = entry.create_time
+    return ReportSource(
+        query, timestamp, entry.given_to, _customer_site(), _latest_topic(timestamp)
+    )
 
 
-def _latest_topic(at: Any) -> Any:
+def _latest_topic(timestamp: Any) -> Any:
     topic = TopicTable
     own = topic.select(topic.id).where(topic.conversation == ConversationTable.id)
-    return own.where(topic.started_at <= at).order_by(topic.first_seq.desc()).limit(1)
+    return own.where(topic.started_at <= timestamp).order_by(topic.first_seq.desc()).limit(1)
 
 
-def _topic_open_at(at: Any) -> Any:
-    return _latest_topic(at).where(fn.COALESCE(TopicTable.ended_at, at) >= at)
+def _topic_open_at(timestamp: Any) -> Any:
+    return _latest_topic(timestamp).where(fn.COALESCE(TopicTable.ended_at, timestamp) >= timestamp)
 
 
 def _customer_site() -> Any:
     """Return `names.get_customer_site` as SQL."""
     name = ConversationTable.customer
     colon, at_sign = fn.INSTR(name, ":"), fn.INSTR(name, "@")
-    of_user = (colon > 0, fn.SUBSTR(name, 1, colon - 1))
+    user_site = (colon > 0, fn.SUBSTR(name, 1, colon - 1))
     is_visitor = fn.INSTR(name, VISITOR_PREFIX) == 1
-    of_visitor = (is_visitor & (at_sign > 0), fn.SUBSTR(name, at_sign + 1))
-    return peewee.Case(None, [of_user, of_visitor], "")
+    visitor_site = (is_visitor & (at_sign > 0), fn.SUBSTR(name, at_sign + 1))
+    return peewee.Case(None, [user_site, visitor_site], "")

@@ -35,7 +35,7 @@ def replace_rows(source: Database, target: Database, report: ProgressCallback) -
         for model in tables():
             if model not in _DERIVED_TABLES:
                 copied = 0
-                for rows in _read(source, model):
+                for rows in _read_batches(source, model):
                     target.cursor().executemany(_insert_sql(model, target.param), rows)
                     copied += len(rows)
                     report(f"copied {copied:,} rows of {model._meta.table_name}")  # noqa: SLF001
@@ -51,12 +51,14 @@ def _insert_sql(model: type[Table], placeholder: str) -> str:
     return f"INSERT INTO `{meta.table_name}` ({', '.join(columns)}) VALUES ({placeholders})"  # nosec B608 # noqa: S608 - our own names
 
 
-def _read(database: Database, model: type[Table]) -> Iterator[list[tuple[Any, ...]]]:
+def _read_batches(database: Database, model: type[Table]) -> Iterator[list[tuple[Any, ...]]]:
     """Yield the rows of a table in batches, ordered by its key."""
     key: Any = model._meta.primary_key  # noqa: SLF001 - public in peewee
     key_index = model._meta.sorted_fields.index(key)  # noqa: SLF001
     limit = BATCH_FILE_CHUNKS if model is FileChunkTable else BATCH_ROWS
-    last = -1
-    while rows := fetch_rows(database, model.select().where(key > last).order_by(key).limit(limit)):
+    last_key = -1
+    while rows := fetch_rows(
+        database, model.select().where(key > last_key).order_by(key).limit(limit)
+    ):
         yield rows
-        last = rows[-1][key_index]
+        last_key = rows[-1][key_index]

@@ -54,11 +54,11 @@ def in_use(database: Database) -> frozenset[str]:
 
     This takes one index lookup per team, whereas DISTINCT would scan the index on SQLite.
     """
-    column, found, team = ConversationTable.team, set(), ""
+    column, teams, team = ConversationTable.team, set(), ""
     query = ConversationTable.select(peewee.fn.MIN(column)).bind(database)
     while (team := query.where(column > team).scalar()) is not None:
-        found.add(team)
-    return frozenset(found)
+        teams.add(team)
+    return frozenset(teams)
 
 
 def set_member(
@@ -85,7 +85,7 @@ def set_member(
                 table.update(is_lead=lead).where(membership).execute(database)
         else:
             table.delete().where(membership).execute(database)
-        accounts.change(database, now_ms, name)  # see `LiveSettings.catch_up`
+        accounts.change(database, now_ms, name)  # updates changed_at; see `LiveSettings.catch_up`
 
 
 def delete_members(database: Database, team: str) -> None:

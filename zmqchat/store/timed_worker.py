@@ -18,7 +18,7 @@ from zmqchat.tasks import PeriodicTask
 
 log = logging.getLogger(__name__)
 
-LEASE = "timed_worker"
+LEASE_KEY = "timed_worker"
 POLL_INTERVAL_S = 1.0
 MIN_PAUSE_S = 0.01
 RETRY_AFTER_S = 600.0  # after an unexpected error
@@ -43,7 +43,7 @@ class TimedWorker:
         self.poll_task = PeriodicTask(
             "run timed jobs", self.poll, lambda: self._pause_s, min_s=MIN_PAUSE_S
         )
-        self._lease = leases.Lease(store, LEASE, owner)
+        self._lease = leases.Lease(store, LEASE_KEY, owner)
         self._jobs = jobs
         self._pause_s = POLL_INTERVAL_S
         self._retry_at: dict[str, float] = {}  # time.monotonic(), by job name

@@ -44,8 +44,8 @@ def _step(transactions: Transactions) -> None:
             case_entries.lock_case(database, customer)
             if (conversation := topics.find_conversation(database, customer)) is None:
                 continue  # erased in the meantime
-            before = case_entries.read_case(database, customer)
+            old_case = case_entries.read_case(database, customer)
             topics.sync(database, conversation)
-            if case_entries.read_case(database, customer) != before:
+            if case_entries.read_case(database, customer) != old_case:
                 where = table.id == conversation.id
                 case_entries.update_case(database, now_ms, where, {}, new_entries=0)

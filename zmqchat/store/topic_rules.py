@@ -21,8 +21,8 @@ class StatusEntry(NamedTuple):
     id: int
     kind: str
     reason: str | None
-    at: int
-    seq: int  # of the message before it
+    at: int  # milliseconds since 1970
+    seq: int  # the seq of the last message before this entry
 
 
 class TopicSpan(NamedTuple):
@@ -45,22 +45,22 @@ def split_topics(
     ``find_next`` returns the first message after a seq that can start a topic.
     """
     topics = [first]
-    following: TopicSpan | None = None  # starts unless an agent reopens the case first
+    next_topic: TopicSpan | None = None  # starts unless an agent reopens the case first
     is_new = False  # the last topic follows another one, and has never been closed
     for entry in entries:
-        if following is not None and following.first_seq <= entry.seq:
-            topics.append(following)
+        if next_topic is not None and next_topic.first_seq <= entry.seq:
+            topics.append(next_topic)
             is_new = True
         if entry.kind in OPENING_ACTS:
-            topics[-1], following = topics[-1]._replace(end=None), None
+            topics[-1], next_topic = topics[-1]._replace(end=None), None
             continue
         if is_new and entry.reason == ClosingReason.THANKS:
             topics.pop()  # an agent's correction: the message only said thanks
         elif topics[-1].end is None:
             topics[-1] = topics[-1]._replace(end=entry)
-        following, is_new = find_next(entry.seq), False
+        next_topic, is_new = find_next(entry.seq), False
     if is_done:
         return topics
-    if following is not None:
-        return [*topics, following]
+    if next_topic is not None:
+        return [*topics, next_topic]
     return [*topics[:-1], topics[-1]._replace(end=None)]

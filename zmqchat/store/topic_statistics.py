@@ -44,9 +44,11 @@ def count_topics(
     done = _count_by_label(database, ended)
     still_open = _count_by_label(database, topics.where(TopicTable.ended_at.is_null()))
     rows = [
-        LabelFigures(one.id, one.name, one.colour, done.get(one.id, 0), still_open.get(one.id, 0))
-        for one in labels.read(database)
-        if one.id in done or one.id in still_open
+        LabelFigures(
+            label.id, label.name, label.colour, done.get(label.id, 0), still_open.get(label.id, 0)
+        )
+        for label in labels.read(database)
+        if label.id in done or label.id in still_open
     ]
     rows.sort(key=lambda row: (-row.done, -row.open))
     has_label = fn.EXISTS(TopicLabelTable.select().where(TopicLabelTable.topic == TopicTable.id))
@@ -56,7 +58,7 @@ def count_topics(
 def _is_answered_by(agent: str) -> Any:
     wait, topic = EndedWaitTable, TopicTable
     during = wait.ended_at.between(topic.started_at, fn.COALESCE(topic.ended_at, wait.ended_at))
-    by_agent = fn.COALESCE(wait.agent, "") == agent  # keeps the query on the conversation's index
+    by_agent = fn.COALESCE(wait.agent, "") == agent  # COALESCE avoids the index on agent
     return fn.EXISTS(wait.select().where(wait.conversation == topic.conversation, during, by_agent))
 
 

@@ -63,7 +63,7 @@ def read(database: Database, name: str, now_ms: int, *, internal: bool) -> Trans
 
 
 def read_files(database: Database, transcript: Transcript, max_bytes: int) -> dict[str, bytes]:
-    """Return the attached files by id, skipping those that are deleted or exceed the total."""
+    """Return the attached files by id, skipping deleted ones, up to ``max_bytes`` in total."""
     contents = {}
     for file in (message.file for message in transcript.messages if message.file):
         stored = files.find(database, transcript.conversation, file.id)

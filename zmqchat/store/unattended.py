@@ -1,4 +1,4 @@
-"""Reads the cases that alerts are about: those that are waiting and have not been taken."""
+"""Reads the cases that alerts are about: those that are waiting and that no agent has taken."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ class UnattendedCase(NamedTuple):
     steps: dict[EscalationStep, int]  # when each was decided
 
 
-def is_anybody_waiting(database: Database, now_ms: int) -> bool:
+def has_waiting_cases(database: Database, now_ms: int) -> bool:
     return bool(ConversationTable.select().where(_is_waiting(now_ms)).exists(database))
 
 
@@ -67,14 +67,14 @@ def read(database: Database, now_ms: int, where: Any = _ALL) -> list[UnattendedC
     waiting = _is_waiting(now_ms) & where
     latest = (message.conversation == table.id) & (message.seq == table.last_seq)
     columns = (table.customer, table.team, table.assignee, table.waiting_since, message.create_time)
-    rows = _join(database, waiting, message, latest, *columns)
+    rows = _join_waiting(database, waiting, message, latest, *columns)
     if not rows:
         return []
-    handled, steps = _last_actions(database, waiting), _steps(database, waiting)
+    handled, steps = _read_last_actions(database, waiting), _read_steps(database, waiting)
     cases = []
     for row, customer, team, assignee, waiting_since, wrote_at in rows:
-        since, taker = handled.get(row, (waiting_since, None))
-        if taker is not None and taker == assignee:
+        since, taken_by = handled.get(row, (waiting_since, None))
+        if taken_by is not None and taken_by == assignee:
             if (wrote_at or 0) <= since:
                 continue
             since = _next_message_ms(database, row, since)
@@ -84,36 +84,40 @@ def read(database: Database, now_ms: int, where: Any = _ALL) -> list[UnattendedC
     return sorted(cases, key=lambda case: (case.waiting_since_ms, case.row))
 
 
-def _join(
+def _join_waiting(
     database: Database, waiting: Any, other: Any, on: Any, *columns: Any
 ) -> list[tuple[Any, ...]]:
-    """Use an outer join, which makes the database start with the few waiting cases."""
+    """Join a table to the waiting cases; an outer join makes the database start with those."""
     query = ConversationTable.select(ConversationTable.id, *columns)
     return fetch_rows(database, query.join(other, JOIN.LEFT_OUTER, on=on).where(waiting))
 
 
-def _last_actions(database: Database, waiting: Any) -> dict[int, tuple[int, str | None]]:
-    """Return when each case was last handled during its wait, and who took it, if anybody."""
+def _read_last_actions(database: Database, waiting: Any) -> dict[int, tuple[int, str | None]]:
+    """Return the time of each case's last manual action in this wait, and who took the case."""
     entry, table = CaseEntryTable, ConversationTable
     in_this_wait = (entry.conversation == table.id) & (entry.create_time >= table.waiting_since)
     manual = in_this_wait & entry.reason.is_null()
     columns = (entry.id, entry.kind, entry.create_time, entry.author, entry.given_to)
-    rows = _join(database, waiting, entry, manual, *columns)
+    rows = _join_waiting(database, waiting, entry, manual, *columns)
     return {
-        row: (at, author if kind == Act.TAKE or given_to == author else None)
-        for row, _, kind, at, author, given_to in sorted(rows)
+        row: (at_ms, author if kind == Act.TAKE or given_to == author else None)
+        for row, _, kind, at_ms, author, given_to in sorted(rows)
         if kind in _HANDLING_ACTS
     }
 
 
-def _steps(database: Database, waiting: Any) -> dict[tuple[int, int], dict[EscalationStep, int]]:
+def _read_steps(
+    database: Database, waiting: Any
+) -> dict[tuple[int, int], dict[EscalationStep, int]]:
     step, table = AlertStepTable, ConversationTable
     in_this_wait = (step.conversation == table.id) & (step.waiting_since >= table.waiting_since)
-    rows = _join(database, waiting, step, in_this_wait, step.waiting_since, step.step, step.at)
+    rows = _join_waiting(
+        database, waiting, step, in_this_wait, step.waiting_since, step.step, step.at
+    )
     steps: dict[tuple[int, int], dict[EscalationStep, int]] = {}
-    for row, since, name, at in rows:
+    for row, since, name, at_ms in rows:
         if name is not None:
-            steps.setdefault((row, since), {})[EscalationStep(name)] = at
+            steps.setdefault((row, since), {})[EscalationStep(name)] = at_ms
     return steps
 
 

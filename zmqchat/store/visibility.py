@@ -18,8 +18,9 @@ class Viewer(NamedTuple):
     """A snapshot of one account's access to conversations."""
 
     user: str
-    # Own teams, and those that are deleted or have no active member. None means no restriction.
-    # This is an allowlist, so that a team stays hidden on a node that has not loaded it yet.
+    # The user's teams, plus deleted teams and those without an active member. None means no
+    # restriction. This is an allowlist, so that a team stays hidden on a node that has not loaded
+    # it yet.
     visible_teams: frozenset[str] | None = None
     auditor: bool = False
     teams: frozenset[str] = frozenset()
@@ -48,7 +49,7 @@ def visible(viewer: Viewer) -> Any:
     if viewer.visible_teams is None:
         return peewee.SQL("1 = 1")
     team, assignee = ConversationTable.team, ConversationTable.assignee
-    # COALESCE avoids NULL results, and keeps the database on the index that orders the query.
+    # COALESCE avoids NULL results, and makes the database use the index for the sort order.
     return peewee.fn.COALESCE(team, "").in_(["", *sorted(viewer.visible_teams)]) | (
         assignee.is_null(False) & (assignee == viewer.user)
     )

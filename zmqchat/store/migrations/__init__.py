@@ -30,8 +30,8 @@ def _create_on_server(database: Any, model: Any) -> None:
     model._schema.create_table(safe=True)  # noqa: SLF001 - the only way to skip indexes
     # The server indexes foreign keys by itself, but not as unique.
     indexes = database.get_indexes(model._meta.table_name)  # noqa: SLF001
-    found = {(tuple(index.columns), index.unique) for index in indexes}
+    existing = {(tuple(index.columns), index.unique) for index in indexes}
     for index in model._meta.fields_to_index():  # noqa: SLF001
         columns = tuple(field.column_name for field in index._expressions)  # noqa: SLF001
-        if (columns, index._unique) not in found:  # noqa: SLF001
+        if (columns, index._unique) not in existing:  # noqa: SLF001
             database.execute(index.safe(False))

@@ -8,7 +8,7 @@ To add a table:
 1. Create it in a new script in ``migrations``, with an integer primary key: backups page by it.
 2. Subclass `Table` in the module for its subject, and export it here. Backups then include it.
 3. Register personal data in `personal_data`, and rows that expire in `purge`.
-4. Add the shop's own data to `datasets`, for the full export.
+4. Add business data to `datasets`, for the full export.
 """
 
 from zmqchat.store.models.accounts import (

@@ -23,7 +23,7 @@ class UserTable(Table):
     link_hash = peewee.CharField(64, null=True, index=True)  # the hashed one-time link token
     link_expires_at = peewee.BigIntegerField(null=True)
     disabled_at = peewee.BigIntegerField(null=True)
-    away_at = peewee.BigIntegerField(null=True, index=True)  # when the agent's break began
+    away_at = peewee.BigIntegerField(null=True, index=True)  # when the agent set the away status
     is_bot = peewee.BooleanField(default=False)
     changed_at = peewee.BigIntegerField(index=True)
     created_at = peewee.BigIntegerField()

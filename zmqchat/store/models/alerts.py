@@ -29,7 +29,7 @@ class NotificationTable(Table):
 
 
 class AlertStepTable(Table):
-    """An escalation step that has been decided."""
+    """An escalation step that has already been triggered for a waiting customer."""
 
     id = peewee.BigAutoField()
     conversation = peewee.ForeignKeyField(ConversationTable, index=False, on_delete="CASCADE")
@@ -49,4 +49,4 @@ class AlertThrottleTable(Table):
     agent = peewee.ForeignKeyField(UserTable, UserTable.name, null=True, on_delete="CASCADE")
     target = peewee.CharField(64)  # a team or channel id
     at = peewee.BigIntegerField()
-    conversation = peewee.BigIntegerField(null=True)  # null if the alert was a list
+    conversation = peewee.BigIntegerField(null=True)  # null if the alert listed several

@@ -11,7 +11,7 @@ KIND_FILE = "file"
 
 
 class ConversationTable(Table):
-    """The conversation of a customer with the desk, with its head and two read marks."""
+    """The conversation of a customer with the desk, with its latest seq and two read marks."""
 
     id = peewee.BigAutoField()
     customer = peewee.CharField(64, unique=True)
@@ -28,7 +28,7 @@ class ConversationTable(Table):
     # Start of the wait that was answered last; 0 if there was none.
     waited_since = peewee.BigIntegerField(null=True)
     team = peewee.CharField(32, null=True, index=True)  # the team may have been deleted
-    # A copy of the newest stored topic's label ids, such as ",3,7,", and whether it has ended.
+    # Copied from the newest stored topic: its label ids, such as ",3,7,", and whether it has ended.
     labels = peewee.CharField(255, null=True)
     is_topic_ended = peewee.BooleanField(default=False)
     snoozed_at = peewee.BigIntegerField(null=True, index=True)
@@ -56,7 +56,7 @@ class MessageTable(Table):
     msg = peewee.TextField()
     create_time = peewee.BigIntegerField()
     file = peewee.TextField(null=True)  # a `client_events.File` in JSON
-    reply_to = peewee.BigIntegerField(null=True)  # a seq
+    reply_to = peewee.BigIntegerField(null=True)  # the seq of the quoted message
     version = peewee.SmallIntegerField(default=0)
     edit_time = peewee.BigIntegerField(null=True)
     is_withdrawn = peewee.BooleanField(default=False)

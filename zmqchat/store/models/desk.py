@@ -35,7 +35,8 @@ class CaseEntryTable(Table):
     create_time = peewee.BigIntegerField(index=True)
     team = peewee.CharField(32, null=True)  # the team that the case was assigned to
     reason = peewee.CharField(16, null=True)  # set for automatic changes
-    seq = peewee.BigIntegerField(null=True)  # of the message before it; older nodes don't set it
+    # The seq of the last message before this entry; older nodes don't set it.
+    seq = peewee.BigIntegerField(null=True)
 
     class Meta:
         indexes = ((("kind", "create_time"), False), (("kind", "seq"), False))

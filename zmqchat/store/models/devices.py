@@ -1,4 +1,4 @@
-"""Tables that say where and when an agent can be reached."""
+"""Tables for agents' devices, alert preferences and desk activity."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ class AlertPreferenceTable(Table):
 
 
 class LookingTable(Table):
-    """An agent who is looking at a desk page that is connected to a node."""
+    """An agent who is viewing the desk page, and the node that the page is connected to."""
 
     id = peewee.BigAutoField()
     node = peewee.BigIntegerField(index=True)

@@ -8,7 +8,7 @@ from zmqchat.store.models.base import Table
 
 
 class ShopSettingTable(Table):
-    """The stored values of one card; see `config.cards`."""
+    """The stored values of one settings section (a *card*), such as a site; see `config.cards`."""
 
     id = peewee.BigAutoField()
     section = peewee.CharField(32)
@@ -23,7 +23,7 @@ class ShopSettingTable(Table):
 
 
 class SecretTable(Table):
-    """A settings card's secret. Stored separately, so that no export reads it by accident."""
+    """A secret setting. Stored separately, so that no export reads it by accident."""
 
     id = peewee.BigAutoField()
     name = peewee.CharField(128, unique=True)

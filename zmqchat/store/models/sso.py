@@ -22,7 +22,7 @@ class SsoSessionTable(Table):
 
 
 class SsoNonceTable(Table):
-    """The hash of a state or logout token that has been used."""
+    """The hash of a used OAuth ``state`` value or logout token, to prevent replays."""
 
     id = peewee.BigAutoField()
     key = peewee.CharField(64, unique=True)

@@ -26,7 +26,8 @@ class TopicTable(Table):
     first_seq = peewee.BigIntegerField()
     started_at = peewee.BigIntegerField()
     ended_at = peewee.BigIntegerField(null=True, index=True)
-    entry = peewee.ForeignKeyField(CaseEntryTable, null=True, on_delete="CASCADE")  # that ended it
+    # The case entry that ended the topic.
+    entry = peewee.ForeignKeyField(CaseEntryTable, null=True, on_delete="CASCADE")
     team = peewee.CharField(32, null=True)  # the conversation's team when the topic ended
 
     class Meta:
