@@ -217,7 +217,7 @@ async def test_followed_conversation_is_rechecked_whatever_its_timestamp(
 ) -> None:
     """This finds commits that took longer than the look-back period."""
     monkeypatch.setattr(zmqchat.chat.recovery, "RECHECK_S", 0.1)
-    monkeypatch.setattr(zmqchat.chat.recovery, "STATES_PER_RECHECK", 1)
+    monkeypatch.setattr(zmqchat.chat.recovery, "CONVERSATIONS_PER_RECHECK", 1)
     async with rechecking_nodes(tmp_path) as (here, there, network):
         phone = await here.enter("u3")
         sessions = [await there.enter(user) for user in ("u1", "u2", "u3", "u4")]

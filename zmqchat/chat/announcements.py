@@ -49,11 +49,11 @@ class Announcements:
         return announcement
 
     async def _send_new(self) -> None:
-        new = await self._store.read(announcements.list_unseen, self._seen_ids)
-        for announcement, to in new:
+        unseen = await self._store.read(announcements.list_unseen, self._seen_ids)
+        for announcement, audience in unseen:
             seen_ids = [announcement.id, *self._seen_ids]
             self._seen_ids = sorted(seen_ids, reverse=True)[: announcements.TRACKED_IDS]
-            await self._broadcast(announcement, to)
+            await self._broadcast(announcement, audience)
 
     async def _broadcast(self, announcement: Announcement, to: To) -> None:
         event = announcement_frame(announcement)

@@ -52,15 +52,15 @@ class Assigner:
             for case in waiting
             if case.assignee == assignee and may_change(viewer, case.team, assignee)
         ]
-        staffing = Staffing(await self._open_counts(), teams.members, set(), {})
+        staffing = Staffing(await self._count_open_cases(), teams.members, set(), {})
         plan = list(share_out(queue, staffing, Counter(case.assignee for case in waiting)))
         if dry_run:
             moved = {step.case.conversation: step.agent for step in plan}
         else:
-            moved = await self._hand_over(plan, author)
+            moved = await self._reassign(plan, author)
         return [moved.get(case.conversation) for case in queue]
 
-    async def _hand_over(
+    async def _reassign(
         self, plan: Sequence[Assignment], author: tuple[str, str]
     ) -> dict[str, str | None]:
         """Apply a plan in short transactions, and return the new assignees by conversation."""
@@ -85,11 +85,11 @@ class Assigner:
             self._disconnected_at_ms = {}
             return False
         now_ms = await self._store.time_ms()
-        decisions = decide(queue, await self._staffing(queue, now_ms), routing, now_ms)
+        decisions = decide(queue, await self._read_staffing(queue, now_ms), routing, now_ms)
         self._planned = list(itertools.islice(decisions, MAX_ASSIGNMENTS_PER_STEP))
         return bool(self._planned)
 
-    async def _staffing(self, queue: Sequence[WaitingCase], now_ms: int) -> Staffing:
+    async def _read_staffing(self, queue: Sequence[WaitingCase], now_ms: int) -> Staffing:
         teams, get_presence = self._settings.teams, self._availability.get_presence
         assignees = {case.assignee for case in queue if case.assignee is not None}
         away = {agent for agent in assignees if get_presence(agent) == "away"}
@@ -98,9 +98,11 @@ class Assigner:
             for agent in assignees
             if get_presence(agent) == "gone"
         }
-        return Staffing(await self._open_counts(), teams.members, away, self._disconnected_at_ms)
+        return Staffing(
+            await self._count_open_cases(), teams.members, away, self._disconnected_at_ms
+        )
 
-    async def _open_counts(self) -> dict[str, int]:
+    async def _count_open_cases(self) -> dict[str, int]:
         """Count the open cases of each available agent."""
         staff = self._settings.teams.staff
         inactive = {name for name, account in staff.items() if not account.active}

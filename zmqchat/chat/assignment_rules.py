@@ -2,7 +2,7 @@
 
 - An unassigned case goes to the available team member with the fewest open cases, or to the
   customer's previous agent.
-- A case moves on if its assignee has left or has not responded in time. If no other agent has
+- A case is reassigned if its assignee has left or has not responded in time. If no other agent has
   capacity, it stays with an assignee who is available, and otherwise returns to the queue.
 - Agents who already had the case during this wait come last. They get it again with exponential
   backoff, so that an unattended desk does not flood the timeline.
@@ -40,7 +40,7 @@ def decide(
         reason = _reason_to_assign(case, staffing, reaction_ms, now_ms)
         if reason is None:
             continue
-        eligible = _eligible(case, with_capacity, staffing)
+        eligible = _eligible_agents(case, with_capacity, staffing)
         candidates = [agent for agent in eligible if agent not in case.tried]
         if not candidates and now_ms - case.version >= _retry_after_ms(case, reason, reaction_ms):
             candidates = eligible
@@ -63,8 +63,8 @@ def share_out(
     open_counts = staffing.open_counts
     least_busy_first = sorted(open_counts, key=open_counts.__getitem__)
     shares = {agent: waiting_counts.get(agent, 0) for agent in least_busy_first}
-    choices = [(case, _eligible(case, shares, staffing)) for case in queue]
-    # Cases that few agents can take come first, so that the others can even out the shares.
+    choices = [(case, _eligible_agents(case, shares, staffing)) for case in queue]
+    # Cases that few agents can take come first, so that the remaining cases can balance the load.
     for case, agents in sorted(choices, key=lambda choice: len(choice[1])):
         if agents:
             chosen = min(agents, key=shares.__getitem__)
@@ -72,7 +72,7 @@ def share_out(
             yield Assignment(case, chosen)
 
 
-def _eligible(case: WaitingCase, agents: Iterable[str], staffing: Staffing) -> list[str]:
+def _eligible_agents(case: WaitingCase, agents: Iterable[str], staffing: Staffing) -> list[str]:
     members = staffing.members(case.team)
     return [name for name in agents if name != case.assignee and (not members or name in members)]
 

@@ -1,7 +1,8 @@
-"""Automatic closing: a timed job that reminds silent customers, then closes their cases.
+"""Automatic closing: a timed job that reminds inactive customers, then closes their cases.
 
-The reminder message is the only state. Both writes require that the conversation is unchanged since
-it was read, so each happens once, and never hides a message that the customer has just sent.
+The job stores no state apart from the reminder message. It sends the reminder or closes the case
+only if the conversation is unchanged since it was read. Each step therefore happens once, and a
+case is never closed over a message that the customer has just sent.
 """
 
 from __future__ import annotations

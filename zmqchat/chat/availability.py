@@ -4,7 +4,7 @@
   of inactivity. The away flag is stored in the account, and nodes poll it.
 - Agents who left less than `GRACE_S` ago keep their cases, since they may return soon.
 - Connected bots also keep their cases, but the desk is not staffed by bots alone.
-- Auditors are never here, since they cannot answer.
+- Auditors never count as here, since they cannot answer.
 - Customers are notified when the first agent arrives and when the last one leaves. Notifications
   are sent in batches, so that they do not delay messages.
 """
@@ -41,12 +41,12 @@ class AgentAvailability:
         self._teams = teams
         self._loop = asyncio.get_running_loop()
         self._online: frozenset[str] = frozenset()
-        self._connected: frozenset[str] = frozenset()  # online accounts whose state has been read
+        self._connected: frozenset[str] = frozenset()  # online accounts with a known away status
         self._away: Set[str] = frozenset()
         self._bots: frozenset[str] = frozenset()
         self._available: frozenset[str] = frozenset()  # agents who are here, and bots
         self.here: frozenset[str] = frozenset()  # `_available` without the bots
-        self._grace_ends: dict[str, float] = {}  # agent who left -> end of their grace period
+        self._grace_deadlines: dict[str, float] = {}  # agent who left -> end of grace period
         self._last_team_frame = b""
         self._tasks = Tasks()
         self._notify_task: asyncio.Task[None] | None = None
@@ -89,15 +89,15 @@ class AgentAvailability:
         self._update()
 
     def _update(self) -> None:
-        now, before, was_available = self._loop.time(), self.here, self._available
+        now, previously_here, previously_available = self._loop.time(), self.here, self._available
         self._available = self._connected - self._away - self._teams.auditors
         self.here = self._available - self._bots
-        grace_ends = self._grace_ends | dict.fromkeys(
-            was_available - self._available, now + GRACE_S
+        deadlines = self._grace_deadlines | dict.fromkeys(
+            previously_available - self._available, now + GRACE_S
         )
-        self._grace_ends = {
+        self._grace_deadlines = {
             user: until
-            for user, until in grace_ends.items()
+            for user, until in deadlines.items()
             if until > now and user not in self._available
         }
         self._arm_timer()
@@ -105,20 +105,20 @@ class AgentAvailability:
             self._last_team_frame = event
             for session in [agent for agent in self._hub.agents if agent.v1]:
                 session.push(event)
-        if bool(before) != bool(self.here):
+        if bool(previously_here) != bool(self.here):
             if self._notify_task is not None:
                 self._notify_task.cancel()
             self._notify_task = self._tasks.spawn(self._notify_customers())
 
     def _team_frame(self) -> bytes:
-        return team_frame(sorted(self._available), sorted(self._grace_ends))
+        return team_frame(sorted(self._available), sorted(self._grace_deadlines))
 
     def _arm_timer(self) -> None:
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
-        if self._grace_ends:
-            self._timer = self._loop.call_at(min(self._grace_ends.values()), self._update)
+        if self._grace_deadlines:
+            self._timer = self._loop.call_at(min(self._grace_deadlines.values()), self._update)
 
     async def _notify_customers(self) -> None:
         event = desk_frame(here=bool(self.here))

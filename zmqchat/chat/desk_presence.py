@@ -30,9 +30,9 @@ NAMES_TIMEOUT_S = 0.5  # on timeout, changes are sent without display names
 
 
 class DeskPresence:
-    """Sends OPEN or CLOSE to agents: changes to ``zmqchat.v1`` clients, full lists to others.
+    """Sends OPEN and CLOSE events to agents: deltas to ``zmqchat.v1`` clients, lists to others.
 
-    These lists include users whose status is unknown.
+    The full lists include users whose status is unknown.
     """
 
     def __init__(self, store: Store, hub: Hub, cluster: Cluster) -> None:
@@ -76,13 +76,19 @@ class DeskPresence:
     async def _send_change(self, sessions: Sequence[Session], change: OnlineChange) -> None:
         key = Key.OPEN if change.opened else Key.CLOSE
         async with self._send_lock:
-            online = len(self._cluster.online.users)
-            if v1 := [session for session in sessions if session.v1]:
+            online_count = len(self._cluster.online.users)
+            if v1_sessions := [session for session in sessions if session.v1]:
                 names = await self._display_names(change.opened)
                 event = PresenceChange(
-                    key, change.opened, change.closed, change.unknown, online, change.version, names
+                    key,
+                    change.opened,
+                    change.closed,
+                    change.unknown,
+                    online_count,
+                    change.version,
+                    names,
                 )
-                _push(v1, UNRESTRICTED, presence_change_frame(event))
+                _push(v1_sessions, UNRESTRICTED, presence_change_frame(event))
         legacy_sessions = [session for session in sessions if not session.v1]
         if legacy_sessions and change.list_changed:
             await self._send_lists(legacy_sessions, UNRESTRICTED, key)

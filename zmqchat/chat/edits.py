@@ -27,7 +27,7 @@ from zmqchat.store.visibility import UNRESTRICTED
 from zmqchat.tasks import PeriodicTask
 
 POLL_INTERVAL_S = 5.0
-READ_MESSAGES = 8  # per query; kept small, since each message can have 64 KiB
+MESSAGES_PER_READ = 8  # small, since each message can have 64 KiB
 
 
 class MessageEdits:
@@ -93,7 +93,9 @@ class MessageEdits:
 
 def split_for_reading(message_ids: Collection[int]) -> Iterator[list[int]]:
     ids = sorted(message_ids)
-    return (ids[start : start + READ_MESSAGES] for start in range(0, len(ids), READ_MESSAGES))
+    return (
+        ids[start : start + MESSAGES_PER_READ] for start in range(0, len(ids), MESSAGES_PER_READ)
+    )
 
 
 def _as_correction(message: Message) -> Message:

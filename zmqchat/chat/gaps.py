@@ -21,7 +21,7 @@ class GapPage(NamedTuple):
     """As many of a gap's messages as fit in one outbox page."""
 
     events: dict[int, bytes]  # encoded messages by seq
-    head: int | None  # the stored head, if it is below the end of the gap
+    head: int | None  # the latest stored seq, if it is below the end of the gap
     last: int | None  # the last seq of the page, if more messages remain
 
 
@@ -43,16 +43,19 @@ class GapReader:
         await asyncio.sleep(self._rng.uniform(0, jitter_s))
         self.count += 1
         async with self._read_slots:
-            # Read the head first: messages committed between the two reads are above it and
-            # will be read later. In the other order they would be skipped.
-            head = await self._store.read(conversations.last_seq, gap.conversation)
+            # Read the latest seq first: messages committed between the two reads have higher seqs,
+            # and will be read later. In the other order they would be skipped.
+            stored_last_seq = await self._store.read(conversations.last_seq, gap.conversation)
             messages = await self._store.read(
-                conversations.read_range, gap.conversation, gap.first, min(gap.last, head)
+                conversations.read_range,
+                gap.conversation,
+                gap.first,
+                min(gap.last, stored_last_seq),
             )
         page = encode_page(messages)
         seqs = [message.seq for message in messages[: len(page)]]
         return GapPage(
             events=dict(zip(seqs, page, strict=True)),
-            head=head if head < gap.last else None,
+            head=stored_last_seq if stored_last_seq < gap.last else None,
             last=seqs[-1] if len(page) < len(messages) else None,
         )

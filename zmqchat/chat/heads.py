@@ -1,6 +1,7 @@
 """Database reads for opening a feed: batched, retried, and limited by a timeout.
 
-The head of a conversation is the seq of its last message.
+A *feed* is this node's subscription to a conversation. It starts at the conversation's *head*: the
+seq of its last message.
 """
 
 from __future__ import annotations

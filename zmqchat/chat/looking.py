@@ -1,4 +1,4 @@
-"""Stores which agents are looking at a desk page on this node, so that they get no alerts."""
+"""Stores which agents are viewing a desk page on this node, so that they get no alerts."""
 
 from __future__ import annotations
 

@@ -39,11 +39,11 @@ class QueuePositions:
         lengths: collections.Counter[str | None] = collections.Counter()
         positions = {}
         for customer, team in await self._store.read(assignment.list_unassigned):
-            queue = team if self._settings.teams.members(team) else None
+            queue_key = team if self._settings.teams.members(team) else None
             for session in self._hub.sessions_by_user(customer):
                 if session.v1 and not session.agent:
-                    positions[session] = lengths[queue]
-            lengths[queue] += 1
+                    positions[session] = lengths[queue_key]
+            lengths[queue_key] += 1
         return positions
 
     def _push(self, session: Session) -> None:

@@ -5,8 +5,8 @@ case where no message follows. A recheck reads the conversations that have chang
 previous recheck. It runs:
 
 - every `RECHECK_S`;
-- soon after a chat frame was missed. Each node numbers its frames 1, 2, 3 … (oseq), and sends the
-  newest number in its beats;
+- soon after a chat frame was missed. Each node numbers its frames 1, 2, 3 … (the origin
+  sequence number, ``oseq`` on the wire), and sends the latest number in its heartbeats;
 - soon after a node appeared, recovered or went down: it may have stored messages that it could not
   publish;
 - every `QUICK_RECHECK_S` while a node is unreachable, or rechecks find missing messages.
@@ -33,10 +33,12 @@ from zmqchat.tasks import PeriodicTask
 RECHECK_S = 5.0
 QUICK_RECHECK_S = 0.5
 BATCH_ROWS = 1000
-STATES_PER_RECHECK = 500  # followed conversations to check in rotation, regardless of timestamps
+# Each recheck also compares this many conversations with a local subscriber, in rotation and
+# regardless of timestamps.
+CONVERSATIONS_PER_RECHECK = 500
 
-# Frames may be overtaken by beats, or by each other when there are two forwarders. A frame counts
-# as missed only if it does not arrive within this time.
+# Frames may be overtaken by heartbeats, or by each other when there are two forwarders. A frame
+# counts as missed only if it does not arrive within this time.
 WINDOW_S = 0.1
 
 
@@ -44,9 +46,9 @@ WINDOW_S = 0.1
 class _Origin:
     incarnation: int
     highest: int  # the highest known frame number
-    next: int  # the next expected number; all lower ones have arrived or were reported as missed
-    out_of_order: set[int] = dataclasses.field(default_factory=set)  # received numbers above `next`
-    due: float = math.inf  # when the gap below `highest` counts as missed
+    expected: int  # the next number; all lower ones have arrived or were reported as missed
+    out_of_order: set[int] = dataclasses.field(default_factory=set)  # received ahead of `expected`
+    deadline: float = math.inf  # when the gap below `highest` counts as missed
 
 
 class FrameTracker:
@@ -54,28 +56,28 @@ class FrameTracker:
 
     def __init__(self) -> None:
         self.next_due = math.inf  # when to call `missed` again
-        self._new_nodes_due = math.inf
+        self._new_nodes_deadline = math.inf
         self._origins: dict[int, _Origin] = {}
 
-    def on_frame(self, node: int, incarnation: int, oseq: int, now: float) -> None:
+    def on_frame(self, node: int, incarnation: int, origin_seq: int, now: float) -> None:
         origin = self._origins.get(node)
         if origin is None or origin.incarnation != incarnation:
-            self._add_origin(node, incarnation, oseq, now)
-        elif oseq == origin.next:
-            origin.next += 1
-            if origin.due != math.inf:
+            self._add_origin(node, incarnation, origin_seq, now)
+        elif origin_seq == origin.expected:
+            origin.expected += 1
+            if origin.deadline != math.inf:
                 self._close_gap(origin)
-        elif oseq > origin.next:
-            origin.out_of_order.add(oseq)
-            self._open_gap(origin, oseq, now)
+        elif origin_seq > origin.expected:
+            origin.out_of_order.add(origin_seq)
+            self._open_gap(origin, origin_seq, now)
 
-    def on_beat(self, node: int, incarnation: int, oseq: int, now: float) -> None:
-        """Record the number of a node's newest frame."""
+    def on_beat(self, node: int, incarnation: int, origin_seq: int, now: float) -> None:
+        """Record the number of a node's latest frame, as reported in its heartbeat."""
         origin = self._origins.get(node)
         if origin is None or origin.incarnation != incarnation:
-            self._add_origin(node, incarnation, oseq, now)
-        elif oseq >= origin.next and oseq > origin.highest:
-            self._open_gap(origin, oseq, now)
+            self._add_origin(node, incarnation, origin_seq, now)
+        elif origin_seq >= origin.expected and origin_seq > origin.highest:
+            self._open_gap(origin, origin_seq, now)
 
     def forget(self, node: int) -> None:
         self._origins.pop(node, None)
@@ -84,40 +86,40 @@ class FrameTracker:
         """Return whether any frames may have been missed. Each gap is reported once."""
         if now < self.next_due:
             return False
-        any_missed = now >= self._new_nodes_due
+        any_missed = now >= self._new_nodes_deadline
         if any_missed:
-            self._new_nodes_due = math.inf
-        self.next_due = self._new_nodes_due
+            self._new_nodes_deadline = math.inf
+        self.next_due = self._new_nodes_deadline
         for origin in self._origins.values():
-            if origin.due <= now:
+            if origin.deadline <= now:
                 any_missed = True
-                origin.next = origin.highest + 1
+                origin.expected = origin.highest + 1
                 origin.out_of_order.clear()
-                origin.due = math.inf
-            self.next_due = min(self.next_due, origin.due)
+                origin.deadline = math.inf
+            self.next_due = min(self.next_due, origin.deadline)
         return any_missed
 
-    def _add_origin(self, node: int, incarnation: int, oseq: int, now: float) -> None:
+    def _add_origin(self, node: int, incarnation: int, origin_seq: int, now: float) -> None:
         existing = self._origins.get(node)
         if existing is not None and existing.incarnation > incarnation:
             return
-        self._origins[node] = _Origin(incarnation, highest=oseq, next=oseq + 1)
+        self._origins[node] = _Origin(incarnation, highest=origin_seq, expected=origin_seq + 1)
         # The peer may have published frames before this node was connected.
-        self._new_nodes_due = min(self._new_nodes_due, now + WINDOW_S)
-        self.next_due = min(self.next_due, self._new_nodes_due)
+        self._new_nodes_deadline = min(self._new_nodes_deadline, now + WINDOW_S)
+        self.next_due = min(self.next_due, self._new_nodes_deadline)
 
-    def _open_gap(self, origin: _Origin, oseq: int, now: float) -> None:
-        origin.highest = max(origin.highest, oseq)
-        if origin.due == math.inf:
-            origin.due = now + WINDOW_S
-            self.next_due = min(self.next_due, origin.due)
+    def _open_gap(self, origin: _Origin, origin_seq: int, now: float) -> None:
+        origin.highest = max(origin.highest, origin_seq)
+        if origin.deadline == math.inf:
+            origin.deadline = now + WINDOW_S
+            self.next_due = min(self.next_due, origin.deadline)
 
     def _close_gap(self, origin: _Origin) -> None:
-        while origin.next in origin.out_of_order:
-            origin.out_of_order.discard(origin.next)
-            origin.next += 1
-        if origin.next > origin.highest:
-            origin.due = math.inf
+        while origin.expected in origin.out_of_order:
+            origin.out_of_order.discard(origin.expected)
+            origin.expected += 1
+        if origin.expected > origin.highest:
+            origin.deadline = math.inf
 
 
 class Recovery:
@@ -136,17 +138,17 @@ class Recovery:
         self._rng = rng
         self._now = asyncio.get_running_loop().time
         self._checked_ms: int | None = None  # database time up to which changes have been checked
-        self._cursor = 0  # position in the rotation through the followed conversations
+        self._cursor = 0  # position in the rotation through the subscribed conversations
         self._timer: asyncio.TimerHandle | None = None
         self._follow_up_timer: asyncio.TimerHandle | None = None
         feeds.on_recovered = self._on_recovered
 
-    def on_frame(self, node: int, incarnation: int, oseq: int) -> None:
-        self.tracker.on_frame(node, incarnation, oseq, self._now())
+    def on_frame(self, node: int, incarnation: int, origin_seq: int) -> None:
+        self.tracker.on_frame(node, incarnation, origin_seq, self._now())
         self._arm_timer()
 
-    def on_beat(self, node: int, incarnation: int, oseq: int) -> None:
-        self.tracker.on_beat(node, incarnation, oseq, self._now())
+    def on_beat(self, node: int, incarnation: int, origin_seq: int) -> None:
+        self.tracker.on_beat(node, incarnation, origin_seq, self._now())
         self._arm_timer()
 
     def forget(self, node: int) -> None:
@@ -177,7 +179,7 @@ class Recovery:
 
     async def _recheck(self) -> None:
         if self._feeds.idle:
-            self._checked_ms = None  # new feeds start at their heads
+            self._checked_ms = None  # new feeds start at the latest message
             return
         self.rechecks += 1
         now_ms = await self._store.time_ms()
@@ -198,11 +200,11 @@ class Recovery:
             since_ms = states[-1].updated_at_ms
 
     async def _recheck_next_batch(self) -> None:
-        followed = self._feeds.conversations()
-        if self._cursor >= len(followed):
+        subscribed = self._feeds.conversations()
+        if self._cursor >= len(subscribed):
             self._cursor = 0
-        batch = followed[self._cursor : self._cursor + STATES_PER_RECHECK]
-        self._cursor += STATES_PER_RECHECK
+        batch = subscribed[self._cursor : self._cursor + CONVERSATIONS_PER_RECHECK]
+        self._cursor += CONVERSATIONS_PER_RECHECK
         self._compare(await self._store.read(conversations.get_states, batch))
 
     def _compare(self, states: Sequence[ConversationState]) -> None:

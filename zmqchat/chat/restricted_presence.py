@@ -71,7 +71,7 @@ class RestrictedPresence:
         self._send = send
         self._lists: dict[Viewer, OnlineList] = {}  # a change of access starts a new list
         self._pending: dict[str, None] = {}  # customers to check, in order of arrival
-        self._reading = asyncio.Lock()  # an older read must not replace a newer one
+        self._read_lock = asyncio.Lock()  # an older read must not replace a newer one
         self._tasks = Tasks()
         self.busy = False
 
@@ -80,16 +80,18 @@ class RestrictedPresence:
 
     async def read(self, viewer: Viewer) -> OnlineList:
         """Return an up-to-date list, even for an agent without a session on this node."""
-        async with self._reading:
+        async with self._read_lock:
             names = dict.fromkeys([*self._cluster.online.users, *self.reported(viewer).users])
-            found = await self._update(names, [viewer])
-        return OnlineList(self._visible(viewer, found), self.reported(viewer).version)
+            owner_by_name = await self._update(names, [viewer])
+        return OnlineList(
+            self._filter_visible(viewer, owner_by_name), self.reported(viewer).version
+        )
 
     def on_agents_changed(self) -> None:
-        before = self._lists
+        previous_lists = self._lists
         viewers = {session.viewer for session in self._hub.restricted}
         self._lists = {viewer: self.reported(viewer) for viewer in viewers}
-        if viewers - before.keys():
+        if viewers - previous_lists.keys():
             self.recheck(self._cluster.online.users)
 
     def on_moved(self, conversation: str) -> None:
@@ -110,7 +112,7 @@ class RestrictedPresence:
 
     async def _run(self) -> None:
         async def update() -> None:
-            async with self._reading:
+            async with self._read_lock:
                 await self._update(names, list(self._lists))
 
         try:
@@ -121,23 +123,27 @@ class RestrictedPresence:
             self.busy = False
 
     async def _update(self, names: Collection[str], viewers: Iterable[Viewer]) -> dict[str, Owner]:
-        found = await self._store.read(owners.read, names)
-        display_names = await self._store.read(accounts.display_names, list(found))
+        owner_by_name = await self._store.read(owners.read, names)
+        display_names = await self._store.read(accounts.display_names, list(owner_by_name))
         for viewer in viewers:
             if viewer not in self._lists:
                 continue
-            if change := self._lists[viewer].update(names, self._visible(viewer, found)):
+            if change := self._lists[viewer].update(
+                names, self._filter_visible(viewer, owner_by_name)
+            ):
                 change.display_names = {
                     name: display_names[name] for name in change.opened if name in display_names
                 }
                 sessions = [agent for agent in self._hub.restricted if agent.viewer == viewer]
                 self._send(sessions, change)
-        return found
+        return owner_by_name
 
-    def _visible(self, viewer: Viewer, found: Mapping[str, Owner]) -> dict[str, OnlineStatus]:
+    def _filter_visible(
+        self, viewer: Viewer, owner_by_name: Mapping[str, Owner]
+    ) -> dict[str, OnlineStatus]:
         online = self._cluster.online.users
         return {
             name: online[name]
-            for name, owner in found.items()
+            for name, owner in owner_by_name.items()
             if name in online and is_visible(viewer, owner)
         }

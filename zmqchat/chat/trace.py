@@ -31,9 +31,10 @@ STORED, REPEATED, HEARD, DELIVERED = Step.STORED, Step.REPEATED, Step.HEARD, Ste
 
 SessionGroups = tuple[Sequence[int], ...]  # as returned by `Hub.session_numbers`
 
-# The time by the event loop's clock, the step, the conversation, the first and last message, and a
-# detail: when the message was received (STORED, REPEATED), the number of the node that sent the
-# frame (HEARD), or the sessions (DELIVERED, RESUMED).
+# Fields: event-loop time, step, conversation, first seq, last seq, detail. The detail is:
+# - for STORED and REPEATED, the time at which the message was received;
+# - for HEARD, the number of the node that sent the frame;
+# - for DELIVERED and RESUMED, the sessions.
 TraceEntry = tuple[float, Step, str, int, int, float | int | SessionGroups]
 
 
@@ -56,8 +57,8 @@ class Trace:
     def get_steps(self, conversation: str, seq: int) -> list[StepRecord]:
         """Return the recorded delivery steps for a message."""
         steps = []
-        for at_s, step, name, first, last, detail in self._ring:
-            if name != conversation or not first <= seq <= last:
+        for at_s, step, name, first_seq, last_seq, detail in self._ring:
+            if name != conversation or not first_seq <= seq <= last_seq:
                 continue
             if isinstance(detail, tuple):
                 steps.append(

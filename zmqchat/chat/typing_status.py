@@ -65,14 +65,14 @@ class ActivityTracker:
 
     def update(self, session: int, status: Activity, now: float) -> list[ActivityUpdate]:
         """Record an activity, and return the updates to forward."""
-        previous, at = self._forwarded.get(session, (None, now))
+        previous, sent_at = self._forwarded.get(session, (None, now))
         if previous is None or previous.conversation != status.conversation:
             if status.idle:
                 return []
             ended = self.end(session)
             self._forwarded[session] = status, now
             return [*ended, ActivityUpdate(status, status.typing)]
-        if previous == status and now - at < REPEAT_AFTER_S:
+        if previous == status and now - sent_at < REPEAT_AFTER_S:
             return []
         if status.idle:
             del self._forwarded[session]
@@ -116,11 +116,13 @@ class TypingRelay:
         for update in self._activities.end(session.number):
             self._forward(session, update)
 
-    def on_chat(self, header: Header, chat: ChatFrame) -> None:
-        number = header.incarnation, chat.seq
+    def on_chat(self, header: Header, frame: ChatFrame) -> None:
+        number = header.incarnation, frame.seq
         if number > self._last_seen.get(header.node, (-1, 0)):
             self._last_seen[header.node] = number
-            self._hub.broadcast_ephemeral(chat.conversation, text_frame(chat.body), chat.audience)
+            self._hub.broadcast_ephemeral(
+                frame.conversation, text_frame(frame.body), frame.audience
+            )
 
     def notify_customer_changed(self, customer: str, display_name: str) -> None:
         """Notify agents that the name or details of a customer have changed."""
@@ -130,20 +132,22 @@ class TypingRelay:
     def _forward(self, session: Session, update: ActivityUpdate) -> None:
         identity = session.identity
         conversation, typing, viewing = update.status
-        for_desk = encode_typing_for_desk(
+        desk_body = encode_typing_for_desk(
             conversation, identity.user, identity.display_name, typing=typing, viewing=viewing
         )
-        self._send(session, conversation, Audience.DESK, for_desk)
+        self._send(session, conversation, Audience.DESK, desk_body)
         if session.agent and update.affects_typing:
             profile = self._teams.public_profiles.get(identity.display_name)
-            for_customer = encode_typing_for_customer(
+            customer_body = encode_typing_for_customer(
                 conversation, identity.desk, typing=typing, profile=profile
             )
-            self._send(session, conversation, Audience.CUSTOMER, for_customer)
+            self._send(session, conversation, Audience.CUSTOMER, customer_body)
 
-    def _send(self, by: Session | None, conversation: str, audience: Audience, body: bytes) -> None:
-        self._hub.broadcast_ephemeral(conversation, text_frame(body), audience, by=by)
+    def _send(
+        self, sender: Session | None, conversation: str, audience: Audience, body: bytes
+    ) -> None:
+        self._hub.broadcast_ephemeral(conversation, text_frame(body), audience, by=sender)
         if self._cluster.may_have_remote_recipients(conversation, audience):
             self._frame_number += 1
-            chat = ChatFrame(ChatKind.TYPING, audience, conversation, self._frame_number, body)
-            self._bus.publish_chat(chat)
+            frame = ChatFrame(ChatKind.TYPING, audience, conversation, self._frame_number, body)
+            self._bus.publish_chat(frame)
