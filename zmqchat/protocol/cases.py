@@ -20,9 +20,9 @@
     unsnooze                   open     as before, if not answered     unchanged
     a snooze ends              open     now                            unchanged
 
-A customer who is already waiting keeps the earlier time. Agent actions, internal notes and the
-customer's rating are recorded as case entries. Customers are only notified that they can rate a
-case once it is done.
+"Thanks" is a customer message that only says thanks. If a customer is already waiting, the earlier
+time remains. Agent actions, internal notes and the customer's rating are recorded as case entries.
+Customers are only notified that they can rate a case once it is done.
 
 The team is chosen when the conversation is created, and only ``give`` changes it. With automatic
 assignment, a customer who reopens a case joins the queue again, without an assignee.
@@ -57,7 +57,7 @@ class Act(enum.StrEnum):
     URGENT = "urgent"  # cleared when the case is marked as done
     NOT_URGENT = "not_urgent"
     SNOOZE = "snooze"  # not an entry kind; see `SnoozeReason`
-    UNSNOOZE = "unsnooze"  # likewise
+    UNSNOOZE = "unsnooze"  # not an entry kind either
 
 
 class Rating(enum.StrEnum):
@@ -77,7 +77,7 @@ class AssignmentReason(enum.StrEnum):
 
 
 class SnoozeReason(enum.StrEnum):
-    """`Entry.reason` for snoozing, which reuses entry kinds: old pages fail on unknown ones."""
+    """`Entry.reason` for snoozing. Existing entry kinds are reused, as old pages reject others."""
 
     SNOOZED = "snoozed"  # a note with the reminder
     UNSNOOZED = "unsnoozed"  # an empty note
@@ -87,7 +87,7 @@ class SnoozeReason(enum.StrEnum):
 class ClosingReason(enum.StrEnum):
     """Why a case was marked as done. Used as `Entry.reason`."""
 
-    THANKS = "thanks"  # an agent found that the message that reopened it needs no answer
+    THANKS = "thanks"  # an agent marked the customer's latest message as needing no answer
     INACTIVE = "inactive"  # the customer did not reply to the reminder
 
 
@@ -127,8 +127,8 @@ class Entry(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
     kind: str  # an `Act`, a `Rating`, or `NOTE`
     author: str  # the author's account name; "" for automatic changes
     agent: str  # the author's display name at that time
-    to: str | None  # the agent who got the case; for a rating, the assignee
+    to: str | None  # the newly assigned agent; for a rating, the assignee
     msg: str
     create_time: str
-    team: str | None = None  # the team that got the case; "" if the team was removed from it
+    team: str | None = None  # the newly assigned team; "" if the case's team was cleared
     reason: str | None = None  # an `AssignmentReason`, `ClosingReason` or `SnoozeReason`

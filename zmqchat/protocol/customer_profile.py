@@ -25,14 +25,14 @@ MAX_EMAIL_CHARS = 254
 
 _EXPECTED_EMAIL = f"an e-mail address of at most {MAX_EMAIL_CHARS} characters"
 _LOCAL_PART = re.compile(r"[\w.!#$%&'*+/=?^`{|}~-]{1,64}", re.ASCII)
-_LABEL = r"[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?"
-_DOMAIN = re.compile(rf"(?:{_LABEL}\.)+(?!\d+$){_LABEL}", re.IGNORECASE | re.ASCII)
+_DOMAIN_LABEL = r"[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?"
+_DOMAIN = re.compile(rf"(?:{_DOMAIN_LABEL}\.)+(?!\d+$){_DOMAIN_LABEL}", re.IGNORECASE | re.ASCII)
 _MAX_DOMAIN_CHARS = 253
 # Zero-width characters, which copied text often contains.
 _INVISIBLE = dict.fromkeys(
     (0xAD, 0x200B, 0x200E, 0x200F, *range(0x202A, 0x202F), 0x2060, *range(0x2066, 0x206A), 0xFEFF)
 )
-_PAGE = re.compile(r"https?://[^\s/?#@]+(/[^\s?#]*)?")
+_PAGE_URL = re.compile(r"https?://[^\s/?#@]+(/[^\s?#]*)?")
 
 ShortText = Annotated[str, Meta(max_length=64)]
 
@@ -106,8 +106,8 @@ def clean_email(text: str) -> str:
     >>> clean_email("\u200bzoe＠example。com. "), clean_email("info@xn--strae-oqa.de")
     ('zoe@example.com', 'info@straße.de')
     """
-    plain = unicodedata.normalize("NFKC", text.translate(_INVISIBLE)).replace("。", ".")
-    email = plain.strip().removesuffix(".")
+    normalized = unicodedata.normalize("NFKC", text.translate(_INVISIBLE)).replace("。", ".")
+    email = normalized.strip().removesuffix(".")
     encoded = smtp_address(email)
     if "@xn--" not in encoded and ".xn--" not in encoded:
         return email
@@ -147,7 +147,7 @@ def ascii_domain(domain: str) -> str:
 
 
 def check_visit(visit: Visit) -> Visit:
-    if visit.address and not _PAGE.fullmatch(visit.address):
+    if visit.address and not _PAGE_URL.fullmatch(visit.address):
         raise _bad_argument("address", "a page URL without its query string", visit.address)
     return visit
 

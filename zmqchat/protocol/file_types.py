@@ -109,43 +109,45 @@ _BINARY_BYTES = bytes({*range(0x20)} - {*b"\t\n\f\r\x1b"})
 _PDF_PADDING = b"\xef\xbb\xbf \t\r\n"  # some servers put these before the signature
 
 
-def detect_format(head: bytes) -> FileFormat:
+def detect_format(header: bytes) -> FileFormat:
     """Detect a file's format from its first `HEAD_BYTES` bytes (fewer if the file is shorter).
 
     >>> detect_format(b"%PDF-1.7")
     <FileFormat.PDF: 'a PDF'>
     """
     for signature, file_format in _SIGNATURES:
-        if head.startswith(signature):
+        if header.startswith(signature):
             return file_format
-    if head.startswith(b"RIFF") and head[8:12] == b"WEBP":
+    if header.startswith(b"RIFF") and header[8:12] == b"WEBP":
         return FileFormat.WEBP
-    if head[4:8] == b"ftyp":
-        return _detect_by_brand(head)
-    if head.lstrip(_PDF_PADDING).startswith(b"%PDF-"):
+    if header[4:8] == b"ftyp":
+        return _detect_by_brand(header)
+    if header.lstrip(_PDF_PADDING).startswith(b"%PDF-"):
         return FileFormat.PDF
-    return FileFormat.TEXT if _is_text(head) else FileFormat.OTHER
+    return FileFormat.TEXT if _is_text(header) else FileFormat.OTHER
 
 
-def _detect_by_brand(head: bytes) -> FileFormat:
+def _detect_by_brand(header: bytes) -> FileFormat:
     """Distinguish images from MP4 media by the four-byte brands in the ``ftyp`` box."""
-    brand_bytes = head[8 : int.from_bytes(head[:4], "big")]
-    brands = {brand_bytes[at : at + 4] for at in range(0, len(brand_bytes), 4)}
+    brand_bytes = header[8 : int.from_bytes(header[:4], "big")]
+    brands = {brand_bytes[offset : offset + 4] for offset in range(0, len(brand_bytes), 4)}
     if b"avif" in brands:
         return FileFormat.AVIF
     return FileFormat.HEIC if brands & _HEIC_BRANDS else FileFormat.MP4
 
 
-def _is_text(head: bytes) -> bool:
+def _is_text(header: bytes) -> bool:
     """Whether the data looks like text in any encoding."""
-    return head.startswith(_UTF_16_BOMS) or (head != b"" and not set(_BINARY_BYTES) & set(head))
+    return header.startswith(_UTF_16_BOMS) or (
+        header != b"" and not set(_BINARY_BYTES) & set(header)
+    )
 
 
-def check_file_type(declared: str, name: str, head: bytes, allowed: Collection[str]) -> FileType:
+def check_file_type(declared: str, name: str, header: bytes, allowed: Collection[str]) -> FileType:
     """Detect a file's type, using ``declared`` as a hint; raise `Refused` if it is not allowed."""
     mime = declared.partition(";")[0].strip().lower()
     mime = _MIME_ALIASES.get(mime, mime)
-    file_format = detect_format(head)
+    file_format = detect_format(header)
     supported = _find_type(mime, name, file_format, allowed)
     if supported is None:
         problem = f"it looks like {file_format.value}"

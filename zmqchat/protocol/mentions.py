@@ -10,13 +10,13 @@ import msgspec
 
 from zmqchat.protocol.search_text import fold_letters
 
-_AT = re.compile(r"[@＠](?P<word>[^\s@＠,.;:!?，。！？；：、]+)")
+_MENTION = re.compile(r"[@＠](?P<word>[^\s@＠,.;:!?，。！？；：、]+)")
 # Thai, Japanese and Chinese have no spaces between words, so any of their characters ends a name.
 _LETTER = r"[^\W_\u0e00-\u0e7f\u3040-\u30ff\u3400-\u9fff]"
 _CONTINUES_NAME = re.compile(rf"[-_]?{_LETTER}")
 _ENDS_MAILBOX = re.compile(rf"{_LETTER}|[_.+/-]")  # before the @ of an e-mail address or a URL
 _MAX_NAME_CHARS = 200
-MAX_MENTIONS = 50  # per note; limits the work
+MAX_MENTIONS = 50  # per note; limits the parsing time
 
 
 class UnresolvedMention(msgspec.Struct, frozen=True):
@@ -42,53 +42,53 @@ class Mentions(NamedTuple):
 
 
 class _Target(NamedTuple):
-    name: str  # folded
+    name: str  # normalized with `fold_letters`
     users: Collection[str]
     team: str = ""
 
 
 def has_mentions(note: str) -> bool:
-    return _AT.search(note) is not None
+    return _MENTION.search(note) is not None
 
 
 def parse_mentions(
     note: str, people: Mapping[str, str], teams: Iterable[tuple[str, Collection[str]]] = ()
 ) -> Mentions:
     """Resolve mentions, given display names by account, and each team's name and members."""
-    full = [_Target(fold_letters(name), users, name) for name, users in teams if users]
-    first = []
+    full_names = [_Target(fold_letters(name), users, name) for name, users in teams if users]
+    first_names = []
     for user, name in people.items():
-        full += [_Target(fold_letters(user), [user]), _Target(fold_letters(name), [user])]
-        first += [_Target(word, [user]) for word in fold_letters(name).split()[:1]]
+        full_names += [_Target(fold_letters(user), [user]), _Target(fold_letters(name), [user])]
+        first_names += [_Target(word, [user]) for word in fold_letters(name).split()[:1]]
     result = Mentions({}, [])
-    for word, text in _candidates(note)[:MAX_MENTIONS]:
-        exact = _longest_matches(text, full)
-        found = exact or _longest_matches(text, first)
-        if exact or len(found) == 1:
-            for _, users, team in found:
-                named = {user for user in users if result.recipients.get(user) == ""}
-                result.recipients.update(dict.fromkeys(set(users) - named, team))
+    for word, text in _find_candidates(note)[:MAX_MENTIONS]:
+        exact = _longest_matches(text, full_names)
+        matches = exact or _longest_matches(text, first_names)
+        if exact or len(matches) == 1:
+            for _, users, team in matches:
+                named_directly = {user for user in users if result.recipients.get(user) == ""}
+                result.recipients.update(dict.fromkeys(set(users) - named_directly, team))
         else:
-            names = tuple(people[user] for target in found for user in target.users)
+            names = tuple(people[user] for target in matches for user in target.users)
             result.unresolved.append(UnresolvedMention(word, names))
     return result._replace(unresolved=list(dict.fromkeys(result.unresolved)))
 
 
-def _candidates(note: str) -> list[tuple[str, str]]:
+def _find_candidates(note: str) -> list[tuple[str, str]]:
     """Return the word and the text after each @ that starts a mention."""
     return [
         (match["word"], note[match.start("word") :][:_MAX_NAME_CHARS])
-        for match in _AT.finditer(note)
+        for match in _MENTION.finditer(note)
         if match.start() == 0 or not _ENDS_MAILBOX.match(note, match.start() - 1)
     ]
 
 
 def _longest_matches(text: str, targets: Iterable[_Target]) -> list[_Target]:
     folded = fold_letters(text)
-    found = [
+    matches = [
         target
         for target in targets
         if folded.startswith(target.name) and not _CONTINUES_NAME.match(folded, len(target.name))
     ]
-    longest = max([1, *(len(target.name) for target in found)])
-    return [target for target in found if len(target.name) == longest]
+    longest = max([1, *(len(target.name) for target in matches)])
+    return [target for target in matches if len(target.name) == longest]

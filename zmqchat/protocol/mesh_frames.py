@@ -13,8 +13,8 @@ MAX_NODE = 1023  # a message id has ten bits for the node's row number; 0 is not
 MAX_ENTRIES = 4096  # session log entries per frame; senders use far fewer
 MAX_CHUNKS = 4096  # maximum chunks per snapshot
 MAX_LOGIN_CHARS = 128  # maximum length of a login name (node name, incarnation and number)
-MAX_RELAYS = 16  # relayed beats in one beat
-MAX_INTERVAL_MS = 60_000  # maximum beat interval; without a cap, a node could evade suspicion
+MAX_RELAYS = 16  # other nodes' heartbeats that one heartbeat may relay
+MAX_INTERVAL_MS = 60_000  # caps the heartbeat interval, so that a dead node is always detected
 
 
 class ChatKind(enum.IntEnum):
@@ -69,8 +69,8 @@ class State(enum.IntEnum):
     JOINING = 3  # not accepting sessions yet
 
 
-# The newest beat of another node known to the sender: node, incarnation, number, and its age in
-# milliseconds. A plain tuple for speed, since each beat contains eight of them.
+# Another node's latest heartbeat, as known to the sender: node, incarnation, heartbeat number, and
+# age in milliseconds. A plain tuple for speed, since each heartbeat contains eight of them.
 Relay = tuple[Node, Count, Count, Count]
 
 
@@ -82,7 +82,7 @@ class Beat(msgspec.Struct, frozen=True, array_like=True):
     version: Count  # version of the origin's session log
     sessions: Count  # number of sessions open on the origin
     state: State
-    chat_oseq: Count  # the newest chat frame the origin published
+    chat_oseq: Count  # the ``oseq`` of the latest chat frame that the origin published
     hash: Count = 0  # hash of the session log at that version
     relays: Annotated[list[Relay], msgspec.Meta(max_length=MAX_RELAYS)] = []
 
@@ -109,7 +109,7 @@ class Delta(msgspec.Struct, frozen=True, array_like=True):
 
 
 class SyncRequest(msgspec.Struct, frozen=True, array_like=True):
-    """A request for missing or different entries of this node's session log."""
+    """A request for the session log entries that the sender lacks or has in a different state."""
 
     incarnation: Count  # incarnation of the requested log
     have_version: Count
@@ -145,7 +145,7 @@ class Suspicion(msgspec.Struct, frozen=True, array_like=True):
 
     node: Node
     incarnation: Count
-    number: Count  # number of the newest beat the sender knows
+    number: Count  # the suspected node's latest heartbeat number, as known to the sender
 
 
 class Takeover(msgspec.Struct, frozen=True, array_like=True):
@@ -153,9 +153,8 @@ class Takeover(msgspec.Struct, frozen=True, array_like=True):
 
     user: Name
     login_epoch: Count  # assigned by the database; sessions with a lower one are closed
-    session: Annotated[
-        str, msgspec.Meta(max_length=MAX_LOGIN_CHARS)
-    ]  # the login name, which a page reuses when it reconnects
+    # The login name, which a page reuses when it reconnects.
+    session: Annotated[str, msgspec.Meta(max_length=MAX_LOGIN_CHARS)]
 
 
 class AccountChanged(msgspec.Struct, frozen=True, array_like=True):
@@ -165,7 +164,8 @@ class AccountChanged(msgspec.Struct, frozen=True, array_like=True):
 class Announced(msgspec.Struct, frozen=True, array_like=True):
     """An announcement, a setting, a notification or a message has changed in the database.
 
-    They share this frame, since the previous release would count a new type as an error.
+    All of these share one frame type, since the previous release would count a new type as an
+    error.
     """
 
 

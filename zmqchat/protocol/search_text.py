@@ -21,7 +21,7 @@ _IGNORED = re.compile(
     "]+"
 )
 _ZEROS = "٠۰߀०০੦૦୦௦౦೦൦෦๐໐༠၀០᠐"  # each script's zero, which is followed by its digits 1 to 9
-_LETTERS = str.maketrans(
+_REPLACEMENTS = str.maketrans(
     {"ß": "ss", "ς": "σ", "ı": "i", "æ": "ae", "œ": "oe", "ø": "o", "ł": "l", "đ": "d", "ð": "d"}
     | {"þ": "th", "ħ": "h", "ی": "ي", "ى": "ي", "ک": "ك", "ة": "ه"}
     | {chr(ord(zero) + digit): str(digit) for zero in _ZEROS for digit in range(10)}
@@ -53,7 +53,7 @@ def fold_letters(text: str) -> str:
 
 def _fold_chunk(chunk: str) -> str:
     plain = _IGNORED.sub("", unicodedata.normalize("NFKD", chunk)).lower()
-    return unicodedata.normalize("NFC", plain.translate(_LETTERS))
+    return unicodedata.normalize("NFC", plain.translate(_REPLACEMENTS))
 
 
 def _join_phone_digits(number: re.Match[str]) -> str:

@@ -1,4 +1,4 @@
-"""Tokens that identify users, and proofs that a page continues its login.
+"""Tokens that identify users, and proofs that a reconnect belongs to an existing login.
 
 Tokens are JSON Web Tokens with HS256. Each purpose has its own key, derived from the cluster's
 secret and name, so a token for another purpose or cluster has a wrong signature. Callers pass the
@@ -33,7 +33,7 @@ _DIGEST_BYTES = hashlib.sha256().digest_size
 
 
 class Proofs:
-    """Creates and verifies proofs that a page continues its login."""
+    """Creates and verifies proofs that a reconnecting page belongs to an existing login."""
 
     def __init__(self, secret: bytes) -> None:
         self._key = hmac.digest(secret, _PURPOSE, "sha256")
@@ -65,8 +65,8 @@ def find_proof(subprotocols: str) -> str | None:
     return None
 
 
-TICKET_LIFETIME_S = 30  # lifetime of a ticket
-COMMAND_LIFETIME_S = 60  # lifetime of a command token
+TICKET_LIFETIME_S = 30
+COMMAND_LIFETIME_S = 60
 COMMAND_SCHEME = "Command"  # Authorization scheme for command tokens
 
 ALGORITHM = "HS256"
@@ -120,8 +120,8 @@ class Ticket(msgspec.Struct, frozen=True):
     name: str
     exp: int
     jti: str  # used once
-    node: int  # the number of the node that accepts it …
-    inc: int  # … and its incarnation
+    node: int  # the number of the only node that accepts the ticket
+    inc: int  # that node's incarnation
     pv: int = 0
     sign_in: str = ""
 
@@ -248,7 +248,7 @@ def _read_site_token(text: str, key: bytes) -> SiteClaims:
             _check_length(text, MAX_SITE_TOKEN_CHARS),
             key,
             algorithms=[ALGORITHM],
-            # The signature is checked. Times are compared with the database's clock.
+            # PyJWT checks only the signature; `_check_times` uses the database's clock.
             options={
                 "verify_exp": False,
                 "verify_iat": False,

@@ -1,4 +1,4 @@
-"""Web push on the wire: subscriptions, encryption (RFC 8291) and sender identity (RFC 8292)."""
+"""The web push protocol: subscriptions, encryption (RFC 8291) and sender identity (RFC 8292)."""
 
 from __future__ import annotations
 

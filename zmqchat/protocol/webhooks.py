@@ -58,9 +58,9 @@ encode_event = msgspec.json.Encoder().encode
 
 
 def signature_headers(secret: bytes, event_id: str, now_s: int, body: bytes) -> dict[str, str]:
-    signed = hmac.digest(secret, f"{event_id}.{now_s}.".encode() + body, "sha256")
+    signature = hmac.digest(secret, f"{event_id}.{now_s}.".encode() + body, "sha256")
     return {
         "Webhook-Id": event_id,
         "Webhook-Timestamp": str(now_s),
-        "Webhook-Signature": f"v1,{base64.b64encode(signed).decode()}",
+        "Webhook-Signature": f"v1,{base64.b64encode(signature).decode()}",
     }
