@@ -34,14 +34,14 @@ def test_changed_file_is_served_without_a_restart(tmp_path: Path) -> None:
 
 def test_version_covers_everything_served() -> None:
     """That includes pictures and the bundler, since browsers cache until the version changes."""
-    names = {path.name for path in zmqchat.web.static._files()}
+    names = {path.name for path in zmqchat.web.static._list_versioned_files()}
     assert names >= {"icon.svg", "desk.js", "base.css", "bundle.py"}
 
 
 def test_version_depends_on_file_contents(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """It changes with any file, and reverts when the contents do."""
     path = tmp_path / "one.js"
-    monkeypatch.setattr(zmqchat.web.static, "_files", lambda: (path,))
+    monkeypatch.setattr(zmqchat.web.static, "_list_versioned_files", lambda: (path,))
     monkeypatch.setattr(zmqchat.web.static, "monotonic", itertools.count().__next__)
     seen = []
     for text in ("let one = 1;", "let two = 2;", "let one = 1;"):

@@ -31,13 +31,14 @@ from zmqchat.web.static import (
     PageScriptHandler,
 )
 
-# Matches only valid asset names, which rules out paths with null bytes and the like.
+# Matches only valid asset names, which excludes paths with null bytes or other special characters.
 _PAGES = r"/pages/(?:v[0-9a-f]{12}/)?"
 PAGE_FILE = _PAGES + r"((?:[a-z0-9]+/)?[a-z0-9-]+\.(?:js|css|svg|png))"
 
 CATALOGUE = _PAGES + rf"i18n/(?:({'|'.join(PAGE_CATALOGUES)})-)?([a-z0-9-]+)\.js"
 PAGE_SCRIPT = _PAGES + r"(page|lazy)-([a-z-]+\.js)"
-# These keep their URLs across versions, and a worker can only control pages below its folder.
+# These keep their URLs across versions, and are served from the root, because a service worker only
+# controls pages below its own path.
 APP_FILE = r"/(notification-worker\.js|desk\.webmanifest)"
 
 _DESK = "/desk(?:/c/[^/]+)?"

@@ -20,7 +20,7 @@ class ReadNotifications(msgspec.Struct):
 
 
 class NotificationsHandler(ApiHandler):
-    """The list under the bell."""
+    """The notification list that the desk's bell icon opens."""
 
     @operation(
         "/api/notifications",

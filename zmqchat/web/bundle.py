@@ -97,8 +97,8 @@ def catalogue_script(language: str, catalogue: str) -> bytes:
 
 def bundle(entry: str, read: Callable[[str], str]) -> PageScripts:
     """Bundle a module and all its imports; ``read`` returns a minified module."""
-    main = _collect(entry, read, with_lazy=False)
-    lazy = [name for name in _collect(entry, read, with_lazy=True) if name not in main]
+    main = _collect_modules(entry, read, with_lazy=False)
+    lazy = [name for name in _collect_modules(entry, read, with_lazy=True) if name not in main]
 
     def define(names: list[str]) -> str:
         return ",\n".join(
@@ -111,7 +111,7 @@ def bundle(entry: str, read: Callable[[str], str]) -> PageScripts:
     )
 
 
-def _collect(entry: str, read: Callable[[str], str], *, with_lazy: bool) -> list[str]:
+def _collect_modules(entry: str, read: Callable[[str], str], *, with_lazy: bool) -> list[str]:
     """Return the names of a module and of its direct and indirect imports."""
     names: list[str] = []
 

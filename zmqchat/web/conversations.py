@@ -48,11 +48,11 @@ class OnlineHandler(ApiHandler):
         after = self.get_query_argument("after", "")
         limit = self.limit(LIST_DEFAULT, LIST_MAX)
         online, version = await self.services.chat.presence.online_for(self.caller)
-        found = heapq.nsmallest(limit + 1, (name for name in online if name > after))
-        names = found[:limit]
+        candidates = heapq.nsmallest(limit + 1, (name for name in online if name > after))
+        names = candidates[:limit]
         extra = {
             "unknown": [name for name in names if online[name] is OnlineStatus.UNKNOWN],
-            "hasMore": len(found) > limit,
+            "hasMore": len(candidates) > limit,
             "online": len(online),
             "listVersion": version,
         }
@@ -88,7 +88,7 @@ class ConversationsHandler(ApiHandler):
         version = self.services.chat.presence.version_for(self.caller)
         list_name, store = self.get_query_argument("list", "all"), self.services.store
         if list_name == "waiting":
-            found = await store.read(
+            results = await store.read(
                 conversations.list_waiting,
                 before=before,
                 limit=limit + 1,
@@ -97,7 +97,7 @@ class ConversationsHandler(ApiHandler):
             )
         elif list_name in ("all", "mine", "snoozed"):
             assignee = self.caller.user if list_name == "mine" else None
-            found = await store.read(
+            results = await store.read(
                 conversations.list_heads,
                 before=before,
                 limit=limit + 1,
@@ -111,7 +111,7 @@ class ConversationsHandler(ApiHandler):
             raise Refused(
                 ErrorCode.BAD_ARGUMENT, f"list: expected all, waiting, mine or snoozed: {excerpt!r}"
             )
-        rows, has_more = first_page(found, limit)
+        rows, has_more = first_page(results, limit)
         names = await self.services.store.read(
             accounts.display_names, [row.conversation for row in rows]
         )
@@ -179,22 +179,26 @@ class SearchHandler(ApiHandler):
         limit = self.limit(SEARCH_DEFAULT, SEARCH_MAX)
         before = self.get_query_argument("before", None) or None
         # Tornado removes control characters, which the search treats as spaces.
-        q = self.get_query_argument("q", "")
-        found = await self.services.store.search(q, before, limit, self.viewer)
-        await self.log_read(ReadKind.SEARCHED, detail=q)
+        query = self.get_query_argument("q", "")
+        results = await self.services.store.search(query, before, limit, self.viewer)
+        await self.log_read(ReadKind.SEARCHED, detail=query)
         store = self.services.store
-        customers = [] if before else await store.read(customer_search.find, q, self.viewer)
-        notes, more = ([], False) if before else await store.search_notes(q, limit, self.viewer)
-        names = {hit.conversation for hit in found.hits} | {customer.user for customer in customers}
+        customers = [] if before else await store.read(customer_search.find, query, self.viewer)
+        notes, has_more_notes = (
+            ([], False) if before else await store.search_notes(query, limit, self.viewer)
+        )
+        names = {hit.conversation for hit in results.hits} | {
+            customer.user for customer in customers
+        }
         names |= {note.conversation for note in notes}
         display_names = await store.read(accounts.display_names, names)
         await self.respond_large(
-            found.hits,
+            results.hits,
             displayNames=display_names,
-            hasMore=found.next is not None,
-            next=found.next,
-            complete=found.complete,
+            hasMore=results.next is not None,
+            next=results.next,
+            complete=results.complete,
             customers=customers,
             notes=notes,
-            hasMoreNotes=more,
+            hasMoreNotes=has_more_notes,
         )

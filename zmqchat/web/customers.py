@@ -87,8 +87,8 @@ class CustomerHandler(ApiHandler):
         changes, ignored = self._validate(name, self.body(ProfileUpdate))
         services = self.services
         services.limiter.requests.check_renewal(name)
-        profile, is_new = await services.store.write(customer_profile.update, name, changes)
-        if is_new:
+        profile, has_changed = await services.store.write(customer_profile.update, name, changes)
+        if has_changed:
             account = await services.store.read(accounts.find, name)
             services.chat.typing.notify_customer_changed(
                 name, account.display_name if account else name

@@ -56,7 +56,7 @@ class OwnAlertsChange(msgspec.Struct, rename="camel"):
     email: bool | UnsetType = UNSET
 
 
-def _describe(device: Device, sign_in: str) -> OwnDevice:
+def _to_own_device(device: Device, sign_in: str) -> OwnDevice:
     return OwnDevice(
         device.id,
         device.label,
@@ -93,7 +93,7 @@ class CurrentDeviceHandler(AuthHandler):
         device = await self.use_device(self.caller, update)
         if language and language != (await store.read(alert_preferences.get, user)).language:
             await store.write(alert_preferences.update, user, language=language)
-        self.respond(_describe(device, self.caller.sign_in))
+        self.respond(_to_own_device(device, self.caller.sign_in))
 
 
 class DevicesHandler(AuthHandler):
@@ -108,8 +108,10 @@ class DevicesHandler(AuthHandler):
     )
     async def get(self) -> None:
         now_ms = self.services.clock.now_ms()
-        found = await self.services.store.read(devices.list_for_user, self.caller.user, now_ms)
-        self.respond([_describe(device, self.caller.sign_in) for device in found])
+        own_devices = await self.services.store.read(
+            devices.list_for_user, self.caller.user, now_ms
+        )
+        self.respond([_to_own_device(device, self.caller.sign_in) for device in own_devices])
 
 
 class RemoveDeviceHandler(AuthHandler):

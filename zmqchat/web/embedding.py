@@ -37,23 +37,25 @@ def www_alias(origin: str) -> str:
 
 
 class SiteOrigins:
-    """The origins that may embed each site's chat, and when they last did."""
+    """The origins that may embed each site's chat, and when each last loaded it."""
 
     def __init__(self, services: Services) -> None:
         self._services = services
-        self._listed: dict[str, dict[str, str]] = {}  # site -> allowed origin -> listed origin
+        self._origins_by_site: dict[str, dict[str, str]] = {}  # allowed -> configured origin
         self._next_write: dict[tuple[str, str], float] = {}
         services.settings.on_change(self._reload)
         self._reload()
 
     def allowed(self, site: str) -> list[str] | None:
         """Return the origins that may embed a site's chat, None if there is no such site."""
-        origins = self._listed.get(site) or self._services.access.frame_ancestors.for_site(site)
+        origins = self._origins_by_site.get(site) or self._services.access.frame_ancestors.for_site(
+            site
+        )
         return None if origins is None else list(origins)
 
     def record_sighting(self, site: str, host: str) -> None:
-        """Store a sighting in the background: for listed origins only, and once per minute."""
-        listed = self._listed.get(site, {})
+        """Store a sighting in the background: for configured origins only, once per minute."""
+        listed = self._origins_by_site.get(site, {})
         origin = listed.get(host)
         now = time.monotonic()
         if origin is None or now < self._next_write.get((site, origin), now):
@@ -67,11 +69,11 @@ class SiteOrigins:
 
     def _reload(self) -> None:
         """Origins entered in the browser also allow their www alias; those in nodes.yaml do not."""
-        self._listed.clear()
+        self._origins_by_site.clear()
         self._next_write.clear()
         auth = self._services.config.auth
         for site in auth.sites if auth.mode == "accounts" else ():
-            listed = self._listed[site.name] = {origin: origin for origin in site.origins}
+            listed = self._origins_by_site[site.name] = {origin: origin for origin in site.origins}
             if not self._services.settings.is_locked("site", site.name, "origins"):
                 for origin in site.origins:
                     listed.setdefault(www_alias(origin), origin)
@@ -132,8 +134,8 @@ class WidgetLookHandler(_SiteScriptHandler):
 class SitePageHandler(PageHandler):
     """``/chat?site=NAME``: the customer's page, embedded in a site.
 
-    The widget sends the origin of its page as ``host``, so that an error page can explain a missing
-    permission: a browser would only leave the frame empty.
+    The widget sends the origin of its page as ``host``, so that an origin that is not allowed gets
+    an error page. Otherwise the browser would block the frame and show nothing.
     """
 
     async def get(self) -> None:

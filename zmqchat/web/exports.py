@@ -38,7 +38,10 @@ class AttachmentHandler(ApiHandler):
         self.set_header("Content-Security-Policy", DOWNLOAD_CSP)
 
     async def send(self, data: bytes) -> None:
-        """Wait for the client. Flushing also keeps HTML out of the cache of compressed pages."""
+        """Write a chunk and wait until it is sent.
+
+        Flushing also prevents HTML exports from being stored in the cache of compressed pages.
+        """
         restart_answer_timeout(self)
         self.write(data)
         await self.flush()
@@ -62,8 +65,8 @@ class TranscriptHandler(AttachmentHandler):
     async def get(self, user: str) -> None:
         """See [the parameters and formats](export.md#one-conversation)."""
         conversation, services = await self.checked_conversation(user), self.services
-        extension, zone = self._choice("format", _MEDIA_TYPES), self._zone()
-        internal = self._choice("internal", ("false", "true")) == "true"
+        extension, zone = self._choice_argument("format", _MEDIA_TYPES), self._zone_argument()
+        internal = self._choice_argument("internal", ("false", "true")) == "true"
         transcript = await services.store.read(
             transcripts.read, conversation, services.clock.now_ms(), internal=internal
         )
@@ -90,7 +93,7 @@ class TranscriptHandler(AttachmentHandler):
         contents = await store.read(transcripts.read_files, transcript, MAX_EMBEDDED_BYTES)
         return await asyncio.to_thread(document.to_html, contents)
 
-    def _choice(self, name: str, choices: Collection[str]) -> str:
+    def _choice_argument(self, name: str, choices: Collection[str]) -> str:
         """Return a query argument; the first choice is the default."""
         value = self.get_query_argument(name, next(iter(choices)))
         if value not in choices:
@@ -98,7 +101,7 @@ class TranscriptHandler(AttachmentHandler):
             raise Refused(ErrorCode.BAD_ARGUMENT, text)
         return value
 
-    def _zone(self) -> ZoneInfo:
+    def _zone_argument(self) -> ZoneInfo:
         name = self.get_query_argument("zone", "UTC")
         if not is_zone(name):
             text = f"zone: expected a time zone such as Europe/Zurich, got {name[:64]!r}"

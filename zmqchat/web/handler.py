@@ -102,12 +102,12 @@ class ReadHandler(MethodHandler):
         return self.get(*args, **kwargs)
 
 
-def _allowed_methods(kind: type[RequestHandler]) -> list[str]:
-    def has(method: str) -> bool:
+def _allowed_methods(handler_class: type[RequestHandler]) -> list[str]:
+    def implements(method: str) -> bool:
         name = method.lower()
-        return getattr(kind, name) is not getattr(RequestHandler, name)
+        return getattr(handler_class, name) is not getattr(RequestHandler, name)
 
-    methods = [method for method in RequestHandler.SUPPORTED_METHODS if has(method)]
+    methods = [method for method in RequestHandler.SUPPORTED_METHODS if implements(method)]
     return [method for method in methods if method != "HEAD" or "GET" in methods]
 
 
@@ -115,7 +115,7 @@ class ApiHandler(ReadHandler):
     """Base class of REST handlers: responses and errors are JSON."""
 
     is_monitoring = False  # if true, operators are not rate-limited
-    defers_account_check = False  # a customer's account is checked when the WebSocket opens
+    defers_account_check = False  # if true, check customers only when the WebSocket opens
     auditors_may_post = False  # only for changes to the caller's own account
 
     def initialize(self, services: Services, rights: Mapping[str, Right] | None = None) -> None:
@@ -275,15 +275,15 @@ class ApiHandler(ReadHandler):
         self.finish(text)
 
     def flush(self, include_footers: bool = False) -> Future[None]:
-        """Close the connection if an address has too many unread responses."""
-        sent = super().flush(include_footers)
-        if not sent.done():
+        """Flush; close the connection if the client's IP address has too many unread responses."""
+        flushed = super().flush(include_footers)
+        if not flushed.done():
             slot = self.services.limiter.sockets.take_slow_request_slot(self.request)
             if slot is None:
                 asyncio.get_running_loop().call_soon(close_connection, self)
             else:
-                sent.add_done_callback(lambda _: slot.release())
-        return sent
+                flushed.add_done_callback(lambda _: slot.release())
+        return flushed
 
     def refuse(self, code: ErrorCode, text: str, data: object = None) -> None:
         self.set_status(code.status)
@@ -332,8 +332,8 @@ class ApiHandler(ReadHandler):
         text = self.get_query_argument(name, None)
         if text is None or text == "":
             return None
-        digits = text.isascii() and text.isdigit() and len(text) <= MAX_DIGITS
-        if not digits or not low <= int(text) <= high:
+        is_numeric = text.isascii() and text.isdigit() and len(text) <= MAX_DIGITS
+        if not is_numeric or not low <= int(text) <= high:
             excerpt = text[:MAX_DIGITS]
             raise Refused(
                 ErrorCode.BAD_ARGUMENT,

@@ -33,13 +33,13 @@ class PageHandler(LimitedHandler):
     def initialize(self, services: Services, page: str, *, framed: bool = False) -> None:
         self.services = services
         self._page = page
-        self._framed = framed
+        self._is_embeddable = framed
 
     def set_default_headers(self) -> None:
         set_security_headers(self)
 
     async def get(self) -> None:
-        if self._framed:
+        if self._is_embeddable:
             sites = self.services.access.frame_ancestors.for_all_sites()
             await render_page(self, self._page, frame_ancestors=["'self'", *sites])
         else:  # protects agents from clickjacking
@@ -100,18 +100,18 @@ async def render_page(
     frame_ancestors: Sequence[str],
     hosts: Sequence[str] = (),
 ) -> None:
-    """Render a page; ``hosts`` are the origins that it may exchange messages with.
+    """Render a page; ``hosts`` are the origins that may embed it and use postMessage with it.
 
     The page may also load images from these origins.
     """
     services = handler.services
     site = handler.get_query_argument("site", NO_SITE)
-    look = site_themes(services.config).get(site, {})
+    theme = site_themes(services.config).get(site, {})
     asset_origin = await _asset_origin(handler)
     policy = build_page_csp(
         connect_to=" ".join(services.access.origins.connect_sources()),
         frame_ancestors=" ".join(frame_ancestors),
-        images=[*hosts, *_logo_sources(page, look.get("logo", ""))],
+        images=[*hosts, *_logo_sources(page, theme.get("logo", ""))],
         asset_origin=asset_origin,
     )
     handler.set_header("Content-Security-Policy", policy)
@@ -128,10 +128,10 @@ async def render_page(
         file_bytes=services.limiter.limits.file_bytes,
         file_types=" ".join(sorted(services.config.files.types)),
         hosts=" ".join(hosts),
-        look=json.dumps(look),
-        site_settings=_site_settings(services.config.find_site(site)),
-        agents=_featured_agents(services),
-        routing=_routing(services.config, site),
+        look=json.dumps(theme),
+        site_settings=_site_settings_json(services.config.find_site(site)),
+        agents=_featured_agents_json(services),
+        routing=_routing_json(services.config, site),
         sites=[site.name for site in services.config.auth.sites],
         looks=site_themes(services.config),
         sso="yes" if services.config.sso.active_issuer else "no",
@@ -151,7 +151,7 @@ def _logo_sources(page: str, logo: str) -> list[str]:
     return [origin_from_url(logo)] if "://" in logo else []
 
 
-def _site_settings(site: Site | None) -> str:
+def _site_settings_json(site: Site | None) -> str:
     """Return the JSON for ``customer/site-settings.js``."""
     if site is None:
         return "{}"
@@ -165,7 +165,7 @@ def _site_settings(site: Site | None) -> str:
     ).decode()
 
 
-def _featured_agents(services: Services) -> str:
+def _featured_agents_json(services: Services) -> str:
     """Return the JSON for ``customer/intro.js``; agents with a picture come first."""
     if not services.config.support.show_agents:
         return "null"
@@ -174,17 +174,17 @@ def _featured_agents(services: Services) -> str:
     return msgspec.json.encode(featured[:_MAX_FEATURED_AGENTS]).decode()
 
 
-def _routing(config: Config, site: str) -> str:
+def _routing_json(config: Config, site: str) -> str:
     """Return the JSON for ``customer/routing.js``; it names only the teams offered on the site."""
     if not config.teams:
         return "null"
-    topics = [
+    offered_teams = [
         {"id": team.id, "name": team.name, "label": team.label}
         for team in config.teams
         if config.routing.ask_customer and team.offered and (not team.sites or site in team.sites)
     ]
     uses_pages = any(team.pages for team in config.teams)
-    return msgspec.json.encode({"topics": topics, "usesPages": uses_pages}).decode()
+    return msgspec.json.encode({"topics": offered_teams, "usesPages": uses_pages}).decode()
 
 
 async def _asset_origin(handler: PageHandler | NotFoundHandler) -> str:

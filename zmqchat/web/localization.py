@@ -34,7 +34,7 @@ class PageLanguage(NamedTuple):
 class Localizer(NamedTuple):
     """The language tags of a request, in order of precedence."""
 
-    requested: Sequence[str]  # by the person, the widget tag, the host page and the site
+    requested: Sequence[str]  # explicit choices: user, widget tag, host page, site settings
     browser: Sequence[str]
     fallback: str
     custom: CustomPhrases
@@ -52,11 +52,11 @@ class Localizer(NamedTuple):
     def page(self, catalogues: Sequence[str]) -> PageLanguage:
         """Choose the language to preload. A different one saved in the browser is loaded later."""
         names = ["common", *catalogues]
-        offered, tag = languages(names[-1]), self._choose(names[-1])
+        offered, tag = languages(names[-1]), self._choose_language(names[-1])
         settings = {
             "offered": {
-                code: (one.name, one.locale, one.direction, *one.aliases)
-                for code, one in offered.items()
+                code: (info.name, info.locale, info.direction, *info.aliases)
+                for code, info in offered.items()
             },
             "requested": self.requested,
             "fallback": choose_language([self.fallback], names[-1]),
@@ -68,13 +68,13 @@ class Localizer(NamedTuple):
 
     def launcher_texts(self) -> str:
         """Return the JSON for ``widget/view.js``."""
-        tag = self._choose("common")
+        tag = self._choose_language("common")
         language, phrases = languages()[tag], self._phrases(tag, "widget")
         texts = {key.removeprefix("widget."): text for key, text in phrases.items()}
         texts |= {"lang": language.locale, "dir": language.direction}
         return msgspec.json.encode(texts).decode()
 
-    def _choose(self, catalogue: str) -> str:
+    def _choose_language(self, catalogue: str) -> str:
         return choose_language([*self.requested, *self.browser, self.fallback], catalogue)
 
     def _phrases(self, tag: str, catalogue: str) -> dict[str, Phrase]:

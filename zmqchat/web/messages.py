@@ -37,7 +37,7 @@ class NewMessage(msgspec.Struct, rename="camel"):
     file: str | None = None
     route: Route | None = None  # selects the team if this message creates the conversation
     reply_to: Seq | None = None
-    deliver_at: Number | None = None  # database time
+    deliver_at: Number | None = None  # milliseconds since 1970, by the database's clock
     delay_ms: Number | None = None
     hold_ms: Number | None = None
 
@@ -100,11 +100,11 @@ class MessagesHandler(SenderHandler):
                 raise Refused(ErrorCode.BAD_EVENT, "agents must set `receiver`")
             receiver = identity.desk
         sender = identity.user if sender is None else sender
-        send = Send(
+        event = Send(
             body.msg, sender, receiver, body.client_id, body.file, body.route, body.reply_to
         )
         return await self.services.chat.scheduled.send(
-            validate_send(send, self.services.limiter.limits.message_bytes),
+            validate_send(event, self.services.limiter.limits.message_bytes),
             identity,
             self._due_at(body),
             is_held=body.hold_ms is not None,
@@ -141,10 +141,10 @@ class ScheduledMessagesHandler(SenderHandler):
         """The list is sorted by `clientId`, and starts `after` the given one."""
         identity = self.sender_identity(self.get_query_argument("sender", None))
         after = self.get_query_argument("after", "")
-        found = await self.services.store.read(
+        candidates = await self.services.store.read(
             scheduled.list_by_author, identity.user, after, PAGE_ROWS + 1
         )
-        rows, has_more = first_page(found, PAGE_ROWS)
+        rows, has_more = first_page(candidates, PAGE_ROWS)
         await self.respond_large(rows, hasMore=has_more)
 
 

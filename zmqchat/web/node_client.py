@@ -27,7 +27,7 @@ class NodeResponse(NamedTuple):
     node: NodeRecord
     data: Any = None
     problem: str = ""  # "" on success
-    silent: bool = False  # no response
+    silent: bool = False  # True if the node did not respond
     bad_certificate: bool = False  # the node's certificate is untrusted, so no request was sent
 
 
@@ -67,7 +67,7 @@ async def request_all(
         connector=connector, headers={"Authorization": authorization}
     ) as session:
 
-        async def ask(node: NodeRecord) -> NodeResponse:
+        async def request_one(node: NodeRecord) -> NodeResponse:
             try:
                 async with asyncio.timeout(within_s):
                     url = node.url.rstrip("/") + path
@@ -83,7 +83,7 @@ async def request_all(
             except (aiohttp.ClientError, OSError) as error:
                 return NodeResponse(node, problem=_describe_error(error), silent=True)
 
-        return await asyncio.gather(*map(ask, nodes))
+        return await asyncio.gather(*map(request_one, nodes))
 
 
 def _parse_response(node: NodeRecord, status: int, text: bytes) -> NodeResponse:
@@ -108,8 +108,8 @@ def _describe_error(error: Exception) -> str:
     if isinstance(error, aiohttp.ClientConnectorSSLError):
         return f"TLS connection failed: {_tls_reason(error.os_error)}"
     if isinstance(error, aiohttp.ClientConnectorError):
-        number = error.os_error.errno
-        return f"cannot be reached: {os.strerror(number) if number else error.os_error}"
+        error_number = error.os_error.errno
+        return f"cannot be reached: {os.strerror(error_number) if error_number else error.os_error}"
     return f"request failed: {error or type(error).__name__}"
 
 

@@ -2,7 +2,8 @@
 
 A load balancer may route a page request to one node, and the requests for its scripts and styles to
 a node running a different version. That node fetches the files from a peer with the requested
-version. Each peer's version is read once per incarnation, from its icon URL.
+version. Each peer's version is read once per peer restart, from the versioned URL that its
+``/favicon.ico`` redirects to.
 """
 
 from __future__ import annotations
@@ -89,13 +90,15 @@ class OtherVersions:
         }
         async with self._lock:
             now = time.monotonic()
-            new = [
+            unknown = [
                 incarnation
                 for incarnation in live
                 if incarnation not in self._versions and now >= self._retry_at.get(incarnation, 0)
             ]
-            versions = await asyncio.gather(*(_fetch_version(live[key], self._tls) for key in new))
-            for key, version in zip(new, versions, strict=True):
+            versions = await asyncio.gather(
+                *(_fetch_version(live[key], self._tls) for key in unknown)
+            )
+            for key, version in zip(unknown, versions, strict=True):
                 if version is None:
                     self._retry_at[key] = now + RETRY_AFTER_S
                 else:

@@ -46,24 +46,25 @@ class ClockJumpDetector:
 
     def __init__(self) -> None:
         self._offset_s = time.time() - time.monotonic()
-        self._jumped_s = 0.0
-        self._jumped_at = 0.0
+        self._last_jump_s = 0.0
+        self._last_jump_at = 0.0
 
     def check(self, wall_s: float, now: float) -> bool:
         """Log a jump since the last call, and return whether there was one."""
-        jumped_s, self._offset_s = wall_s - now - self._offset_s, wall_s - now
-        if abs(jumped_s) < JUMP_THRESHOLD_S:
+        jump_s, self._offset_s = wall_s - now - self._offset_s, wall_s - now
+        if abs(jump_s) < JUMP_THRESHOLD_S:
             return False
-        self._jumped_s, self._jumped_at = jumped_s, now
+        self._last_jump_s, self._last_jump_at = jump_s, now
         log.warning(
             "the system clock jumped by %+.0f s: check NTP; while it is wrong, nodes may reject"
             " site tokens as expired or not yet valid",
-            jumped_s,
+            jump_s,
         )
         return True
 
     def latest(self, now: float) -> str:
         """Describe the most recent jump; return "" if there was none in the last ten minutes."""
-        if not self._jumped_s or now - self._jumped_at > JUMP_REPORT_WINDOW_S:
+        if not self._last_jump_s or now - self._last_jump_at > JUMP_REPORT_WINDOW_S:
             return ""
-        return f"it jumped by {self._jumped_s:+.0f} s, {(now - self._jumped_at) / 60:.0f} min ago"
+        age_min = (now - self._last_jump_at) / 60
+        return f"it jumped by {self._last_jump_s:+.0f} s, {age_min:.0f} min ago"

@@ -33,13 +33,13 @@ class ReadLogHandler(ApiHandler):
         limit = self.limit(PAGE_DEFAULT, PAGE_MAX)
         agent = self.get_query_argument("agent", "")
         store, settings = self.services.store, self.services.config.read_log
-        found = await store.read(
+        entries = await store.read(
             read_log.list_entries,
             before=self.number("before", 1, MAX_NUMBER),
             agent=check_user_name(agent) if agent else None,
             limit=limit + 1,
         )
-        rows, has_more = first_page(found, limit)
+        rows, has_more = first_page(entries, limit)
         customers = {row.conversation for row in rows if row.conversation is not None}
         names = await store.read(accounts.display_names, customers)
         await self.respond_large(

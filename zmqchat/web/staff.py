@@ -67,7 +67,7 @@ class StaffAccount(msgspec.Struct, rename="camel"):
 class StaffHandler(ApiHandler):
     """Reads and changes accounts on behalf of an admin."""
 
-    async def colleague(self, user: str) -> AccountRecord:
+    async def get_team_member(self, user: str) -> AccountRecord:
         account = await self.services.store.read(accounts.get, check_user_name(user))
         if not account.role.is_agent:
             raise Refused(ErrorCode.NOT_FOUND, f"{user!r} is not a team member")
@@ -81,8 +81,8 @@ class StaffHandler(ApiHandler):
         await self.services.settings.changed()
         self.respond(SignInLink(user, link, expires_at))
 
-    def as_row(self, account: AccountRecord, enrolled: set[str]) -> StaffAccount:
-        sees_email = self.caller.role is Role.ADMIN or self.caller.auditor
+    def to_staff_account(self, account: AccountRecord, enrolled: set[str]) -> StaffAccount:
+        may_see_email = self.caller.role is Role.ADMIN or self.caller.auditor
         return StaffAccount(
             account.name,
             account.display_name,
@@ -90,7 +90,7 @@ class StaffHandler(ApiHandler):
             account.password_hash is not None,
             account.disabled,
             self.services.chat.availability.get_presence(account.name),
-            account.email if sees_email else "",
+            account.email if may_see_email else "",
             account.picture_url,
             account.auditor,
             bool(account.sso_issuer),
@@ -108,7 +108,7 @@ class AccountsHandler(StaffHandler):
         """`presence` is `here`, `away` or `gone`. Team leads do not see e-mail addresses."""
         team = await self.services.store.read(accounts.list_agents, disabled=True)
         enrolled = await self.services.store.read(factors.enrolled_users)
-        await self.respond_large([self.as_row(account, enrolled) for account in team])
+        await self.respond_large([self.to_staff_account(account, enrolled) for account in team])
 
     @operation(
         "/api/team/accounts",
@@ -148,7 +148,7 @@ class AccountChangesHandler(StaffHandler):
     async def post(self, user: str) -> None:
         """Send only the fields to change."""
         body, by, store = self.body(AccountChange), self.caller.user, self.services.store
-        account = await self.colleague(user)
+        account = await self.get_team_member(user)
         name = account.name
         email = None if body.email is None else check_email(body.email)
         if body.role is not None or body.auditor not in (None, account.auditor):
@@ -168,7 +168,7 @@ class AccountChangesHandler(StaffHandler):
             account = await store.write(change, name, by=by)
             self.services.chat.account_changed()
         await self.services.settings.changed()
-        self.respond(self.as_row(account, await store.read(factors.enrolled_users)))
+        self.respond(self.to_staff_account(account, await store.read(factors.enrolled_users)))
 
 
 class AccountLinkHandler(StaffHandler):
@@ -182,7 +182,7 @@ class AccountLinkHandler(StaffHandler):
     )
     async def post(self, user: str) -> None:
         """The old password stops working, and the account's sessions are closed."""
-        await self.respond_with_link((await self.colleague(user)).name)
+        await self.respond_with_link((await self.get_team_member(user)).name)
 
 
 class FactorResetHandler(StaffHandler):
@@ -196,7 +196,7 @@ class FactorResetHandler(StaffHandler):
     )
     async def post(self, user: str) -> None:
         """The account's sessions are closed. Its password stays valid."""
-        account = await self.colleague(user)
+        account = await self.get_team_member(user)
         await self.services.store.write(factors.reset, account.name, by=self.caller.user)
         self.services.chat.account_changed()
         await self.services.settings.changed()

@@ -37,10 +37,10 @@ from zmqchat.web.other_versions import PEER_HEADER, OtherVersions
 from zmqchat.web.server.compression import accepts_brotli, compress_bundle_in_thread
 
 IMMUTABLE = "max-age=31536000, immutable"
-LARGE_BUNDLE_BYTES = 200_000  # pages with smaller bundles are light enough with fast compression
+LARGE_BUNDLE_BYTES = 200_000  # bundles from this size on get the best (slowest) compression
 
-# The script for a page whose version is no longer on any node.
-_RELOAD = """\
+# Served instead of a page's script when no node has its version: reloads the page.
+_RELOAD_SCRIPT = """\
 const [navigation] = performance.getEntriesByType("navigation");
 setTimeout(() => location.reload(), navigation?.type === "reload" ? 1000 : 0);
 """
@@ -70,13 +70,13 @@ class IconHandler(LimitedHandler):
 
 
 class FileHandler(LimitedHandler):
-    """Serves a file that is not a document."""
+    """Serves a file that is not an HTML page, with minimal headers."""
 
     def set_default_headers(self) -> None:
         set_asset_headers(self)
 
     def write_error(self, status_code: int, **kwargs: Any) -> None:
-        set_security_headers(self)  # an error page is a document
+        set_security_headers(self)  # an error page is HTML, so it needs all headers
         super().write_error(status_code, **kwargs)
 
 
@@ -120,8 +120,8 @@ class OtherVersionHandler(_AssetHandler):
         elif name.startswith("page-"):
             self.set_header("Content-Type", SCRIPT_TYPE)
             self.set_header("Cache-Control", "no-store")
-            self.finish(_RELOAD)
-        elif name.startswith("lazy-"):  # this node's modules would not fit the running page
+            self.finish(_RELOAD_SCRIPT)
+        elif name.startswith("lazy-"):  # this node's modules are incompatible with the page
             raise HTTPError(404)
         else:
             self.set_header("Cache-Control", "no-store")
@@ -209,15 +209,17 @@ def version() -> str:
 
 @functools.lru_cache(maxsize=1)
 def _version_at(_second: int) -> str:
-    return _version(tuple(path.stat().st_mtime_ns for path in _files()))
+    return _hash_files(tuple(path.stat().st_mtime_ns for path in _list_versioned_files()))
 
 
 @functools.lru_cache(maxsize=1)
-def _version(_changed_ns: tuple[int, ...]) -> str:
-    return "v" + hashlib.sha256(b"".join(map(read_minified, _files()))).hexdigest()[:12]
+def _hash_files(_changed_ns: tuple[int, ...]) -> str:
+    return (
+        "v" + hashlib.sha256(b"".join(map(read_minified, _list_versioned_files()))).hexdigest()[:12]
+    )
 
 
 @functools.cache
-def _files() -> tuple[Path, ...]:
+def _list_versioned_files() -> tuple[Path, ...]:
     served = (path for path in PAGES_DIR.rglob("*") if path.suffix in ASSET_SUFFIXES)
     return (Path(zmqchat.web.bundle.__file__), *LANGUAGE_FILES.values(), *sorted(served))

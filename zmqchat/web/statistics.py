@@ -36,7 +36,7 @@ _FILTERS: dict[str, Any] = {
 class _ReportHandler(ApiHandler):
     """Parses the filters that all reports share."""
 
-    def _days(self) -> DayRange:
+    def _parse_days(self) -> DayRange:
         zone = self.get_query_argument("zone", "") or "UTC"
         if not is_zone(zone):
             raise Refused(
@@ -44,34 +44,34 @@ class _ReportHandler(ApiHandler):
             )
         time_zone, now_ms = zoneinfo.ZoneInfo(zone), self.services.clock.now_ms()
         today = datetime.datetime.fromtimestamp(now_ms / 1000, time_zone).date()
-        last = self._date("to", today)
-        first = self._date("from", max(last, MIN_DATE) - datetime.timedelta(DEFAULT_DAYS - 1))
+        last = self._parse_date("to", today)
+        first = self._parse_date("from", max(last, MIN_DATE) - datetime.timedelta(DEFAULT_DAYS - 1))
         if not 0 <= (last - first).days < MAX_DAYS:
             text = f"from {first} to {last}: expected 1 to {MAX_DAYS} days"
             raise Refused(ErrorCode.BAD_ARGUMENT, text)
         return days_between(first, last, time_zone)
 
-    def _scope(self) -> ReportScope:
+    def _parse_scope(self) -> ReportScope:
         per_agent = self.services.config.desk.agent_statistics
         name = self.get_query_argument("agent", "")
         if name and not per_agent:
             raise Refused(ErrorCode.FORBIDDEN, "agent: statistics per agent are switched off")
         label, agent = self.number("label", 1, MAX_NUMBER), check_user_name(name) if name else None
-        return ReportScope(self._teams(), label, agent, per_agent, self.viewer)
+        return ReportScope(self._parse_teams(), label, agent, per_agent, self.viewer)
 
-    def _teams(self) -> frozenset[str] | None:
+    def _parse_teams(self) -> frozenset[str] | None:
         """Return the teams to report on, or None for all conversations."""
-        sees_all = self.caller.role is Role.ADMIN or self.caller.auditor
+        may_see_all = self.caller.role is Role.ADMIN or self.caller.auditor
         team = self.get_query_argument("team", "")
         if not team:
-            return None if sees_all else self.viewer.leads
+            return None if may_see_all else self.viewer.leads
         if team not in self.services.teams.by_id:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"team: unknown team {team[:40]!r}")
-        if not sees_all and team not in self.viewer.leads:
+        if not may_see_all and team not in self.viewer.leads:
             raise Refused(ErrorCode.FORBIDDEN, f"requires a lead of team {team!r}")
         return frozenset({team})
 
-    def _date(self, name: str, default: datetime.date) -> datetime.date:
+    def _parse_date(self, name: str, default: datetime.date) -> datetime.date:
         text = self.get_query_argument(name, "")
         if text == "":
             return default
@@ -118,8 +118,8 @@ class NumbersHandler(_ReportHandler):
         if separator not in CSV_FORMATS:
             text = f"separator: expected a comma, a semicolon or 'tab': {separator[:20]!r}"
             raise Refused(ErrorCode.BAD_ARGUMENT, text)
-        days, now_ms = self._days(), self.services.clock.now_ms()
-        report = await self.services.store.read(statistics.read, days, now_ms, self._scope())
+        days, now_ms = self._parse_days(), self.services.clock.now_ms()
+        report = await self.services.store.read(statistics.read, days, now_ms, self._parse_scope())
         if output_format == "json":
             await self.respond_large(report)
             return
@@ -144,5 +144,7 @@ class RatingsHandler(_ReportHandler):
     async def get(self) -> None:
         """The filters are those of `/api/numbers`. `offset` skips that many ratings."""
         page = self.number("offset", 0, MAX_NUMBER) or 0, self.limit(MAX_RATINGS, MAX_RATINGS)
-        found = await self.services.store.read(ratings.read, self._days(), self._scope(), *page)
-        await self.respond_large(found)
+        rating_page = await self.services.store.read(
+            ratings.read, self._parse_days(), self._parse_scope(), *page
+        )
+        await self.respond_large(rating_page)

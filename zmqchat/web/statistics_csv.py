@@ -43,13 +43,17 @@ def to_csv(report: Numbers, team_names: Mapping[str, str], variant: CsvFormat) -
     writer.writerow(_COLUMNS)
     names = {"agent": report.display_names, "team": team_names}
     topics = _topic_counts(report)
-    for by, row in _rows(report):
-        name = row.name if by == "day" else _as_text(names.get(by, {}).get(row.name, row.name))
+    for grouping, row in _rows(report):
+        name = (
+            row.name
+            if grouping == "day"
+            else _escape_for_spreadsheet(names.get(grouping, {}).get(row.name, row.name))
+        )
         counts = row.conversations, row.answers, row.good, row.bad
         waits = row.median_ms, row.most_ms
         seconds = [None if ms is None else variant.format_seconds(ms / 1000) for ms in waits]
-        done, still_open = topics.get((by, row.name), (None, None))
-        writer.writerow([by, name, *counts, *seconds, row.prompt, row.late, done, still_open])
+        done, still_open = topics.get((grouping, row.name), (None, None))
+        writer.writerow([grouping, name, *counts, *seconds, row.prompt, row.late, done, still_open])
     return variant.bom + text.getvalue().encode(variant.charset)
 
 
@@ -62,7 +66,7 @@ def _rows(report: Numbers) -> Iterator[tuple[str, Figures]]:
         "team": report.teams,
         "label": report.labels,
     }
-    return ((by, row) for by, rows in tables.items() for row in rows)
+    return ((grouping, row) for grouping, rows in tables.items() for row in rows)
 
 
 def _topic_counts(report: Numbers) -> dict[tuple[str, str], tuple[int, int | None]]:
@@ -74,12 +78,12 @@ def _topic_counts(report: Numbers) -> dict[tuple[str, str], tuple[int, int | Non
     }
 
 
-def _as_text(name: str) -> str:
+def _escape_for_spreadsheet(name: str) -> str:
     """Prefix an apostrophe if a spreadsheet would read a name as a formula or a number.
 
-    >>> [_as_text(name) for name in ("Anna", " =1+1", "＠SUM(A1)", "007")]
+    >>> [_escape_for_spreadsheet(name) for name in ("Anna", " =1+1", "＠SUM(A1)", "007")]
     ['Anna', "' =1+1", "'＠SUM(A1)", "'007"]
     """
-    plain = unicodedata.normalize("NFKC", name).lstrip()
-    is_formula = plain.startswith(("=", "+", "-", "@"))
-    return f"'{name}" if is_formula or _NUMBER.fullmatch(plain) else name
+    normalized = unicodedata.normalize("NFKC", name).lstrip()
+    is_formula = normalized.startswith(("=", "+", "-", "@"))
+    return f"'{name}" if is_formula or _NUMBER.fullmatch(normalized) else name

@@ -50,9 +50,9 @@ class TopicsHandler(ApiHandler):
     )
     async def get(self, user: str) -> None:
         conversation = await self.checked_conversation(user)
-        found = await self.services.store.read(topics.list_topics, conversation)
+        items = await self.services.store.read(topics.list_topics, conversation)
         await self.log_read(ReadKind.OPENED, conversation)
-        await self.respond_large(found)
+        await self.respond_large(items)
 
 
 class TopicLabelsHandler(ApiHandler):
@@ -85,8 +85,8 @@ class LabelsHandler(ApiHandler):
     )
     async def get(self) -> None:
         """`askLabel` is the setting `desk.ask_label`."""
-        found = await self.services.store.read(labels.read)
-        await self.respond_large(found, askLabel=self.services.config.desk.ask_label)
+        items = await self.services.store.read(labels.read)
+        await self.respond_large(items, askLabel=self.services.config.desk.ask_label)
 
     @operation(
         "/api/labels", Right.AGENT, "Create a label", request=NewLabel, response=labels.Label

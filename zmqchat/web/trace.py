@@ -39,7 +39,7 @@ class MessageTrace(msgspec.Struct, rename="camel"):
     node: str
     steps: list[TracedStep]
     since_ms: int | None  # when the retained trace starts, or None if nothing was dropped
-    follows: bool  # whether a session on this node follows the conversation
+    follows: bool  # whether a session on this node is subscribed to the conversation
 
 
 class TraceHandler(ApiHandler):
@@ -82,7 +82,9 @@ class TraceHandler(ApiHandler):
         for number in record.sessions:
             session = open_sessions.get(number)
             user = None if session is None else session.user
-            waits = session is not None and len(session.outbox) > 0
-            recipients.append(TracedSession(peers.own.session_name(number), user, waits))
-        by = peers.node_name(record.node) if record.node else None
-        return TracedStep(round(offset_ms + record.at_s * 1000), record.step, by, recipients)
+            has_unsent = session is not None and len(session.outbox) > 0
+            recipients.append(TracedSession(peers.own.session_name(number), user, has_unsent))
+        sender_node = peers.node_name(record.node) if record.node else None
+        return TracedStep(
+            round(offset_ms + record.at_s * 1000), record.step, sender_node, recipients
+        )

@@ -9,12 +9,14 @@ import re
 from zmqchat.web.bundle import PAGES_DIR, read_minified
 
 _HELPERS = ("dom", "identity-storage", "back-button", "settings", "view")
-_FILLED_IN = "LOOKS"  # `WidgetHandler` finds this variable by its name
+_THEMES_VARIABLE = "LOOKS"  # never renamed: `WidgetHandler` fills it in by name
 
 _STRING = r'"(?:\\.|[^"\\])*"|`[^`]*`'
 _STRING_OR_VARIABLE = re.compile(rf"{_STRING}|(?<![^.]\.)\b\w+")
-_STRING_OR_FILLER = re.compile(rf"({_STRING})|[;,](?=\}})|(?<=[;}}])\n|\((\w+)\)(?==>)")
-_SYNONYMS = {"const": "let", "true": "!0", "false": "!1"}
+_STRING_OR_OPTIONAL_PUNCTUATION = re.compile(
+    rf"({_STRING})|[;,](?=\}})|(?<=[;}}])\n|\((\w+)\)(?==>)"
+)
+_SHORTER_EQUIVALENTS = {"const": "let", "true": "!0", "false": "!1"}
 _DECLARATION = re.compile(r"\b(?:const|let|function|class) (\w{4,})")
 _KEY = re.compile(r"[{,](\w+)(?=[,}:=])")
 _METHOD = re.compile(r"(?<!function )\b(\w+)(?=\((?:[^()]|\([^()]*\))*\)\{)")
@@ -34,7 +36,7 @@ def card_script(_version: str) -> str:
 def _build(parts: list[str], style_sheet: str) -> str:
     code = "".join(f"{read_minified(PAGES_DIR / part).decode()}\n" for part in parts)
     style = read_minified(PAGES_DIR / "styles" / style_sheet).decode()
-    code = _STRING_OR_FILLER.sub(r"\1\2", _shorten_variables(code))  # optional punctuation
+    code = _STRING_OR_OPTIONAL_PUNCTUATION.sub(r"\1\2", _shorten_variables(code))
     return f"(()=>{{{code}}})();".replace('"{{style}}"', json.dumps(style))
 
 
@@ -48,11 +50,17 @@ def _shorten_variables(code: str) -> str:
     >>> _shorten_variables("let name;let text;let open;f({name,open(){}},`${text}`)")
     'let name;let text;let open;f({name,open(){}},`${text}`)'
     """
-    bare = re.sub(_STRING, '""', code)
+    without_strings = re.sub(_STRING, '""', code)
     interpolated = re.findall(r"\w+", " ".join(_INTERPOLATION.findall(code)))
-    fixed = {_FILLED_IN, *_KEY.findall(bare), *_METHOD.findall(bare), *interpolated}
+    reserved = {
+        _THEMES_VARIABLE,
+        *_KEY.findall(without_strings),
+        *_METHOD.findall(without_strings),
+        *interpolated,
+    }
     names = sorted(
-        set(_DECLARATION.findall(bare)) - fixed, key=lambda name: (-bare.count(name), name)
+        set(_DECLARATION.findall(without_strings)) - reserved,
+        key=lambda name: (-without_strings.count(name), name),
     )
-    short = _SYNONYMS | {name: f"${number:x}" for number, name in enumerate(names)}
+    short = _SHORTER_EQUIVALENTS | {name: f"${number:x}" for number, name in enumerate(names)}
     return _STRING_OR_VARIABLE.sub(lambda match: short.get(match[0], match[0]), code)

@@ -58,7 +58,7 @@ class WorkloadHandler(ApiHandler):
         others = sorted(user for user in counts if user and user not in pictures)
         names = await store.read(accounts.display_names, [*pictures, *others])
 
-        def row(user: str) -> AgentWorkload:
+        def make_row(user: str) -> AgentWorkload:
             return AgentWorkload(
                 user=user,
                 name=names.get(user, user),
@@ -67,7 +67,9 @@ class WorkloadHandler(ApiHandler):
                 **msgspec.structs.asdict(counts[user]),
             )
 
-        self.respond(DeskWorkload([*map(row, pictures)], counts[None], [*map(row, others)]))
+        self.respond(
+            DeskWorkload([*map(make_row, pictures)], counts[None], [*map(make_row, others)])
+        )
 
 
 class ShareOutHandler(ApiHandler):

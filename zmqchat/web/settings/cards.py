@@ -1,4 +1,4 @@
-"""REST handlers that read and change settings."""
+"""REST handlers that read and change settings. A *card* is a group of related settings."""
 
 from __future__ import annotations
 
@@ -84,13 +84,13 @@ class CardsHandler(ApiHandler):
             for card in cards
         ]
 
-    async def refuse_conflict(self, conflict: editing.SettingConflict) -> None:
+    async def respond_with_conflict(self, conflict: editing.SettingConflict) -> None:
         (current,) = await self.describe(conflict.card)
         self.refuse(conflict.code, conflict.text, {"card": current})
 
 
 class SettingsHandler(CardsHandler):
-    """Lists the settings cards. A card is a group of related settings."""
+    """Lists the settings cards."""
 
     @operation(
         "/api/settings",
@@ -129,7 +129,7 @@ class SettingsCardHandler(CardsHandler):
                 editing.change, self.editor, check_id(section, item), body.changes, body.expected
             )
         except editing.SettingConflict as conflict:
-            await self.refuse_conflict(conflict)
+            await self.respond_with_conflict(conflict)
             return
         await self.services.settings.changed()
         (saved,) = await self.describe(card)
@@ -185,7 +185,7 @@ class SettingsSecretHandler(CardsHandler):
                 editing.set_secret, self.editor, card_id, secret, body.expected
             )
         except editing.SettingConflict as conflict:
-            await self.refuse_conflict(conflict)
+            await self.respond_with_conflict(conflict)
             return
         await self.services.settings.changed()
         (saved,) = await self.describe(card)

@@ -20,7 +20,7 @@ class Sighting(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class SiteStatus(msgspec.Struct, frozen=True, rename="camel"):
-    """Where the chat of a site was seen, and whether customers can expect a reply."""
+    """The origins that have loaded a site's widget, and whether customers can expect a reply."""
 
     sightings: list[Sighting]
     openings: list[tuple[int, int]]
@@ -43,10 +43,14 @@ class SiteStatusHandler(ApiHandler):
         For the name `-`, or a site that does not exist yet, the default hours are returned.
         """
         services = self.services
-        found = []
+        site_sightings = []
         if (site := services.config.find_site(name)) is not None:
-            seen = await services.store.read(sightings.read, name)
-            found = [Sighting(url, iso_time(seen[url])) for url in site.origins if url in seen]
+            seen_at_ms = await services.store.read(sightings.read, name)
+            site_sightings = [
+                Sighting(url, iso_time(seen_at_ms[url]))
+                for url in site.origins
+                if url in seen_at_ms
+            ]
         is_available = bool(services.chat.availability.here)
         openings = site_openings(services.config, name, services.clock.now_ms())
-        self.respond(SiteStatus(found, openings, is_available))
+        self.respond(SiteStatus(site_sightings, openings, is_available))

@@ -24,7 +24,7 @@ class RetentionPeriods(msgspec.Struct, rename="camel"):
     audit_days: _Days = None
 
 
-async def _status(handler: ApiHandler) -> SetupStatus:
+async def _read_status(handler: ApiHandler) -> SetupStatus:
     services = handler.services
     return await services.store.read(setup.read, services.config, handler.viewer)
 
@@ -36,12 +36,12 @@ class SetupHandler(ApiHandler):
         "/api/setup", Right.AGENT, "Get the setup status", response=SetupStatus, accounts_only=True
     )
     async def get(self) -> None:
-        """`isNew` is true until the shop has a site, opening hours or a conversation.
+        """`isNew` is true until a site, opening hours or a conversation exists.
 
         `oldNodes` lists the nodes of an older release, which ignore the settings made in the
         browser. `restoreHold` is true while a restore is waiting for confirmation.
         """
-        self.respond(await _status(self))
+        self.respond(await _read_status(self))
 
 
 class FinishSetupHandler(ApiHandler):
@@ -56,7 +56,7 @@ class FinishSetupHandler(ApiHandler):
     )
     async def post(self) -> None:
         await self.services.store.write(setup.mark_finished)
-        self.respond(await _status(self))
+        self.respond(await _read_status(self))
 
 
 class ConfirmRestoreHandler(ApiHandler):
@@ -71,7 +71,7 @@ class ConfirmRestoreHandler(ApiHandler):
     )
     async def post(self) -> None:
         await self.services.store.write(restore_hold.confirm, self.caller.user)
-        self.respond(await _status(self))
+        self.respond(await _read_status(self))
 
 
 class RetentionPreviewHandler(ApiHandler):

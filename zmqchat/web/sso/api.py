@@ -39,23 +39,23 @@ class SsoHandler(AuthHandler):
     """Base class of the single sign-on handlers."""
 
     @contextlib.contextmanager
-    def logging_refusals(self, action: str = "sso_failed") -> Iterator[None]:
+    def audit_rejections(self, action: str = "sso_failed") -> Iterator[None]:
         try:
             yield
         except Refused as refused:
-            # The details of other refusals may contain account names.
+            # The details of other errors may contain account names, so they are not logged.
             is_sso = refused.code in (ErrorCode.SSO_FAILED, ErrorCode.SSO_DENIED)
             reason = refused.detail if is_sso else refused.code.text
             self.sign_ins.audit_trail.refused(action, self.request, reason)
             raise
 
     def redirect_uri(self) -> str:
-        # `prepare` has checked the header.
+        # `prepare` has already validated the Origin header.
         origin = self.request.headers.get("Origin", self.services.cluster.peers.own.url)
         return f"{origin}/sign-in"
 
     async def start(self, linking: str = "") -> None:
-        with self.logging_refusals():
+        with self.audit_rejections():
             url, cookie = await self.services.sso.start(self.redirect_uri(), linking)
         self.set_auth_cookie(Purpose.SSO, cookie, ATTEMPT_TTL_S)
         self.respond(SsoRedirect(url))
@@ -113,7 +113,7 @@ class SsoCompletionHandler(SsoHandler):
         """Send the query parameters of the provider's redirect. The response sets a cookie."""
         response, sso = self.body(AuthorizationResponse), self.services.sso
         authenticator = self.sign_ins.authenticator
-        with self.logging_refusals():
+        with self.audit_rejections():
             cookie = authenticator.cookie_value(Purpose.SSO, self.request)
             attempt = await sso.resume(cookie, response.state)
             link_to = await self._signed_in_user(attempt.linking) if attempt.linking else None
@@ -144,7 +144,7 @@ class SsoLogoutHandler(SsoHandler):
     )
     async def post(self) -> None:
         """The body is a URL-encoded form with the provider's `logout_token`."""
-        with self.logging_refusals("sso_logout_failed"):
+        with self.audit_rejections("sso_logout_failed"):
             await self.services.sso.log_out(self.get_body_argument("logout_token", ""))
         self.respond(None)
 

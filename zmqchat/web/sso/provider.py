@@ -30,7 +30,8 @@ from zmqchat.web.sso.tokens import (
 )
 
 CACHE_S = 300  # for the discovery document and the keys
-MIN_RELOAD_S = 5  # any client can send a logout token with an unknown key
+# Throttles key reloads, which anyone can trigger by sending a logout token with an unknown key.
+MIN_RELOAD_S = 5
 MAX_RESPONSE_BYTES = 256 * 1024
 # With ``prompt=consent``, Entra ID blocks users in tenants where only admins may consent.
 ENTRA_PREFIX = "https://login.microsoftonline."
@@ -116,12 +117,14 @@ class IdentityProvider:
         """Return the discovery document, reloading it and the keys if they are too old."""
         if self._discovery is None or abs(self._now_s() - self._loaded_at_s) >= max_age_s:
             url = f"{self.issuer.rstrip('/')}/.well-known/openid-configuration"
-            found = await self._request(Discovery, url, {})
-            if found.issuer != self.issuer:
-                raise SsoError(f"the provider's issuer is {found.issuer!r:.200}; check sso.issuer")
-            self._check_url(found.authorization_endpoint)
-            self._keys = (await self._request(_KeySet, found.jwks_uri, {})).keys
-            self._discovery, self._loaded_at_s = found, self._now_s()
+            discovery = await self._request(Discovery, url, {})
+            if discovery.issuer != self.issuer:
+                raise SsoError(
+                    f"the provider's issuer is {discovery.issuer!r:.200}; check sso.issuer"
+                )
+            self._check_url(discovery.authorization_endpoint)
+            self._keys = (await self._request(_KeySet, discovery.jwks_uri, {})).keys
+            self._discovery, self._loaded_at_s = discovery, self._now_s()
         return self._discovery
 
     async def authorization_url(self, request: AuthorizationRequest) -> str:
@@ -136,7 +139,7 @@ class IdentityProvider:
             "code_challenge": base64.urlsafe_b64encode(challenge).decode().rstrip("="),
             "code_challenge_method": "S256",
         }
-        if self.issuer == GOOGLE:  # it has its own parameters for requesting a refresh token
+        if self.issuer == GOOGLE:  # Google uses other parameters to request a refresh token
             scopes.pop("offline_access", None)
             query |= {"access_type": "offline", "prompt": "consent"}
         elif "offline_access" in scopes and not self.issuer.startswith(ENTRA_PREFIX):
@@ -144,7 +147,7 @@ class IdentityProvider:
         endpoint = (await self.discover()).authorization_endpoint
         return url_concat(endpoint, query | {"scope": " ".join(scopes)})
 
-    async def check_responder(self, issuer: str | None) -> None:
+    async def check_response_issuer(self, issuer: str | None) -> None:
         """Check the ``iss`` parameter of an authorization response (RFC 9207)."""
         is_required = (await self.discover()).authorization_response_iss_parameter_supported
         if issuer != self.issuer and (is_required or issuer is not None):
@@ -161,7 +164,7 @@ class IdentityProvider:
     async def check_client(self, redirect_uri: str) -> None:
         """Test the client ID and secret by redeeming a random code.
 
-        Passing proves nothing if the provider checks the code first.
+        Wrong credentials go undetected if the provider validates the code before the credentials.
         """
         code = secrets.token_urlsafe()
         try:
@@ -180,9 +183,9 @@ class IdentityProvider:
         token.check_id_token()
         if token.nonce != nonce:
             raise SsoError("the ID token's nonce belongs to another sign-in")
-        return await self._describe(token.sub, claims, tokens), token.sid or ""
+        return await self._load_user(token.sub, claims, tokens), token.sid or ""
 
-    async def identify_again(self, tokens: TokenResponse, subject: str) -> ProviderUser:
+    async def identify_after_refresh(self, tokens: TokenResponse, subject: str) -> ProviderUser:
         """Return the user's details after a refresh, for which an ID token is optional."""
         claims: Claims = {}
         if tokens.id_token:
@@ -190,14 +193,14 @@ class IdentityProvider:
             token.check_id_token()
             if token.sub != subject:
                 raise SsoError("the refreshed ID token is for another user")
-        return await self._describe(subject, claims, tokens)
+        return await self._load_user(subject, claims, tokens)
 
     async def read_logout_token(self, text: str) -> ProviderToken:
         token, _ = await self._verify(text, MIN_RELOAD_S)
         token.check_logout_token(self._now_s())
         return token
 
-    async def _describe(self, subject: str, claims: Claims, tokens: TokenResponse) -> ProviderUser:
+    async def _load_user(self, subject: str, claims: Claims, tokens: TokenResponse) -> ProviderUser:
         path, endpoint = self.config.groups_claim, (await self.discover()).userinfo_endpoint
         if endpoint and (find_groups(claims, path) is None or "name" not in claims):
             headers = {"Authorization": f"Bearer {tokens.access_token}"}

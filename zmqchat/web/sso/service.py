@@ -26,7 +26,7 @@ log = logging.getLogger(__name__)
 ATTEMPT_TTL_S = 15 * 60
 POLL_INTERVAL_S = 60.0
 CHECK_BATCH = 10  # concurrent requests to the provider
-_ATTEMPT = "sso attempt"
+_ATTEMPT_PURPOSE = "sso attempt"
 
 
 class SsoAttempt(msgspec.Struct):
@@ -49,7 +49,10 @@ class AuthorizationResponse(msgspec.Struct):
 
 
 class SingleSignOn:
-    """``on_change`` makes all nodes recheck their sessions and access rights."""
+    """Runs sign-ins through the provider, and periodically confirms their sessions.
+
+    ``on_change`` makes all nodes recheck their sessions and access rights.
+    """
 
     def __init__(
         self,
@@ -81,11 +84,11 @@ class SingleSignOn:
             raise SsoError("no provider is set up")
         if await self._store.read(restore_hold.is_held):
             raise SsoError("the restore is not confirmed yet; sign in with zmqchat user link")
-        known = self._provider
-        if known is None or (known.config, known.secret) != (config, secret):
-            known = IdentityProvider(config, secret, self._http, lambda: self._now_ms() / 1000)
-            self._provider = known
-        return known
+        provider = self._provider
+        if provider is None or (provider.config, provider.secret) != (config, secret):
+            provider = IdentityProvider(config, secret, self._http, lambda: self._now_ms() / 1000)
+            self._provider = provider
+        return provider
 
     # Signing in.
 
@@ -95,12 +98,12 @@ class SingleSignOn:
         request = AuthorizationRequest(redirect_uri, *(secrets.token_urlsafe() for _ in range(3)))
         expires_at_ms = self._now_ms() + ATTEMPT_TTL_S * 1000
         attempt = msgspec.json.encode(SsoAttempt(provider.issuer, request, expires_at_ms, linking))
-        cookie = self._cipher.encrypt(attempt.decode(), _ATTEMPT)
+        cookie = self._cipher.encrypt(attempt.decode(), _ATTEMPT_PURPOSE)
         return await provider.authorization_url(request), cookie
 
     async def resume(self, cookie: str, state: str) -> SsoAttempt:
-        """Return the browser's attempt, only once."""
-        decrypted = self._cipher.decrypt(cookie, _ATTEMPT)
+        """Return the attempt stored in the cookie, and mark it as used to prevent a replay."""
+        decrypted = self._cipher.decrypt(cookie, _ATTEMPT_PURPOSE)
         attempt = None if decrypted is None else msgspec.json.decode(decrypted, type=SsoAttempt)
         if attempt is None or attempt.expires_at_ms < self._now_ms():
             raise SsoError("the sign-in has expired, or was started in another browser")
@@ -117,7 +120,7 @@ class SingleSignOn:
         provider = await self.provider()
         if attempt.issuer != provider.issuer:
             raise SsoError("provider mix-up: the sign-in was started with another provider")
-        await provider.check_responder(response.iss)
+        await provider.check_response_issuer(response.iss)
         if not response.code:
             reason = f"{response.error!r:.40}: {response.error_description!r:.200}"
             raise SsoError(f"the provider returned {reason}")
@@ -201,7 +204,7 @@ class SingleSignOn:
         if tokens.refresh_token:  # store it first: the old one may no longer be valid
             encrypted = self._cipher.encrypt(tokens.refresh_token, _refresh_purpose(provider))
             await self._store.write(sso_sessions.set_refresh_token, session, encrypted)
-        user = await provider.identify_again(tokens, session.subject or "")
+        user = await provider.identify_after_refresh(tokens, session.subject or "")
         await self._store.write(sso_accounts.confirm, self._settings.config, user, session)
 
     async def _end(self, session: SsoSession, reason: str) -> None:

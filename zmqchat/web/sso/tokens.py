@@ -13,8 +13,8 @@ from zmqchat.errors import ErrorCode, Refused
 CLOCK_LEEWAY_S = 180
 LOGOUT_LIFETIME_S = 600  # some providers send no expiry
 LOGOUT_EVENT = "http://schemas.openid.net/event/backchannel-logout"
-GOOGLE = "https://accounts.google.com"  # its tokens may omit the scheme
-# No HMAC: the provider's keys are public.
+GOOGLE = "https://accounts.google.com"  # Google's tokens may omit "https://" from the issuer
+# HMAC algorithms are excluded: anyone could sign a token with the provider's published keys.
 ALGORITHMS = {f"{kind}{bits}" for kind in ("RS", "PS", "ES") for bits in (256, 384, 512)} | {
     "EdDSA"
 }
