@@ -8,12 +8,14 @@ import signal
 import subprocess
 import sys
 import time
+import venv
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from tests.compat.releases import LAST, released
 from tests.support.processes import PATIENCE_S
 
 pytestmark = pytest.mark.long
@@ -49,18 +51,37 @@ def _measured(folder: Path, *options: str) -> dict[str, Any]:
     return figures
 
 
+def _check_delivered_once(found: dict[str, Any]) -> None:
+    assert found["messages"]["median"] == 200
+    assert found["messages_per_s"]["median"] > 0
+    assert found["messages_per_cpu_s"]["median"] > 0
+    assert all(found[fault]["most"] == 0 for fault in FAULTS)
+
+
 @pytest.mark.cluster
-@pytest.mark.parametrize("topology", ["direct", "forwarder"])
-def test_windowed_and_wide_deliver_each_message_once(tmp_path: Path, topology: str) -> None:
-    figures = _measured(tmp_path, "--only", "windowed,wide", "--topology", topology)
-    for name in ("windowed", "wide"):
-        found = figures[name]
-        assert found["messages"]["median"] == 200
-        assert found["messages_per_s"]["median"] > 0
-        assert found["messages_per_cpu_s"]["median"] > 0
-        assert found.keys() >= FAULTS
-        assert all(found[fault]["most"] == 0 for fault in FAULTS)
-        assert ("cpu_percent_f1" in found) == (topology == "forwarder")
+def test_wide_load_reaches_a_shop_through_a_forwarder(tmp_path: Path) -> None:
+    found = _measured(tmp_path, "--only", "wide", "--topology", "forwarder", "--shop")["wide"]
+    _check_delivered_once(found)
+    assert "cpu_percent_f1" in found
+    assert found["webhook_events"]["median"] == 2 * 201  # opened and waiting; includes the probe
+
+
+@pytest.mark.cluster
+def test_windowed_load_is_compared_with_a_release(tmp_path: Path) -> None:
+    released(LAST, "setup.cfg")  # skips the test without the git history
+    figures = _measured(tmp_path, "--only", "windowed", "--build", LAST)
+    ours, theirs = figures["windowed"], figures[f"{LAST}_windowed"]
+    _check_delivered_once(ours)
+    _check_delivered_once(theirs)
+    ratio = ours["messages_per_cpu_s"]["median"] / theirs["messages_per_cpu_s"]["median"]
+    assert ours[f"messages_per_cpu_s_to_{LAST}_windowed"]["median"] == pytest.approx(ratio)
+
+
+def test_installed_build_does_not_run_the_checkout(tmp_path: Path) -> None:
+    venv.create(tmp_path, symlinks=True)
+    with _bench(tmp_path, "--build", str(tmp_path)) as bench:
+        _, errors = bench.communicate(timeout=PATIENCE_S)
+    assert "No module named zmqchat" in errors
 
 
 @pytest.mark.cluster
@@ -102,6 +123,7 @@ def test_bare_echo_is_measured_as_baseline(tmp_path: Path) -> None:
     [
         (["--only", "windowed,nothing"], "'nothing' is not one of echo, windowed"),
         (["--rates", "500,fast"], "expected positive numbers such as 500,1000, got '500,fast'"),
+        (["--build", "nothing"], "expected a virtual environment or one of"),
     ],
 )
 def test_bad_options_are_named(tmp_path: Path, options: list[str], said: str) -> None:

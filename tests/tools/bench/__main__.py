@@ -7,6 +7,7 @@ import resource
 import signal
 import sys
 import tempfile
+from collections.abc import Sequence
 from pathlib import Path
 from types import FrameType
 from typing import Any
@@ -14,6 +15,7 @@ from typing import Any
 import click
 
 from tests.tools.bench import report
+from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.load import Settings
 from tests.tools.bench.scenarios import SCENARIOS, peers
 from tests.tools.bench.servers import BenchError
@@ -62,6 +64,18 @@ def _numbers(
 @click.option(
     "--peers", "with_peers", is_flag=True, help="Also measure Node.js with socket.io and Redis."
 )
+@click.option(
+    "--build",
+    "other_builds",
+    multiple=True,
+    help="Also measure the zmqchat in this virtual environment, or a release such as 5e04755.",
+)
+@click.option("--shop", is_flag=True, help="Use teams, alerts and a webhook, except in releases.")
+@click.option(
+    "--events",
+    callback=lambda _context, _option, value: value and value.split(","),
+    help=f"Events for the webhook. [{','.join(_DEFAULTS.events)}]",
+)
 @click.option("--pin", is_flag=True, help="One core for the clients, the others for the servers.")
 @click.option("--quick", is_flag=True, help="One short run, as a smoke test.")
 @click.option("--folder", type=click.Path(path_type=Path, file_okay=False), help="Database folder.")
@@ -73,6 +87,7 @@ def main(
     folder: Path | None,
     as_json: bool,
     with_peers: bool,
+    other_builds: Sequence[str],
     **options: Any,
 ) -> None:
     """Benchmark a two-node cluster on this machine, and compare it with bare Tornado."""
@@ -80,20 +95,28 @@ def main(
     settings = (_QUICK if quick else _DEFAULTS)._replace(**given)
     _raise_file_limit()
     signal.signal(signal.SIGTERM, _leave)
-    scenarios = [SCENARIOS[name] for name in only] + [peers] * with_peers
     measured: list[report.Run] = []
     parent = folder or (_ON_DISK if _ON_DISK.is_dir() else None)
     with tempfile.TemporaryDirectory(prefix="zmqchat-bench-", dir=parent) as name:
         machine = report.machine(Path(name))
+        try:
+            others = [Build.prepare(text, Path(name)) for text in other_builds]
+            machine |= {f"build {build.name}": build.version() for build in others}
+        except ValueError as error:
+            raise click.BadParameter(str(error), param_hint="--build") from None
+        builds = [CHECKOUT, *others]
+        steps = [(SCENARIOS[scenario], build) for scenario in only for build in builds]
+        steps += [(peers, CHECKOUT)] * with_peers
         for number in range(runs or (1 if quick else 3)):
             run: report.Run = {}
-            for scenario in scenarios:
-                click.echo(f"run {number + 1}: {scenario.__name__}", err=True)
+            for scenario, build in steps:
+                click.echo(f"run {number + 1}: {build.label(scenario.__name__)}", err=True)
                 try:
-                    run |= scenario(settings, Path(name))
+                    found = scenario(settings._replace(build=build), Path(name))
                 except (BenchError, AssertionError) as error:
                     raise click.ClickException(str(error)) from None
-            report.add_ratios(run)
+                run |= {build.label(key): figures for key, figures in found.items()}
+            report.add_ratios(run, builds)
             measured.append(run)
     result = report.summary(measured)
     if as_json:

@@ -1,11 +1,13 @@
 """Bare Tornado to compare with: an echo server, and a handler that only sends pings.
 
 ``python -m tests.tools.bench.baselines echo`` (or ``pings``) runs one and prints where it listens.
+``receiver`` runs the server that a shop's webhook and alerts post to.
 """
 
 from __future__ import annotations
 
 import asyncio
+import collections
 import contextlib
 import signal
 from typing import Any
@@ -44,16 +46,27 @@ class Silent(tornado.websocket.WebSocketHandler):
         """Ignore it."""
 
 
-_KINDS: dict[str, tuple[type[tornado.websocket.WebSocketHandler], dict[str, Any]]] = {
+class Receiver(tornado.web.RequestHandler):
+    """Counts POST requests by path, and returns the counts for a GET request."""
+
+    def post(self, path: str) -> None:
+        self.settings["counts"][path] += 1
+
+    def get(self, _path: str) -> None:
+        self.write(self.settings["counts"])
+
+
+_KINDS: dict[str, tuple[type[tornado.web.RequestHandler], dict[str, Any]]] = {
     "echo": (Echo, {}),
     "pings": (Silent, {"websocket_ping_interval": _PING_INTERVAL_S}),
+    "receiver": (Receiver, {"counts": collections.Counter()}),
 }
 
 
 async def serve(kind: str) -> None:
     """Listen on a free port until SIGTERM."""
     handler, settings = _KINDS[kind]
-    routes = [(r"/websocket/mq/chat/(.+)", handler)]
+    routes = [(r"/(.*)", handler)]
     server = tornado.httpserver.HTTPServer(tornado.web.Application(routes, **settings))
     sockets = tornado.netutil.bind_sockets(0, "127.0.0.1", backlog=1024)
     server.add_sockets(sockets)

@@ -8,17 +8,21 @@ from __future__ import annotations
 
 import asyncio
 import json
+import secrets
 import time
 from typing import ClassVar
 from urllib.parse import quote, urlsplit
 
 from tests.support.client import DESK, V1, socket_address
+from tests.tools.bench.shop import AGENT
 from zmqchat.protocol.client_events import Role
-from zmqchat.protocol.tokens import Purpose, Tokens, UserToken
+from zmqchat.protocol.tokens import Purpose, Ticket, Tokens, UserToken
+from zmqchat.store.records import NodeRecord
 
 CUSTOMER_DIGITS = 5
 COUNTER_DIGITS = 8
 _TOKEN_S = 3600
+_TICKET_S = 30
 
 
 class Entrance:
@@ -37,7 +41,7 @@ class Entrance:
         return socket_address(self.url, user)
 
     def for_visits(self) -> Visits:
-        return Visits(self.url, None, anywhere=True)
+        return Visits(self.url, None)
 
     def reply(self, _user: str, _payload: bytes) -> bytes | None:
         """The required reply to a frame that is not an event."""
@@ -49,17 +53,33 @@ class Entrance:
         return f"{{{fields}{_client_id(number, client_ids)}}}".encode()
 
 
+class Tickets(Entrance):
+    """A node with accounts. The tickets are signed here, since a node may issue one for a peer."""
+
+    def __init__(self, node: NodeRecord, tokens: Tokens) -> None:
+        super().__init__(node.url)
+        self._node = node
+        self._tokens = tokens
+
+    async def address(self, user: str) -> str:
+        node, expiry_s = self._node, int(time.time()) + _TICKET_S
+        nonce = secrets.token_hex()
+        ticket = Ticket(user, _role(user), user, expiry_s, nonce, node.number, node.incarnation)
+        return f"{await super().address(user)}?ticket={self._tokens.make(Purpose.TICKET, ticket)}"
+
+    def for_visits(self) -> Visits:
+        return Visits(self.url, self._tokens)
+
+
 class Visits(Entrance):
     """A node from which clients request their WebSocket address, as the pages do.
 
-    All requests share one connection. ``tokens`` authenticate them. ``anywhere`` allows the address
-    of another node.
+    All requests share one connection. ``tokens`` authenticate them.
     """
 
-    def __init__(self, url: str, tokens: Tokens | None, *, anywhere: bool = False) -> None:
+    def __init__(self, url: str, tokens: Tokens | None) -> None:
         super().__init__(url)
         self._tokens = tokens
-        self._anywhere = anywhere
         self._turn = asyncio.Lock()
         self._connection: tuple[asyncio.StreamReader, asyncio.StreamWriter] | None = None
 
@@ -69,13 +89,7 @@ class Visits(Entrance):
         path = f"/chatMsg/getWebSocketAddress/{quote(user, safe='')}"
         request = f"GET {path} HTTP/1.1\r\nHost: {place}\r\n{headers}\r\n".encode()
         async with self._turn:
-            while True:
-                address = await self._ask(request)
-                if self._anywhere or urlsplit(address).netloc == place:
-                    return address
-
-    def for_visits(self) -> Visits:
-        return Visits(self.url, self._tokens, anywhere=True)
+            return await self._ask(request)
 
     async def _ask(self, request: bytes) -> str:
         if self._connection is None:
@@ -89,10 +103,9 @@ class Visits(Entrance):
 
     def _token(self, user: str) -> str:
         assert self._tokens is not None
-        role = Role.AGENT if user == DESK else Role.CUSTOMER
         now_s = int(time.time())
         return self._tokens.make(
-            Purpose.IDENTITY, UserToken(user, role, user, now_s, now_s + _TOKEN_S)
+            Purpose.IDENTITY, UserToken(user, _role(user), user, now_s, now_s + _TOKEN_S)
         )
 
 
@@ -117,6 +130,10 @@ class SocketIo(Entrance):
         event = f'{{"msg":"{_text(number)}","receiver":"{DESK}"{_client_id(number, client_ids)}}}'
         wants_ack = "" if client_ids == "none" else "%(n)d"
         return f'42{wants_ack}["message",{event}]'.encode()
+
+
+def _role(user: str) -> Role:
+    return Role.AGENT if user in (DESK, AGENT) else Role.CUSTOMER
 
 
 def _text(number: int) -> str:

@@ -7,7 +7,6 @@ import itertools
 
 import picows
 
-from tests.support.client import DESK
 from tests.tools.bench.clients import (
     PROBE,
     Client,
@@ -118,7 +117,7 @@ async def fan_out(servers: Servers, settings: Settings) -> Figures:
     customer = Customer(1, settings.client_ids)
     desk = Desk(settings.agents, customer)
     clients: list[Client] = [customer, *desk.sessions]
-    await connect_all(desk.sessions, servers.entrances["n2"], itertools.repeat(DESK))
+    await connect_all(desk.sessions, servers.entrances["n2"], itertools.repeat(servers.agent))
     await customer.connect(servers.entrances["n1"], customer_name(1))
     await await_mesh(servers, lambda: desk.probed)
     figures = await measure(

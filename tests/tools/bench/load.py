@@ -14,9 +14,11 @@ from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from tests.support.processes import Process
+from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.clients import PROBE, Client, Customer, customer_name
 from tests.tools.bench.entrances import Entrance
 from tests.tools.bench.servers import BenchError, Servers, Usage
+from tests.tools.bench.shop import EVENTS
 
 Figures = dict[str, float]
 
@@ -52,6 +54,9 @@ class Settings(NamedTuple):
     connects: int = 2000
     agents: int = 200  # sessions of the desk in the fan-out
     pin: bool = False
+    shop: bool = False  # configure teams, alerts and a webhook
+    events: Sequence[str] = EVENTS  # the events that the shop's webhook subscribes to
+    build: Build = CHECKOUT
 
 
 def warm_up_bound(settings: Settings) -> Bound:

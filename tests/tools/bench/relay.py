@@ -7,7 +7,6 @@ import time
 from collections.abc import Mapping, Sequence
 from typing import Self
 
-from tests.support.client import DESK
 from tests.support.processes import Process
 from tests.tools.bench.clients import Arrived, Customer, Desk, EchoCustomer, customer_name
 from tests.tools.bench.entrances import Entrance
@@ -25,6 +24,7 @@ from tests.tools.bench.load import (
     warm_up_bound,
 )
 from tests.tools.bench.servers import MESSAGES_PER_CONVERSATION, Servers
+from tests.tools.bench.shop import Shop
 
 PERCENTILES = {"p50_ms": 0.5, "p99_ms": 0.99, "p999_ms": 0.999, "max_ms": 1.0}
 
@@ -32,7 +32,8 @@ PERCENTILES = {"p50_ms": 0.5, "p99_ms": 0.99, "p999_ms": 0.999, "max_ms": 1.0}
 class Sessions:
     """The customers and the desk, connected to a cluster."""
 
-    def __init__(self, customers: list[Customer], desk: Desk) -> None:
+    def __init__(self, customers: list[Customer], desk: Desk, shop: Shop | None) -> None:
+        self._shop = shop
         self.customers = customers
         self.desk = desk
 
@@ -49,18 +50,17 @@ class Sessions:
         """Connect all clients, and wait until messages from n1 reach n2."""
         desk = Desk(size, arrived)
         customers = [Customer(number, settings.client_ids, echoed) for number in range(1, size + 1)]
-        await desk.connect(servers.entrances["n2"], DESK)
-        await connect_all(
-            customers, servers.entrances["n1"], map(customer_name, range(1, size + 1))
-        )
+        await desk.connect(servers.entrances["n2"], servers.agent)
+        await connect_all(customers, servers.entrances["n1"], users(size, settings.stored))
         await await_mesh(servers, lambda: desk.probed)
-        return cls(customers, desk)
+        return cls(customers, desk, servers.shop)
 
     def missing(self) -> int:
-        """The number of outstanding deliveries, echoes and ACKs."""
+        """The number of outstanding deliveries, echoes, ACKs and webhook events."""
         sent = sum(customer.sent for customer in self.customers)
         owed = sum(customer.missing() for customer in self.customers)
-        return owed + max(0, sent - self.desk.received)
+        queued = self._shop.queued() if self._shop else 0
+        return owed + max(0, sent - self.desk.received) + queued
 
     async def close(self) -> Figures:
         """Disconnect all clients, and return their error counts."""
@@ -76,6 +76,8 @@ class Sessions:
             "unacknowledged": sum(customer.unacknowledged() for customer in self.customers),
             **broken([self.desk, *self.customers]),
         }
+        if self._shop:
+            figures |= {**self._shop.received(), "undelivered": self._shop.queued()}
         await disconnect_all([self.desk, *self.customers])
         return figures
 
@@ -84,7 +86,7 @@ def users(size: int, stored: int) -> list[str]:
     """New customers, or a sample spread over the stored conversations."""
     if not stored:
         return [customer_name(number) for number in range(1, size + 1)]
-    apart = stored // MESSAGES_PER_CONVERSATION // size
+    apart = max(1, stored // MESSAGES_PER_CONVERSATION // size)
     return [f"old{1 + number * apart}" for number in range(size)]
 
 

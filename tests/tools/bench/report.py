@@ -11,12 +11,21 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
+from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.load import Figures
 
 Run = dict[str, Figures]  # by scenario
 
 # These must be zero, or the measurement is invalid.
-FAULTS = ("lost", "doubled", "out_of_order", "unacknowledged", "errors", "disconnects")
+FAULTS = (
+    "lost",
+    "doubled",
+    "out_of_order",
+    "unacknowledged",
+    "undelivered",
+    "errors",
+    "disconnects",
+)
 _FSYNCS = 50
 
 
@@ -33,10 +42,6 @@ class Ratio(NamedTuple):
 
 
 RATIOS = (
-    Ratio("windowed", "messages_per_cpu_s", "echo_windowed"),
-    Ratio("wide", "messages_per_cpu_s", "echo_wide"),
-    Ratio("windowed", "messages_per_cpu_s", "socketio_windowed"),
-    Ratio("wide", "messages_per_cpu_s", "socketio_wide"),
     Ratio("visits_accounts", "cpu_ms_per_connect", "visits_open"),
     Ratio("connects", "cpu_ms_per_connect", "bare_connects"),
     Ratio("connects", "cpu_ms_per_connect_there", "bare_connects"),
@@ -55,9 +60,17 @@ class Spread(NamedTuple):
 Summary = dict[str, dict[str, Spread]]  # by scenario and figure
 
 
-def add_ratios(run: Run) -> None:
+def add_ratios(run: Run, builds: Sequence[Build] = (CHECKOUT,)) -> None:
     """Add the ratios for which this run has both scenarios."""
-    for ratio in RATIOS:
+    yardsticks = ["echo", "socketio", *(build.name for build in builds if build.is_release)]
+    throughput = [
+        Ratio(build.label(load), "messages_per_cpu_s", f"{yardstick}_{load}")
+        for build in builds
+        for load in ("windowed", "wide")
+        for yardstick in yardsticks
+        if yardstick != build.name
+    ]
+    for ratio in (*throughput, *RATIOS):
         ours = run.get(ratio.scenario, {}).get(ratio.figure)
         theirs = run.get(ratio.yardstick, {}).get(ratio.figure)
         if ours is not None and theirs:

@@ -17,6 +17,7 @@ from tests.tools.bench.clients import Client, customer_name
 from tests.tools.bench.entrances import Entrance
 from tests.tools.bench.load import Figures, Meter, Settings, broken, connect_all, disconnect_all
 from tests.tools.bench.servers import Servers, baseline, cluster, pin, socket_io
+from tests.tools.bench.shop import Shop
 
 WINDOWED = (10, 20)  # customers, messages in flight of each
 WIDE = (200, 1)
@@ -71,7 +72,7 @@ def visits(settings: Settings, folder: Path) -> Result:
     """An address request and a connect, as pages do, with and without accounts."""
     result = {}
     for auth in ("open", "accounts"):
-        with _cluster(settings._replace(auth=auth), folder) as servers:
+        with _cluster(settings._replace(auth=auth, shop=False), folder) as servers:
             entrance = servers.entrances["n1"].for_visits()
             figures = _run(open_sessions(servers.processes, entrance, settings.connects))
             result[f"visits_{auth}"] = figures
@@ -144,13 +145,29 @@ def _in_flight(settings: Settings, folder: Path, load: tuple[int, int]) -> Figur
 def _cluster(settings: Settings, folder: Path) -> Iterator[Servers]:
     with (
         _folder(folder) as own,
+        _shop(settings, own) as shop,
         cluster(
-            own, topology=settings.topology, auth=settings.auth, stored=settings.stored
+            own,
+            settings.build,
+            topology=settings.topology,
+            auth="accounts" if shop else settings.auth,  # teams require accounts
+            stored=settings.stored,
+            shop=shop,
         ) as servers,
     ):
         if settings.pin:
             pin(servers.processes)
         yield servers
+
+
+@contextmanager
+def _shop(settings: Settings, folder: Path) -> Iterator[Shop | None]:
+    """Run the shop's receiver, unless the build is a release, which has no teams or alerts."""
+    if not settings.shop or settings.build.is_release:
+        yield None
+        return
+    with baseline("receiver", folder) as (_, url):
+        yield Shop(folder, url, settings.events)
 
 
 @contextmanager

@@ -6,14 +6,17 @@ import contextlib
 import os
 import sys
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from shutil import which
 from typing import NamedTuple
 
+from tests.support.client import DESK
 from tests.support.processes import ClusterProcesses, Process
-from tests.tools.bench.entrances import Entrance, SocketIo, Visits
+from tests.tools.bench.builds import Build
+from tests.tools.bench.entrances import Entrance, SocketIo, Tickets
 from tests.tools.bench.filled import fill
+from tests.tools.bench.shop import AGENT, Shop
 from zmqchat.protocol.tokens import Tokens
 from zmqchat.store import nodes
 from zmqchat.store.transactions import open_database
@@ -48,29 +51,44 @@ class Servers(NamedTuple):
 
     processes: Mapping[str, Process]
     entrances: Mapping[str, Entrance]
+    shop: Shop | None = None
+
+    @property
+    def agent(self) -> str:
+        """The account of the desk's sessions."""
+        return AGENT if self.shop else DESK
 
 
 @contextlib.contextmanager
-def cluster(folder: Path, *, topology: str, auth: str, stored: int) -> Iterator[Servers]:
-    """Run the nodes n1 and n2, optionally with a prefilled database."""
+def cluster(
+    folder: Path, build: Build, *, topology: str, auth: str, stored: int, shop: Shop | None
+) -> Iterator[Servers]:
+    """Run the nodes n1 and n2, optionally with a prefilled database or a shop's settings."""
+    if build.is_release and (stored or auth != "open"):
+        raise BenchError(f"release {build.name} can be measured only in open mode, and empty")
     running = ClusterProcesses(
         folder,
         topology=topology,
         forwarders=int(topology == "forwarder"),
-        own_argv=_spawn,
+        # Start fresh processes, as `zmqchat up` does, instead of forking a running one.
+        own_argv=lambda _name, argv: build.command(argv[1:]),
         auth={"mode": auth},
         sessions={"agent": "many"},  # a fan-out has many desks
+        **(shop.settings() if shop else {}),
     )
     if stored:
         fill(running.database, stored, stored // MESSAGES_PER_CONVERSATION)
+    if shop:
+        shop.add_agents()
     with running:
         if auth == "open":
             entrances = {name: Entrance(url) for name, url in running.url_of.items()}
         else:
             with open_database(f"sqlite:///{running.database}") as transactions:
                 tokens = Tokens(nodes.cluster_secret(transactions), CLUSTER)
-            entrances = {name: Visits(url, tokens) for name, url in running.url_of.items()}
-        yield Servers(running.processes, entrances)
+                records = nodes.list_registered(transactions.database)
+            entrances = {node.name: Tickets(node, tokens) for node in records}
+        yield Servers(running.processes, entrances, shop)
         _check_alive(running.processes)
 
 
@@ -96,12 +114,6 @@ def socket_io(folder: Path) -> Iterator[Servers]:
             entrances[name] = SocketIo(processes[name].expect(rf"{name} ready: (http://\S+)")[1])
         yield Servers(processes, entrances)
         _check_alive(processes)
-
-
-def _spawn(_name: str, argv: Sequence[str]) -> Sequence[str]:
-    """Start a fresh process, as `zmqchat up` does, instead of forking a running one."""
-    python, *rest = argv
-    return (python, "-P", *rest)
 
 
 @contextlib.contextmanager
