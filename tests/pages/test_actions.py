@@ -252,6 +252,19 @@ def test_what_is_addressed_to_me_comes_first(windows, staff, queue):
     page.get_by_role("button", name="Show colleagues' customers").click()
     expect(page.locator("#waiting-panel .name")).to_have_text(["Bea", "Cem"])
 
+    colleague.say("Ines will help you", to=cem.user)
+    handover = {"act": "give", "to": account, "seen": colleague.user}
+    colleague.request(f"/api/conversations/{cem.user}/case", handover)
+    expect(desk.person("Cem")).to_contain_text("from Olaf")
+    with page.expect_response("**/api/notifications/read"):
+        desk.select("Cem")
+    page.set_viewport_size({"width": 1280, "height": 720})
+    page.reload()
+    desk.open_tab("Waiting")
+    expect(page.locator("#waiting-panel .name")).to_have_text(["Bea", "Cem"])
+    desk.say("here I am")
+    expect(page.locator("#waiting-panel .name")).to_have_text(["Bea"])
+
 
 def test_a_bad_rating_stays_out_of_the_queue(windows, staff, queue):
     ada = queue[0]

@@ -229,10 +229,21 @@ export class Lists {
     return team?.isMine(roster.summary(name).case) ?? false;
   }
 
+  /**
+   * Return a case for the queue, where a handover waits for its recipient even if it was answered.
+   * @param {string} name
+   */
+  #getQueuedCase(name) {
+    const { roster, mentions } = this.#sources;
+    const { case: state, newest } = roster.summary(name);
+    if (state?.status !== "open" || state.waitingSince || state.snoozed || !this.#isMine(name)) return state;
+    return { ...state, waitingSince: mentions?.handedOverAt(name, newest) ?? null };
+  }
+
   /** Return the waiting customers, and the others, who are waiting for available colleagues. */
   #findWaiting() {
     const { roster, team } = this.#sources;
-    const all = sortWaiting(roster.names, this.#getCase);
+    const all = sortWaiting(roster.names, (name) => this.#getQueuedCase(name));
     const isReserved = (/** @type {string} */ name) => team?.reservedFor(this.#getCase(name));
     return { waiting: all.filter((name) => !isReserved(name)), others: all.filter(isReserved) };
   }

@@ -21,6 +21,7 @@ export class Mentions {
   /** @type {Map<string, string>} the latest author's display name, by conversation */
   #authors = new Map();
   #openConversation = ""; // the open conversation, if it was marked
+  #isRequested = false; // whether read notifications have been requested
   #badge = byId("mentions", HTMLElement);
 
   /**
@@ -54,6 +55,7 @@ export class Mentions {
   }
 
   reload() {
+    this.#isRequested = true;
     return this.#bell.reload();
   }
 
@@ -88,6 +90,18 @@ export class Mentions {
    */
   isListed(conversation) {
     return this.#authors.has(conversation) || conversation === this.#openConversation;
+  }
+
+  /**
+   * @param {string} conversation one of this agent's
+   * @param {import("../net/protocol.js").Message | null} newest its latest message
+   * @returns {string | null} when a colleague handed it over, if no one else has written since
+   */
+  handedOverAt(conversation, newest) {
+    if (!this.#isRequested) this.reload();
+    const item = this.#bell.items.find((one) => one.conversation === conversation && one.kind === "assigned");
+    if (!item?.author || !newest) return null;
+    return newest.createTime <= item.time || newest.agent === item.authorName ? item.time : null;
   }
 
   /** Tell screen readers on the "mine" tab how many conversations are marked. */
