@@ -7,6 +7,7 @@
 
 A message changes only ``waiting_since``, on nodes of any release, and the state follows from that.
 The timed job catches up: it sets ``back_since``, and clears the columns of handled cases.
+If a handled case is still open and has a written reminder that is not due yet, its snooze resumes.
 """
 
 from __future__ import annotations
@@ -50,6 +51,7 @@ class _SnoozeRow(NamedTuple):
     assignee: str | None
     waiting_since: int | None
     snoozed_at: int | None
+    snoozed_until: int | None
     back_since: int | None
     reminder: str | None
 
@@ -149,7 +151,7 @@ def _is_due(now_ms: int) -> Any:
     return (table.snoozed_at >= 0) & (returns | is_handled)  # the range selects the index
 
 
-def advance(transactions: Transactions, conversation: str) -> tuple[Case, Entry] | None:
+def advance(transactions: Transactions, conversation: str) -> tuple[Case, Entry | None] | None:
     """Move a due case to its next state. Returns the change if agents can see it."""
     database, table = transactions.database, ConversationTable
     with transactions.write() as now_ms:
@@ -158,11 +160,26 @@ def advance(transactions: Transactions, conversation: str) -> tuple[Case, Entry]
             return None
         if row.is_done or row.back_since is not None:
             _clear(database, row)
+            if not row.is_done and row.reminder and (row.snoozed_until or 0) > now_ms:
+                return _resume(database, now_ms, row), None
         elif row.waiting_since is not None:
             table.update(back_since=row.waiting_since).where(table.id == row.id).execute(database)
         else:
             return _wake(transactions, now_ms, row)
         return None
+
+
+def _resume(database: Database, now_ms: int, row: _SnoozeRow) -> Case:
+    """Restore a snooze that a message interrupted. A customer who has written again still waits."""
+    table = ConversationTable
+    values = {
+        table.snoozed_at: now_ms,
+        table.snoozed_until: row.snoozed_until,
+        table.reminder: row.reminder,
+        table.back_since: row.waiting_since,
+    }
+    update_case(database, now_ms, table.id == row.id, values, new_entries=0)
+    return read_case(database, row.customer)
 
 
 def _wake(transactions: Transactions, now_ms: int, row: _SnoozeRow) -> tuple[Case, Entry]:
@@ -206,7 +223,7 @@ def _clear(database: Database, row: _SnoozeRow) -> None:
 
 
 def snooze_job(
-    store: Store, now_ms: Callable[[], int], publish: Callable[[str, Case, Entry], None]
+    store: Store, now_ms: Callable[[], int], publish: Callable[[str, Case, Entry | None], None]
 ) -> TimedJob:
     async def is_due() -> bool:
         return bool(await store.read(list_due, now_ms()))
