@@ -60,6 +60,22 @@ async def test_closing_settles_an_assignment_but_not_a_mention(db):
         ]
 
 
+async def test_the_assignee_of_an_open_case_hears_of_a_colleagues_note_once(db):
+    async with shop(db) as store:
+        await store.write(accounts.add_user, "crm", role=Role.BOT, password=None)
+        await store.write(cases.act, "zoe", Act.TAKE, BEN)
+        for author, text in ((ANNA, "She called"), (BEN, "own"), (("crm", "CRM"), "synced")):
+            await store.write(cases.add_note, "zoe", author, text, None)
+        await mention(store, "FYI")
+        await store.write(snooze.start, "zoe", ANNA, None, "later")
+        await store.write(cases.act, "zoe", Act.DONE, BEN)
+        await store.write(cases.add_note, "zoe", ANNA, "for the record", None)
+        assert await listed(store, "ben") == [
+            ("mention", "FYI", False),
+            ("note", "She called", False),
+        ]
+
+
 async def test_a_bad_rating_follows_the_customers_changes(db):
     async with shop(db) as store:
         await store.write(cases.act, "zoe", Act.DONE, BEN)

@@ -1,4 +1,4 @@
-"""The notifications under an agent's bell: assignments, mentions, bad ratings and reminders.
+"""The notifications under an agent's bell: assignments, mentions, notes, bad ratings, reminders.
 
 Each refers to a case entry and copies none of its text, so it disappears with that entry. Access is
 checked when reading. Clients identify a notification by its entry, because gaps in the row ids
@@ -37,6 +37,7 @@ from zmqchat.store.visibility import Viewer, may_see, visible
 KINDS = (
     NotificationKind.ASSIGNED,
     NotificationKind.MENTION,
+    NotificationKind.NOTE,
     NotificationKind.RATING,
     NotificationKind.SNOOZE,
 )
@@ -57,7 +58,7 @@ class BellItem(msgspec.Struct, rename="camel"):
     """A notification for an agent."""
 
     entry: int  # the id of its case entry
-    kind: str  # assigned, mention, rating or snooze
+    kind: str  # assigned, mention, note, rating or snooze
     conversation: str
     customer_name: str
     author: str  # an account; "" for automatic changes
@@ -90,6 +91,9 @@ def on_entry(
         notify(entry.to, NotificationKind.ASSIGNED)
     elif entry.kind == Act.WAIT:  # only the end of a snooze names an agent
         notify(entry.to, NotificationKind.SNOOZE)
+    elif entry.kind == NOTE and not entry.reason and _has_bell(database, entry.author):
+        if (assignee := _open_assignee(database, row)) not in (mentioned or {}):
+            notify(assignee, NotificationKind.NOTE)
     elif entry.kind == Rating.BAD and not _renew_rating(database, now_ms, row, entry):
         notify(entry.to or _closed_by(database, row), NotificationKind.RATING)
     for agent, team in sorted((mentioned or {}).items()):
@@ -129,6 +133,13 @@ def _renew_rating(database: Database, now_ms: int, row: int, rating: Entry) -> b
     if ids:
         table.update(at=now_ms, read_at=None).where(table.id.in_(ids)).execute(database)
     return bool(ids)
+
+
+def _open_assignee(database: Database, row: int) -> str | None:
+    table = ConversationTable
+    query = table.select(table.assignee).where(table.id == row, ~table.is_done)
+    assignee: str | None = query.scalar(database)
+    return assignee
 
 
 def _closed_by(database: Database, row: int) -> str | None:

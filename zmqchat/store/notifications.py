@@ -22,6 +22,7 @@ class NotificationKind(enum.StrEnum):
     # Shown in the desk's notification list (`zmqchat.store.bell`); ``about`` is a case entry id.
     ASSIGNED = "assigned"
     MENTION = "mention"  # ``text`` is the name of the mentioned team, if any
+    NOTE = "note"  # for the assignee, who was not mentioned
     RATING = "rating"
     SNOOZE = "snooze"
 

@@ -87,7 +87,7 @@ function addOpenedBar(mentions) {
   byId("composer", HTMLElement).before(bar.element);
   renderers.push(() => {
     const item = latest();
-    bar.show(item, item?.kind === "mention" ? t("bell.reply") : "");
+    bar.show(item, item?.kind === "mention" || item?.kind === "note" ? t("bell.reply") : "");
     close.setAttribute("aria-label", t("files.close"));
   });
 }

@@ -114,7 +114,7 @@
  *
  * @typedef {object} BellItem A notification for this agent.
  * @property {number} entry the id of its case entry
- * @property {"assigned" | "mention" | "rating" | "snooze"} kind
+ * @property {"assigned" | "mention" | "note" | "rating" | "snooze"} kind
  * @property {string} conversation
  * @property {string} customerName
  * @property {string} author "" for automatic changes

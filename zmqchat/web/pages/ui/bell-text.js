@@ -7,6 +7,7 @@ export function describeItem({ kind, author, authorName, customerName, team }) {
   const keys = /** @type {const} */ ({
     assigned: author ? "desk.assigned" : "desk.auto_assigned",
     mention: team ? "bell.team_mention" : "desk.mentioned",
+    note: "bell.note_about",
     rating: "bell.rating",
     snooze: "bell.snooze",
   });

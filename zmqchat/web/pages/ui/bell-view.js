@@ -116,7 +116,7 @@ export class BellView {
     open.id = `bell-item-${item.entry}`;
     if (!item.read) open.append(make("span", "bell-dot", make("span", "unseen", t("bell.unread"))));
     const row = make("li", item.read ? "" : "bell-unread", open);
-    if (item.kind === "mention") {
+    if (item.kind === "mention" || item.kind === "note") {
       const reply = makeButton("light", () => this.#open(item, true), t("bell.reply"));
       reply.id = `bell-reply-${item.entry}`;
       reply.setAttribute("aria-describedby", open.id);
