@@ -54,6 +54,7 @@ def test_label_close_and_new_topic(windows, staff):
     expect(earlier).to_contain_text("Delivery")
     expect(earlier).to_contain_text("Anna · no rating")
     page.keyboard.press("Alt+l")
+    expect(page.locator("#label-options")).to_contain_text("Earlier topicsDeliveryAll labels")
     field.fill("ret")
     field.press("Enter")
     divider = desk.log.locator("[data-kind=topic]")

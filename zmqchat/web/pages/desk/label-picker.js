@@ -23,6 +23,7 @@ import { showToast } from "../ui/toasts.js";
 import { t } from "../i18n.js";
 import { onCase } from "./components.js";
 import { labels } from "./label-directory.js";
+import { earlierLabels } from "./topic-history.js";
 
 /**
  * @param {PickerOptions} options
@@ -92,14 +93,18 @@ class LabelPicker {
   #suggest(selectedKey) {
     const name = this.#field.value.trim();
     const position = (/** @type {{name: string}} */ label) => fold(label.name).indexOf(fold(name));
+    const earlier = name ? [] : labels.find(earlierLabels());
+    const getGroup = (/** @type {(typeof earlier)[0]} */ label) =>
+      t(earlier.includes(label) ? "topics.earlier" : "labels.all");
     /** @type {LabelOption[]} */
-    const options = labels.all
+    const options = [...new Set([...earlier, ...labels.all])]
       .filter((label) => position(label) >= 0)
       .sort((left, right) => position(left) - position(right))
       .map((label) => ({
         ...label,
         key: String(label.id),
         label: label.name,
+        group: earlier.length > 0 ? getGroup(label) : undefined,
         icon: labelChip({ colour: label.colour }),
         detail: this.#options.applied.includes(label.id) ? t("labels.remove") : "",
       }));

@@ -41,6 +41,12 @@ export function renderTopics() {
   showEarlier(topics.slice(-MAX_EARLIER - 1, -1).reverse());
 }
 
+/** @returns {number[]} the labels of the open conversation's earlier topics, latest first */
+export function earlierLabels() {
+  const earlier = loaded.name === chat.name ? loaded.topics.slice(0, -1) : [];
+  return earlier.reverse().flatMap((topic) => topic.labels);
+}
+
 async function load() {
   const { name } = chat;
   if (name === null) return;
