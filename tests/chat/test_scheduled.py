@@ -14,7 +14,7 @@ from tests.chat.two_nodes import Node, two_nodes
 from tests.support.client import DESK, identity_of, until
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Send
-from zmqchat.store import accounts, scheduled
+from zmqchat.store import accounts, case_entries, scheduled
 from zmqchat.store.scheduled import DueMessage
 
 U1 = identity_of("u1")
@@ -51,6 +51,20 @@ async def test_scheduled_message_reaches_both_nodes_when_due(tmp_path: Path) -> 
         known = await there.scheduled.send(later, U1, due_at)
         assert known.duplicate
         assert known.message is not None
+
+
+async def test_scheduled_answer_leaves_a_later_question_waiting(tmp_path: Path) -> None:
+    async with two_nodes(tmp_path) as (here, _, _):
+        customer = await here.enter("u1")
+        await here.scheduled.send(Send("later", DESK, "u1", "c1"), identity_of(DESK), now_ms())
+        await here.say(customer, "question")
+        await customer.shows(["question"])
+        waiting = await here.store.read(case_entries.read_case, "u1")
+        here.repeat(here.scheduled.recheck)
+        await nothing_left(tmp_path)
+        await customer.shows(["question", "later"])
+        case = await here.store.read(case_entries.read_case, "u1")
+        assert case.waiting_since == waiting.waiting_since is not None
 
 
 @pytest.mark.parametrize("step", ["held", "on its way", "stored"])

@@ -1,5 +1,8 @@
 """Replying to, editing, withdrawing and scheduling messages."""
 
+import re
+import time
+
 import pytest
 from playwright.sync_api import expect
 
@@ -66,8 +69,15 @@ def test_an_agent_replies_edits_and_schedules(staff, windows):
     keys.press("Alt+g")
     dialog.get_by_role("listbox").press("Enter")
     expect(desk.box).to_have_value("")
+    later = {
+        "msg": "Any news?",
+        "receiver": customer.user,
+        "deliverAt": int(time.time() + 3600) * 1000,
+    }
+    staff.peer(windows, staff.hire("Rosa")).request("/api/messages", later)
     page.reload()
     expect(scheduled).to_have_count(1)
+    expect(page.locator("#colleagues-scheduled li")).to_have_text([re.compile("Rosa.*Any news")])
     assert "Has it arrived?" not in customer.texts()
     scheduled.get_by_role("button", name="Send now").click()
     assert "replyTo" not in customer.sees("Has it arrived?")

@@ -10,9 +10,11 @@ import pytest
 from tests.store.stores import TempDatabase, draft, opened, store_draft
 from tests.store.test_files import upload, with_file
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.client_frames import Receipt
 from zmqchat.store import files, privacy, scheduled
 from zmqchat.store.database import Store
+from zmqchat.store.models import EndedWaitTable
 from zmqchat.store.records import Draft
 from zmqchat.store.scheduled import TAKEOVER_DELAY_MS, DueMessage
 from zmqchat.store.transactions import open_database
@@ -200,3 +202,38 @@ async def test_erasure_deletes_and_prevents_scheduled_messages(db: TempDatabase)
         assert db.run("SELECT receiver FROM scheduled_message") == [("u2",)]
         for message in (LATER, ANSWER):
             assert await refusal(store, message) is ErrorCode.ERASED
+
+
+@pytest.mark.parametrize(
+    ("story", "waits_since", "ended_waits"),
+    [
+        ("ask schedule deliver", None, 1),
+        ("ask schedule ask deliver", 3, 1),
+        ("ask answer schedule ask ask deliver ask", 4, 1),
+        ("ask schedule ask answer deliver", None, 1),
+        ("ask schedule ask deliver answer", None, 1),
+        ("ask schedule ask answer ask deliver", 5, 1),
+    ],
+)
+async def test_answer_ends_only_the_wait_that_its_author_knew(db, story, waits_since, ended_waits):
+    """Steps are counted from 1, and take a millisecond each."""
+    now_ms = 0
+    async with opened(db, clock=lambda: now_ms) as store:
+        for step in story.split():
+            now_ms += 1
+            if step == "schedule":
+                await add(store, ANSWER)
+                assert [one.msg for one in await store.read(scheduled.list_answers, "u1")] == [
+                    "an answer"
+                ]
+            elif step == "deliver":
+                due = await store.write(scheduled.release, ANSWER.author, "c1")
+                stored = await store_draft(store, due.draft)
+            else:
+                await store_draft(
+                    store, draft("u1", "text", agent="Ben" if step == "answer" else None)
+                )
+        case = await store.write(scheduled.keep_waiting, stored.message, due.after_seq)
+        assert (case and case.waiting_since) == (waits_since and iso_time(waits_since))
+        assert await store.read(EndedWaitTable.select().count) == ended_waits
+        assert await store.read(scheduled.list_answers, "u1") == []

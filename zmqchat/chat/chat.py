@@ -125,7 +125,13 @@ class Chat:
             },
         )
         self.scheduled = MessageScheduler(
-            store, self.delivery, settings.teams, config.limits, cluster.peers.own.number, rng
+            store,
+            self.delivery,
+            self.cases,
+            settings.teams,
+            config.limits,
+            cluster.peers.own.number,
+            rng,
         )
         self._handlers: dict[type, Callable[[Session, Any], None]] = {
             Send: self.delivery.send,

@@ -14,6 +14,7 @@ import time
 
 import msgspec
 
+from zmqchat.chat.cases import Cases
 from zmqchat.chat.delivery import Delivery, make_draft, write_refusal
 from zmqchat.chat.event_filter import may_access
 from zmqchat.chat.permissions import Identity
@@ -42,6 +43,7 @@ class MessageScheduler:
         self,
         store: Store,
         delivery: Delivery,
+        cases: Cases,
         teams: TeamDirectory,
         limits: Limits,
         node: int,
@@ -55,6 +57,7 @@ class MessageScheduler:
         )
         self._store = store
         self._delivery = delivery
+        self._cases = cases
         self._teams = teams
         self._limits = limits
         self._node = node
@@ -95,7 +98,8 @@ class MessageScheduler:
         except Refused:
             self._mark_processed(found)
             raise
-        return _make_receipt(await self._deliver(found))
+        # The author has chosen to send it now, so it also answers any later question.
+        return _make_receipt(await self._deliver(found._replace(after_seq=None)))
 
     async def cancel(self, identity: Identity, client_id: str) -> Receipt:
         """Cancel a scheduled message; raise `Refused` if it is too late."""
@@ -153,8 +157,15 @@ class MessageScheduler:
             if not refused.code.retryable:
                 self._mark_processed(due)
             raise
+        await self._keep_waiting(stored.message, due.after_seq)
         self._mark_processed(due)
         return stored
+
+    async def _keep_waiting(self, answer: Message, after_seq: int | None) -> None:
+        if after_seq is None or answer.seq <= after_seq + 1:
+            return
+        if case := await self._store.write(scheduled.keep_waiting, answer, after_seq):
+            self._cases.publish(answer.conversation, case)
 
     def _mark_processed(self, due: DueMessage) -> None:
         self._delivered.append(due)

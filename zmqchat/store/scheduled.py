@@ -13,12 +13,15 @@ import math
 from collections.abc import Collection, Iterator, Sequence
 from typing import Any, NamedTuple
 
+import msgspec
 from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.cases import Case
 from zmqchat.protocol.client_events import Message, iso_time
 from zmqchat.protocol.client_frames import Receipt, ToCome
-from zmqchat.store import conversations, files
+from zmqchat.store import conversations, files, waits
+from zmqchat.store.case_entries import lock_case, read_case, update_case
 from zmqchat.store.dialects.base import Clock, Database
 from zmqchat.store.drafts import reply_problem
 from zmqchat.store.models import ConversationTable, MessageTable, ScheduledMessageTable, fetch_rows
@@ -27,6 +30,7 @@ from zmqchat.store.transactions import Transactions
 
 TAKEOVER_DELAY_MS = 500
 BATCH_ROWS = 500  # matches the writer's batch size
+MAX_ANSWERS = 20  # listed per conversation
 
 _author, _client_id = ScheduledMessageTable.author, ScheduledMessageTable.client_id
 _due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held
@@ -37,6 +41,16 @@ class DueMessage(NamedTuple):
 
     row: int
     draft: Draft
+    after_seq: int | None = None  # the last message when this answer was written
+
+
+class ScheduledAnswer(msgspec.Struct, rename="camel"):
+    """An answer that will be sent at a set time, as colleagues see it."""
+
+    author: str
+    agent: str  # the author's display name
+    msg: str
+    due_at: str
 
 
 def add(
@@ -67,13 +81,16 @@ def add(
                 raise Refused(ErrorCode.ERASED, repr(name))
         if draft.file is not None:
             files.check_unsent(database, draft.file, draft.conversation, draft.author)
-        last_seq = conversations.last_seq(database, draft.conversation) if draft.reply_to else 0
+        is_answer = draft.by_desk and not is_held
+        needs_seq = is_answer or draft.reply_to
+        last_seq = conversations.last_seq(database, draft.conversation) if needs_seq else 0
         if problem := reply_problem(draft, last_seq):
             raise Refused(ErrorCode.BAD_EVENT, problem)
         authored = ScheduledMessageTable.select().where(_author == draft.author)
         if authored.bind(database).count() >= max_scheduled:
             raise Refused(ErrorCode.TOO_MANY_SCHEDULED, f"at most {max_scheduled}")
         row = {field: getattr(draft, field.name) for field in _DRAFT_COLUMNS}
+        row[ScheduledMessageTable.after_seq] = last_seq if is_answer else None
         when = {_due_at: due_at, _is_held: is_held, ScheduledMessageTable.node: node}
         ScheduledMessageTable.insert(row | when).execute(database)
     return Receipt(str(draft.client_id), **_time_field(due_at, is_held))
@@ -105,6 +122,33 @@ def list_by_author(database: Database, author: str, after: str, limit: int) -> l
         ToCome(*fields, **_time_field(due_at, is_held))
         for *fields, due_at, is_held in fetch_rows(database, query)
     ]
+
+
+def list_answers(database: Database, customer: str) -> list[ScheduledAnswer]:
+    """List the next `MAX_ANSWERS` answers to a customer, earliest first."""
+    table = ScheduledMessageTable
+    query = table.select(_author, table.agent, table.msg, _due_at).where(
+        table.receiver == customer, table.agent.is_null(False), table.node.is_null(False), ~_is_held
+    )
+    rows = fetch_rows(database, query.order_by(_due_at).limit(MAX_ANSWERS))
+    return [ScheduledAnswer(author, agent, msg, iso_time(at)) for author, agent, msg, at in rows]
+
+
+def keep_waiting(transactions: Transactions, answer: Message, after_seq: int) -> Case | None:
+    """Return a customer to the queue if a delivered answer was written before their question."""
+    database, events, customer = transactions.database, transactions.events, answer.conversation
+    with transactions.write() as now_ms:
+        lock_case(database, customer)
+        before = events.before(database.cursor(), [customer])
+        since = waits.resume_overtaken_wait(database, customer, answer.seq, after_seq)
+        if since is None:
+            return None
+        table = ConversationTable
+        values = {table.waiting_since: since}
+        update_case(database, now_ms, table.customer == customer, values, new_entries=0)
+        case = read_case(database, customer)
+        events.add_change(database.cursor(), before, customer, case, now_ms)
+        return case
 
 
 def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
@@ -200,9 +244,8 @@ def _by_client_id(author: str, client_id: str | None) -> Any:
 
 def _lock(database: Database, where: Any) -> list[tuple[Any, ...]]:
     """Read rows, and lock them until the end of the transaction."""
-    query = ScheduledMessageTable.select(ScheduledMessageTable.id, _is_held, *_DRAFT_COLUMNS).where(
-        where
-    )
+    table = ScheduledMessageTable
+    query = table.select(table.id, _is_held, table.after_seq, *_DRAFT_COLUMNS).where(where)
     return fetch_rows(database, query.for_update() if database.for_update else query)
 
 
@@ -216,7 +259,7 @@ def _start_delivery(
         ScheduledMessageTable.update(values).where(ScheduledMessageTable.id.in_(ids)).execute(
             database
         )
-    return [DueMessage(row_id, _draft_from_row(*draft)) for row_id, _, *draft in rows]
+    return [DueMessage(row_id, _draft_from_row(*draft), seq) for row_id, _, seq, *draft in rows]
 
 
 def _draft_from_row(

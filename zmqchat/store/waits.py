@@ -68,6 +68,36 @@ def is_answered(database: Database, last: LastWait | None, act: Act) -> bool:
     return account is None or account.role is not Role.BOT
 
 
+def resume_overtaken_wait(
+    database: Database, customer: str, answer_seq: int, after_seq: int
+) -> int | None:
+    """Return since when a customer still waits, if an answer knew no message after ``after_seq``.
+
+    The wait that the answer ended remains on record only if it began with an earlier message.
+    """
+    table, message, wait = ConversationTable, MessageTable, EndedWaitTable
+    row_id = (
+        table.select(table.id).where(table.customer == customer, ~table.is_done).scalar(database)
+    )
+    later = message.select(message.create_time).where(
+        message.conversation == row_id, message.seq > after_seq
+    )
+    answered_at = later.where(message.seq == answer_seq).scalar(database)
+    by_others = later.where(message.author != customer, message.seq != answer_seq)
+    handled_seq = by_others.select(fn.MAX(message.seq)).scalar(database) or after_seq
+    questions = later.where(message.seq > handled_seq, message.seq < answer_seq)
+    asked_at = questions.order_by(message.seq).limit(1).scalar(database)
+    if asked_at is None:
+        return None
+    is_ended = (wait.conversation == row_id) & (wait.ended_at == answered_at)
+    ended = wait.select(wait.id, wait.since).where(is_ended, wait.agent.is_null(False))
+    for wait_id, since in fetch_rows(database, ended.order_by(wait.id.desc()).limit(1)):
+        if since >= asked_at:
+            wait.delete().where(wait.id == wait_id).execute(database)
+        return int(max(since, asked_at))
+    return None  # the customer was not waiting, for example after saying thanks
+
+
 def _ended_by_snooze(row_id: int, snoozed_at: int) -> Any:
     wait = EndedWaitTable
     return (wait.conversation == row_id) & (wait.ended_at == snoozed_at) & wait.agent.is_null()

@@ -13,7 +13,7 @@ from zmqchat.protocol.cases import Act, Case, ClosingReason, Entry
 from zmqchat.protocol.client_events import MAX_NUMBER, Number, Role
 from zmqchat.protocol.mentions import MentionReport
 from zmqchat.protocol.names import check_name, is_blank, parse_name
-from zmqchat.store import accounts, case_entries, cases, conversations, looking, replies
+from zmqchat.store import accounts, case_entries, cases, conversations, looking, replies, scheduled
 from zmqchat.store.bell import Mentioned
 from zmqchat.store.read_log import ReadKind
 from zmqchat.store.visibility import visible
@@ -169,6 +169,22 @@ class CaseEntriesHandler(ApiHandler):
             self.caller, conversation, note.msg, note.client_id, mentions.recipients
         )
         self.respond(CaseResult(case, entry, chat.bell.report(mentions, case)))
+
+
+class ScheduledAnswersHandler(ApiHandler):
+    """Scheduled answers in a conversation."""
+
+    @operation(
+        "/api/conversations/{user}/scheduled",
+        Right.AGENT,
+        "List the next answers that agents have scheduled for a customer",
+        response=list[scheduled.ScheduledAnswer],
+    )
+    async def get(self, user: str) -> None:
+        conversation = await self.checked_conversation(user)
+        await self.respond_large(
+            await self.services.store.read(scheduled.list_answers, conversation)
+        )
 
 
 class Mention(msgspec.Struct):

@@ -169,6 +169,7 @@ EXAMPLES: list[tuple[str, object, tuple[int, ...]]] = [
         tuple(404 if s == 200 else s for s in AGENTS),
     ),
     ("/api/conversations/{}/entries", None, AGENTS),
+    ("/api/conversations/{}/scheduled", None, AGENTS),
     ("/api/conversations/{}", None, AGENTS_TOO),
     ("/api/customers/{}", None, AGENTS),
     ("/api/customers/{}", {"email": "ann@example.com"}, AGENTS_TOO),

@@ -99,9 +99,14 @@ class ScheduledMessageTable(Table):
     is_held = peewee.BooleanField()
     node = peewee.BigIntegerField(null=True)  # the delivering node; null once delivery has begun
     reply_to = peewee.BigIntegerField(null=True)
+    after_seq = peewee.BigIntegerField(null=True)  # the last message when an answer was written
 
     class Meta:
-        indexes = ((("author", "client_id"), True), (("node", "due_at"), False))
+        indexes = (
+            (("author", "client_id"), True),
+            (("node", "due_at"), False),
+            (("receiver",), False),
+        )
 
 
 class FileTable(Table):

@@ -18,6 +18,11 @@ const PATH = "/api/messages/scheduled";
 
 const formatTime = dateFormatter({ month: "short", day: "numeric", hour: "numeric", minute: "2-digit" });
 
+/** @param {string} dueAt ISO 8601 */
+export function dueText(dueAt) {
+  return t("later.due", { time: formatTime(new Date(dueAt)) });
+}
+
 export class ScheduledList {
   /** @type {ScheduledMessage[]} of all conversations, earliest first */
   #messages = [];
@@ -117,7 +122,7 @@ export class ScheduledList {
  */
 function updateRow(row, { dueAt }) {
   const [time, deliver, cancel] = /** @type {HTMLElement[]} */ ([...row.querySelectorAll("strong, button")]);
-  setText(time, t("later.due", { time: formatTime(new Date(dueAt)) }));
+  setText(time, dueText(dueAt));
   setText(deliver, t("later.send_now"));
   setText(cancel, t("message.cancel"));
 }

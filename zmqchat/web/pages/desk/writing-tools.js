@@ -10,7 +10,8 @@ import { Popover } from "../ui/popover.js";
 import { showError } from "../ui/toasts.js";
 import { dateFormatter, t } from "../i18n.js";
 import { activateAddressedBars } from "./addressed-bars.js";
-import { chat, isReadOnly, mentions, noteForm } from "./components.js";
+import { ColleaguesScheduled } from "./colleagues-scheduled.js";
+import { account, chat, isReadOnly, mentions, noteForm } from "./components.js";
 import { ScheduledList } from "./scheduled-list.js";
 import { openSendLaterPanel } from "./send-later-panel.js";
 import { activateThanksBar } from "./thanks-bar.js";
@@ -24,6 +25,7 @@ export class WritingTools {
 
   constructor() {
     if (mentions) activateAddressedBars(mentions);
+    if (account) new ColleaguesScheduled(); // in open mode, all answers are one's own
     activateThanksBar();
     activateMessageActions(chat, () => noteForm.mode.switchTo(false));
     byId("log", HTMLElement).addEventListener("click", (event) => {
