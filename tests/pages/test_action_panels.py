@@ -38,6 +38,14 @@ def test_snooze_then_assign_with_a_note(staff, windows):
     desk.act("Assign to…")
     panel.get_by_role("combobox").fill("no such name")
     expect(panel.get_by_role("button", name="Assign")).to_be_disabled()
+    assert (
+        panel.bounding_box()["x"] + panel.bounding_box()["width"]
+        < desk.log.bounding_box()["x"] + 16
+    )
+    size = page.viewport_size
+    page.set_viewport_size({"width": 360, "height": 640})
+    expect(panel.get_by_text("ask the carrier")).to_be_in_viewport()  # the latest note
+    page.set_viewport_size(size)
     keys.press("Escape")
     expect(panel).to_have_count(0)
 

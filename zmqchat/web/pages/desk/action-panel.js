@@ -37,21 +37,24 @@ export class ActionPanel {
    * @param {HTMLElement[]} options.content
    * @param {HTMLElement} options.focus
    * @param {string} options.hint
+   * @param {import("../chat/timeline.js").ExtraRow[]} [options.entries] the conversation's entries,
+   *   if the agent needs to read its notes while the panel is open
    * @param {() => Fields | null} options.getFields returns null if the input is incomplete
    * @param {(fields: Fields) => Promise<unknown>} options.submit throws if the request fails
    */
-  constructor({ content, hint, getFields, submit, ...options }) {
+  constructor({ content, hint, entries, getFields, submit, ...options }) {
     this.#getFields = getFields;
     this.#submit = submit;
     this.#problem.setAttribute("role", "alert");
     const foot = make("div", "popover-foot", make("span", "", hint), this.button);
     this.#popover = new Popover({
       ...options,
-      content: [...content, this.#problem, foot],
+      content: [...quoteLatestNote(entries), ...content, this.#problem, foot],
       focus: hasTouchKeyboard() ? undefined : options.focus, // a keyboard would cover the options
     });
     const { element } = this.#popover;
     element.classList.add("action-panel");
+    element.classList.toggle("beside-chat", entries !== undefined);
     this.button.addEventListener("click", () => this.send());
     const isComposing = watchComposition(element);
     element.addEventListener("keydown", (event) => {
@@ -95,6 +98,19 @@ export class ActionPanel {
       this.#isSending = false;
     }
   }
+}
+
+/**
+ * On phones, a panel covers the conversation, so it repeats the latest note.
+ * @param {import("../chat/timeline.js").ExtraRow[]} [entries]
+ */
+function quoteLatestNote(entries = []) {
+  const notes = entries.filter(({ kind }) => kind === "note").slice(-1);
+  return notes.map(({ title, text }) => {
+    const quote = make("p", "latest-note", make("strong", "", title), make("bdi", "", text));
+    quote.tabIndex = 0; // it may scroll
+    return quote;
+  });
 }
 
 /**

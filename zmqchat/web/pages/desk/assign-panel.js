@@ -14,6 +14,7 @@ import { hasTouchKeyboard } from "../ui/enter-key.js";
 import { Listbox } from "../ui/listbox.js";
 import { fold, matcher } from "../ui/search-text.js";
 import { ActionPanel, makeField } from "./action-panel.js";
+import { entries } from "./components.js";
 
 /**
  * @param {object} options
@@ -54,6 +55,7 @@ export function openAssignPanel(options) {
     anchor,
     content: [make("div", "popover-field", search), list.element, empty, noteField],
     focus: search,
+    entries: entries.extraRows,
     hint: t("assign.hint"),
     getFields: () => {
       const { selected } = list;

@@ -3,6 +3,7 @@
 import { t } from "../i18n.js";
 import { icon, make, setText } from "../ui/dom.js";
 import { ActionPanel, makeField } from "./action-panel.js";
+import { entries } from "./components.js";
 import { TimeChoice, timeOption } from "./time-choice.js";
 
 /** @type {Map<string, {time: Date, msg: string}>} the latest timed snooze, by conversation */
@@ -52,6 +53,7 @@ export function openSnoozePanel(options) {
     anchor,
     content: [choice.list.element, makeField(t("snooze.reminder"), reminder), choice.dateField],
     focus: reminder,
+    entries: entries.extraRows,
     hint: t(isUnanswered ? "snooze.hint_waiting" : "snooze.hint", { name: customerName }),
     getFields,
     submit: async (fields) => {
