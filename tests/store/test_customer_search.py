@@ -7,11 +7,20 @@ from typing import Any
 import pytest
 
 from tests.store.stores import TempDatabase, draft, opened, store_draft
+from zmqchat.protocol.cases import Act
 from zmqchat.protocol.customer_profile import Facts
-from zmqchat.store import accounts, customer_profile, customer_search, privacy
+from zmqchat.store import (
+    accounts,
+    cases,
+    customer_profile,
+    customer_search,
+    named_messages,
+    privacy,
+)
 from zmqchat.store.customer_search import extract_words
 from zmqchat.store.database import Store
 from zmqchat.store.transactions import open_database
+from zmqchat.store.visibility import Viewer
 
 
 async def index(store: Store) -> None:
@@ -116,3 +125,19 @@ async def test_search_uses_indexes(db: TempDatabase) -> None:
         assert len(asked) == 4  # the third reads the table of addresses, which is empty
         scans = [step for one in asked[:2] for step in db.scans(*one, may_walk=False)]
         assert [step for step in scans if step != "SCAN first"] == []  # which has a limit
+
+
+async def test_messages_are_found_by_a_name_and_a_word(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        for name, shown in (("u1", "Anna Becker"), ("u2", "Tom Beckert")):
+            await add_customer(store, name, shown)
+            await store_draft(store, draft(name, "My Tent leaks"))
+        await index(store)
+        for q in ("becker tent", "tent BECKER", "anna becker leak tent"):
+            (hit,) = await store.read(named_messages.find, q, 10)
+            assert (hit.conversation, hit.message.msg) == ("u1", "My Tent leaks")
+        for q in ("becker", "anna becker", "becker stove"):
+            assert await store.read(named_messages.find, q, 10) == []
+        await store.write(cases.act, "u1", Act.GIVE, ("ben", "Ben"), team="sales")
+        outsider = Viewer("cleo", frozenset())
+        assert await store.read(named_messages.find, "becker tent", 10, outsider) == []

@@ -11,7 +11,7 @@ from zmqchat.cluster.online import OnlineStatus
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.protocol.names import MAX_NAME_CHARS
-from zmqchat.store import accounts, conversations, customer_search
+from zmqchat.store import accounts, conversations, customer_search, named_messages
 from zmqchat.store.paging import first_page
 from zmqchat.store.read_log import ReadKind
 from zmqchat.store.records import ConversationHead, FoundCustomer, FoundNote, Hit
@@ -150,7 +150,12 @@ class SearchHandler(ApiHandler):
         "/api/search",
         Right.AGENT,
         "Search messages, notes and customers",
-        query={"q": str, "before": str, "limit": bounded_int(SEARCH_MAX)},
+        query={
+            "q": str,
+            "before": str,
+            "limit": bounded_int(SEARCH_MAX),
+            "named": bounded_int(SEARCH_MAX),
+        },
         response=list[Hit],
         extra={
             "hasMore": bool,
@@ -160,6 +165,7 @@ class SearchHandler(ApiHandler):
             "customers": list[FoundCustomer],
             "notes": list[FoundNote],
             "hasMoreNotes": bool,
+            "named": list[Hit],
         },
     )
     async def get(self) -> None:
@@ -175,6 +181,10 @@ class SearchHandler(ApiHandler):
         The first page also has `customers`, matched by the beginning of any word of their name or
         e-mail address. Changes to those become searchable after a few seconds. It also has up to
         `limit` internal `notes`, newest first, which are matched by the beginnings of words.
+
+        `named` asks for up to that many further messages on the first page: those of customers
+        whose name is in `q`, and that contain its other words. Only the newest 200 messages of
+        ten customers are searched.
         """
         limit = self.limit(SEARCH_DEFAULT, SEARCH_MAX)
         before = self.get_query_argument("before", None) or None
@@ -187,9 +197,10 @@ class SearchHandler(ApiHandler):
         notes, has_more_notes = (
             ([], False) if before else await store.search_notes(query, limit, self.viewer)
         )
-        names = {hit.conversation for hit in results.hits} | {
-            customer.user for customer in customers
-        }
+        wanted = None if before else self.number("named", 1, SEARCH_MAX)
+        named = await store.read(named_messages.find, query, wanted, self.viewer) if wanted else []
+        names = {hit.conversation for hit in (*results.hits, *named)}
+        names |= {customer.user for customer in customers}
         names |= {note.conversation for note in notes}
         display_names = await store.read(accounts.display_names, names)
         await self.respond_large(
@@ -201,4 +212,5 @@ class SearchHandler(ApiHandler):
             customers=customers,
             notes=notes,
             hasMoreNotes=has_more_notes,
+            named=named,
         )

@@ -323,12 +323,12 @@ export class Api {
   async search(q, before) {
     const result = await this.#request({
       path: "/api/search",
-      query: { q, before, limit: SEARCH_PAGE_SIZE },
+      query: { q, before, limit: SEARCH_PAGE_SIZE, named: SEARCH_PAGE_SIZE },
       timeoutMs: SEARCH_TIMEOUT_MS,
       timeoutCode: "too_common",
     });
     const { data, customers = [], notes = [], hasMoreNotes, displayNames, next, complete } = result;
-    return { hits: data, customers, notes, hasMoreNotes, displayNames, next, complete };
+    return { hits: [...(result.named ?? []), ...data], customers, notes, hasMoreNotes, displayNames, next, complete };
   }
 
   /** @param {RestRequest} request for modules that define their own operations */

@@ -1,0 +1,41 @@
+"""Finds messages by their customer's name and some of their words, as in ``becker tent``."""
+
+from __future__ import annotations
+
+from zmqchat.protocol.search_text import fold
+from zmqchat.store import accounts, customer_search
+from zmqchat.store.conversations import message_rows
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.ids import format_id
+from zmqchat.store.models import ConversationTable, MessageTable
+from zmqchat.store.records import Hit
+from zmqchat.store.visibility import UNRESTRICTED, Viewer
+
+MAX_CUSTOMERS = 10
+MAX_MESSAGES = 200  # scanned per customer, newest first
+
+
+def find(database: Database, q: str, limit: int, viewer: Viewer = UNRESTRICTED) -> list[Hit]:
+    """Return the newest matches. The first or last word of ``q`` must be a word of the name."""
+    hits = []
+    for customer, words in list(_find_customers(database, q, viewer).items())[:MAX_CUSTOMERS]:
+        where = ConversationTable.customer == customer
+        for row in message_rows(database, where, MessageTable.seq.desc(), MAX_MESSAGES):
+            text = fold(row.msg)
+            if all(word in text for word in words):
+                hits.append(Hit(row.to_message(), customer, format_id(row.id)))
+    return sorted(hits, key=lambda hit: hit.cursor, reverse=True)[:limit]
+
+
+def _find_customers(database: Database, q: str, viewer: Viewer) -> dict[str, set[str]]:
+    """Map each named customer to the words of ``q`` that are not part of their name."""
+    words = fold(q).split()
+    found = {}
+    for word in (words[0], words[-1]) if len(words) > 1 else ():
+        users = [customer.user for customer in customer_search.find(database, word, viewer)]
+        names = accounts.display_names(database, set(users))
+        for user in users:
+            name = set(fold(names.get(user, "")).replace("-", " ").split())
+            if word in name and (others := set(words) - name):
+                found[user] = others
+    return found
