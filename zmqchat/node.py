@@ -19,7 +19,7 @@ from zmqchat.errors import DatabaseDown, NodeReplaced, StartError, StoreUnavaila
 from zmqchat.mesh.bus import Bus
 from zmqchat.mesh.keys import Keys
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
-from zmqchat.process import BEAT_S, notify, raise_file_limit, sighup_handler
+from zmqchat.process import WATCHDOG_INTERVAL_S, install_sighup_handler, notify, raise_file_limit
 from zmqchat.protocol.mesh_codec import Codec
 from zmqchat.protocol.mesh_frames import Announced
 from zmqchat.running_node import RunningNode
@@ -74,7 +74,7 @@ async def _run(config: Config, node: Node, *, wait_for_db: bool = False) -> None
         stop.set()
 
     def on_sighup() -> None:
-        if sighup_handler().handle():
+        if install_sighup_handler().handle():
             stop.set()
         elif certificate is not None:
             certificate.reload()
@@ -98,7 +98,9 @@ async def _run(config: Config, node: Node, *, wait_for_db: bool = False) -> None
         join_task.cancel()
         while not any(condition.done() for condition in exit_conditions):
             notify("WATCHDOG=1")
-            await asyncio.wait(exit_conditions, timeout=BEAT_S, return_when=asyncio.FIRST_COMPLETED)
+            await asyncio.wait(
+                exit_conditions, timeout=WATCHDOG_INTERVAL_S, return_when=asyncio.FIRST_COMPLETED
+            )
         notify("STOPPING=1")
         for condition in exit_conditions:
             condition.cancel()

@@ -60,7 +60,7 @@ def exit_with_parent(parent: int | None) -> None:
         os.kill(os.getpid(), signal.SIGKILL)
 
 
-BEAT_S = 1.0  # interval between watchdog heartbeats
+WATCHDOG_INTERVAL_S = 1.0  # interval between watchdog heartbeats
 _ready = threading.Event()
 
 
@@ -122,8 +122,8 @@ def _path_for_fd(fd: int) -> str | None:
 
 
 @functools.cache
-def sighup_handler() -> SighupHandler:
-    """Return the process-wide handler. The first call must come from the main thread."""
+def install_sighup_handler() -> SighupHandler:
+    """Install the process-wide handler if needed, and return it; first call in the main thread."""
     return SighupHandler()
 
 
@@ -134,13 +134,13 @@ def notify_while_starting() -> None:
     distinguish that from a frozen process.
     """
 
-    def beat() -> None:
+    def send_heartbeats() -> None:
         notify("WATCHDOG=1")
-        while not _ready.wait(BEAT_S):
+        while not _ready.wait(WATCHDOG_INTERVAL_S):
             notify("WATCHDOG=1")
 
     if os.environ.get("NOTIFY_SOCKET"):
-        threading.Thread(target=beat, name="starting", daemon=True).start()
+        threading.Thread(target=send_heartbeats, name="starting", daemon=True).start()
 
 
 def is_compiled() -> bool:

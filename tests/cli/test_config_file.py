@@ -89,7 +89,7 @@ def test_commands_use_database_created_by_up(
 
 def test_up_reports_that_other_commands_use_service_config(services: Path) -> None:
     settings = config.Config(nodes=[], auth=config.Auth(mode="open"))
-    lines = up.welcome(settings, None)
+    lines = up.make_welcome(settings, None)
     assert lines("http://127.0.0.1:1") == [
         "optional, to change ports or the database: zmqchat init"
     ]

@@ -24,18 +24,18 @@ from tests.support.processes import (
     Process,
     wait_until,
 )
-from zmqchat.cli.supervisor import Backoff, Times, describe_exit
-from zmqchat.cli.up import stages
+from zmqchat.cli.supervisor import Backoff, Timeouts, describe_exit
+from zmqchat.cli.up import build_stages
 from zmqchat.config import Config, Forwarder, Mesh, Node
 from zmqchat.log import format_json_line
 
 UP = """
 import json, sys
-from zmqchat.cli.supervisor import Program, Times
+from zmqchat.cli.supervisor import Program, Timeouts
 from zmqchat.cli.up import run
 programs, times = json.loads(sys.argv[1])
 sys.exit(run([[Program(name, tuple(argv)) for name, argv in stage] for stage in programs],
-             Times(*times), as_json="json" in sys.argv))
+             Timeouts(*times), as_json="json" in sys.argv))
 """
 
 CHILD = """
@@ -56,7 +56,9 @@ NO_PROGRAM = "there is nothing to run"
 Stage = dict[str, str]  # what each child does, by its name
 StartUp = Callable[..., Process]
 
-TIMES = Times(first_delay_s=0.1, max_delay_s=0.2, settled_s=PATIENCE_S, stop_s=PATIENCE_S / 2)
+TIMEOUTS = Timeouts(
+    first_delay_s=0.1, max_delay_s=0.2, stable_uptime_s=PATIENCE_S, stop_s=PATIENCE_S / 2
+)
 
 
 def program(name: str, body: str) -> tuple[str, list[str]]:
@@ -71,9 +73,9 @@ def start_up(tmp_path: Path) -> Iterator[StartUp]:
     """Start `up` with stages of scripts; at the end no child may be left."""
     started: list[Process] = []
 
-    def start(*stages: Stage, times: Times = TIMES, log: str = "text") -> Process:
+    def start(*stages: Stage, timeouts: Timeouts = TIMEOUTS, log: str = "text") -> Process:
         programs = [[program(*child) for child in stage.items()] for stage in stages]
-        argv = [sys.executable, "-c", UP, json.dumps([programs, times]), log]
+        argv = [sys.executable, "-c", UP, json.dumps([programs, timeouts]), log]
         started.append(Process(tmp_path / f"up{len(started)}.log", argv))
         return started[-1]
 
@@ -108,7 +110,7 @@ CONFIG = Config(
 
 
 def test_stages_list_forwarders_before_nodes() -> None:
-    forwarders, nodes = stages(CONFIG, Path("x.yaml"), insecure=True)
+    forwarders, nodes = build_stages(CONFIG, Path("x.yaml"), insecure=True)
     common = ("--config", "x.yaml", "--name")
     parent = ("--parent", str(os.getpid()))
     zmqchat = (sys.executable, "-P", "-m", "zmqchat")
@@ -123,23 +125,23 @@ def test_stages_list_forwarders_before_nodes() -> None:
 def test_children_do_not_import_from_current_folder(tmp_path: Path) -> None:
     for module in ("yaml", "zmqchat"):
         (tmp_path / f"{module}.py").write_text("raise SystemExit('a module of this folder')")
-    for child, *_ in stages(CONFIG, Path("none.yaml"), insecure=False):
+    for child, *_ in build_stages(CONFIG, Path("none.yaml"), insecure=False):
         done = subprocess.run(child.argv, cwd=tmp_path, capture_output=True, text=True, check=False)
         assert done.stderr == "zmqchat: none.yaml: cannot be read: No such file or directory\n"
 
 
 def test_direct_mesh_starts_no_forwarder() -> None:
     direct = Config(nodes=CONFIG.nodes, forwarders=CONFIG.forwarders)
-    forwarders, nodes = stages(direct, Path("x.yaml"), insecure=False)
+    forwarders, nodes = build_stages(direct, Path("x.yaml"), insecure=False)
     assert forwarders == []
     assert [program.name for program in nodes] == ["n1", "n2"]
 
 
 def test_restart_delay_doubles_and_resets_after_stable_run() -> None:
-    backoff = Backoff(Times())
-    assert [backoff.after(0.5) for _ in range(7)] == [1, 2, 4, 8, 16, 30, 30]
-    assert backoff.after(10.0) == 1
-    assert backoff.after(9.9) == 2
+    backoff = Backoff(Timeouts())
+    assert [backoff.next_delay(0.5) for _ in range(7)] == [1, 2, 4, 8, 16, 30, 30]
+    assert backoff.next_delay(10.0) == 1
+    assert backoff.next_delay(9.9) == 2
 
 
 def test_describe_exit_distinguishes_code_from_signal() -> None:
@@ -183,7 +185,7 @@ def test_sighup_reopens_log_and_reaches_ready_children(start_up: StartUp) -> Non
 def test_closed_terminal_stops_everything() -> None:
     near, far = os.openpty()
     stages = [[program("n1", "ready()")]]
-    argv = [sys.executable, "-c", UP, json.dumps([stages, TIMES])]
+    argv = [sys.executable, "-c", UP, json.dumps([stages, TIMEOUTS])]
     with subprocess.Popen(argv, stdin=far, stdout=far, stderr=far, cwd=ROOT) as up:
         os.close(far)
         shown = b""
@@ -218,7 +220,7 @@ def test_ctrl_c_does_not_reach_children(start_up: StartUp) -> None:
 def test_second_signal_kills_immediately(start_up: StartUp) -> None:
     up = start_up(
         {"n1": "signal.signal(signal.SIGTERM, lambda *_: say('n1 stays')); ready()"},
-        times=TIMES._replace(stop_s=2 * PATIENCE_S),
+        timeouts=TIMEOUTS._replace(stop_s=2 * PATIENCE_S),
     )
     up.expect(r"up \| customer .*")
     up.send(signal.SIGINT)
@@ -230,7 +232,7 @@ def test_second_signal_kills_immediately(start_up: StartUp) -> None:
 def test_child_is_killed_after_stop_timeout(start_up: StartUp) -> None:
     up = start_up(
         {"n1": "signal.signal(signal.SIGTERM, signal.SIG_IGN); ready()"},
-        times=TIMES._replace(stop_s=0.2),
+        timeouts=TIMEOUTS._replace(stop_s=0.2),
     )
     up.expect(r"up \| customer .*")
     assert up.stop() == 0
@@ -287,7 +289,7 @@ def test_frozen_child_is_restarted(start_up: StartUp) -> None:
     """A child that never sent heartbeats is left alone."""
     up = start_up(
         {"n1": f"{NOTIFYING}\nready(); beat()", "n2": "ready()"},
-        times=TIMES._replace(silence_s=3.0),
+        timeouts=TIMEOUTS._replace(heartbeat_s=3.0),
     )
     up.expect(r"up \| customer .*\(n2\)")
     for name in ("n1", "n2"):
@@ -307,7 +309,7 @@ FREEZE = "os.kill(os.getpid(), signal.SIGSTOP)"
         (FREEZE, {"start_s": 2.0}, "sent no heartbeat within 2 s of its start"),
         (
             f"notify(b'WATCHDOG=1'); {FREEZE}",
-            {"silence_s": 3.0},
+            {"heartbeat_s": 3.0},
             "sent no heartbeat for 3 s",
         ),
         (f"notify(b'STOPPING=1'); {FREEZE}", {"stop_s": 2.0}, "did not stop within 2 s"),
@@ -321,7 +323,7 @@ def test_child_frozen_in_any_phase_is_restarted(
     up = start_up(
         {"f1": f"{NOTIFYING}\n{once}\nready(); beat()"},
         {"n1": "ready()"},
-        times=TIMES._replace(**times),
+        timeouts=TIMEOUTS._replace(**times),
     )
     up.expect(rf"up \| \S+Z f1 {reason}: killed")
     up.expect(r"up \| \S+Z f1 ended, killed by SIGKILL; restarting in .*")
@@ -422,7 +424,7 @@ def test_broken_log_pipe_stops_everything(tmp_path: Path) -> None:
         "n1",
         "ready()\nwhile True: say('.'); time.sleep(.01)",
     ]
-    argv = [sys.executable, "-c", UP, json.dumps([[[("n1", child)]], TIMES])]
+    argv = [sys.executable, "-c", UP, json.dumps([[[("n1", child)]], TIMEOUTS])]
     environ = {**os.environ, "PYTHONPATH": str(ROOT)}
     with (
         (tmp_path / "errors").open("wb") as errors,

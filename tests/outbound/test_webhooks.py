@@ -121,13 +121,15 @@ async def test_dead_receiver_is_reported_in_status_and_metrics(
 
         async def troubles() -> list[tuple[ProblemKind, str]]:
             found = find_problems({"n1": await watching.status()})
-            return [(one.kind, one.subject) for one in found if one.kind is ProblemKind.RECEIVER]
+            return [
+                (one.kind, one.subject) for one in found if one.kind is ProblemKind.OUTBOUND_FAILING
+            ]
 
         assert await troubles() == []
         zoe = await V1Client("zoe").start(node.record.url)
         await zoe.say("help")
         await until("a failure", lambda: sender.failing_s > 0, lambda: hook.posts)
-        assert await troubles() == [(ProblemKind.RECEIVER, sender.label)]
+        assert await troubles() == [(ProblemKind.OUTBOUND_FAILING, sender.label)]
         metrics = (await fetch(f"{node.record.url}/metrics")).body.decode()
         assert f'zmqchat_events_failing_seconds{{receiver="{sender.label}"}} 0.0\n' not in metrics
         hook.answer = lambda _: 200

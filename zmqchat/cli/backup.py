@@ -23,8 +23,8 @@ def backup(settings: Config, path: Path) -> None:
     from zmqchat.store.backup import save
 
     with Progress() as progress:
-        contents = save(settings.database, path, progress)
-    click.echo(f"{path}: {contents}")
+        manifest = save(settings.database, path, progress)
+    click.echo(f"{path}: {manifest}")
 
 
 @click.command()
@@ -34,8 +34,8 @@ def verify(path: Path) -> int:
     from zmqchat.store.backup import verify as verify_backup
 
     with Progress() as progress:
-        contents, problems = verify_backup(path, progress)
-    click.echo(f"{path}: {contents}")
+        manifest, problems = verify_backup(path, progress)
+    click.echo(f"{path}: {manifest}")
     for line in problems:
         click.echo(f"error: {line}")
     return ERROR if problems else SUCCESS
@@ -53,7 +53,7 @@ def restore(settings: Config, path: Path, yes: bool) -> int:
     from zmqchat.store.migrate import inspect_database, migrate
 
     with Progress() as progress:
-        contents, problems = verify_backup(path, progress)
+        manifest, problems = verify_backup(path, progress)
     if problems:
         raise click.ClickException(f"{path}: {problems[0]}; zmqchat verify lists all problems")
     migrate(dialect_from_url(settings.database))
@@ -64,10 +64,10 @@ def restore(settings: Config, path: Path, yes: bool) -> int:
         return ERROR
     with Progress() as progress:
         desk = settings.support.account
-        erased = restore_backup(settings.database, path, desk=desk, report=progress)
-    click.echo(f"{current.database}: restored the backup {contents}")
-    if erased:
-        click.echo(f"re-erased users who were erased after the backup was taken: {erased}")
+        erasures = restore_backup(settings.database, path, desk=desk, report=progress)
+    click.echo(f"{current.database}: restored the backup {manifest}")
+    if erasures:
+        click.echo(f"re-erased users who were erased after the backup was taken: {erasures}")
     click.echo(
         "e-mail, webhooks and automatic deletion are paused until you run zmqchat confirm-restore"
     )

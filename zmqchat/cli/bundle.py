@@ -58,7 +58,7 @@ def bundle(file: Path | None, target: Path | None, logs: Sequence[Path]) -> None
     addresses.
     """
     target = target or Path(f"zmqchat-{time.strftime('%Y%m%d-%H%M%S')}.tar.gz")
-    contents, merged = dict(_collect_files(file, logs)), _merged_settings(file)
+    contents, merged = dict(_collect_files(file, logs)), _try_read_merged_settings(file)
     if merged is not None:
         contents["effective-config.yaml"] = config.as_yaml(merged.config).encode()
     # Longest first, since one secret may contain another.
@@ -111,21 +111,21 @@ def _collect_files(file: Path | None, logs: Sequence[Path]) -> Iterator[tuple[st
     with suppress(ConfigError):  # doctor.json has the errors
         settings = load(file)
         yield "config.yaml", config.as_yaml(settings).encode()
-        yield from _node_reports(settings)
+        yield from _collect_node_reports(settings)
     for number, log in enumerate(logs, 1):
-        with log.open("rb") as lines:
-            lines.seek(max(0, log.stat().st_size - MAX_LOG_BYTES))
-            yield f"logs/{number}-{log.name}", lines.read()
+        with log.open("rb") as stream:
+            stream.seek(max(0, log.stat().st_size - MAX_LOG_BYTES))
+            yield f"logs/{number}-{log.name}", stream.read()
 
 
-def _node_reports(settings: config.Config) -> Iterator[tuple[str, bytes]]:
+def _collect_node_reports(settings: config.Config) -> Iterator[tuple[str, bytes]]:
     yield "status.json", msgspec.json.format(msgspec.json.encode(fetch_status(settings)), indent=2)
     # If the database is hanging, a node waits 2 s before returning its metrics.
     for response in query_nodes(settings, "/metrics", within_s=METRICS_TIMEOUT_S):
         yield f"metrics/{response.node.name}.txt", (response.problem or response.data).encode()
 
 
-def _merged_settings(file: Path | None) -> MergedSettings | None:
+def _try_read_merged_settings(file: Path | None) -> MergedSettings | None:
     try:
         return read_merged_settings(load(file))
     except (ConfigError, StartError):  # doctor.json has the errors
@@ -134,12 +134,15 @@ def _merged_settings(file: Path | None) -> MergedSettings | None:
 
 def _collect_secrets(file: Path | None, merged: MergedSettings | None) -> Iterator[bytes]:
     """Yield all known secrets, to remove them from the archive."""
-    for text in (*_file_secrets(file), *(_stored_secrets(merged) if merged else ())):
+    for text in (
+        *_collect_file_secrets(file),
+        *(_collect_stored_secrets(merged) if merged else ()),
+    ):
         if len(secret := text.strip()) >= MIN_REDACTED_BYTES:
             yield secret
 
 
-def _stored_secrets(merged: MergedSettings) -> Iterator[bytes]:
+def _collect_stored_secrets(merged: MergedSettings) -> Iterator[bytes]:
     for card in merged.cards.values():
         yield card.secret or b""
         if isinstance(card.part, config.Webhook):
@@ -153,7 +156,7 @@ def _secret_path(url: str) -> bytes:
     return urlsplit(url)._replace(scheme="", netloc="").geturl().encode()
 
 
-def _file_secrets(file: Path | None) -> Iterator[bytes]:
+def _collect_file_secrets(file: Path | None) -> Iterator[bytes]:
     for variable in (config.SECRET_VARIABLE, config.KEYS_VARIABLE, "ZMQCHAT_DB_PASSWORD"):
         yield os.fsencode(os.environ.get(variable, ""))
     with suppress(ConfigError):

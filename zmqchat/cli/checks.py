@@ -32,11 +32,11 @@ _FULL_DISK_ADVICE = (
 
 
 class Verdict(enum.StrEnum):
-    """The result of a check: OK, warning or error. The values appear in the command's output."""
+    """The result of a check. The text output shows the name, and --json the value."""
 
-    FINE = "fine"
-    DOUBTFUL = "doubtful"
-    WRONG = "wrong"
+    OK = "fine"
+    WARNING = "doubtful"
+    ERROR = "wrong"
 
 
 class Finding(msgspec.Struct, frozen=True):
@@ -49,15 +49,15 @@ class Finding(msgspec.Struct, frozen=True):
 
 
 def ok_finding(subject: str, text: str) -> Finding:
-    return Finding(Verdict.FINE, subject, text)
+    return Finding(Verdict.OK, subject, text)
 
 
 def warning_finding(subject: str, text: str, advice: str) -> Finding:
-    return Finding(Verdict.DOUBTFUL, subject, text, advice)
+    return Finding(Verdict.WARNING, subject, text, advice)
 
 
 def error_finding(subject: str, text: str, advice: str) -> Finding:
-    return Finding(Verdict.WRONG, subject, text, advice)
+    return Finding(Verdict.ERROR, subject, text, advice)
 
 
 # -- files --------------------------------------------------------------------------------------
@@ -72,15 +72,15 @@ def check_secrets(settings: config.Config, file: Path) -> Iterator[Finding]:
             yield error_finding("secrets", line, "correct the file, or its path in nodes.yaml")
     modes: dict[Path, int] = {}
     for path in _secret_files(settings, file):
-        with suppress(OSError):  # unreadable files are reported above, or with the database
+        with suppress(OSError):  # reported above, or by `check_database`
             modes[path] = path.stat().st_mode
     exposed = [path for path, mode in modes.items() if mode & 0o007]
     database = config.sqlite_path(settings.database)
     for path in exposed:
         # Release 0.2 created databases that every account can read.
-        report = warning_finding if str(path) == database else error_finding
+        make_finding = warning_finding if str(path) == database else error_finding
         text = f"{path} is accessible to all accounts on this machine"
-        yield report("secrets", text, f"chmod o= {path}")
+        yield make_finding("secrets", text, f"chmod o= {path}")
     if modes and not exposed:
         yield ok_finding("secrets", f"{len(modes)} files have safe permissions")
 
@@ -133,19 +133,20 @@ def check_served_certificate(url: str) -> Iterator[Finding]:
         yield _check_validity(url, ssl.get_server_certificate(address, timeout=CONNECT_TIMEOUT_S))
 
 
-def _check_validity(where: str, pem: str) -> Finding:
+def _check_validity(source: str, pem: str) -> Finding:
     from zmqchat.web.server.tls import parse_validity
 
     validity = parse_validity(pem)
     if validity is None:
         return warning_finding(
-            "certificate", f"{where}: no expiry date found", "inspect it with openssl"
+            "certificate", f"{source}: no expiry date found", "inspect it with openssl"
         )
     now = datetime.datetime.now(datetime.UTC)
     if problem := validity.problem(now):
-        report = error_finding if now > validity.until else warning_finding
-        return report("certificate", f"{where} {problem}", "renew it, then send the nodes SIGHUP")
-    return ok_finding("certificate", f"{where}: valid until {validity.until:%Y-%m-%d}")
+        make_finding = error_finding if now > validity.until else warning_finding
+        advice = "renew it, then send the nodes SIGHUP"
+        return make_finding("certificate", f"{source} {problem}", advice)
+    return ok_finding("certificate", f"{source}: valid until {validity.until:%Y-%m-%d}")
 
 
 # -- the database -------------------------------------------------------------------------------
@@ -171,7 +172,7 @@ def check_database(settings: config.Config) -> Iterator[Finding]:
             started_ms = time.time_ns() // 1_000_000
             database_ms = transactions.now_ms()
             behind_ms = database_ms - (started_ms + time.time_ns() // 1_000_000) // 2
-            free = dialect_from_url(settings.database).free_bytes(transactions.database)
+            free_bytes = dialect_from_url(settings.database).free_bytes(transactions.database)
     except StartError as error:
         text = str(error).removeprefix("database ")
         if config.sqlite_path(settings.database) is None:
@@ -183,12 +184,12 @@ def check_database(settings: config.Config) -> Iterator[Finding]:
         yield error_finding("database", text, advice)
         return
     yield check_clock("this machine", behind_ms)
-    if free is not None and not overview.full_disk:
-        yield _check_disk(free, settings.limits.free_disk_bytes)
+    if free_bytes is not None and not overview.full_disk:
+        yield _check_disk(free_bytes, settings.limits.free_disk_bytes)
 
 
 def read_merged_settings(settings: config.Config) -> MergedSettings:
-    """Merge in the settings configured in the browser.
+    """Return the configuration merged with the settings configured in the browser.
 
     May raise `ConfigError` or `StartError`.
     """
@@ -203,7 +204,7 @@ def check_stored_settings(settings: config.Config) -> Iterator[Finding]:
     """Check that the settings configured in the browser are valid, and their secrets readable."""
     try:
         merged = read_merged_settings(settings)
-    except (ConfigError, StartError):  # reported with the secrets or the database
+    except (ConfigError, StartError):  # reported by `check_secrets` or `check_database`
         return
     for problem in merged.problems:
         yield error_finding("settings", problem, "correct it in the browser, at /settings")
@@ -223,16 +224,16 @@ def check_clock(machine: str, behind_ms: int) -> Finding:
     return ok_finding("clock", f"{machine}: synchronized with the database")
 
 
-def _check_disk(free: int, reserved: int) -> Finding:
-    text = f"{free / 1e9:.1f} GB free for the database"
+def _check_disk(free_bytes: int, reserved_bytes: int) -> Finding:
+    text = f"{free_bytes / 1e9:.1f} GB free for the database"
     advice = "free up disk space, or delete old data: zmqchat purge"
-    if free < reserved:
+    if free_bytes < reserved_bytes:
         return error_finding(
             "disk", f"{text}; uploads are rejected, to reserve space for messages", advice
         )
-    if free < 2 * reserved:
+    if free_bytes < 2 * reserved_bytes:
         return warning_finding(
-            "disk", f"{text}; below {reserved / 1e9:.1f} GB uploads are rejected", advice
+            "disk", f"{text}; below {reserved_bytes / 1e9:.1f} GB uploads are rejected", advice
         )
     return ok_finding("disk", text)
 

@@ -41,15 +41,15 @@ config_option = click.option(
 
 def load(file: Path | None) -> config.Config:
     """Load ``file``, or the default configuration file; raise `ConfigError` if it is invalid."""
-    if (found := file or config_file.find_file()) is None:
+    if (path := file or config_file.find_file()) is None:
         settings = config_file.default_config()
     else:
-        config_file.load_environment(found.with_name("environment"))
-        settings = config.load(found)
+        config_file.load_environment(path.with_name("environment"))
+        settings = config.load(path)
     context = click.get_current_context(silent=True)
     if context is not None and (database := config.sqlite_path(settings.database)) is not None:
-        parts = [Path(f"{database}{suffix}") for suffix in ("", "-wal", "-shm", ".migrate")]
-        context.call_on_close(lambda: match_directory_owner(*parts))
+        db_files = [Path(f"{database}{suffix}") for suffix in ("", "-wal", "-shm", ".migrate")]
+        context.call_on_close(lambda: match_directory_owner(*db_files))
     return settings
 
 
@@ -81,14 +81,14 @@ def parse_account_name(_: click.Context, param: click.Parameter, name: str) -> s
 
 
 def parse_days(_: click.Context, param: click.Parameter, age: str) -> int:
-    found = re.fullmatch(r"([1-9][0-9]{0,4})d", age)
-    if found is None:
+    match = re.fullmatch(r"([1-9][0-9]{0,4})d", age)
+    if match is None:
         raise click.BadParameter(f"expected a number of days such as 90d, got {age}", param=param)
-    return int(found[1])
+    return int(match[1])
 
 
 def prompt_new_password() -> str:
-    """Ask for a password twice on the terminal."""
+    """Prompt for a password and its confirmation on the terminal."""
     if not sys.stdin.isatty():
         raise click.UsageError(
             "no terminal to prompt for the password; use --password-stdin",

@@ -73,11 +73,11 @@ def _registered_address(settings: config.Config) -> str | None:
 
     try:
         with open_database(settings.database) as transactions:
-            live = nodes.list_registered(transactions.database)
+            records = nodes.list_registered(transactions.database)
     except StartError:  # the command itself reports this if it needs the database
         return None
     return next(
-        (node.http for node in live if node.name == settings.nodes[0].name and node.http), None
+        (node.http for node in records if node.name == settings.nodes[0].name and node.http), None
     )
 
 

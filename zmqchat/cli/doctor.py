@@ -21,8 +21,8 @@ if TYPE_CHECKING:
     from zmqchat.web.node_status import NodeStatus
 
 MIN_FILE_LIMIT = 4096  # with a lower limit, a node accepts fewer clients than it can serve
-HIGH_FILE_USE = 0.8  # fraction of the open-file limit
-_COLOURS = {Verdict.FINE: "green", Verdict.DOUBTFUL: "yellow", Verdict.WRONG: "red"}
+FILE_USE_ERROR_RATIO = 0.8  # fraction of the open-file limit
+_COLOURS = {Verdict.OK: "green", Verdict.WARNING: "yellow", Verdict.ERROR: "red"}
 
 
 @click.command()
@@ -37,7 +37,7 @@ def doctor(file: Path | None, json: bool) -> int:
         for finding in findings:
             verdict = click.style(f"{finding.verdict:8}", _COLOURS[finding.verdict])
             click.echo(f"{verdict} {_format_finding(finding)}")
-    return ERROR if any(finding.verdict is Verdict.WRONG for finding in findings) else SUCCESS
+    return ERROR if any(finding.verdict is Verdict.ERROR for finding in findings) else SUCCESS
 
 
 def _format_finding(finding: Finding) -> str:
@@ -76,21 +76,21 @@ def _check_nodes(settings: config.Config) -> Iterator[Finding]:
             continue  # already covered by the local database check
         if problem.kind is ProblemKind.CERTIFICATE and problem.subject in running:
             continue  # its expiry is checked below
-        report = error_finding if problem.kind in _ERROR_KINDS else warning_finding
+        make_finding = error_finding if problem.kind in _ERROR_KINDS else warning_finding
         # The kernel still accepts connections for a hung process.
-        is_hung = problem.kind is ProblemKind.SILENT and problem.detail.startswith(
+        is_hung = problem.kind is ProblemKind.NOT_RESPONDING and problem.detail.startswith(
             "timed out after"
         )
         advice = _HANG_ADVICE if is_hung else _ADVICE[problem.kind]
-        yield report("cluster", problem.text, advice.format(problem.subject))
+        yield make_finding("cluster", problem.text, advice.format(problem.subject))
     for name, status in running.items():
         yield from _check_node(settings, name, status)
-    links = sum(state == "alive" for status in running.values() for state in status.hears.values())
-    if links:
+    peer_states = [state for status in running.values() for state in status.hears.values()]
+    if links := peer_states.count("alive"):
         yield ok_finding(
             "links", f"{links} of {len(running) * (len(running) - 1)} links between nodes are up"
         )
-    if not running:  # nodes would report the state of forwarders
+    if not running:  # otherwise the nodes have reported on the forwarders
         yield from checks.check_forwarders(settings)
     for url in sorted({node.url for node in cluster.nodes}):
         yield from checks.check_served_certificate(url)
@@ -139,8 +139,10 @@ def _check_node(settings: config.Config, name: str, status: NodeStatus) -> Itera
             f"{name} is not accepting clients: it is {status.state}",
             "wait, or check its log",
         )
-    local = config.shared_hashes(settings)
-    if changed_keys := sorted(key for key in local if status.config.get(key) != local[key]):
+    local_hashes = config.shared_hashes(settings)
+    if changed_keys := sorted(
+        key for key in local_hashes if status.config.get(key) != local_hashes[key]
+    ):
         text = f"{name} is running with a different configuration: {', '.join(changed_keys)}"
         yield warning_finding("configuration", text, "restart it if the local file is correct")
     if not status.database:  # a database error prevents measuring the clock skew
@@ -152,7 +154,7 @@ def _check_node(settings: config.Config, name: str, status: NodeStatus) -> Itera
 def _check_file_limit(name: str, open_files: int, limit: int) -> Finding:
     text = f"{name} has {open_files:,} open files and connections, with a limit of {limit:,}"
     advice = "raise its open-file limit, for example with LimitNOFILE in a systemd unit"
-    if open_files > HIGH_FILE_USE * limit:
+    if open_files > FILE_USE_ERROR_RATIO * limit:
         return error_finding("files", text, advice)
     return (
         warning_finding("files", text, advice)

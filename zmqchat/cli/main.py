@@ -46,10 +46,10 @@ from zmqchat.process import (
     EXIT_REPLACED,
     describe_build,
     exit_with_parent,
+    install_sighup_handler,
     is_compiled,
     notify_while_starting,
     raise_file_limit,
-    sighup_handler,
 )
 from zmqchat.protocol.client_events import To
 
@@ -82,10 +82,10 @@ def main(args: Sequence[str] | None = None) -> NoReturn:
     except ZmqchatError as error:
         code = _print_error(str(error), ERROR)
     except OSError as error:
-        where = (
+        prefix = (
             f"{os.fsdecode(error.filename)}: " if isinstance(error.filename, str | bytes) else ""
         )
-        code = _print_error(f"{where}{describe_os_error(error)}", ERROR)
+        code = _print_error(f"{prefix}{describe_os_error(error)}", ERROR)
     except UnicodeEncodeError as error:
         if error.reason != "surrogates not allowed":
             raise
@@ -178,7 +178,7 @@ def node(
 
     from zmqchat.node import run
 
-    # `zmqchat up` gives up after a failed start; other supervisors retry.
+    # `zmqchat up` does not retry a failed start, so its nodes wait for the database instead.
     run(settings, spec, insecure=insecure, wait_for_db=parent is not None)
 
 
@@ -234,7 +234,7 @@ def forwarder(
 
 
 def _set_up_logging(log: config.Log, name: str) -> None:
-    sighup_handler()
+    install_sighup_handler()
     configure_logging(level=log.level.upper(), json_node=name if log.format == "json" else None)
 
 
@@ -249,7 +249,7 @@ def _run_forwarder(spec: config.Forwarder, keys: Sequence[str]) -> None:
         signal.signal(number, lambda _number, _frame: proxy.stop())
 
     def on_sighup(_number: int, _frame: object) -> None:
-        if sighup_handler().handle():
+        if install_sighup_handler().handle():
             proxy.stop()
 
     signal.signal(signal.SIGHUP, on_sighup)
@@ -265,7 +265,7 @@ def up(file: Path | None, insecure: bool) -> int:
 
     Without a configuration file, run one node with a database in the current directory.
     """
-    from zmqchat.cli.up import default_address, run, stages, welcome
+    from zmqchat.cli.up import build_stages, default_address, make_welcome, run
 
     if file is None and DEFAULT_FILE.exists():
         file = DEFAULT_FILE
@@ -273,8 +273,8 @@ def up(file: Path | None, insecure: bool) -> int:
     for listed_node in settings.nodes:
         config.check_open_mode(settings, listed_node, insecure=insecure)
     return run(
-        stages(settings, file, insecure=insecure),
-        welcome=welcome(settings, file),
+        build_stages(settings, file, insecure=insecure),
+        welcome=make_welcome(settings, file),
         as_json=settings.log.format == "json",
     )
 

@@ -32,24 +32,24 @@ def query_nodes(
 ) -> list[NodeResponse]:
     """Request a path from all live nodes, and return each response or error.
 
-    Crashed nodes count as live for ten minutes. A ``body`` makes it a POST; ``names`` selects
-    nodes. Raise `StartError` for an unknown name.
+    Crashed nodes count as live for ten minutes. With a ``body``, the request is a POST. ``names``
+    restricts it to those nodes. Raise `StartError` for an unknown name.
     """
     import asyncio
 
     from zmqchat.web.node_client import request_all
 
-    live, header, problem = find_targets(settings)
+    live_nodes, header, problem = find_targets(settings)
     if problem:
-        text = f"{problem}{secret_hint()}; falling back to the configured nodes"
+        text = f"{problem}{get_secret_hint()}; falling back to the configured nodes"
         click.echo(text, err=True)
-    live_names = [node.name for node in live]
+    live_names = [node.name for node in live_nodes]
     for name in names:
         if name not in live_names:
             raise StartError(
                 f"no node {name!r} is running; expected one of {', '.join(live_names) or 'none'}"
             )
-    selected = [node for node in live if not names or node.name in names]
+    selected = [node for node in live_nodes if not names or node.name in names]
     return asyncio.run(
         request_all(selected, path, header, body, within_s=within_s, tls=settings.tls)
     )
@@ -76,11 +76,11 @@ def _registered_targets(settings: config.Config) -> Targets:
     from zmqchat.store import nodes
 
     with open_database(settings) as transactions:
-        live = [node for node in nodes.list_registered(transactions.database) if node.http]
+        live_nodes = [node for node in nodes.list_registered(transactions.database) if node.http]
         header = Tokens(get_cluster_secret(transactions), settings.cluster).command(
             transactions.now_ms()
         )
-    return Targets(live, header)
+    return Targets(live_nodes, header)
 
 
 def _configured_targets(settings: config.Config, problem: str) -> Targets:
@@ -96,7 +96,7 @@ def _configured_targets(settings: config.Config, problem: str) -> Targets:
     return Targets(records, header, problem)
 
 
-def secret_hint() -> str:
+def get_secret_hint() -> str:
     """Return a hint for when the cluster secret cannot be read from the database."""
     if config.read_cluster_secret() is not None:
         return ""

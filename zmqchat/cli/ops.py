@@ -20,7 +20,7 @@ from zmqchat.cli.common import (
     with_config,
     write_json,
 )
-from zmqchat.cli.nodes import find_targets, query_nodes, secret_hint
+from zmqchat.cli.nodes import find_targets, get_secret_hint, query_nodes
 from zmqchat.errors import StartError
 from zmqchat.process import describe_build
 
@@ -60,12 +60,12 @@ def fetch_status(settings: config.Config) -> ClusterStatus:
     from zmqchat.web.cluster_status import ClusterProblem, ProblemKind, collect_status
 
     nodes, header, problem = find_targets(settings)
-    is_held = not problem and _has_restore_hold(settings)
-    cluster = asyncio.run(collect_status(settings, nodes, header, restore_hold=is_held))
+    has_hold = not problem and _has_restore_hold(settings)
+    cluster = asyncio.run(collect_status(settings, nodes, header, restore_hold=has_hold))
     if not problem:
         return cluster
-    if any(trouble.kind is ProblemKind.REFUSED for trouble in cluster.troubles):
-        problem += secret_hint()
+    if any(item.kind is ProblemKind.REQUEST_REJECTED for item in cluster.troubles):
+        problem += get_secret_hint()
     database_problem = ClusterProblem(ProblemKind.DATABASE, "status", problem, problem)
     return msgspec.structs.replace(cluster, troubles=[database_problem, *cluster.troubles])
 
@@ -76,7 +76,7 @@ def _has_restore_hold(settings: config.Config) -> bool:
     try:
         with open_database(settings) as transactions:
             return restore_hold.is_held(transactions.database)
-    except StartError:  # the nodes report a database that has just failed
+    except StartError:  # the database has just failed; the nodes will report that
         return False
 
 
@@ -85,7 +85,7 @@ def _print_status(cluster: ClusterStatus) -> None:
         click.secho(f"! {problem.text}", fg="red", bold=True)
     if not cluster.troubles:
         click.secho(f"{cluster.cluster}: no problems", fg="green")
-    silent = {trouble.subject for trouble in cluster.troubles if trouble.kind == "silent"}
+    unresponsive = {problem.subject for problem in cluster.troubles if problem.kind == "silent"}
     print_table(
         (
             "node",
@@ -99,7 +99,7 @@ def _print_status(cluster: ClusterStatus) -> None:
             "commit",
             "peers",
         ),
-        [_status_row(report, silent) for report in cluster.nodes],
+        [_status_row(report, unresponsive) for report in cluster.nodes],
     )
     forwarders = {
         name: [
@@ -117,31 +117,38 @@ def _print_status(cluster: ClusterStatus) -> None:
         )
 
 
-def _status_row(report: NodeReport, silent: Collection[str]) -> Sequence[str]:
-    since = "?"
+def _status_row(report: NodeReport, unresponsive: Collection[str]) -> Sequence[str]:
+    uptime = "?"
     if report.since:
-        since = _format_age(time.time() - datetime.datetime.fromisoformat(report.since).timestamp())
+        started_at = datetime.datetime.fromisoformat(report.since).timestamp()
+        uptime = _format_age(time.time() - started_at)
     node = report.status
     if node is None:
-        return (report.name, "SILENT" if report.name in silent else "?", "", since, *[""] * 6)
+        return (
+            report.name,
+            "SILENT" if report.name in unresponsive else "?",
+            "",
+            uptime,
+            *[""] * 6,
+        )
     memory = "?" if node.memory_bytes is None else f"{node.memory_bytes / 2**20:.0f} MiB"
-    alive = sum(state == "alive" for state in node.hears.values())
+    alive_peers = sum(state == "alive" for state in node.hears.values())
     return (
         report.name,
         node.state,
         describe_build(node.version, compiled=node.compiled),
-        since,
+        uptime,
         f"{node.customers} + {node.agents}",
         memory,
         f"{100 * node.cpu:.0f}%",
         _format_latency(node.loop_lag),
         _format_latency(node.commit_p95),
-        f"{alive}/{len(node.hears)}",
+        f"{alive_peers}/{len(node.hears)}",
     )
 
 
 def _format_age(seconds: float) -> str:
-    """Format a duration in the largest unit that gives at least 2.
+    """Format a duration in the largest unit for which the number is at least 2.
 
     >>> [_format_age(seconds) for seconds in (-1, 119, 120, 7200, 172_800)]
     ['0 s', '119 s', '2 min', '2 h', '2 d']
@@ -183,7 +190,7 @@ def conns(settings: config.Config, user: str | None, json: bool) -> int:
     if json:
         write_json(sessions)
     else:
-        rows = [(o.user, o.role, o.node, o.since, f"{o.waiting_bytes:,}") for o in sessions]
+        rows = [(s.user, s.role, s.node, s.since, f"{s.waiting_bytes:,}") for s in sessions]
         print_table(("user", "role", "node", "since", "unsent bytes"), rows)
     return ERROR if any(response.problem for response in responses) else SUCCESS
 
@@ -229,10 +236,12 @@ def _is_running(settings: config.Config, node: NodeRecord) -> bool:
 
     from zmqchat.web.node_client import request_all
 
-    live, header, problem = find_targets(settings)
+    live_nodes, header, problem = find_targets(settings)
     if problem:
         return not asyncio.run(request_all([node], "/livez", header, tls=settings.tls))[0].silent
-    return (node.number, node.incarnation) in {(other.number, other.incarnation) for other in live}
+    return (node.number, node.incarnation) in {
+        (other.number, other.incarnation) for other in live_nodes
+    }
 
 
 ops_commands = (status, conns, kick, drain)

@@ -44,11 +44,11 @@ _yes_option = click.option("--yes", is_flag=True, help="Do not ask for confirmat
 @click.option("--json", "json", is_flag=True, help="Write JSON.")
 def audit(settings: Config, name: str | None, limit: int, json: bool) -> None:
     """List the audit log of account and settings changes, newest first."""
-    from zmqchat.store import audit_log as entries
+    from zmqchat.store import audit_log
 
     with open_database(settings) as transactions:
-        found = entries.read(transactions.database, user=name, limit=limit)
-    records = [entries.as_record(entry) for entry in found]
+        entries = audit_log.read(transactions.database, user=name, limit=limit)
+    records = [audit_log.as_record(entry) for entry in entries]
     if json:
         common.write_json(records)
     else:
@@ -72,16 +72,16 @@ def _parse_optional_name(
 @click.command()
 @with_config
 @click.option("--user", "name", callback=_parse_optional_name, metavar="NAME", help="Account name.")
-@click.option("--all", "everything", is_flag=True, help="Export all data, without secrets.")
+@click.option("--all", "export_all", is_flag=True, help="Export all data, without secrets.")
 @click.option(
     "--output",
     type=click.Path(path_type=Path, dir_okay=False),
     metavar="FILE",
     help="Output file, which must not exist yet; by default stdout.",
 )
-def export(settings: Config, name: str | None, everything: bool, output: Path | None) -> None:
+def export(settings: Config, name: str | None, export_all: bool, output: Path | None) -> None:
     """Export one user's data as JSON lines, or all data as a ZIP archive."""
-    if everything == (name is not None):
+    if export_all == (name is not None):
         raise click.UsageError("expected either --user NAME or --all")
     if name is not None:
         _export_user(settings, name, output)
@@ -204,11 +204,11 @@ def purge(settings: Config, days: int, dry_run: bool, yes: bool) -> int:
             return ERROR
         with Progress() as progress:
             rows = purge.purge(transactions, days=days, dry_run=dry_run, report=progress)
-        unused = dialect_from_url(settings.database).unused_bytes(transactions.database)
+        unused_bytes = dialect_from_url(settings.database).unused_bytes(transactions.database)
     click.echo(f"{'would delete' if dry_run else 'deleted'} {_format_counts(rows)}")
-    if unused > COMPACT_HINT_BYTES:
+    if unused_bytes > COMPACT_HINT_BYTES:
         click.echo(
-            f"{unused / 1e6:,.0f} MB of the database file are unused;"
+            f"{unused_bytes / 1e6:,.0f} MB of the database file are unused;"
             " run zmqchat db compact to reclaim the space"
         )
     return SUCCESS

@@ -57,8 +57,8 @@ def import_settings(config: Config, source: Path, yes: bool) -> int:
             if not _confirm_deletion(transactions, periods, yes=yes):
                 return ERROR
             skipped = editing.change_all(transactions, editor, cards)
-        except Refused as refused:
-            raise ConfigError(f"{source}: {refused.detail}") from None
+        except Refused as error:
+            raise ConfigError(f"{source}: {error.detail}") from None
     for note in skipped:
         click.echo(f"skipped {note}", err=True)
     click.echo(f"Imported {source}. Add secrets and uploaded logos in the browser.")

@@ -36,29 +36,29 @@ class Program(NamedTuple):
     argv: tuple[str, ...]
 
 
-class Times(NamedTuple):
+class Timeouts(NamedTuple):
     """Delays and deadlines, in seconds."""
 
     first_delay_s: float = 1.0  # initial restart delay, doubled after each restart
     max_delay_s: float = 30.0
-    settled_s: float = 10.0  # a child that ran this long resets the delay
+    stable_uptime_s: float = 10.0  # a child that ran this long resets the delay
     start_s: float = 30.0  # timeout for the first heartbeat; startup itself may take longer
-    silence_s: float = 20.0  # maximum gap between heartbeats
+    heartbeat_s: float = 20.0  # maximum gap between heartbeats
     stop_s: float = 15.0  # time allowed to exit after SIGTERM or STOPPING=1
 
 
 class Backoff:
     """Calculates the delay before a child is restarted."""
 
-    def __init__(self, times: Times) -> None:
-        self._times = times
+    def __init__(self, timeouts: Timeouts) -> None:
+        self._timeouts = timeouts
         self._delay_s = 0.0
 
-    def after(self, uptime_s: float) -> float:
-        if uptime_s >= self._times.settled_s or not self._delay_s:
-            self._delay_s = self._times.first_delay_s
+    def next_delay(self, uptime_s: float) -> float:
+        if uptime_s >= self._timeouts.stable_uptime_s or not self._delay_s:
+            self._delay_s = self._timeouts.first_delay_s
         else:
-            self._delay_s = min(2 * self._delay_s, self._times.max_delay_s)
+            self._delay_s = min(2 * self._delay_s, self._timeouts.max_delay_s)
         return self._delay_s
 
 
@@ -77,17 +77,17 @@ class Watchdog:
     Heartbeats work on Linux only. Elsewhere a child is killed only if it does not stop.
     """
 
-    def __init__(self, times: Times) -> None:
+    def __init__(self, timeouts: Timeouts) -> None:
         is_linux = sys.platform == "linux"
         self._deadlines = {
-            Phase.STARTING: times.start_s if is_linux else math.inf,
-            Phase.RUNNING: times.silence_s,
+            Phase.STARTING: timeouts.start_s if is_linux else math.inf,
+            Phase.RUNNING: timeouts.heartbeat_s,
             Phase.UNWATCHED: math.inf,
-            Phase.STOPPING: times.stop_s,
+            Phase.STOPPING: timeouts.stop_s,
         }
         self._poll_s = min(_MAX_POLL_S, *(limit / _MIN_POLLS for limit in self._deadlines.values()))
         self._phase = Phase.STARTING
-        self._silent_s = 0.0
+        self._waited_s = 0.0
         self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self._socket.setblocking(False)
         if is_linux:
@@ -101,13 +101,13 @@ class Watchdog:
     async def wait_for_timeout(self) -> str:
         """Return the reason once the child has missed the deadline of its phase.
 
-        Silence is measured in polls rather than elapsed time, so that the child is not blamed for
-        periods when the supervisor itself was frozen.
+        The wait is measured in polls rather than elapsed time, so that periods when the supervisor
+        itself was frozen do not count.
         """
-        while self._silent_s < self._deadlines[self._phase]:
+        while self._waited_s < self._deadlines[self._phase]:
             await asyncio.sleep(self._poll_s)
-            self._silent_s += self._poll_s
-            self._receive()
+            self._waited_s += self._poll_s
+            self._receive_notifications()
         return self._phase.value.format(self._deadlines[self._phase])
 
     def mark_ready(self) -> None:
@@ -116,7 +116,7 @@ class Watchdog:
             self._enter(Phase.UNWATCHED)
 
     def mark_stopping(self) -> None:
-        """Note that the child was asked to stop, or is stopping on its own."""
+        """Record that the child was asked to stop, or is stopping on its own."""
         self._enter(Phase.STOPPING)
 
     def close(self) -> None:
@@ -124,9 +124,9 @@ class Watchdog:
 
     def _enter(self, phase: Phase) -> None:
         if self._phase is not Phase.STOPPING:
-            self._phase, self._silent_s = phase, 0.0
+            self._phase, self._waited_s = phase, 0.0
 
-    def _receive(self) -> None:
+    def _receive_notifications(self) -> None:
         with contextlib.suppress(BlockingIOError):
             while True:
                 state = self._socket.recv(_MAX_STATE_BYTES)
@@ -142,7 +142,7 @@ class Child:
     def __init__(
         self,
         program: Program,
-        times: Times,
+        timeouts: Timeouts,
         write_line: WriteLine,
         log: Callable[[str], None],
         on_ready: Callable[[], None],
@@ -152,7 +152,7 @@ class Child:
         self._is_ready = False  # reset on every restart
         self.url: str | None = None  # public URL, parsed from the ready line
         self._argv = program.argv
-        self._times = times
+        self._timeouts = timeouts
         self._write_line = write_line  # forwards the child's output
         self._log = log  # logs restarts and timeouts
         self._on_ready = on_ready
@@ -165,14 +165,14 @@ class Child:
         Its output explains the error, and a retry would not help. A node that was replaced by a
         newer instance is not restarted either.
         """
-        backoff = Backoff(self._times)
+        backoff = Backoff(self._timeouts)
         while True:
             started = time.monotonic()
-            with contextlib.closing(Watchdog(self._times)) as watchdog:
+            with contextlib.closing(Watchdog(self._timeouts)) as watchdog:
                 code = await self._run_once(watchdog)
             if code == EXIT_REPLACED or (code > 0 and not self.was_ready):
                 return code
-            delay_s = backoff.after(time.monotonic() - started)
+            delay_s = backoff.next_delay(time.monotonic() - started)
             self._log(f"{self.name} ended, {describe_exit(code)}; restarting in {delay_s:g} s")
             await asyncio.sleep(delay_s)
 
@@ -197,9 +197,9 @@ class Child:
             start_new_session=True,
             env=watchdog.environment,
         )
-        assert process.stdout is not None  # nosec B101 # noqa: S101 - a pipe was asked for
-        reader = asyncio.create_task(self._read(process.stdout, watchdog))
-        watcher = asyncio.create_task(self._watch(watchdog))
+        assert process.stdout is not None  # nosec B101 # noqa: S101 - stdout is a pipe
+        reader = asyncio.create_task(self._forward_output(process.stdout, watchdog))
+        watcher = asyncio.create_task(self._kill_on_timeout(watchdog))
         try:
             return await process.wait()
         except asyncio.CancelledError:
@@ -214,29 +214,29 @@ class Child:
             reader.cancel()
             self._process = None
 
-    async def _watch(self, watchdog: Watchdog) -> None:
+    async def _kill_on_timeout(self, watchdog: Watchdog) -> None:
         reason = await watchdog.wait_for_timeout()
         self._log(f"{self.name} {reason}: killed")
         self.kill()
 
-    async def _read(self, output: asyncio.StreamReader, watchdog: Watchdog) -> None:
-        rest = b""
+    async def _forward_output(self, output: asyncio.StreamReader, watchdog: Watchdog) -> None:
+        partial_line = b""
         while chunk := await output.read(_MAX_LINE_BYTES):
-            *lines, rest = (rest + chunk).split(b"\n")
+            *lines, partial_line = (partial_line + chunk).split(b"\n")
             for line in lines:
                 self._on_line(line, watchdog)
-            if len(rest) >= _MAX_LINE_BYTES:
-                self._on_line(rest, watchdog)
-                rest = b""
-        if rest:
-            self._on_line(rest, watchdog)
+            if len(partial_line) >= _MAX_LINE_BYTES:
+                self._on_line(partial_line, watchdog)
+                partial_line = b""
+        if partial_line:
+            self._on_line(partial_line, watchdog)
 
     def _on_line(self, line: bytes, watchdog: Watchdog) -> None:
         text = line.decode(errors="replace").rstrip()
         self._write_line(self.name, text)
-        _, ready, where = text.partition(f"{self.name} ready: ")
+        _, ready, addresses = text.partition(f"{self.name} ready: ")
         if ready and text.startswith(ready):
-            address = where.partition(" ")[0]
+            address = addresses.partition(" ")[0]
             self.url = address if address.startswith("http") else None
             self.was_ready = self._is_ready = True
             watchdog.mark_ready()

@@ -66,11 +66,11 @@ def token_list(settings: config.Config, json: bool) -> None:
     from zmqchat.store import accounts
 
     with open_database(settings) as transactions:
-        found = [user for user in accounts.list_users(transactions) if user.role is Role.BOT]
+        bots = [user for user in accounts.list_users(transactions) if user.role is Role.BOT]
     if json:
-        common.write_json([bot.to_record() for bot in found])
+        common.write_json([bot.to_record() for bot in bots])
     else:
         rows = [
-            (user.name, user.display_name, "disabled" if user.disabled else "") for user in found
+            (user.name, user.display_name, "disabled" if user.disabled else "") for user in bots
         ]
         common.print_table(("name", "display name", "state"), rows)

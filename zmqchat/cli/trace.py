@@ -121,23 +121,25 @@ def _explain_missing(node: MessageTrace, stored_ms: float) -> str | None:
 
 def _trace_lines(node: MessageTrace) -> Iterator[TraceLine]:
     for step in node.steps:
-        yield TraceLine(step.at_ms, node.node, _describe(step, node.steps))
+        yield TraceLine(step.at_ms, node.node, _describe_step(step, node.steps))
 
 
-def _describe(step: TracedStep, steps: Sequence[TracedStep]) -> str:
+def _describe_step(step: TracedStep, steps: Sequence[TracedStep]) -> str:
     from zmqchat.chat.trace import Step
 
     if step.step is Step.READ:
         received_at = [other.at_ms for other in steps if other.step is Step.HEARD]
         if not received_at:
             return "read from the database: its frame was lost"
-        return "read from the database" + ": its frame was late" * (min(received_at) > step.at_ms)
+        is_late = min(received_at) > step.at_ms
+        return "read from the database: its frame was late" if is_late else "read from the database"
     # Resuming sessions received this message as part of their resume, not live.
-    missed = {s.session for other in steps if other.step is Step.RESUMED for s in other.sessions}
+    resumed = {s.session for other in steps if other.step is Step.RESUMED for s in other.sessions}
     recipients = ", ".join(
-        f"{peer.session} ({peer.user or 'now closed'}{', still unsent' if peer.waits else ''})"
-        for peer in step.sessions
-        if step.step is Step.RESUMED or peer.session not in missed
+        f"{recipient.session} ({recipient.user or 'now closed'}"
+        f"{', still unsent' if recipient.waits else ''})"
+        for recipient in step.sessions
+        if step.step is Step.RESUMED or recipient.session not in resumed
     )
     return {
         Step.TAKEN: "received from its sender",

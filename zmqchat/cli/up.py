@@ -21,11 +21,11 @@ from pathlib import Path
 import click
 
 from zmqchat.cli.config_file import DEFAULT_PORT, find_file
-from zmqchat.cli.supervisor import Child, Program, Times, describe_exit
+from zmqchat.cli.supervisor import Child, Program, Timeouts, describe_exit
 from zmqchat.config import Config
 from zmqchat.errors import ZmqchatError
 from zmqchat.log import format_json_line, timestamp
-from zmqchat.process import EXIT_REPLACED, sighup_handler
+from zmqchat.process import EXIT_REPLACED, install_sighup_handler
 from zmqchat.store.accounts import LINK_MINUTES, create_link
 from zmqchat.store.transactions import open_database
 
@@ -45,25 +45,25 @@ def default_address() -> str:
     return f"127.0.0.1:{DEFAULT_PORT}"  # the node will report the error
 
 
-def stages(config: Config, file: Path | None, *, insecure: bool) -> list[list[Program]]:
-    def program(kind: str, name: str, *flags: str) -> Program:
+def build_stages(config: Config, file: Path | None, *, insecure: bool) -> list[list[Program]]:
+    def make_program(kind: str, name: str, *flags: str) -> Program:
         source = ("--only", config.nodes[0].http) if file is None else ("--config", str(file))
         common = (*source, "--name", name, "--parent", str(os.getpid()))
         # -P: never import modules from the current directory, where others may be able to write.
         return Program(name, (sys.executable, "-P", "-m", "zmqchat", kind, *common, *flags))
 
-    listed = config.forwarders if config.mesh.topology == "forwarder" else []
+    forwarders = config.forwarders if config.mesh.topology == "forwarder" else []
     flags = ["--insecure"] if insecure else []
     return [
-        [program("forwarder", forwarder.name) for forwarder in listed],
-        [program("node", node.name, *flags) for node in config.nodes],
+        [make_program("forwarder", forwarder.name) for forwarder in forwarders],
+        [make_program("node", node.name, *flags) for node in config.nodes],
     ]
 
 
-def welcome(config: Config, file: Path | None) -> Callable[[str], list[str]]:
+def make_welcome(config: Config, file: Path | None) -> Callable[[str], list[str]]:
     """Return a function that builds the final startup lines from a node's URL."""
 
-    def lines(url: str) -> list[str]:
+    def build_lines(url: str) -> list[str]:
         result = []
         if file is None and (default_file := find_file()) is not None:
             result.append(
@@ -75,7 +75,7 @@ def welcome(config: Config, file: Path | None) -> Callable[[str], list[str]]:
             result += _sign_in_lines(config, url)  # last, where they are easiest to find
         return result
 
-    return lines
+    return build_lines
 
 
 def _sign_in_lines(config: Config, url: str) -> list[str]:
@@ -94,7 +94,7 @@ def _sign_in_lines(config: Config, url: str) -> list[str]:
 
 def run(
     programs: Sequence[Sequence[Program]],
-    times: Times = Times(),  # noqa: B008 - frozen
+    timeouts: Timeouts = Timeouts(),  # noqa: B008 - frozen
     *,
     welcome: Callable[[str], Sequence[str]] = lambda _: (),
     as_json: bool = False,
@@ -104,7 +104,7 @@ def run(
     ``welcome`` is a blocking function that builds extra output from a node's URL once all programs
     are ready. Set ``as_json`` if the programs log JSON, so that this process does too.
     """
-    return asyncio.run(_ClusterRunner(programs, times, welcome, as_json=as_json).run())
+    return asyncio.run(_ClusterRunner(programs, timeouts, welcome, as_json=as_json).run())
 
 
 class _ClusterRunner:
@@ -113,7 +113,7 @@ class _ClusterRunner:
     def __init__(
         self,
         programs: Sequence[Sequence[Program]],
-        times: Times,
+        timeouts: Timeouts,
         welcome: Callable[[str], Sequence[str]],
         *,
         as_json: bool,
@@ -121,7 +121,7 @@ class _ClusterRunner:
         self._welcome = welcome
         self._as_json = as_json
         self._programs = programs
-        self._times = times
+        self._timeouts = timeouts
         self._stages: list[dict[Child, asyncio.Task[int]]] = []
         self._exit_code: int | None = None  # set as soon as everything must stop
         self._changed = asyncio.Event()
@@ -129,7 +129,7 @@ class _ClusterRunner:
         self._colours = {name: _COLOURS[i % len(_COLOURS)] for i, name in enumerate(names)}
 
     async def run(self) -> int:
-        sighup_handler()
+        install_sighup_handler()
         loop = asyncio.get_running_loop()
         loop.add_signal_handler(signal.SIGHUP, self._on_sighup)
         for number in (signal.SIGINT, signal.SIGTERM):
@@ -138,7 +138,7 @@ class _ClusterRunner:
         try:
             for stage in self._programs:
                 self._stages.append(dict(map(self._launch, stage)))
-                await self._wait_until(self._all_ready)
+                await self._wait_until(self._is_all_ready)
             await self._print_welcome()
             await self._wait_until(lambda: False)
         finally:
@@ -146,16 +146,16 @@ class _ClusterRunner:
         return self._exit_code or 0
 
     def _launch(self, program: Program) -> tuple[Child, asyncio.Task[int]]:
-        child = Child(program, self._times, self._write_line, self._log, self._changed.set)
+        child = Child(program, self._timeouts, self._write_line, self._log, self._changed.set)
         task = asyncio.create_task(child.supervise(), name=program.name)
-        task.add_done_callback(self._on_failed_start)
+        task.add_done_callback(self._on_child_exit)
         return child, task
 
     def _children(self) -> list[Child]:
         return [child for stage in self._stages for child in stage]
 
-    def _all_ready(self) -> bool:
-        """Whether all children are ready, except replaced ones."""
+    def _is_all_ready(self) -> bool:
+        """Whether all children are ready, ignoring nodes that a newer instance has replaced."""
         return all(
             child.was_ready or task.done()
             for stage in self._stages
@@ -188,13 +188,13 @@ class _ClusterRunner:
                 child.kill()
 
     def _on_sighup(self) -> None:
-        if sighup_handler().handle():
+        if install_sighup_handler().handle():
             self._stop(0)
         else:
             for child in self._children():
                 child.send_sighup()
 
-    def _on_failed_start(self, task: asyncio.Task[int]) -> None:
+    def _on_child_exit(self, task: asyncio.Task[int]) -> None:
         if task.cancelled():
             return
         code = 1 if task.exception() else task.result()  # `_stop_all` raises the exception
@@ -202,8 +202,8 @@ class _ClusterRunner:
         if code == EXIT_REPLACED:
             name = task.get_name()
             self._log(f"to run {name} here, stop its other instance, then restart zmqchat up")
-        others = next(stage for stage in self._stages if task in stage.values()).values()
-        if code == EXIT_REPLACED and not all(other.done() for other in others):
+        stage_tasks = next(stage for stage in self._stages if task in stage.values()).values()
+        if code == EXIT_REPLACED and not all(other.done() for other in stage_tasks):
             self._log(
                 f"{task.get_name()} {outcome}, {describe_exit(code)}; the other nodes keep running"
             )

@@ -43,10 +43,10 @@ def user_add(
     settings: Config, name: str, role: str | None, display_name: str | None, password_stdin: bool
 ) -> None:
     """Create the account NAME and prompt for its password; customers have none."""
-    default = Role.ADMIN if name == settings.support.account else Role.AGENT
-    auditor = role == AUDITOR
-    account_role = Role.AGENT if auditor else Role(role or default)
-    if auditor and default is Role.ADMIN:
+    default_role = Role.ADMIN if name == settings.support.account else Role.AGENT
+    is_auditor = role == AUDITOR
+    account_role = Role.AGENT if is_auditor else Role(role or default_role)
+    if is_auditor and default_role is Role.ADMIN:
         raise click.UsageError("the desk's own account cannot be an auditor")
     if account_role is Role.CUSTOMER and password_stdin:
         raise click.UsageError("a customer's account has no password")
@@ -63,9 +63,9 @@ def user_add(
             role=account_role,
             display_name=display_name,
             password=password,
-            auditor=auditor,
+            auditor=is_auditor,
         )
-    click.echo(f"added {name}, role {role or default}")
+    click.echo(f"added {name}, role {role or default_role}")
 
 
 @user_commands.command("passwd")
@@ -127,12 +127,12 @@ def user_list(settings: Config, customers: bool, json: bool) -> None:
     from zmqchat.store import accounts
 
     with open_database(settings) as transactions:
-        found = accounts.list_users(transactions, customers=customers)
+        users = accounts.list_users(transactions, customers=customers)
     if json:
-        common.write_json([account.to_record() for account in found])
+        common.write_json([account.to_record() for account in users])
     else:
         columns = ("name", "role", "display name", "password", "state")
-        common.print_table(columns, [_account_row(account) for account in found])
+        common.print_table(columns, [_account_row(account) for account in users])
 
 
 def _read_new_password(*, from_stdin: bool) -> str:

@@ -28,18 +28,18 @@ class ProblemKind(enum.StrEnum):
 
     DATABASE = "database"
     VISIBILITY = "visibility"
-    SILENT = "silent"  # the node is not responding
-    REFUSED = "refused"
+    NOT_RESPONDING = "silent"
+    REQUEST_REJECTED = "refused"
     FORWARDER = "forwarder"
-    UNHEARD = "unheard"  # heartbeats from a peer are missing
-    TWICE = "twice"  # two instances ran under one name
+    MISSING_HEARTBEATS = "unheard"
+    DUPLICATE_NODE = "twice"  # two instances ran under one name
     RESTORE = "restore"
-    RECEIVER = "receiver"
+    OUTBOUND_FAILING = "receiver"  # a webhook, a channel or the mail server
     CERTIFICATE = "certificate"
     CLOCK = "clock"
-    BUSY = "busy"
-    COMMITS = "commits"
-    DELIVERIES = "deliveries"
+    SLOW_EVENT_LOOP = "busy"
+    SLOW_COMMITS = "commits"
+    SLOW_DELIVERY = "deliveries"
     VERSION = "version"
     OUTDATED = "outdated"
     CONFIG = "config"
@@ -49,19 +49,20 @@ MESSAGES = {
     ProblemKind.DATABASE: "{subject} has a database problem: {detail}",
     ProblemKind.VISIBILITY: "{subject} is on an older release and shows every conversation to all"
     " agents, although visibility is restricted to teams",
-    ProblemKind.SILENT: "{subject} is not responding: {detail}",
-    ProblemKind.REFUSED: "{subject} did not report its status: {detail}",
+    ProblemKind.NOT_RESPONDING: "{subject} is not responding: {detail}",
+    ProblemKind.REQUEST_REJECTED: "{subject} did not report its status: {detail}",
     ProblemKind.FORWARDER: "forwarder {subject} is not connected to {detail}",
-    ProblemKind.UNHEARD: "{subject} is not receiving heartbeats from {detail}",
-    ProblemKind.TWICE: "{subject} was started twice: another instance was running at {detail}",
+    ProblemKind.MISSING_HEARTBEATS: "{subject} is not receiving heartbeats from {detail}",
+    ProblemKind.DUPLICATE_NODE: "{subject} was started twice: another instance was running"
+    " at {detail}",
     ProblemKind.RESTORE: "a backup was restored: e-mail, webhooks and automatic deletion are paused"
     " until an admin confirms it, at the desk or with zmqchat confirm-restore",
-    ProblemKind.RECEIVER: "{subject}: every delivery has failed for {detail}",
+    ProblemKind.OUTBOUND_FAILING: "{subject}: every delivery has failed for {detail}",
     ProblemKind.CERTIFICATE: "{subject} has a certificate problem: {detail}",
     ProblemKind.CLOCK: "{subject} has a clock problem: {detail}",
-    ProblemKind.BUSY: "{subject} is slow: its event loop was busy for {detail}",
-    ProblemKind.COMMITS: "{subject} is slow: commits are taking {detail}",
-    ProblemKind.DELIVERIES: "{subject} is slow: messages are taking {detail}",
+    ProblemKind.SLOW_EVENT_LOOP: "{subject} is slow: its event loop was busy for {detail}",
+    ProblemKind.SLOW_COMMITS: "{subject} is slow: commits are taking {detail}",
+    ProblemKind.SLOW_DELIVERY: "{subject} is slow: messages are taking {detail}",
     ProblemKind.VERSION: "{subject} is running a different version from the other nodes: {detail}",
     ProblemKind.OUTDATED: "{subject} is on an older release and ignores settings made in the"
     " browser",
@@ -115,12 +116,15 @@ async def collect_status(
     ``restore_hold`` is true, the hold is listed even if no node reports it.
     """
     responses = await request_all(nodes, PATH, authorization, within_s=within_s, tls=config.tls)
-    reports = sorted(map(_report, responses), key=lambda report: report.name)
+    reports = sorted(map(_make_report, responses), key=lambda report: report.name)
     problems = [_request_problem(response) for response in responses if response.problem]
     missing = {node.name for node in config.nodes} - {report.name for report in reports}
-    problems += [ClusterProblem.create(ProblemKind.SILENT, name, "not running") for name in missing]
+    problems += [
+        ClusterProblem.create(ProblemKind.NOT_RESPONDING, name, "not running") for name in missing
+    ]
     statuses = {report.name: report.status for report in reports if report.status is not None}
-    # The newest node wins a tie, since the others have probably not been restarted yet.
+    # If versions or settings are split evenly, those of the most recently started node count as
+    # correct, since the other nodes have probably not been restarted yet.
     newest_first = sorted(statuses, key=lambda name: _incarnation(responses, name), reverse=True)
     problems += find_problems({name: statuses[name] for name in newest_first})
     if restore_hold or any(status.restore_hold for status in statuses.values()):
@@ -134,7 +138,7 @@ def _incarnation(responses: Sequence[NodeResponse], name: str) -> int:
     return next(response.node.incarnation for response in responses if response.node.name == name)
 
 
-def _report(response: NodeResponse) -> NodeReport:
+def _make_report(response: NodeResponse) -> NodeReport:
     node = response.node
     status = None if response.problem else msgspec.convert(response.data, NodeStatus)
     since = iso_time(node.incarnation) if node.incarnation else ""
@@ -142,7 +146,7 @@ def _report(response: NodeResponse) -> NodeReport:
 
 
 def _request_problem(response: NodeResponse) -> ClusterProblem:
-    kind = ProblemKind.SILENT if response.silent else ProblemKind.REFUSED
+    kind = ProblemKind.NOT_RESPONDING if response.silent else ProblemKind.REQUEST_REJECTED
     if response.bad_certificate:
         kind = ProblemKind.CERTIFICATE
     return ClusterProblem.create(kind, response.node.name, response.problem)
@@ -158,16 +162,18 @@ def find_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
         if status.database:
             yield ClusterProblem.create(ProblemKind.DATABASE, name, status.database)
         if status.runs_twice:
-            yield ClusterProblem.create(ProblemKind.TWICE, name, status.runs_twice)
+            yield ClusterProblem.create(ProblemKind.DUPLICATE_NODE, name, status.runs_twice)
         if unreachable := [
             other for other, health in status.hears.items() if health != "alive" and other in nodes
         ]:
-            yield ClusterProblem.create(ProblemKind.UNHEARD, name, ", ".join(sorted(unreachable)))
+            yield ClusterProblem.create(
+                ProblemKind.MISSING_HEARTBEATS, name, ", ".join(sorted(unreachable))
+            )
         for receiver, failing_s in status.failing.items():
             error = status.answers.get(receiver, "")
-            last = f"; last error on {name}: {error}" if error else ""
+            suffix = f"; last error on {name}: {error}" if error else ""
             yield ClusterProblem.create(
-                ProblemKind.RECEIVER, receiver, f"{failing_s / 60:.0f} min{last}"
+                ProblemKind.OUTBOUND_FAILING, receiver, f"{failing_s / 60:.0f} min{suffix}"
             )
         if status.certificate:
             yield ClusterProblem.create(ProblemKind.CERTIFICATE, name, status.certificate)
@@ -178,27 +184,27 @@ def find_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
         elif status.clock_jump:
             yield ClusterProblem.create(ProblemKind.CLOCK, name, f"{status.clock_jump}; check NTP")
         for kind, seconds, threshold in (
-            (ProblemKind.BUSY, status.loop_lag, SLOW_LOOP_S),
-            (ProblemKind.COMMITS, status.commit_p95, SLOW_COMMIT_S),
-            (ProblemKind.DELIVERIES, status.delivery_p95, SLOW_DELIVERY_S),
+            (ProblemKind.SLOW_EVENT_LOOP, status.loop_lag, SLOW_LOOP_S),
+            (ProblemKind.SLOW_COMMITS, status.commit_p95, SLOW_COMMIT_S),
+            (ProblemKind.SLOW_DELIVERY, status.delivery_p95, SLOW_DELIVERY_S),
         ):
             if seconds is not None and seconds > threshold:
                 yield ClusterProblem.create(kind, name, f"{seconds:.1f} s")
-    yield from _forwarder_problems(nodes)
-    yield from _mismatches(nodes)
+    yield from _find_forwarder_problems(nodes)
+    yield from _find_mismatches(nodes)
 
 
-def _forwarder_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
-    lost = collections.defaultdict[str, list[str]](list)
+def _find_forwarder_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
+    disconnected_nodes = collections.defaultdict[str, list[str]](list)
     for name, status in sorted(nodes.items()):
         for forwarder, is_up in status.forwarders.items():
             if not is_up:
-                lost[forwarder].append(name)
-    for forwarder, names in lost.items():
+                disconnected_nodes[forwarder].append(name)
+    for forwarder, names in disconnected_nodes.items():
         yield ClusterProblem.create(ProblemKind.FORWARDER, forwarder, ", ".join(names))
 
 
-def _mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
+def _find_mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
     if not nodes:
         return
     level = max(status.feature_level for status in nodes.values())
@@ -220,8 +226,8 @@ def _mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
             yield ClusterProblem.create(
                 ProblemKind.VERSION, name, f"{status.version}, not {version}"
             )
-        elif other := [key for key in sections if status.config.get(key, "") != expected[key]]:
-            yield ClusterProblem.create(ProblemKind.CONFIG, name, ", ".join(other))
+        elif differing := [key for key in sections if status.config.get(key, "") != expected[key]]:
+            yield ClusterProblem.create(ProblemKind.CONFIG, name, ", ".join(differing))
 
 
 def _most_common(values: Iterable[str]) -> str:

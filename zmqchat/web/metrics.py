@@ -50,13 +50,13 @@ class NodeCollector(Collector):
         yield _gauge("zmqchat_build_info", "The version", {__version__: 1}, "version")
         help_text = "Longest event-loop delay within the last 15 s"
         yield _gauge("zmqchat_event_loop_lag_seconds", help_text, self._monitor.loop_lag)
-        yield from self._health()
-        yield from self._mesh()
-        yield from self._messages()
-        yield from self._sessions()
-        yield from self._events()
+        yield from self._collect_health()
+        yield from self._collect_mesh()
+        yield from self._collect_messages()
+        yield from self._collect_sessions()
+        yield from self._collect_outbound()
 
-    def _health(self) -> Iterator[Metric]:
+    def _collect_health(self) -> Iterator[Metric]:
         monitor = self._monitor
         checks = {name: int(problem is None) for name, problem in monitor.last_checks.items()}
         yield _gauge("zmqchat_ready", "1 if the /readyz check passes", checks, "check")
@@ -66,7 +66,7 @@ class NodeCollector(Collector):
         help_text = "Expiry time of the node's TLS certificate, absent without TLS"
         yield GaugeMetricFamily(name, help_text, monitor.certificate_expires_at)
 
-    def _mesh(self) -> Iterator[Metric]:
+    def _collect_mesh(self) -> Iterator[Metric]:
         bus = self._bus
         dropped = dict.fromkeys(DROP_REASONS, 0) | bus.dropped
         refused = dict.fromkeys(REFUSALS, 0) | bus.refused
@@ -82,7 +82,7 @@ class NodeCollector(Collector):
         up = {name: int(is_up) for name, is_up in self._monitor.forwarders.items()}
         yield _gauge("zmqchat_forwarder_up", "1 if the forwarder is connected", up, "forwarder")
 
-    def _messages(self) -> Iterator[Metric]:
+    def _collect_messages(self) -> Iterator[Metric]:
         store, chat = self._store, self._chat
         results = {
             "stored": store.stored,
@@ -103,10 +103,10 @@ class NodeCollector(Collector):
         help_text = "Database checks for messages missed by the mesh"
         yield _counter("zmqchat_rechecks", help_text, chat.recovery.rechecks)
         help_text = "Resumed sessions; after an incomplete one the client loads the history"
-        answers = {"complete": 0, "incomplete": 0} | chat.resumes.response_counts
-        yield _counter("zmqchat_resumes", help_text, answers, "result")
+        resumes = {"complete": 0, "incomplete": 0} | chat.resumes.response_counts
+        yield _counter("zmqchat_resumes", help_text, resumes, "result")
 
-    def _sessions(self) -> Iterator[Metric]:
+    def _collect_sessions(self) -> Iterator[Metric]:
         chat, limiter = self._chat, self._limiter
         agents, online = len(chat.hub.agents), len(chat.cluster.online.users)
         sessions = {"agent": agents, "customer": len(chat.hub) - agents}
@@ -121,7 +121,7 @@ class NodeCollector(Collector):
         help_text = "Requests, events and connections rejected by a limit"
         yield _counter("zmqchat_limited", help_text, limiter.counts, "limit")
 
-    def _events(self) -> Iterator[Metric]:
+    def _collect_outbound(self) -> Iterator[Metric]:
         """Yield the metrics of webhooks, e-mails and alerts, labelled by receiver."""
         sent, failed, waiting = Counter[str](), Counter[str](), Counter[str]()
         failing: dict[str, float] = {}
@@ -168,8 +168,8 @@ def _metric(
     if isinstance(value, int | float):
         return family(name, help_text, value)
     metric = family(name, help_text, labels=[label])
-    for labelled, count in value.items():
-        metric.add_metric([labelled], count)
+    for label_value, count in value.items():
+        metric.add_metric([label_value], count)
     return metric
 
 

@@ -43,7 +43,7 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     version: str
     state: str  # joining, up or draining
     config: dict[str, str]  # hashes of the settings that all nodes must share, by section
-    customers: int  # sessions
+    customers: int  # the number of customer sessions
     agents: int
     memory_bytes: int | None  # None if the system does not report it
     cpu: float  # 1 is a full core
@@ -73,7 +73,7 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
 class _Sample(NamedTuple):
     """Counters at one point in time."""
 
-    at: float
+    taken_at: float
     cpu_s: float
     messages: int
     commits: list[float]  # cumulative, by histogram bucket
@@ -104,13 +104,13 @@ class NodeMonitor:
         self._clock = clock
         self._chat = chat
         self._bus = bus
-        self._config = shared_hashes(config)
+        self._config_hashes = shared_hashes(config)
         self._forwarders = [forwarder.name for forwarder in config.forwarders]
         self._process = ProcessCollector(registry=None)
         self._lags: collections.deque[float] = collections.deque(
             [0.0], maxlen=int(LAG_WINDOW_S / TICK_S)
         )
-        self._samples = collections.deque([self._sample()], maxlen=LATENCY_WINDOW_S + 1)
+        self._samples = collections.deque([self._take_sample()], maxlen=LATENCY_WINDOW_S + 1)
 
     async def run(self) -> None:
         """Measure until cancelled."""
@@ -119,7 +119,7 @@ class NodeMonitor:
             await asyncio.sleep(TICK_S)
             self._lags.append(max(0.0, time.monotonic() - due))
             if tick * TICK_S % 1 == 0:
-                self._samples.append(self._sample())
+                self._samples.append(self._take_sample())
                 self._forwarder_monitor.check(self.forwarders, time.monotonic())
                 if self._clock_jumps.check(time.time(), time.monotonic()):
                     self._clock.sync_task.run_soon()
@@ -149,13 +149,15 @@ class NodeMonitor:
         return self.last_checks
 
     async def status(self) -> NodeStatus:
-        chat, cluster, now = self._chat, self._chat.cluster, self._sample()
-        recent, minute = self._samples[-min(RATE_WINDOW_S, len(self._samples))], self._samples[0]
-        elapsed = max(now.at - recent.at, TICK_S)
-        problems, runs_twice, is_held = await asyncio.gather(
-            self._database_problems(DATABASE_TIMEOUT_S), self._duplicate_instance(), self._is_held()
+        chat, cluster, now = self._chat, self._chat.cluster, self._take_sample()
+        recent, oldest = self._samples[-min(RATE_WINDOW_S, len(self._samples))], self._samples[0]
+        elapsed = max(now.taken_at - recent.taken_at, TICK_S)
+        problems, duplicate_instance, has_restore_hold = await asyncio.gather(
+            self._database_problems(DATABASE_TIMEOUT_S),
+            self._find_duplicate_instance(),
+            self._has_restore_hold(),
         )
-        database = next(filter(None, problems.values()), None)
+        database_error = next(filter(None, problems.values()), None)
         failing: dict[str, float] = {
             sender.label: round(sender.failing_s)
             for sender in (() if self._outbound is None else self._outbound.all_senders)
@@ -167,55 +169,55 @@ class NodeMonitor:
             version=__version__,
             compiled=is_compiled(),
             state=cluster.state.name.lower(),
-            config=self._config,
+            config=self._config_hashes,
             customers=len(chat.hub) - agents,
             agents=agents,
             memory_bytes=self._memory_bytes(),
             cpu=round((now.cpu_s - recent.cpu_s) / elapsed, 3),
             loop_lag=round(self.loop_lag, 4),
-            commit_p95=_p95(counts.commit_seconds, minute.commits, now.commits),
-            delivery_p95=_p95(chat.delivery.latency_histogram, minute.deliveries, now.deliveries),
+            commit_p95=_p95(counts.commit_seconds, oldest.commits, now.commits),
+            delivery_p95=_p95(chat.delivery.latency_histogram, oldest.deliveries, now.deliveries),
             messages_per_second=round((now.messages - recent.messages) / elapsed, 1),
             writes_waiting=counts.queue_length,
             hears=cluster.peers.health_by_name(),
             forwarders=self.forwarders,
             # A node whose database disk is full can still read, so it stays ready.
-            database=database or self._store.full_disk() or None,
+            database=database_error or self._store.full_disk() or None,
             clock_behind=self.clock_behind_s,
             open_files=await asyncio.to_thread(count_open_files),
             file_limit=file_limit(),
-            runs_twice=runs_twice,
+            runs_twice=duplicate_instance,
             failing=failing,
             answers={} if self._outbound is None else self._outbound.problems(failing),
-            is_ready=cluster.problem() is None and database is None,
+            is_ready=cluster.problem() is None and database_error is None,
             clock_jump=self._clock_jumps.latest(time.monotonic()),
             certificate="" if self._certificate is None else self._certificate.problem(),
-            restore_hold=is_held,
+            restore_hold=has_restore_hold,
             feature_level=nodes.FEATURE_LEVEL,
             restricted=self._teams is not None and self._teams.restricted,
         )
 
-    async def _is_held(self) -> bool:
+    async def _has_restore_hold(self) -> bool:
         try:
             async with asyncio.timeout(DATABASE_TIMEOUT_S):
                 return await self._store.read(restore_hold.is_held)
-        except (TimeoutError, StoreUnavailable):  # reported as `database`
+        except (TimeoutError, StoreUnavailable):  # reported in `NodeStatus.database`
             return False
 
-    async def _duplicate_instance(self) -> str:
+    async def _find_duplicate_instance(self) -> str:
         own = self._chat.cluster.peers.own
         try:
             async with asyncio.timeout(DATABASE_TIMEOUT_S):
                 replaced = await self._store.read(nodes.last_replaced, own.name)
-        except (TimeoutError, StoreUnavailable):  # reported as `database`
+        except (TimeoutError, StoreUnavailable):  # reported in `NodeStatus.database`
             return ""
         if replaced is None or self._clock.now_ms() > replaced.at_ms + nodes.REPLACED_TTL_MS:
             return ""
         if (replaced.http, replaced.host) == (own.http, socket.gethostname()):
-            return ""  # this instance was replaced by the other, and has restarted
+            return ""  # the replaced instance was this node itself, before it restarted
         return f"{replaced.http}, until {iso_time(replaced.at_ms)}"
 
-    def _sample(self) -> _Sample:
+    def _take_sample(self) -> _Sample:
         counts = self._store.counts
         return _Sample(
             time.monotonic(),

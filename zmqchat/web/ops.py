@@ -69,7 +69,7 @@ class OpsHandler(ApiHandler):
     def own_name(self) -> str:
         return self.services.cluster.peers.own.name
 
-    def token(self) -> str:
+    def make_token(self) -> str:
         """Create a token that authenticates requests to nodes of this cluster."""
         return self.services.tokens.command(self.services.clock.now_ms())
 
@@ -83,7 +83,7 @@ class OpsHandler(ApiHandler):
         return await request_all(
             nodes,
             path,
-            self.token(),
+            self.make_token(),
             body,
             within_s=NODE_TIMEOUT_S,
             tls=self.services.config.tls,
@@ -118,7 +118,7 @@ class ClusterStatusHandler(OpsHandler):
         config = self.services.config
         self.respond(
             await cluster_status.collect_status(
-                config, self.live_nodes(), self.token(), within_s=NODE_TIMEOUT_S
+                config, self.live_nodes(), self.make_token(), within_s=NODE_TIMEOUT_S
             )
         )
 
@@ -209,8 +209,8 @@ class NodeDrainHandler(OpsHandler):
         response=str,
     )
     async def post(self) -> None:
-        by = self.actor(self.body(Stop).by)
-        self.services.access.audit_trail.note("node_stopped", by, self.request)
+        actor = self.actor(self.body(Stop).by)
+        self.services.access.audit_trail.note("node_stopped", actor, self.request)
         self.respond(self.own_name)
         self.services.stopping.set()
 
