@@ -339,16 +339,13 @@ def test_erase_counts_rows_and_verifies(run: Run) -> None:
     left = run("erase", "--user", "u1", "--verify")
     assert left.code == ERROR
     assert left.out.splitlines() == [
-        "conversation: rows that contain u1: 1",
-        "message: rows that contain u1: 1",
+        "table conversation: u1 still appears in 1 row",
+        "table message: u1 still appears in 1 row",
     ]
     erased = run("erase", "--user", "u1", "--yes")
     assert erased.code == SUCCESS
     assert erased.out.splitlines() == [
-        "erased u1: audit 0, login 0, open desk 0, single sign-on 0, second factor 0,"
-        " alert preference 0, device 0, read log entry 0, team membership 0,"
-        " setting 0, picture 0, file 0, scheduled message 0, message 1, notification 0,"
-        " event 0, wait 0, topic 0, case entry 0, conversation 1, details 0, account 0",
+        "erased u1: 1 message, 1 conversation",
         "no data remains for u1",
     ]
     assert run("erase", "--user", "u1", "--verify") == CommandResult(
@@ -381,16 +378,11 @@ def test_announce_stores_text_and_requires_recipients(run: Run) -> None:
 
 def test_purge_and_dry_run(run: Run, at_a_terminal: Callable[..., list[str]]) -> None:
     chat(("u1", None), ("u1", None))
-    nothing = (
-        "messages 0, scheduled messages 0, topics 0, case entries 0, announcements 0, waits 0,"
-        " events 0, notifications 0, alert steps 0,"
-        " audit entries 0, customer details 0, accounts 0, unattached uploads 0\n"
-    )
     dry = run("purge", "--older-than", "1d", "--dry-run")
-    assert dry == CommandResult(SUCCESS, f"would delete {nothing}", [])
+    assert dry == CommandResult(SUCCESS, "would delete nothing\n", [])
     at_a_terminal("n")
     assert run("purge", "--older-than", "1d").code == ERROR
     run_sql("UPDATE message SET create_time = 0 WHERE seq = 1")
-    assert "messages 1," in run("purge", "--older-than", "1d", "--dry-run").out
-    assert run("purge", "--older-than", "1d", "--yes").out.startswith("deleted messages 1,")
-    assert run("purge", "--older-than", "1d", "--yes").out == f"deleted {nothing}"
+    assert run("purge", "--older-than", "1d", "--dry-run").out == "would delete 1 message\n"
+    assert run("purge", "--older-than", "1d", "--yes").out == "deleted 1 message\n"
+    assert run("purge", "--older-than", "1d", "--yes").out == "deleted nothing\n"

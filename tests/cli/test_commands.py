@@ -53,6 +53,16 @@ def test_every_option_and_command_has_help() -> None:
             assert getattr(option, "hidden", False) or getattr(option, "help", None), option.name
 
 
+def test_command_summaries_are_not_cut_off(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COLUMNS", "80")
+    groups = [
+        [name] for name, one in main.commands.commands.items() if isinstance(one, click.Group)
+    ]
+    for group in ([], *groups):
+        _, summaries = run(*group, "--help").out.split("Commands:")
+        assert [line for line in summaries.splitlines() if line.endswith("...")] == []
+
+
 @pytest.mark.parametrize("command", [(), ("config",)])
 def test_no_command_prints_help_as_error(run: Run, command: tuple[str, ...]) -> None:
     answer = run(*command)
@@ -158,7 +168,7 @@ def test_unknown_forwarder_is_rejected(run: Run) -> None:
     assert run("forwarder") == CommandResult(
         USAGE,
         "",
-        ["zmqchat: select a forwarder with --name; none is configured"],
+        ["zmqchat: no forwarders are configured"],
     )
 
 

@@ -20,11 +20,13 @@ from zmqchat.cli import privacy, progress
 from zmqchat.cli.common import ERROR, SUCCESS
 from zmqchat.store.dialects import mysql
 
+PENDING = "missing or outdated; run zmqchat db migrate"
+
 
 def test_db_status_fails_until_migrated(run: Run, tmp_path: Path) -> None:
     (tmp_path / "nodes.yaml").write_text(NODES)
     file = tmp_path / "zmqchat.db"
-    assert run("db", "status") == CommandResult(ERROR, f"{file}: schema pending\n", [])
+    assert run("db", "status") == CommandResult(ERROR, f"{file}: schema {PENDING}\n", [])
     assert not file.exists()
     migrated = run("db", "migrate")
     assert migrated.code == SUCCESS
@@ -67,7 +69,7 @@ def test_db_compact_shrinks_file_after_purge(
     place.fill(conversations=10, messages=10_000)
     size = place.path.stat().st_size
     purged = run("purge", "--older-than", "1d", "--yes")
-    assert purged.out.startswith("deleted messages 10,000, ")
+    assert purged.out.startswith("deleted 10,000 messages")
     assert "zmqchat db compact" in purged.out
     with contextlib.closing(sqlite3.connect(place.path)) as connection:
         connection.execute("SELECT * FROM node").fetchall()
@@ -75,6 +77,7 @@ def test_db_compact_shrinks_file_after_purge(
     assert place.path.stat().st_size >= size
     compacted = run("db", "compact")
     assert (compacted.code, compacted.err) == (SUCCESS, [])
+    assert ": reclaimed " in compacted.out
     assert place.path.stat().st_size < size / 2
     assert "10 conversations, 0 messages" in run("db", "status").out
     monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=1000))
@@ -114,7 +117,7 @@ def test_db_commands_on_database_server(
 ) -> None:
     url = server.fresh()
     (tmp_path / "nodes.yaml").write_text(f"database: {url}\n{NODES}")
-    assert run("db", "status") == CommandResult(ERROR, f"{url}: schema pending\n", [])
+    assert run("db", "status") == CommandResult(ERROR, f"{url}: schema {PENDING}\n", [])
     assert run("db", "migrate").out.startswith(f"{url}: ran 0001_chat, ")
     whole = f"{url}: schema current, 0 nodes, 0 conversations, 0 messages\n"
     assert run("db", "status") == CommandResult(SUCCESS, whole, [])

@@ -85,7 +85,7 @@ def test_doctor_finds_problems(run: Run, cluster: ClusterProcesses, tmp_path: Pa
     assert other in found["doubtful"]
 
     cluster.stop("n2")
-    assert "cluster: n2 is not responding: not running" in findings(run, cluster)[1]["wrong"]
+    assert "cluster: n2 is not running" in findings(run, cluster)[1]["wrong"]
 
 
 def test_doctor_queries_configured_nodes_without_database(

@@ -117,7 +117,7 @@ async def test_conns_kick_and_drain(tmp_path: Path, run: Run) -> None:
         assert unknown.err == ["zmqchat: no node 'n1' is running; expected one of n2"]
         status = await asyncio.to_thread(run, "status")
         assert status.code == ERROR
-        assert "! n1 is not responding: not running" in status.out.splitlines()
+        assert "! n1 is not running" in status.out.splitlines()
         await again.close()
 
 
@@ -148,7 +148,7 @@ async def test_configured_nodes_are_queried_without_database(
         assert [one["user"] for one in json.loads(sessions.out)] == ["ann"]
         assert "does not exist yet; falling back to the configured nodes" in sessions.err[0]
         kicked = await asyncio.to_thread(run, "kick", "ann")
-        assert (kicked.code, kicked.out) == (SUCCESS, "closed 1 sessions for ann\n")
+        assert (kicked.code, kicked.out) == (SUCCESS, "closed 1 session for ann\n")
         await ann.ended()
         assert (await asyncio.to_thread(run, "drain", "n1")).code == SUCCESS
         assert cluster.processes["n1"].wait() == 0

@@ -53,15 +53,15 @@ def test_bundle_has_the_settings_without_their_secrets(secrets: list[str]) -> No
 def test_restore_needs_confirmation_and_the_same_cluster_secret(
     secrets: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    run("backup", "chat.backup")
+    assert "; 0 conversations, 0 messages" in run("backup", "chat.backup")
     assert not [one for one in secrets if one.encode() in Path("chat.backup").read_bytes()]
     assert "zmqchat confirm-restore" in run("restore", "chat.backup")
     assert "! a backup was restored" in run("status")
-    assert "doubtful cluster: a backup was restored" in run("doctor")
+    assert "warning  cluster: a backup was restored" in run("doctor")
     assert "restore confirmed" in run("confirm-restore")
     assert "no restore is waiting" in run("confirm-restore")
     assert "restored" not in run("status")
     assert '-> {"look.name":"Lamp shop"}' in run("audit")
-    assert "fine     settings: " in run("doctor")
+    assert "ok       settings: " in run("doctor")
     monkeypatch.setenv(SECRET_VARIABLE, new_key())
-    assert run("doctor").count("wrong    settings: ") == len(secrets)
+    assert run("doctor").count("error    settings: ") == len(secrets)

@@ -130,7 +130,7 @@ def test_find_node() -> None:
         find_node(Config(nodes=[one, two]), "n3")
     with pytest.raises(ConfigError, match=r"select a node with --name; expected one of n1, n2"):
         find_node(Config(nodes=[one, two]))
-    with pytest.raises(ConfigError, match=r"select a forwarder with --name; none is configured"):
+    with pytest.raises(ConfigError, match=r"no forwarders are configured"):
         find_forwarder(Config(nodes=[one]))
 
 

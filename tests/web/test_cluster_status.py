@@ -40,7 +40,7 @@ def test_external_problems_are_reported() -> None:
     )
     jumped = msgspec.structs.replace(HEALTHY, clock_jump="it jumped by +60 s, 1 min ago")
     assert [one.text for one in find_problems({"n1": node, "n2": jumped, "n3": HEALTHY})] == [
-        "mail: every delivery has failed for 2 min; last error on n1: 550 no",
+        "mail: all deliveries have been failing for 2 min; last error on n1: 550 no",
         "n1 has a certificate problem: tls.pem expired",
         "n1 has a clock problem: 60.0 s ahead of the database's clock; check NTP",
         "n2 has a clock problem: it jumped by +60 s, 1 min ago; check NTP",

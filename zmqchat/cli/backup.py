@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
 from zmqchat.cli.common import ERROR, SUCCESS, confirm_action, open_database, with_config
+from zmqchat.cli.counts import format_count
 from zmqchat.cli.progress import Progress
 from zmqchat.config import Config
+
+if TYPE_CHECKING:
+    from zmqchat.store.backup import Manifest
 
 _path_argument = click.argument(
     "path", metavar="FILE", type=click.Path(path_type=Path, dir_okay=False)
@@ -19,25 +24,33 @@ _path_argument = click.argument(
 @with_config
 @_path_argument
 def backup(settings: Config, path: Path) -> None:
-    """Write a consistent backup of the database to FILE; nodes can keep running."""
+    """Back up the database to FILE.
+
+    The backup is consistent, and nodes can keep running.
+    """
     from zmqchat.store.backup import save
 
     with Progress() as progress:
         manifest = save(settings.database, path, progress)
-    click.echo(f"{path}: {manifest}")
+    click.echo(f"{path}: {_describe_backup(manifest)}")
 
 
 @click.command()
 @_path_argument
 def verify(path: Path) -> int:
-    """Check that the backup FILE is complete and intact; exit code 1 if not."""
+    """Check that the backup FILE is complete and intact.
+
+    Exits with 1 if it is not.
+    """
     from zmqchat.store.backup import verify as verify_backup
 
     with Progress() as progress:
         manifest, problems = verify_backup(path, progress)
-    click.echo(f"{path}: {manifest}")
+    click.echo(f"{path}: {_describe_backup(manifest)}")
     for line in problems:
         click.echo(f"error: {line}")
+    if not problems:
+        click.echo("OK: the backup is complete and intact")
     return ERROR if problems else SUCCESS
 
 
@@ -46,7 +59,10 @@ def verify(path: Path) -> int:
 @_path_argument
 @click.option("--yes", is_flag=True, help="Replace existing messages without asking.")
 def restore(settings: Config, path: Path, yes: bool) -> int:
-    """Replace the database with the backup FILE; all nodes must be stopped."""
+    """Replace the database with the backup FILE.
+
+    All nodes must be stopped.
+    """
     from zmqchat.store.backup import restore as restore_backup
     from zmqchat.store.backup import verify as verify_backup
     from zmqchat.store.dialects import dialect_from_url
@@ -59,15 +75,16 @@ def restore(settings: Config, path: Path, yes: bool) -> int:
     migrate(dialect_from_url(settings.database))
     current = inspect_database(settings.database)
     messages = current.rows["messages"]
-    question = f"Permanently replace {current.database}, which has {messages:,} messages?"
+    contents = format_count(messages, "message")
+    question = f"Permanently replace {current.database}, which has {contents}?"
     if messages and not confirm_action(question, yes=yes):
         return ERROR
     with Progress() as progress:
         desk = settings.support.account
         erasures = restore_backup(settings.database, path, desk=desk, report=progress)
-    click.echo(f"{current.database}: restored the backup {manifest}")
+    click.echo(f"{current.database}: restored the backup {_describe_backup(manifest)}")
     if erasures:
-        click.echo(f"re-erased users who were erased after the backup was taken: {erasures}")
+        click.echo(f"re-applied {format_count(erasures, 'erasure')} made after the backup")
     click.echo(
         "e-mail, webhooks and automatic deletion are paused until you run zmqchat confirm-restore"
     )
@@ -77,16 +94,26 @@ def restore(settings: Config, path: Path, yes: bool) -> int:
 @click.command()
 @with_config
 def confirm_restore(settings: Config) -> None:
-    """Resume e-mail, webhooks and automatic deletion after a restore."""
+    """Confirm that a restored backup is in use.
+
+    Resumes e-mail, webhooks and automatic deletion, which a restore pauses.
+    """
     from zmqchat.store import restore_hold
     from zmqchat.store.transactions import OPERATOR
 
     with open_database(settings) as transactions:
         was_held = restore_hold.confirm(transactions, OPERATOR)
     if was_held:
-        click.echo("restore confirmed: e-mail, webhooks and automatic deletion resume")
+        click.echo("restore confirmed: e-mail, webhooks and automatic deletion have resumed")
     else:
         click.echo("no restore is waiting for confirmation")
+
+
+def _describe_backup(manifest: Manifest) -> str:
+    counts = [
+        format_count(manifest.tables[name].rows, name) for name in ("conversation", "message")
+    ]
+    return f"created {manifest.made_at} by zmqchat {manifest.version}; {', '.join(counts)}"
 
 
 backup_commands = (backup, verify, restore, confirm_restore)

@@ -51,7 +51,7 @@ MAX_LOG_BYTES = 50_000_000  # only the tail of a longer log is included
     help="Log file to include; may be repeated.",
 )
 def bundle(file: Path | None, target: Path | None, logs: Sequence[Path]) -> None:
-    """Collect diagnostics in the archive FILE, for troubleshooting.
+    """Collect diagnostics in the archive FILE.
 
     The archive contains the output of zmqchat doctor, the configuration, each node's status and
     metrics, and logs. Secrets and message texts are omitted; logs may contain account names and
@@ -86,7 +86,7 @@ def bundle(file: Path | None, target: Path | None, logs: Sequence[Path]) -> None
         raise click.ClickException(
             f"{target}: cannot be written: {describe_os_error(error)}"
         ) from error
-    click.echo(f"{target}: {', '.join(contents)}")
+    click.echo(f"wrote {target} ({', '.join(contents)})")
 
 
 def _add_redacted(

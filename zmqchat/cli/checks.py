@@ -18,6 +18,7 @@ import msgspec
 
 from zmqchat import config
 from zmqchat.cli.common import open_database
+from zmqchat.cli.counts import format_count
 from zmqchat.cli.nodes import get_cluster_secret
 from zmqchat.errors import ConfigError, StartError
 
@@ -82,7 +83,7 @@ def check_secrets(settings: config.Config, file: Path) -> Iterator[Finding]:
         text = f"{path} is accessible to all accounts on this machine"
         yield make_finding("secrets", text, f"chmod o= {path}")
     if modes and not exposed:
-        yield ok_finding("secrets", f"{len(modes)} files have safe permissions")
+        yield ok_finding("secrets", f"safe permissions on {format_count(len(modes), 'file')}")
 
 
 def _secret_files(settings: config.Config, file: Path) -> Iterator[Path]:

@@ -9,6 +9,7 @@ import click
 from zmqchat import config
 from zmqchat.cli.common import config_option, load, with_config
 from zmqchat.cli.config_file import find_file
+from zmqchat.cli.counts import format_count
 
 
 @click.group("config")
@@ -30,22 +31,19 @@ def config_check(file: Path | None) -> None:
 
 def summarize(settings: config.Config) -> str:
     return (
-        f"cluster {settings.cluster}, {_pluralize(len(settings.nodes), 'node')},"
-        f" {_pluralize(len(settings.forwarders), 'forwarder')}, topology {settings.mesh.topology}"
+        f"cluster {settings.cluster}, {format_count(len(settings.nodes), 'node')},"
+        f" {format_count(len(settings.forwarders), 'forwarder')}, topology {settings.mesh.topology}"
     )
-
-
-def _pluralize(count: int, noun: str) -> str:
-    return f"{count} {noun}" if count == 1 else f"{count} {noun}s"
 
 
 @config_commands.command("show")
 @with_config
 @click.option("--json", "json", is_flag=True, help="Write JSON instead of YAML.")
 def config_show(settings: config.Config, json: bool) -> None:
-    """Print the effective configuration: the file, defaults and environment variables.
+    """Print the effective configuration.
 
-    zmqchat settings export prints the settings configured in the browser.
+    It combines the file, the defaults and environment variables. For the settings configured in
+    the browser, run zmqchat settings export.
     """
     click.echo(config.as_json(settings) if json else config.as_yaml(settings), nl=False)
 

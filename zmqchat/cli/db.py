@@ -5,6 +5,7 @@ from __future__ import annotations
 import click
 
 from zmqchat.cli.common import ERROR, SUCCESS, with_config, write_json
+from zmqchat.cli.counts import format_count
 from zmqchat.config import Config
 
 
@@ -16,7 +17,10 @@ def db_commands() -> None:
 @db_commands.command("migrate")
 @with_config
 def db_migrate(settings: Config) -> None:
-    """Migrate the schema to this version, as every node does when it starts."""
+    """Migrate the schema to this version.
+
+    Every node also does this when it starts.
+    """
     from zmqchat.store.dialects import dialect_from_url
     from zmqchat.store.migrate import migrate
 
@@ -29,26 +33,35 @@ def db_migrate(settings: Config) -> None:
 @db_commands.command("compact")
 @with_config
 def db_compact(settings: Config) -> None:
-    """Shrink an SQLite database file after a purge; all nodes must be stopped."""
+    """Shrink an SQLite database file after a purge.
+
+    All nodes must be stopped.
+    """
     from zmqchat.store.dialects import dialect_from_url
 
     dialect = dialect_from_url(settings.database)
-    click.echo(f"{dialect.where}: {dialect.compact() / 1e6:,.1f} MB smaller")
+    click.echo(f"{dialect.where}: reclaimed {dialect.compact() / 1e6:,.1f} MB")
 
 
 @db_commands.command("status")
 @with_config
 @click.option("--json", "json", is_flag=True, help="Write JSON.")
 def db_status(settings: Config, json: bool) -> int:
-    """Show the status of the database; exit code 1 for an old schema or a full disk."""
-    from zmqchat.store.migrate import inspect_database
+    """Show the status of the database.
+
+    Exits with 1 if the schema is not current or the disk is full.
+    """
+    from zmqchat.store.migrate import SchemaState, inspect_database
 
     overview = inspect_database(settings.database)
     if json:
         write_json(overview)
     else:
-        rows = "".join(f", {count:,} {name}" for name, count in overview.rows.items())
-        click.echo(f"{overview.database}: schema {overview.schema.value}{rows}")
+        rows = "".join(f", {format_count(count, name)}" for name, count in overview.rows.items())
+        state = overview.schema.value
+        if overview.schema is SchemaState.PENDING:
+            state = "missing or outdated; run zmqchat db migrate"
+        click.echo(f"{overview.database}: schema {state}{rows}")
         for warning in overview.warnings:
             click.echo(f"warning: {warning}")
         if overview.full_disk:

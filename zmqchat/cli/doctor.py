@@ -29,19 +29,22 @@ _COLOURS = {Verdict.OK: "green", Verdict.WARNING: "yellow", Verdict.ERROR: "red"
 @config_option
 @click.option("--json", "json", is_flag=True, help="Write JSON.")
 def doctor(file: Path | None, json: bool) -> int:
-    """Diagnose problems and suggest fixes; exit code 1 if there are errors."""
+    """Diagnose problems and suggest fixes.
+
+    Exits with 1 if there are errors.
+    """
     findings = run_checks(file)
     if json:
         write_json(findings)
     else:
         for finding in findings:
-            verdict = click.style(f"{finding.verdict:8}", _COLOURS[finding.verdict])
+            verdict = click.style(f"{finding.verdict.name.lower():8}", _COLOURS[finding.verdict])
             click.echo(f"{verdict} {_format_finding(finding)}")
     return ERROR if any(finding.verdict is Verdict.ERROR for finding in findings) else SUCCESS
 
 
 def _format_finding(finding: Finding) -> str:
-    advice = f"\n{'':10}-> {finding.advice}" if finding.advice else ""
+    advice = f"\n{'':9}-> {finding.advice}" if finding.advice else ""
     return f"{finding.subject}: {finding.text}{advice}"
 
 
@@ -132,11 +135,11 @@ def _check_node(settings: config.Config, name: str, status: NodeStatus) -> Itera
             "node", text, "proxies will not route clients to it; see above for the cause"
         )
     elif status.state == "up":
-        yield ok_finding("node", f"{name} accepts clients")
+        yield ok_finding("node", f"{name} is accepting connections")
     else:
         yield warning_finding(
             "node",
-            f"{name} is not accepting clients: it is {status.state}",
+            f"{name} is not accepting connections: it is {status.state}",
             "wait, or check its log",
         )
     local_hashes = config.shared_hashes(settings)

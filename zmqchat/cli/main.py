@@ -58,7 +58,7 @@ INTERRUPTED = 128 + signal.SIGINT  # Ctrl-C before a command handles the signal
 # The parent's PID, passed by `zmqchat up`. This process is killed when the parent exits.
 _parent_option = click.option("--parent", type=int, hidden=True)
 _insecure_option = click.option(
-    "--insecure", is_flag=True, help="In open mode, allow non-loopback addresses."
+    "--insecure", is_flag=True, help="Allow non-loopback addresses although auth.mode is open."
 )
 
 
@@ -206,7 +206,10 @@ def forwarder(
     insecure: bool,
     parent: int | None,
 ) -> None:
-    """Run a forwarder, which relays frames between nodes, until SIGTERM or Ctrl-C."""
+    """Run a forwarder until SIGTERM or Ctrl-C.
+
+    A forwarder relays frames between nodes.
+    """
     if xsub is None and xpub is None:
         for value, option, key in (
             (insecure, "--insecure", "mesh.insecure"),
@@ -261,9 +264,10 @@ def _run_forwarder(spec: config.Forwarder, keys: Sequence[str]) -> None:
 @config_option
 @_insecure_option
 def up(file: Path | None, insecure: bool) -> int:
-    """Run all forwarders and nodes on this machine, and restart them if they fail.
+    """Run all forwarders and nodes on this machine.
 
-    Without a configuration file, run one node with a database in the current directory.
+    Restarts them if they fail. Without a configuration file, runs one node with a database in the
+    current directory.
     """
     from zmqchat.cli.up import build_stages, default_address, make_welcome, run
 
@@ -320,7 +324,10 @@ def announce(settings: config.Config, text: str, to: str) -> None:
     help="Append the key to this key file (see mesh.keys_file).",
 )
 def keygen(file: Path | None) -> None:
-    """Generate a mesh key, the secret shared by all nodes and forwarders."""
+    """Generate a mesh key.
+
+    The key is the secret shared by all nodes and forwarders.
+    """
     key = config.new_key()
     if file is None:
         click.echo(key)

@@ -20,6 +20,7 @@ from zmqchat.cli.common import (
     with_config,
     write_json,
 )
+from zmqchat.cli.counts import format_count
 from zmqchat.cli.nodes import find_targets, get_secret_hint, query_nodes
 from zmqchat.errors import StartError
 from zmqchat.process import describe_build
@@ -39,7 +40,10 @@ _json_option = click.option("--json", "json", is_flag=True, help="Write JSON.")
 @click.option("--watch", is_flag=True, help="Refresh every 2 s, until Ctrl-C.")
 @_json_option
 def status(settings: config.Config, watch: bool, json: bool) -> int:
-    """Show the status of every node, problems first; exit code 1 if there are any."""
+    """Show the status of every node, problems first.
+
+    Exits with 1 if there are any problems.
+    """
     while True:
         cluster = fetch_status(settings)
         if watch and not json:
@@ -92,7 +96,8 @@ def _print_status(cluster: ClusterStatus) -> None:
             "state",
             "version",
             "up for",
-            "customers + agents",
+            "customers",
+            "agents",
             "memory",
             "CPU",
             "lag",
@@ -129,7 +134,7 @@ def _status_row(report: NodeReport, unresponsive: Collection[str]) -> Sequence[s
             "SILENT" if report.name in unresponsive else "?",
             "",
             uptime,
-            *[""] * 6,
+            *[""] * 7,
         )
     memory = "?" if node.memory_bytes is None else f"{node.memory_bytes / 2**20:.0f} MiB"
     alive_peers = sum(state == "alive" for state in node.hears.values())
@@ -138,7 +143,8 @@ def _status_row(report: NodeReport, unresponsive: Collection[str]) -> Sequence[s
         node.state,
         describe_build(node.version, compiled=node.compiled),
         uptime,
-        f"{node.customers} + {node.agents}",
+        str(node.customers),
+        str(node.agents),
         memory,
         f"{100 * node.cpu:.0f}%",
         _format_latency(node.loop_lag),
@@ -175,7 +181,10 @@ def _format_latency(seconds: float | None) -> str:
 )
 @_json_option
 def conns(settings: config.Config, user: str | None, json: bool) -> int:
-    """List the sessions on all nodes; exit code 1 if a node does not respond."""
+    """List the sessions on all nodes.
+
+    Exits with 1 if a node does not respond.
+    """
     from zmqchat.web.ops import SESSIONS_PATH, OpenSession
 
     responses = query_nodes(settings, SESSIONS_PATH)
@@ -199,12 +208,15 @@ def conns(settings: config.Config, user: str | None, json: bool) -> int:
 @with_config
 @click.argument("user", callback=parse_account_name)
 def kick(settings: config.Config, user: str) -> int:
-    """Close all of USER's sessions; the user can reconnect."""
+    """Close all of USER's sessions.
+
+    The user can reconnect. Exits with 1 if there were no sessions, or a node does not respond.
+    """
     from zmqchat.web.ops import SESSIONS_PATH, Kick, merge_kick_results
 
     responses = query_nodes(settings, SESSIONS_PATH, Kick(user))
     result = merge_kick_results(responses)
-    click.echo(f"closed {result.sessions} sessions for {user}")
+    click.echo(f"closed {format_count(result.sessions, 'session')} for {user}")
     for response in responses:
         if response.problem:
             text = f"{response.node.name}: {response.problem}; sessions there may still be open"
@@ -216,7 +228,10 @@ def kick(settings: config.Config, user: str) -> int:
 @with_config
 @click.argument("node")
 def drain(settings: config.Config, node: str) -> int:
-    """Move NODE's clients to other nodes and stop it, as SIGTERM does."""
+    """Move NODE's clients to other nodes and stop it.
+
+    Sending the node SIGTERM has the same effect.
+    """
     from zmqchat.web.ops import DRAIN_PATH
 
     (response,) = query_nodes(settings, DRAIN_PATH, {}, names=[node])
@@ -225,7 +240,7 @@ def drain(settings: config.Config, node: str) -> int:
     deadline = time.monotonic() + STOP_TIMEOUT_S
     while time.monotonic() < deadline:
         if not _is_running(settings, response.node):
-            click.echo(f"{node} moved its clients to other nodes and is stopping")
+            click.echo(f"{node} has drained and is stopping")
             return SUCCESS
         time.sleep(0.2)
     raise StartError(f"{node} is still running after {STOP_TIMEOUT_S:g} s")

@@ -21,6 +21,7 @@ from zmqchat.cli.common import (
     parse_account_name,
     with_config,
 )
+from zmqchat.cli.counts import format_count, format_counts
 from zmqchat.cli.progress import Progress
 from zmqchat.config import Config
 
@@ -43,7 +44,10 @@ _yes_option = click.option("--yes", is_flag=True, help="Do not ask for confirmat
 )
 @click.option("--json", "json", is_flag=True, help="Write JSON.")
 def audit(settings: Config, name: str | None, limit: int, json: bool) -> None:
-    """List the audit log of account and settings changes, newest first."""
+    """List the audit log, newest first.
+
+    It records sign-ins, rejected credentials, and changes to accounts and settings.
+    """
     from zmqchat.store import audit_log
 
     with open_database(settings) as transactions:
@@ -80,7 +84,10 @@ def _parse_optional_name(
     help="Output file, which must not exist yet; by default stdout.",
 )
 def export(settings: Config, name: str | None, export_all: bool, output: Path | None) -> None:
-    """Export one user's data as JSON lines, or all data as a ZIP archive."""
+    """Export one user's data, or all data.
+
+    With --user the output is JSON Lines; with --all it is a ZIP archive.
+    """
     if export_all == (name is not None):
         raise click.UsageError("expected either --user NAME or --all")
     if name is not None:
@@ -159,7 +166,10 @@ def _write_lines(records: Iterable[dict[str, Any]], target: IO[bytes]) -> None:
 @click.option("--verify", is_flag=True, help="Erase nothing, only check for remaining data.")
 @_yes_option
 def erase(settings: Config, name: str, verify: bool, yes: bool) -> int:
-    """Erase all of a user's data; exit code 1 if any remains."""
+    """Erase all of a user's data.
+
+    Exits with 1 if any data remains.
+    """
     from zmqchat.store import privacy
 
     with open_database(settings) as transactions:
@@ -167,15 +177,15 @@ def erase(settings: Config, name: str, verify: bool, yes: bool) -> int:
             if not confirm_action(f"Permanently erase all data for {name!r}?", yes=yes):
                 return ERROR
             rows = privacy.erase(transactions, name, desk=settings.support.account)
-            click.echo(f"erased {name}: {_format_counts(rows)}")
+            click.echo(f"erased {name}: {format_counts(rows)}")
         remaining = {
             table: n for table, n in privacy.count_remaining(transactions, name).items() if n
         }
         orphans = {table: n for table, n in privacy.count_orphans(transactions).items() if n}
     for table, count in remaining.items():
-        click.echo(f"{table}: rows that contain {name}: {count}")
+        click.echo(f"table {table}: {name} still appears in {format_count(count, 'row')}")
     for table, count in orphans.items():
-        click.echo(f"{table}: orphaned rows: {count}")
+        click.echo(f"table {table}: {format_count(count, 'orphaned row')}")
     if not remaining:
         click.echo(f"no data remains for {name}")
     return ERROR if remaining or orphans else SUCCESS
@@ -194,28 +204,27 @@ def erase(settings: Config, name: str, verify: bool, yes: bool) -> int:
 @click.option("--dry-run", is_flag=True, help="Delete nothing, only count.")
 @_yes_option
 def purge(settings: Config, days: int, dry_run: bool, yes: bool) -> int:
-    """Delete old messages and audit entries, and customers who never sent a message."""
+    """Delete old data.
+
+    Deletes old messages and audit entries, and customers who never sent a message.
+    """
     from zmqchat.store import purge
     from zmqchat.store.dialects import dialect_from_url
 
     with open_database(settings) as transactions:
-        question = f"Permanently delete data older than {days} days?"
+        question = f"Permanently delete data older than {format_count(days, 'day')}?"
         if not (dry_run or confirm_action(question, yes=yes)):
             return ERROR
         with Progress() as progress:
             rows = purge.purge(transactions, days=days, dry_run=dry_run, report=progress)
         unused_bytes = dialect_from_url(settings.database).unused_bytes(transactions.database)
-    click.echo(f"{'would delete' if dry_run else 'deleted'} {_format_counts(rows)}")
+    click.echo(f"{'would delete' if dry_run else 'deleted'} {format_counts(rows)}")
     if unused_bytes > COMPACT_HINT_BYTES:
         click.echo(
             f"{unused_bytes / 1e6:,.0f} MB of the database file are unused;"
             " run zmqchat db compact to reclaim the space"
         )
     return SUCCESS
-
-
-def _format_counts(rows: dict[str, int]) -> str:
-    return ", ".join(f"{kind} {count:,}" for kind, count in rows.items())
 
 
 privacy_commands = (audit, export, erase, purge)

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 import click
 
 from zmqchat.cli.common import ERROR, SUCCESS, confirm_action, open_database, with_config
+from zmqchat.cli.counts import format_counts
 from zmqchat.config import Config, Retention
 from zmqchat.config.yaml_file import read_yaml
 from zmqchat.errors import ConfigError, Refused
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
 
 @click.group("settings")
 def settings_commands() -> None:
-    """Export and import the settings configured in the browser."""
+    """Export and import the settings made in the browser."""
 
 
 @settings_commands.command("export")
@@ -71,12 +72,14 @@ def _confirm_deletion(transactions: Transactions, periods: Retention, *, yes: bo
     now_ms = transactions.now_ms()
     with transactions.database.connection_context():
         expired = retention.preview(transactions.database, periods, now_ms)
-    if not (expired.conversations or expired.files or expired.audit_entries):
+    counts = {
+        "conversation": expired.conversations,
+        "file": expired.files,
+        "audit entry": expired.audit_entries,
+    }
+    if not any(counts.values()):
         return True
-    click.echo(
-        f"The new retention periods will delete: conversations {expired.conversations:,},"
-        f" files {expired.files:,}, audit entries {expired.audit_entries:,}"
-    )
+    click.echo(f"The new retention periods will delete {format_counts(counts)}.")
     return confirm_action("Import, and permanently delete the expired data?", yes=yes)
 
 

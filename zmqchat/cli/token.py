@@ -26,7 +26,10 @@ def token_commands() -> None:
 @_name_argument
 @click.option("--display-name", metavar="TEXT", help="Name shown to others, by default NAME.")
 def token_create(settings: config.Config, name: str, display_name: str | None) -> None:
-    """Print a new token for the bot NAME, revoking the old one. Creates the bot if needed."""
+    """Print a new token for the bot NAME.
+
+    Revokes the old token, and creates the bot if needed.
+    """
     if settings.auth.mode == "open":
         raise ConfigError("auth.mode: tokens are not available in open mode")
     if name == settings.support.account:

@@ -35,9 +35,10 @@ class TraceLine(NamedTuple):
 @click.argument("message")
 @click.option("--json", "json", is_flag=True, help="Write JSON.")
 def trace(settings: Config, message: str, json: bool) -> int:
-    """Trace the delivery of MESSAGE, a 16-digit id or CUSTOMER/SEQ.
+    """Trace the delivery of MESSAGE.
 
-    Nodes remember the last few thousand messages, until they stop.
+    MESSAGE is a 16-digit id or CUSTOMER/SEQ. Nodes remember the last few thousand messages, until
+    they stop.
     """
     import msgspec
 
@@ -91,9 +92,7 @@ def _find_message(settings: Config, message: str) -> Message:
                 click.get_current_context(),
             )
     if not stored:
-        raise StartError(
-            f"message {message} is not stored, and was never acknowledged to its sender"
-        )
+        raise StartError(f"no such message: {message}")
     return stored[0]
 
 

@@ -42,7 +42,10 @@ def user_commands() -> None:
 def user_add(
     settings: Config, name: str, role: str | None, display_name: str | None, password_stdin: bool
 ) -> None:
-    """Create the account NAME and prompt for its password; customers have none."""
+    """Create the account NAME.
+
+    Prompts for a password, unless the role is customer.
+    """
     default_role = Role.ADMIN if name == settings.support.account else Role.AGENT
     is_auditor = role == AUDITOR
     account_role = Role.AGENT if is_auditor else Role(role or default_role)
@@ -73,7 +76,10 @@ def user_add(
 @_name_argument
 @_password_stdin_option
 def user_passwd(settings: Config, name: str, password_stdin: bool) -> None:
-    """Change NAME's password; existing sessions have to sign in again."""
+    """Change NAME's password.
+
+    Existing sessions have to sign in again.
+    """
     from zmqchat.store import accounts
 
     password = _read_new_password(from_stdin=password_stdin)
@@ -160,7 +166,10 @@ def _account_row(account: AccountRecord) -> tuple[str, ...]:
 @with_config
 @_name_argument
 def user_link(settings: Config, name: str) -> None:
-    """Print a one-time sign-in link for NAME, valid on all nodes."""
+    """Print a one-time sign-in link for NAME.
+
+    The link is valid on all nodes.
+    """
     from zmqchat.store import accounts
 
     with open_database(settings, may_create=True) as transactions:

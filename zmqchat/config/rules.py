@@ -81,9 +81,11 @@ def _find_by_name(kind: str, candidates: Sequence[_Named], name: str | None) -> 
     for candidate in candidates:
         if candidate.name == name:
             return candidate
+    if not candidates:
+        raise ConfigError(f"no {kind}s are configured")
     problem = f"unknown {kind} {name}" if name is not None else f"select a {kind} with --name"
     names = ", ".join(candidate.name for candidate in candidates)
-    raise ConfigError(f"{problem}; {f'expected one of {names}' if names else 'none is configured'}")
+    raise ConfigError(f"{problem}; expected one of {names}")
 
 
 # -- rules --------------------------------------------------------------------------------------

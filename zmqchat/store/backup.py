@@ -70,10 +70,6 @@ class Manifest(msgspec.Struct, frozen=True, rename="camel"):
     made_at: str  # creation time, ISO 8601
     tables: dict[str, TableChecksum]
 
-    def __str__(self) -> str:
-        counts = [f"{name}s {self.tables[name].rows:,}" for name in ("conversation", "message")]
-        return f"of {self.made_at}, by version {self.version}: {', '.join(counts)}"
-
 
 # -- back up ------------------------------------------------------------------------------------
 

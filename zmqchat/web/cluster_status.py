@@ -57,7 +57,7 @@ MESSAGES = {
     " at {detail}",
     ProblemKind.RESTORE: "a backup was restored: e-mail, webhooks and automatic deletion are paused"
     " until an admin confirms it, at the desk or with zmqchat confirm-restore",
-    ProblemKind.OUTBOUND_FAILING: "{subject}: every delivery has failed for {detail}",
+    ProblemKind.OUTBOUND_FAILING: "{subject}: all deliveries have been failing for {detail}",
     ProblemKind.CERTIFICATE: "{subject} has a certificate problem: {detail}",
     ProblemKind.CLOCK: "{subject} has a clock problem: {detail}",
     ProblemKind.SLOW_EVENT_LOOP: "{subject} is slow: its event loop was busy for {detail}",
@@ -120,7 +120,8 @@ async def collect_status(
     problems = [_request_problem(response) for response in responses if response.problem]
     missing = {node.name for node in config.nodes} - {report.name for report in reports}
     problems += [
-        ClusterProblem.create(ProblemKind.NOT_RESPONDING, name, "not running") for name in missing
+        ClusterProblem(ProblemKind.NOT_RESPONDING, name, "not running", f"{name} is not running")
+        for name in missing
     ]
     statuses = {report.name: report.status for report in reports if report.status is not None}
     # If versions or settings are split evenly, those of the most recently started node count as
