@@ -8,8 +8,8 @@ from collections.abc import Iterable, Sequence
 
 from zmqchat.cluster.engine import (
     LEAVING_BEATS,
-    MIN_QUIET_S,
     NOTIFY_AFTER_S,
+    POST_PAUSE_GRACE_S,
     PUBLISH_AFTER_S,
     Effect,
     Engine,
@@ -274,7 +274,7 @@ def test_no_user_goes_offline_without_links() -> None:
     }
     one.on_forwarders(60.0, up=True)
     one.on_frame(PEER, beat(120, version=1), 60.2)
-    effects = run(one, 60.0 + MIN_QUIET_S + LINGER_S + 0.3, peer_beats=True)
+    effects = run(one, 60.0 + POST_PAUSE_GRACE_S + LINGER_S + 0.3, peer_beats=True)
     assert one.online.users == {"there": ONLINE, "here": ONLINE}
     assert [user for change in changes(effects) for user in change.closed] == ["moving"]
 

@@ -19,14 +19,14 @@ ONLINE, UNKNOWN = OnlineStatus.ONLINE, OnlineStatus.UNKNOWN
 
 def connect(online: OnlineUsers, *users: str, now: float = 0.0) -> None:
     """Open a session of each."""
-    online.move(users, now, None, Certainty.SURE)
+    online.move(users, now, None, Certainty.CONFIRMED)
 
 
 def disconnect(
     online: OnlineUsers, *users: str, now: float = 0.0, linger_s: float = LINGER_S
 ) -> None:
     """Close a session of each."""
-    online.move(users, now, Certainty.SURE, None, linger_s)
+    online.move(users, now, Certainty.CONFIRMED, None, linger_s)
 
 
 def test_changes_are_batched_into_one_version() -> None:
@@ -98,10 +98,10 @@ def test_user_of_a_suspect_node_is_unknown_but_listed() -> None:
     connect(online, "u1", "both")
     connect(online, "both")
     online.take()
-    online.move(["u1", "both"], 1.0, Certainty.SURE, Certainty.UNSURE)
+    online.move(["u1", "both"], 1.0, Certainty.CONFIRMED, Certainty.SUSPECT)
     assert online.take() == OnlineChange([], [], ["u1"], 2, list_changed=False)
     assert online.users == {"u1": UNKNOWN, "both": ONLINE}
-    online.move(["u1", "both"], 2.0, Certainty.UNSURE, Certainty.SURE)
+    online.move(["u1", "both"], 2.0, Certainty.SUSPECT, Certainty.CONFIRMED)
     assert online.take() == OnlineChange(["u1"], [], [], 3, list_changed=False)
 
 
@@ -109,9 +109,9 @@ def test_a_user_of_a_dead_node_stays_unknown_for_the_linger() -> None:
     """Then it is offline, unless it came back elsewhere."""
     online = OnlineUsers()
     connect(online, "gone", "moved")
-    online.move(["gone", "moved"], 1.0, Certainty.SURE, Certainty.UNSURE)
+    online.move(["gone", "moved"], 1.0, Certainty.CONFIRMED, Certainty.SUSPECT)
     online.take()
-    online.move(["gone", "moved"], 5.0, Certainty.UNSURE, None)
+    online.move(["gone", "moved"], 5.0, Certainty.SUSPECT, None)
     assert online.users["gone"] is UNKNOWN
     connect(online, "moved", now=6.0)
     online.expire(10.0, hold=False)
@@ -135,8 +135,8 @@ def test_no_user_goes_offline_while_lingers_are_held() -> None:
 
 moves = st.tuples(
     st.sampled_from("abc"),
-    st.sampled_from([None, Certainty.SURE, Certainty.UNSURE]),
-    st.sampled_from([None, Certainty.SURE, Certainty.UNSURE]),
+    st.sampled_from([None, Certainty.CONFIRMED, Certainty.SUSPECT]),
+    st.sampled_from([None, Certainty.CONFIRMED, Certainty.SUSPECT]),
     st.floats(0.0, 3.0),
     st.booleans(),
     st.booleans(),
@@ -149,7 +149,7 @@ def test_changes_add_up_to_the_list(
 ) -> None:
     """A user with a sure session is online; one with only unsure ones is unknown."""
     online, seen, now = OnlineUsers(), dict[str, OnlineStatus](), 0.0
-    counts = {user: {Certainty.SURE: 0, Certainty.UNSURE: 0} for user in "abc"}
+    counts = {user: {Certainty.CONFIRMED: 0, Certainty.SUSPECT: 0} for user in "abc"}
     for user, was, becomes, passes, hold, take in steps:
         now += passes
         if was is not becomes and (was is None or counts[user][was]):
@@ -159,9 +159,9 @@ def test_changes_add_up_to_the_list(
             online.move([user], now, was, becomes)
         online.expire(now, hold=hold)
         for one, count in counts.items():
-            if count[Certainty.SURE]:
+            if count[Certainty.CONFIRMED]:
                 assert online.users[one] is ONLINE
-            elif count[Certainty.UNSURE]:
+            elif count[Certainty.SUSPECT]:
                 assert online.users[one] is UNKNOWN
         if take and (change := online.take()):
             assert {*change.opened, *change.unknown, *change.closed}

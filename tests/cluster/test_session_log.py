@@ -9,8 +9,8 @@ from hypothesis import strategies as st
 
 from zmqchat.cluster.session_log import (
     ENTRIES_PER_FRAME,
+    MAX_RECENT_CHANGES,
     NO_CHANGES,
-    RING_OPS,
     PeerLogs,
     SessionChanges,
     SessionLog,
@@ -118,7 +118,7 @@ def test_gap_larger_than_the_ring_gets_a_snapshot() -> None:
     for delta in origin.take_deltas():
         apply(peer, delta)
     origin.close(2)
-    for number in range(RING_OPS // 2):
+    for number in range(MAX_RECENT_CHANGES // 2):
         origin.open(entry(1000 + number, "short"))
         origin.close(1000 + number)
     origin.open(entry(3, "comes"))

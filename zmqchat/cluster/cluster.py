@@ -73,14 +73,14 @@ class Cluster:
             now=self._loop.time,
         )
         self._handshake = JoinHandshake(
-            bus, own.incarnation, self.peers.expected, in_sync=self._engine.sync.is_in_sync
+            bus, own.incarnation, self.peers.expected, is_in_sync=self._engine.sync.is_in_sync
         )
         self._on_change: Callable[[OnlineChange], None] = lambda _: None
         self._on_agents: Callable[[Sequence[str]], None] = lambda _: None
         self._on_member_event: Callable[[Transition, int], None] = lambda _transition, _node: None
         self._timer: asyncio.TimerHandle | None = None
         self._wake_at = 0.0
-        self._stopped = False
+        self._is_stopped = False
 
     def listen(
         self,
@@ -117,9 +117,9 @@ class Cluster:
         engine = self._engine
         if not engine.members.alive:
             return False
-        desk = audience is not Audience.CUSTOMER and engine.peer_logs.has_agents()
-        customer = audience is not Audience.DESK and conversation in engine.online.users
-        return desk or customer
+        has_agents = audience is not Audience.CUSTOMER and engine.peer_logs.has_agents()
+        has_customer = audience is not Audience.DESK and conversation in engine.online.users
+        return has_agents or has_customer
 
     def pick_less_loaded(self) -> NodeRecord:
         return self.peers.pick_less_loaded(len(self._engine.own_log))
@@ -152,7 +152,7 @@ class Cluster:
     def leave(self) -> None:
         """Notify peers that this node is stopping, and publish nothing after that."""
         self._apply(self._engine.leave(self._loop.time()))
-        self._stopped = True
+        self._is_stopped = True
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
@@ -168,14 +168,14 @@ class Cluster:
             self._apply(self._engine.close(session, self._loop.time()))
 
     def flush_online(self) -> None:
-        """Send pending changes to agents now, so that the list matches its version."""
+        """Send pending changes to agents now, so that the online list matches its version."""
         self._apply(self._engine.flush_online(self._loop.time()))
 
     # Bus callbacks.
 
     def on_control(self, header: Header, control: Control) -> None:
         if isinstance(control, Probe) and not self.peers.is_registered(header):
-            # The sender retries, and gets a reply once its row has been read.
+            # The sender retries, and gets a reply once this node has read its database row.
             self.peers.refresh_task.run_soon()
             return
         self._handshake.on_control(header, control)
@@ -194,7 +194,7 @@ class Cluster:
         self._apply(self._engine.on_tick(self._loop.time()))
 
     def _apply(self, effects: Sequence[Effect]) -> None:
-        if self._stopped:
+        if self._is_stopped:
             return
         for effect in effects:
             match effect:

@@ -19,26 +19,26 @@ class Deadlines(Generic[K]):
 
     def __init__(self) -> None:
         self._heap: list[tuple[float, K]] = []
-        self._at: dict[K, float] = {}
+        self._deadline_by_key: dict[K, float] = {}
 
     @property
     def next(self) -> float:
         """The next deadline; infinity if there is none."""
         return self._heap[0][0] if self._heap else math.inf
 
-    def add(self, key: K, at: float) -> None:
-        if at < self._at.get(key, math.inf):
-            self._at[key] = at
-            heapq.heappush(self._heap, (at, key))
+    def add(self, key: K, deadline: float) -> None:
+        if deadline < self._deadline_by_key.get(key, math.inf):
+            self._deadline_by_key[key] = deadline
+            heapq.heappush(self._heap, (deadline, key))
 
     def discard(self, key: K) -> None:
-        self._at.pop(key, None)
+        self._deadline_by_key.pop(key, None)
 
     def due(self, now: float) -> Iterator[K]:
         """Remove and yield the due keys, earliest first. Keys may be re-added while iterating."""
         heap = self._heap
         while heap and heap[0][0] <= now:
-            at, key = heapq.heappop(heap)
-            if self._at.get(key) == at:
-                del self._at[key]
+            deadline, key = heapq.heappop(heap)
+            if self._deadline_by_key.get(key) == deadline:
+                del self._deadline_by_key[key]
                 yield key

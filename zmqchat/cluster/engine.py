@@ -3,17 +3,17 @@
 The inputs are frames, link changes and the monotonic time in seconds; the outputs are effects.
 `on_tick` must be called no later than `next_wakeup`. The rules are:
 
-1. Each node logs its local sessions. It publishes changes as deltas, and the version and the
-   hash of the log in every heartbeat (beat).
+1. Each node keeps a replicated log of its local sessions. It publishes changes as deltas, and the
+   version and the hash of the log in every heartbeat.
 2. A node that is missing part of another node's log requests it from the owner. Only the owner can
    change a log.
-3. Beats, links and the suspicions of other nodes decide whether a node is alive, suspect or down.
+3. Heartbeats, links and other nodes' suspicions decide whether a node is alive, suspect or down.
 4. Users connected to a suspect node have the status "unknown". Sessions on a node that is down are
-   ignored, but its log is kept until the node is forgotten, so a single beat restores them.
+   ignored, but its log is kept until the node is forgotten, so a single heartbeat restores them.
 5. A user stays online for a grace period (linger) after their last session closes. The period is
    longer if a node with many sessions failed, because all its clients reconnect at once.
-6. After a pause of this process, and while no link is up, no node is marked as down and no user
-   goes offline until the frames that arrived during the pause are processed.
+6. If this process is paused, no node is marked as down and no user goes offline until the frames
+   that arrived during the pause are processed. The same applies while no link is up.
 """
 
 from __future__ import annotations
@@ -49,20 +49,20 @@ from zmqchat.protocol.mesh_frames import (
     SyncRequest,
 )
 
-STARTUP_S = 3.0  # during startup, the rapid initial beats are enough to announce this node
-LEAVING_BEATS = 3  # the final beat is repeated in case one is lost
+STARTUP_S = 3.0  # during startup, the rapid initial heartbeats are enough to announce this node
+LEAVING_BEATS = 3  # the final heartbeat is repeated in case one is lost
 PUBLISH_AFTER_S = 0.1  # how long changes are batched before they are sent to peers
 NOTIFY_AFTER_S = 0.2  # how long changes are batched before they are sent to agents
-TICKS_PER_INTERVAL = 5  # maximum number of health checks per beat interval
+TICKS_PER_INTERVAL = 5  # maximum number of health checks per heartbeat interval
 MIN_PAUSE_S = 0.5  # a shorter delay does not count as a pause of this process
-MIN_QUIET_S = 1.0  # after a pause, no node is marked as down for this long
+POST_PAUSE_GRACE_S = 1.0  # after a pause, wait this long before marking any node as down
 RECONNECTS_PER_S = 100  # expected rate at which a failed node's customers reconnect
 # Average number of nodes that report a suspect, to avoid a flood in large clusters.
 TARGET_REPORTERS = 16
 
 _CERTAINTY = {
-    Health.ALIVE: Certainty.SURE,
-    Health.SUSPECT: Certainty.UNSURE,
+    Health.ALIVE: Certainty.CONFIRMED,
+    Health.SUSPECT: Certainty.SUSPECT,
     Health.DOWN: None,
 }
 _HEALTH_AFTER = {
@@ -92,8 +92,9 @@ Effect = Publish | OnlineChange | AgentsChange | MemberEvent
 class Engine:
     """Applies the rules above for one node.
 
-    ``settled``, ``relays`` and ``detect_pauses`` exist for simulations. ``settled`` is the size of
-    an already running cluster; the other two can be turned off to measure their effect.
+    The last three arguments exist for simulations. ``initial_cluster_size`` starts this node as a
+    member of a running cluster. ``relays`` and ``detect_pauses`` can be turned off to measure
+    their effect.
     """
 
     def __init__(
@@ -105,7 +106,7 @@ class Engine:
         *,
         chat_oseq: Callable[[], int] = lambda: 0,
         state: State = State.UP,
-        settled: int = 0,
+        initial_cluster_size: int = 0,
         relays: int = RELAYS,
         detect_pauses: bool = True,
     ) -> None:
@@ -124,14 +125,14 @@ class Engine:
         self._detect_pauses = detect_pauses
         self._effects: list[Effect] = []
         self._started_at = now
-        self._beats = BeatSchedule(rng, now, settled)
+        self._beats = BeatSchedule(rng, now, initial_cluster_size)
         self._publish_at = math.inf
         self._notify_at = math.inf
         self._checked_at = now
-        self._frozen_at = -math.inf
+        self._disconnected_at = -math.inf
         self._handlers: dict[type, Callable[[Header, Any, float], None]] = {
-            Delta: self._on_log,
-            Snapshot: self._on_log,
+            Delta: self._on_log_frame,
+            Snapshot: self._on_log_frame,
             SyncRequest: self.sync.on_request,
             Probe: self._on_probe,
             ProbeAck: lambda *_: None,  # only shows that the sender is alive
@@ -142,13 +143,13 @@ class Engine:
 
     def open(self, entry: SessionEntry, now: float) -> Sequence[Effect]:
         self.own_log.open(entry)
-        self._presence.move([entry], now, None, Certainty.SURE)
+        self._presence.move([entry], now, None, Certainty.CONFIRMED)
         return self._schedule_publish(now)
 
     def close(self, session: int, now: float) -> Sequence[Effect]:
         entry = self.own_log.close(session)
         linger_s = _linger_s(self.state)
-        self._presence.move([entry], now, Certainty.SURE, None, linger_s)
+        self._presence.move([entry], now, Certainty.CONFIRMED, None, linger_s)
         return self._schedule_publish(now)
 
     def _schedule_publish(self, now: float) -> Sequence[Effect]:
@@ -175,7 +176,7 @@ class Engine:
         self.sync.compare(header, (control.version, control.hash), now)
         return self._collect_effects(now)
 
-    def _on_log(self, header: Header, frame: Delta | Snapshot, now: float) -> None:
+    def _on_log_frame(self, header: Header, frame: Delta | Snapshot, now: float) -> None:
         """Apply a part of a peer's log, and update the users whose sessions opened or closed."""
         changes = self.sync.on_log(header, frame, now)
         member = self.members.get(header.node)
@@ -183,13 +184,13 @@ class Engine:
             return
         self._presence.move(changes.opened, now, None, certainty)
         linger_s = _linger_s(member.beat.state)
-        if self._presence.after_outage and linger_s == LINGER_S:
+        if self._presence.had_long_outage and linger_s == LINGER_S:
             linger_s = RETURN_LINGER_S
         self._presence.move(changes.closed, now, certainty, None, linger_s)
 
     def _on_probe(self, header: Header, probe: Probe, now: float) -> None:
         self._effects.append(Publish(ProbeAck(probe.number, probe.with_chat), header.node))
-        if probe.with_chat:  # sent by a new node, which should not have to wait for our next beat
+        if probe.with_chat:  # the sender is joining, and needs a heartbeat now
             self._send_beat(header.node, now)
 
     def _on_suspicion(self, header: Header, suspicion: Suspicion, now: float) -> None:
@@ -208,16 +209,16 @@ class Engine:
         return self._collect_effects(now)
 
     def on_forwarders(self, now: float, *, up: bool) -> Sequence[Effect]:
-        """Handle the first link to a forwarder, or the loss of the last one."""
-        if up == self.members.frozen:
+        """Handle the first forwarder link coming up, or the last one going down."""
+        if up == self.members.is_disconnected:
             if up:
                 self.members.thaw(now)
-                self._presence.after_outage = now - self._frozen_at > LINGER_S
+                self._presence.had_long_outage = now - self._disconnected_at > LINGER_S
                 self._beats.on_reconnected(now)
-                self._presence.hold_until(now + max(MIN_QUIET_S, self._beats.interval_s))
+                self._presence.hold_until(now + max(POST_PAUSE_GRACE_S, self._beats.interval_s))
             else:
                 self.members.freeze(now)
-                self._frozen_at = now
+                self._disconnected_at = now
         return self._collect_effects(now)
 
     def change_state(self, state: State, now: float) -> Sequence[Effect]:
@@ -268,9 +269,9 @@ class Engine:
         paused_s = now - self.next_wakeup
         if paused_s <= max(MIN_PAUSE_S, self._beats.interval_s / 2) or not self._detect_pauses:
             return
-        quiet_until = now + max(MIN_QUIET_S, self._beats.interval_s)
-        self.members.pause(paused_s, quiet_until, now)
-        self._presence.hold_until(quiet_until)
+        grace_until = now + max(POST_PAUSE_GRACE_S, self._beats.interval_s)
+        self.members.pause(paused_s, grace_until, now)
+        self._presence.hold_until(grace_until)
 
     def _publish(self) -> None:
         self._publish_at = math.inf
@@ -325,11 +326,11 @@ class Engine:
             for event in events:
                 self._on_member_event(event, now)
         if members.suspicions:
-            others = len(members.alive)
+            peer_count = len(members.alive)
             self._effects += [
                 Publish(suspicion)
                 for suspicion in members.suspicions
-                if self._rng.random() * others < TARGET_REPORTERS
+                if self._rng.random() * peer_count < TARGET_REPORTERS
             ]
             members.suspicions = []
         if members.probes:
@@ -337,8 +338,8 @@ class Engine:
             members.probes = []
 
     def _on_member_event(self, event: MemberEvent, now: float) -> None:
-        transition, node, before = event
-        previous = _CERTAINTY[before] if before is not None else None
+        transition, node, previous_health = event
+        previous = _CERTAINTY[previous_health] if previous_health is not None else None
         if transition in _HEALTH_AFTER:
             sessions = list(self.peer_logs.sessions(node))
             linger_s = min(LONG_LINGER_S, LINGER_S + len(sessions) / RECONNECTS_PER_S)
@@ -352,7 +353,7 @@ class Engine:
             self.sync.requester.close(node, now)
         is_established = now > self._started_at + STARTUP_S and self.state not in _LEAVING
         if transition is Transition.APPEARED and is_established:
-            self._send_beat(node, now)  # so that the new node need not wait for the next beat
+            self._send_beat(node, now)  # so that the new node does not have to wait for one
         self._effects.append(event)
 
 

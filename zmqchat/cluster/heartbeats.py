@@ -1,42 +1,44 @@
-"""The schedule of this node's heartbeats (beats)."""
+"""The schedule of this node's heartbeats."""
 
 from __future__ import annotations
 
 import math
 import random
 
-JITTER = 0.1  # random fraction of the interval, so that nodes do not beat in lockstep
-INITIAL_INTERVAL_S = 0.1  # interval between the first two beats
+JITTER = 0.1  # random fraction of the interval, so that nodes do not send in lockstep
+INITIAL_INTERVAL_S = 0.1  # interval between the first two heartbeats
 RAMP_UP_FACTOR = 4  # the interval grows by this factor until it reaches its regular value
-EXTRA_BEATS = 2  # additional beats after a state change, in case one is lost
-EXTRA_BEAT_S = 0.1
+EXTRA_BEATS = 2  # additional heartbeats after a state change, in case one is lost
+EXTRA_BEAT_S = 0.1  # interval between the additional heartbeats
 
 
 def beat_interval_s(nodes: int) -> float:
-    """Return the seconds between two beats in a cluster of this size."""
+    """Return the seconds between two heartbeats in a cluster of this size."""
     if nodes <= 50:
         return 0.5
     return 1.0 if nodes <= 250 else min(4.0, nodes / 250)
 
 
 class BeatSchedule:
-    """Decides when the next beat is due.
+    """Decides when the next heartbeat is due.
 
-    The first beats have short intervals, so that other nodes notice this one soon. Simulations skip
-    that phase with ``settled``, the size of a cluster that is already running.
+    The first heartbeats have short intervals, so that other nodes notice this one soon.
+    Simulations skip that phase by setting ``initial_cluster_size``.
     """
 
-    def __init__(self, rng: random.Random, now: float, settled: int) -> None:
-        self.number = 0  # sequence number of the last beat
+    def __init__(self, rng: random.Random, now: float, initial_cluster_size: int) -> None:
+        self.number = 0  # sequence number of the last heartbeat
         self.interval_s = beat_interval_s(1)
-        self.next = now + (rng.uniform(0, beat_interval_s(settled)) if settled else 0)
+        self.next = now + (
+            rng.uniform(0, beat_interval_s(initial_cluster_size)) if initial_cluster_size else 0
+        )
         self._rng = rng
         self._sent_at = -math.inf
-        self._ramp_up_interval_s = math.inf if settled else INITIAL_INTERVAL_S
+        self._ramp_up_interval_s = math.inf if initial_cluster_size else INITIAL_INTERVAL_S
         self._extra_beats = 0
 
     def schedule_next(self, now: float) -> None:
-        """Set `next` after a beat was sent to all nodes."""
+        """Set `next` after a heartbeat was sent to all nodes."""
         self._sent_at = now
         delay_s = self.interval_s * self._rng.uniform(1 - JITTER, 1 + JITTER)
         if self._extra_beats:

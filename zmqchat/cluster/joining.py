@@ -32,7 +32,7 @@ class JoinReply(enum.Enum):
 
 
 class JoinState:
-    """Tracks which nodes have not answered yet. ``number`` identifies the probes."""
+    """Tracks which nodes have not answered yet. ``number`` matches replies to probes."""
 
     def __init__(self, number: int, now: float) -> None:
         self.next = now  # when to probe again
@@ -40,14 +40,14 @@ class JoinState:
             JoinReply.CONTROL_ACK: Probe(number),
             JoinReply.CHAT_ACK: Probe(number, with_chat=True),
         }
-        self._replies = {
+        self._reply_by_ack = {
             ProbeAck(probe.number, probe.with_chat): reply for reply, probe in self._probes.items()
         }
         self.deadline = now + TIMEOUT_S
         self._delay_s = INITIAL_DELAY_S
         self._expected: frozenset[int] = frozenset()
         self._out_of_sync: frozenset[int] = frozenset()
-        self._seen: dict[int, set[JoinReply]] = {}
+        self._received: dict[int, set[JoinReply]] = {}
         self._incarnations: dict[int, int] = {}
 
     def expect(self, nodes: Iterable[int], out_of_sync: Iterable[int] = ()) -> None:
@@ -62,17 +62,17 @@ class JoinState:
         """Handle a frame from any node; return whether it was required and new."""
         reply = JoinReply.BEAT if isinstance(control, Beat) else None
         if isinstance(control, ProbeAck):
-            reply = self._replies.get(control)
-        if reply is None or reply in (seen := self._replies_from(header)):
+            reply = self._reply_by_ack.get(control)
+        if reply is None or reply in (received := self._replies_from(header)):
             return False
-        seen.add(reply)
+        received.add(reply)
         return True
 
     def missing(self) -> list[int]:
         return sorted(
             node
             for node in self._expected
-            if node in self._out_of_sync or len(self._seen.get(node, ())) < len(JoinReply)
+            if node in self._out_of_sync or len(self._received.get(node, ())) < len(JoinReply)
         )
 
     def is_done(self, now: float) -> bool:
@@ -88,7 +88,7 @@ class JoinState:
             (probe, node)
             for node in self.missing()
             for reply, probe in self._probes.items()
-            if reply not in self._seen.get(node, ())
+            if reply not in self._received.get(node, ())
         ]
 
     def _replies_from(self, header: Header) -> set[JoinReply]:
@@ -98,14 +98,14 @@ class JoinState:
             return set()
         if header.incarnation > newest:
             self._incarnations[header.node] = header.incarnation
-            self._seen.pop(header.node, None)
-        return self._seen.setdefault(header.node, set())
+            self._received.pop(header.node, None)
+        return self._received.setdefault(header.node, set())
 
 
 class JoinHandshake:
     """Probes the expected nodes until they have all answered.
 
-    ``expected`` is called each round to list the nodes. ``in_sync`` returns whether a node's
+    ``expected`` is called each round to list the nodes. ``is_in_sync`` returns whether a node's
     session log is complete.
     """
 
@@ -114,21 +114,21 @@ class JoinHandshake:
         bus: Bus,
         incarnation: int,
         expected: Callable[[], Iterable[int]],
-        in_sync: Callable[[int], bool],
+        is_in_sync: Callable[[int], bool],
     ) -> None:
         self._loop = asyncio.get_running_loop()
         self._state = JoinState(incarnation, self._loop.time())
         self._bus = bus
         self._expected = expected
-        self._in_sync = in_sync
+        self._is_in_sync = is_in_sync
         self._progress = asyncio.Event()
-        self._finished = False
+        self._is_finished = False
 
     def missing(self) -> list[int]:
         return self._state.missing()
 
     def on_control(self, header: Header, control: Control) -> None:
-        if not self._finished and (
+        if not self._is_finished and (
             self._state.on_control(header, control) or isinstance(control, Delta | Snapshot)
         ):
             self._progress.set()
@@ -138,14 +138,14 @@ class JoinHandshake:
         self._state.deadline = self._loop.time() + TIMEOUT_S
         while True:
             expected = list(self._expected())
-            self._state.expect(expected, (node for node in expected if not self._in_sync(node)))
+            self._state.expect(expected, (node for node in expected if not self._is_in_sync(node)))
             now = self._loop.time()
             if self._state.is_done(now):
                 break
             for probe, node in self._state.probes(now):
                 self._bus.publish_control(probe, node)
             await self._wait()
-        self._finished = True
+        self._is_finished = True
         return self._state.missing()
 
     async def _wait(self) -> None:

@@ -1,10 +1,10 @@
-"""Failure detection based on heartbeats (beats), link state and other nodes' suspicions.
+"""Failure detection based on heartbeats, link state and other nodes' suspicions.
 
-- Only a node's newest incarnation counts. It is discovered only through its own frames, but beats
-  relayed by other nodes are enough to keep it alive.
-- The timeout D is 3.5 beat intervals, and at least 5 s. A node becomes suspect after 0.6 D without
-  a new beat, or when its link is lost. It is down after D (sooner if enough other nodes have lost
-  their links too), and is forgotten after 10 minutes. A new beat revives it at any time.
+- Only a node's newest incarnation counts. It is discovered only through its own frames, but
+  heartbeats relayed by other nodes are enough to keep it alive.
+- The timeout D is 3.5 heartbeat intervals, and at least 5 s. A node becomes suspect after 0.6 D
+  without a heartbeat, or when its link is lost. It is down after D (sooner if enough other nodes
+  have lost their links too), and is forgotten after 10 minutes. Any new heartbeat revives it.
 - A node that was paused, has no links, or suspects nearly all its peers does not mark any of them
   as down, because the fault is probably its own.
 """
@@ -22,7 +22,7 @@ from zmqchat.protocol.mesh_frames import MAX_NODE, Beat, Relay, State, Suspicion
 
 MIN_DOWN_S = 5.0  # lower bound for the timeout D
 DOWN_INTERVALS = 3.5
-SUSPECT_FRACTION = 0.6  # fraction of D after which a silent node becomes suspect
+SUSPECT_FRACTION = 0.6  # fraction of D without a heartbeat before a node is suspect
 FORGET_AFTER_S = 600.0
 PROBES = 3  # number of probes sent to a suspect
 PROBE_INTERVAL_S = 0.5
@@ -32,10 +32,10 @@ REFUSED_TIMEOUT_S = 2.0  # timeout for the last remaining peer if its port is cl
 ISOLATION_MIN_NODES = 8  # minimum cluster size for detecting that this node is isolated
 ISOLATION_FRACTION = 0.3  # fraction of peers under unconfirmed suspicion that indicates isolation
 ISOLATION_GRACE_S = 10.0  # how long an isolated node waits before marking peers as down
-RELAYS = 8
+RELAYS = 8  # number of other nodes' heartbeats that each heartbeat relays
 URGENT_RELAYS = 8  # additional relays, for nodes that others suspect
-PLACEHOLDER_BEAT = Beat(1000, 0, 0, 0, State.JOINING, 0)  # placeholder until a node's first beat
-MAX_NUMBER = 2**64 - 1  # upper bound for beat numbers
+PLACEHOLDER_BEAT = Beat(1000, 0, 0, 0, State.JOINING, 0)  # until a node's first heartbeat
+MAX_NUMBER = 2**64 - 1  # upper bound for heartbeat numbers
 
 
 class Health(enum.Enum):
@@ -50,7 +50,7 @@ class Transition(enum.Enum):
     """A change of a node's state."""
 
     APPEARED = "appeared"  # a node, or a new incarnation of one
-    RECOVERED = "recovered"  # a suspect or down node is sending beats again
+    RECOVERED = "recovered"  # a suspect or down node is sending heartbeats again
     SUSPECT = "suspect"
     DOWN = "down"
     LEFT = "left"  # a clean shutdown
@@ -66,7 +66,7 @@ class MemberEvent(NamedTuple):
 
 
 class _Tombstone(NamedTuple):
-    """A node's most recent terminated incarnation, and its last beat number."""
+    """A node's most recent terminated incarnation, and its last heartbeat number."""
 
     incarnation: int
     number: int
@@ -86,12 +86,12 @@ class _SuspectState:
 class Member:
     """One incarnation of another node."""
 
-    __slots__ = ("beat", "down_after_s", "health", "heard_at", "incarnation", "suspicion")
+    __slots__ = ("beat", "down_after_s", "health", "incarnation", "last_seen_at", "suspicion")
 
-    def __init__(self, incarnation: int, heard_at: float) -> None:
+    def __init__(self, incarnation: int, last_seen_at: float) -> None:
         self.incarnation = incarnation
-        self.heard_at = heard_at
-        self.beat = PLACEHOLDER_BEAT  # the newest beat received directly, not relayed
+        self.last_seen_at = last_seen_at
+        self.beat = PLACEHOLDER_BEAT  # the newest heartbeat received directly, not relayed
         self.down_after_s = MIN_DOWN_S
         self.health = Health.ALIVE
         self.suspicion: _SuspectState | None = None
@@ -105,16 +105,16 @@ class Members:
         self.suspicions: list[Suspicion] = []  # suspicions to broadcast
         self.probes: list[int] = []  # nodes to probe
         self._relays = relays
-        # Each node's newest beat number. Unknown nodes have MAX_NUMBER, so a single array lookup
-        # decides whether a relayed beat can be ignored.
+        # Each node's newest heartbeat number. Unknown nodes have MAX_NUMBER, so a single
+        # array lookup decides whether a relayed heartbeat can be ignored.
         self._last_beat_numbers = array.array("Q", [MAX_NUMBER]) * (MAX_NODE + 1)
         self._members: dict[int, Member] = {}
         self._tombstones: dict[int, _Tombstone] = {}
         self._broken_links: dict[int, bool] = {}  # node -> whether the connection was refused
         self._urgent_relays: dict[int, None] = {}  # nodes that others suspect but we know are alive
         self._deadlines: Deadlines[int] = Deadlines()
-        self._frozen = False
-        self._quiet_until = -math.inf  # no node is marked as down before this
+        self._is_disconnected = False
+        self._grace_until = -math.inf  # no node is marked as down before this
         self._isolation_ends = math.inf
         self._deferred_until: float | None = None  # computed once per tick
 
@@ -131,25 +131,25 @@ class Members:
         }
 
     @property
-    def frozen(self) -> bool:
-        return self._frozen
+    def is_disconnected(self) -> bool:
+        return self._is_disconnected
 
     @property
     def partitioned(self) -> bool:
-        """Whether some node that may be alive is silent, or its link is broken."""
-        return self._frozen or any(
+        """Whether some node that may be alive is not responding, or its link is broken."""
+        return self._is_disconnected or any(
             member.health is not Health.ALIVE or node in self._broken_links
             for node, member in self._members.items()
         )
 
     @property
     def next(self) -> float:
-        return math.inf if self._frozen else max(self._deadlines.next, self._quiet_until)
+        return math.inf if self._is_disconnected else max(self._deadlines.next, self._grace_until)
 
     # Received frames.
 
     def on_frame(self, node: int, incarnation: int, now: float) -> bool:
-        """Handle a frame other than a beat; return False if its incarnation has ended."""
+        """Handle a frame other than a heartbeat; return False if its incarnation has ended."""
         member = self._find_or_add(node, incarnation, -1, now)
         if member is None:
             return False
@@ -157,7 +157,7 @@ class Members:
         return True
 
     def on_beat(self, node: int, incarnation: int, beat: Beat, now: float) -> bool:
-        """Handle a beat and its relayed beats.
+        """Handle a heartbeat and its relayed heartbeats.
 
         Returns False if the sender's incarnation has ended.
         """
@@ -169,7 +169,7 @@ class Members:
         newest = self._last_beat_numbers
         if beat.number > newest[node]:
             newest[node] = beat.number
-            member.heard_at = now
+            member.last_seen_at = now
             if member.suspicion is not None:
                 self._mark_seen(node, member, now, now)
         previous = member.beat
@@ -182,11 +182,13 @@ class Members:
                 self._on_relay(other, incarnation, number, now - age_ms / 1000, now)
         return True
 
-    def _on_relay(self, node: int, incarnation: int, number: int, at: float, now: float) -> None:
+    def _on_relay(
+        self, node: int, incarnation: int, number: int, seen_at: float, now: float
+    ) -> None:
         member = self._members[node]
         if member.incarnation == incarnation:
             self._last_beat_numbers[node] = number
-            self._mark_seen(node, member, at, now)
+            self._mark_seen(node, member, seen_at, now)
 
     def _find_or_add(self, node: int, incarnation: int, number: int, now: float) -> Member | None:
         """Find or add the incarnation that sent a frame; return None if it has ended."""
@@ -206,24 +208,24 @@ class Members:
         )
         return self._members[node]
 
-    def _mark_seen(self, node: int, member: Member, at: float, now: float) -> None:
-        """Record that a node was alive at time ``at``, reviving it if it was suspect or down."""
-        member.heard_at = max(member.heard_at, at)
+    def _mark_seen(self, node: int, member: Member, seen_at: float, now: float) -> None:
+        """Record that a node was alive at ``seen_at``, reviving it if it was suspect or down."""
+        member.last_seen_at = max(member.last_seen_at, seen_at)
         if member.health is Health.ALIVE:
-            if member.suspicion is not None and at >= max(
+            if member.suspicion is not None and seen_at >= max(
                 member.suspicion.reporters.values(), default=0.0
             ):
                 member.suspicion = None
             return
         suspicion = member.suspicion
-        # Ignore a beat that was sent before the link was lost.
-        if node in self._broken_links and suspicion is not None and at < suspicion.since:
+        # Ignore a heartbeat that was sent before the link was lost.
+        if node in self._broken_links and suspicion is not None and seen_at < suspicion.since:
             return
-        if now - member.heard_at >= SUSPECT_FRACTION * member.down_after_s:
+        if now - member.last_seen_at >= SUSPECT_FRACTION * member.down_after_s:
             return
         self.events.append(MemberEvent(Transition.RECOVERED, node, member.health))
         member.health, member.suspicion = Health.ALIVE, None
-        self._deadlines.add(node, member.heard_at + SUSPECT_FRACTION * member.down_after_s)
+        self._deadlines.add(node, member.last_seen_at + SUSPECT_FRACTION * member.down_after_s)
 
     def _apply_state(self, node: int, member: Member) -> None:
         beat = member.beat
@@ -240,7 +242,7 @@ class Members:
         self.events.append(MemberEvent(transition, node, member.health))
 
     def relays(self, now: float, sample: Callable[[list[int], int], list[int]]) -> list[Relay]:
-        """Choose the beats to relay: those of suspected nodes, and a random selection."""
+        """Choose the heartbeats to relay: those of suspected nodes, and a random selection."""
         members, newest = self._members, self._last_beat_numbers
         if not self._relays:
             return []
@@ -250,7 +252,7 @@ class Members:
         chosen = sample(urgent, min(URGENT_RELAYS, len(urgent)))
         chosen += sample(others, min(self._relays, len(others)))
         return [
-            (node, member.incarnation, newest[node], int((now - member.heard_at) * 1000))
+            (node, member.incarnation, newest[node], int((now - member.last_seen_at) * 1000))
             for node in dict.fromkeys(chosen)
             if (member := members[node]).health is Health.ALIVE and newest[node]
         ]
@@ -295,33 +297,33 @@ class Members:
     # Timeouts.
 
     def on_tick(self, now: float) -> None:
-        if self._frozen or now < self._quiet_until:
+        if self._is_disconnected or now < self._grace_until:
             return
         self._deferred_until = None
         for node in self._deadlines.due(now):
             member = self._members[node]
             if member.health is Health.ALIVE:
-                at = member.heard_at + SUSPECT_FRACTION * member.down_after_s
-                if now < at:
-                    self._deadlines.add(node, at)
+                suspect_at = member.last_seen_at + SUSPECT_FRACTION * member.down_after_s
+                if now < suspect_at:
+                    self._deadlines.add(node, suspect_at)
                 else:
                     self._suspect(node, member, now)
             elif member.health is Health.SUSPECT:
                 self._check_suspect(node, member, now)
-            elif now >= member.heard_at + FORGET_AFTER_S:
+            elif now >= member.last_seen_at + FORGET_AFTER_S:
                 self._remove(node, Transition.FORGOTTEN, self._last_beat_numbers[node])
             else:
-                self._deadlines.add(node, member.heard_at + FORGET_AFTER_S)
+                self._deadlines.add(node, member.last_seen_at + FORGET_AFTER_S)
 
     def _check_suspect(self, node: int, member: Member, now: float) -> None:
         suspicion = member.suspicion
         assert suspicion is not None  # nosec B101 # noqa: S101 - always set for a suspect
-        at = self._down_at(node, member, suspicion)
-        if now >= at:
+        down_at = self._down_at(node, member, suspicion)
+        if now >= down_at:
             if self._deferred_until is None:
                 self._deferred_until = self._defer_if_isolated(now)
-            at = self._deferred_until
-        if now >= at:
+            down_at = self._deferred_until
+        if now >= down_at:
             member.health = Health.DOWN
             self.events.append(MemberEvent(Transition.DOWN, node, Health.SUSPECT))
             self._deadlines.add(node, now + FORGET_AFTER_S)
@@ -331,23 +333,24 @@ class Members:
             self.probes.append(node)
             suspicion.probes += 1
             probe_at += PROBE_INTERVAL_S
-        self._deadlines.add(node, min(at, probe_at) if suspicion.probes < PROBES else at)
+        self._deadlines.add(node, min(down_at, probe_at) if suspicion.probes < PROBES else down_at)
 
     def _down_at(self, node: int, member: Member, suspicion: _SuspectState) -> float:
-        """When a suspect is marked as down, if it stays silent."""
-        at = member.heard_at + member.down_after_s
+        """Return when to mark a suspect as down if no heartbeat arrives."""
+        down_at = member.last_seen_at + member.down_after_s
         if node not in self._broken_links:
-            return at
+            return down_at
         others = [peer.health for other, peer in self._members.items() if other != node]
         if all(health is Health.DOWN for health in others):
-            return min(at, suspicion.since + REFUSED_TIMEOUT_S) if self._broken_links[node] else at
+            is_refused = self._broken_links[node]
+            return min(down_at, suspicion.since + REFUSED_TIMEOUT_S) if is_refused else down_at
         needed = max(1, min(REPORTERS, others.count(Health.ALIVE)))
         if len(suspicion.reporters) >= needed:
-            at = min(at, suspicion.since + CONFIRM_AFTER_S)
-        return at
+            down_at = min(down_at, suspicion.since + CONFIRM_AFTER_S)
+        return down_at
 
     def _defer_if_isolated(self, now: float) -> float:
-        """When a suspect may be marked as down: later if this node itself is probably cut off."""
+        """Return ``now``, or a later deadline for suspects if this node is probably isolated."""
         unconfirmed = sum(
             1
             for member in self._members.values()
@@ -365,17 +368,17 @@ class Members:
 
     # Handling this node's own pauses and outages.
 
-    def pause(self, paused_s: float, quiet_until: float, now: float) -> None:
-        """Postpone deadlines after a process pause; mark no node down before ``quiet_until``."""
+    def pause(self, paused_s: float, grace_until: float, now: float) -> None:
+        """Postpone deadlines after a process pause; mark no node down before ``grace_until``."""
         for member in self._members.values():
-            member.heard_at = min(now, member.heard_at + paused_s)
+            member.last_seen_at = min(now, member.last_seen_at + paused_s)
             if member.health is Health.SUSPECT and member.suspicion is not None:
                 member.suspicion.since = min(now, member.suspicion.since + paused_s)
-        self._quiet_until = max(self._quiet_until, quiet_until)
+        self._grace_until = max(self._grace_until, grace_until)
 
     def freeze(self, now: float) -> None:
         """Handle losing all links: suspect every node, but mark none as down until `thaw`."""
-        self._frozen = True
+        self._is_disconnected = True
         for node, member in self._members.items():
             if member.health is Health.ALIVE:
                 member.suspicion = member.suspicion or _SuspectState()
@@ -385,11 +388,11 @@ class Members:
 
     def thaw(self, now: float) -> None:
         """Restart all deadlines, since a link is up again."""
-        self._frozen = False
+        self._is_disconnected = False
         for node, member in self._members.items():
             if member.health is Health.DOWN:
                 continue
-            member.heard_at = now
+            member.last_seen_at = now
             if member.suspicion is not None:
                 member.suspicion.since = now
                 member.suspicion.reporters.clear()

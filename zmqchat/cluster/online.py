@@ -34,8 +34,8 @@ class OnlineStatus(enum.Enum):
 class Certainty(enum.IntEnum):
     """How certain it is that a session is open. Also an index into a user's session counts."""
 
-    SURE = 0
-    UNSURE = 1  # its node is suspect
+    CONFIRMED = 0  # the session's node is alive
+    SUSPECT = 1  # the session's node is suspect
 
 
 class OnlineChange(NamedTuple):
@@ -82,7 +82,7 @@ class OnlineUsers:
         new: Certainty | None,
         linger_s: float = LINGER_S,
     ) -> None:
-        """Change the certainty of one session per user. None stands for a closed session."""
+        """Change the certainty of one session per user. None means a closed session."""
         for user in users:
             counts = self._counts.setdefault(user, [0, 0])
             if old is not None:
@@ -91,16 +91,16 @@ class OnlineUsers:
                 counts[new] += 1
             self._update_status(user, counts, now + linger_s)
 
-    def _update_status(self, user: str, counts: list[int], linger_ends: float) -> None:
-        if counts[Certainty.SURE]:
+    def _update_status(self, user: str, counts: list[int], linger_deadline: float) -> None:
+        if counts[Certainty.CONFIRMED]:
             self._set_present(user, OnlineStatus.ONLINE)
-        elif counts[Certainty.UNSURE]:
+        elif counts[Certainty.SUSPECT]:
             self._set_present(user, OnlineStatus.UNKNOWN)
         else:
             del self._counts[user]
             if user in self._status:
-                self._linger_deadlines[user] = linger_ends
-                self._deadlines.add(user, linger_ends)
+                self._linger_deadlines[user] = linger_deadline
+                self._deadlines.add(user, linger_deadline)
 
     def _set_present(self, user: str, status: OnlineStatus) -> None:
         self._linger_deadlines.pop(user, None)
@@ -108,10 +108,10 @@ class OnlineUsers:
         self._set(user, status)
 
     def _set(self, user: str, status: OnlineStatus) -> None:
-        before = self._status.get(user, OnlineStatus.OFFLINE)
-        if before is status:
+        previous = self._status.get(user, OnlineStatus.OFFLINE)
+        if previous is status:
             return
-        self._previous.setdefault(user, before)
+        self._previous.setdefault(user, previous)
         if status is OnlineStatus.OFFLINE:
             del self._status[user]
         else:
@@ -120,10 +120,10 @@ class OnlineUsers:
     def expire(self, now: float, *, hold: bool) -> None:
         """Mark users whose grace period has ended as offline, or as unknown if ``hold`` is set."""
         for user in self._deadlines.due(now):
-            until = self._linger_deadlines.get(user, math.inf)
-            if until > now:
-                if until < math.inf:
-                    self._deadlines.add(user, until)
+            deadline = self._linger_deadlines.get(user, math.inf)
+            if deadline > now:
+                if deadline < math.inf:
+                    self._deadlines.add(user, deadline)
             elif hold:
                 self._held[user] = None
                 self._set(user, OnlineStatus.UNKNOWN)
@@ -134,27 +134,27 @@ class OnlineUsers:
     def release(self, now: float, linger_s: float = LINGER_S) -> None:
         """End the hold and restart all grace periods."""
         self._held.clear()
-        for user, until in self._linger_deadlines.items():
-            self._linger_deadlines[user] = max(until, now + linger_s)
+        for user, deadline in self._linger_deadlines.items():
+            self._linger_deadlines[user] = max(deadline, now + linger_s)
             self._deadlines.add(user, self._linger_deadlines[user])
 
     def take(self) -> OnlineChange | None:
         """Return the changes since the last call, or None."""
         changed, self._previous = self._previous, {}
-        lists: dict[OnlineStatus, list[str]] = {status: [] for status in OnlineStatus}
+        users_by_status: dict[OnlineStatus, list[str]] = {status: [] for status in OnlineStatus}
         list_changed = False
-        for user, before in changed.items():
+        for user, previous in changed.items():
             status = self._status.get(user, OnlineStatus.OFFLINE)
-            if status is not before:
-                lists[status].append(user)
-                list_changed = list_changed or OnlineStatus.OFFLINE in (status, before)
-        if not any(lists.values()):
+            if status is not previous:
+                users_by_status[status].append(user)
+                list_changed = list_changed or OnlineStatus.OFFLINE in (status, previous)
+        if not any(users_by_status.values()):
             return None
         self.version += 1
         return OnlineChange(
-            lists[OnlineStatus.ONLINE],
-            lists[OnlineStatus.OFFLINE],
-            lists[OnlineStatus.UNKNOWN],
+            users_by_status[OnlineStatus.ONLINE],
+            users_by_status[OnlineStatus.OFFLINE],
+            users_by_status[OnlineStatus.UNKNOWN],
             self.version,
             list_changed,
         )

@@ -1,7 +1,7 @@
 """Peer discovery: periodically reads the other nodes' addresses from the ``node`` table.
 
 Other nodes discover a new node within `REFRESH_S`, or sooner if it connects to them. A node
-unregisters itself when it stops. A node that has been silent for `FORGET_AFTER_S` is unregistered
+unregisters itself when it stops. A node that has sent nothing for `FORGET_AFTER_S` is unregistered
 by its peers, and registers again if it is in fact still alive.
 
 A node's row also reveals duplicate instances. An instance that finds a newer incarnation in its own
@@ -63,8 +63,8 @@ class Peers:
         self._name_callbacks: list[tuple[int, Callable[[str], None]]] = []  # see `resolve_name`
         self.replaced_by: NodeRecord | None = None
         self.replaced = asyncio.Event()
-        # (node number, incarnation) -> when the node was first found to be silent
-        self._silent_since: dict[tuple[int, int], float] = {}
+        # (node number, incarnation) -> when the node was first found to be unresponsive
+        self._unresponsive_since: dict[tuple[int, int], float] = {}
         self.refresh_task = PeriodicTask(
             "read the list of nodes", self.refresh, lambda: REFRESH_S, min_s=MIN_REFRESH_S
         )
@@ -79,7 +79,8 @@ class Peers:
         self._bus.follow(
             Peer(peer.number, peer.name, peer.mesh)
             for peer in records.values()
-            if peer.http or self._members.get(peer.number) is not None  # registered, or sending
+            if peer.http
+            or self._members.get(peer.number) is not None  # registered, or still active
         )
         is_running = self._state() in (State.JOINING, State.UP)
         if is_running and own is not None:
@@ -87,21 +88,21 @@ class Peers:
         callbacks, self._name_callbacks = self._name_callbacks, []
         for number, callback in callbacks:
             callback(self.node_name(number))
-        await self._expire_silent(self._now())
+        await self._unregister_unresponsive(self._now())
 
-    async def _check_own_record(self, found: NodeRecord) -> None:
+    async def _check_own_record(self, record: NodeRecord) -> None:
         """Check whether this node has been replaced, or unregistered by its peers."""
-        if found.incarnation > self.own.incarnation:
+        if record.incarnation > self.own.incarnation:
             if self.replaced_by is None:
-                self.replaced_by = found
+                self.replaced_by = record
                 self.replaced.set()
                 await self._store.write(nodes.record_replaced, self.own, socket.gethostname())
-        elif found.incarnation == self.own.incarnation and not found.http:
+        elif record.incarnation == self.own.incarnation and not record.http:
             # Peers have unregistered this node, but it is still running.
             await self._store.write(
                 nodes.announce,
-                found.number,
-                found.incarnation,
+                record.number,
+                record.incarnation,
                 http=self.own.http,
                 mesh=self._bus.endpoint,
             )
@@ -123,16 +124,16 @@ class Peers:
             and ((peer := members.get(record.number)) is None or peer.health is not Health.DOWN)
         ]
 
-    async def _expire_silent(self, now: float) -> None:
-        silent = [
+    async def _unregister_unresponsive(self, now: float) -> None:
+        unresponsive = [
             (record.number, record.incarnation)
             for record in self._records.values()
             if record.http and self._members.get(record.number) is None
         ]
-        self._silent_since = {
-            instance: self._silent_since.get(instance, now) for instance in silent
+        self._unresponsive_since = {
+            instance: self._unresponsive_since.get(instance, now) for instance in unresponsive
         }
-        for instance, since in self._silent_since.items():
+        for instance, since in self._unresponsive_since.items():
             if now >= since + FORGET_AFTER_S:
                 await self._store.write(nodes.mark_stopped, *instance)
 
@@ -156,8 +157,8 @@ class Peers:
 
     def health_by_name(self) -> dict[str, str]:
         """Return each registered peer's health: alive, suspect, down, or unheard (never seen)."""
-        found = ((r.name, self._members.get(r.number)) for r in self._records.values() if r.http)
-        return {name: "unheard" if peer is None else peer.health.value for name, peer in found}
+        peers = ((r.name, self._members.get(r.number)) for r in self._records.values() if r.http)
+        return {name: "unheard" if peer is None else peer.health.value for name, peer in peers}
 
     def live_records(self) -> list[NodeRecord]:
         """Records of the nodes that have not left, including this one."""
@@ -170,12 +171,12 @@ class Peers:
         The table also lists former nodes, which must not stay trusted.
         """
         alive = self._members.alive
-        known = (
+        trusted = (
             r
             for r in self._records.values()
             if r.name in self._configured_names or r.number in alive
         )
-        return [self.own.url, *(record.url for record in known)]
+        return [self.own.url, *(record.url for record in trusted)]
 
     def live_urls(self) -> list[str]:
         """URLs of the nodes that accept sessions, this one first.

@@ -21,11 +21,11 @@ class ClusterPresence:
     def __init__(self, members: Members, sync: LogSync) -> None:
         self.customers = OnlineUsers()
         self.agents = OnlineUsers()
-        self.after_outage = False  # the last mesh outage was longer than the grace period
+        self.had_long_outage = False  # the last mesh outage was longer than the grace period
         self._members = members
         self._sync = sync
-        self._on_hold = False
-        self._quiet_until = -math.inf
+        self._is_on_hold = False
+        self._grace_until = -math.inf
 
     @property
     def changed(self) -> bool:
@@ -34,8 +34,12 @@ class ClusterPresence:
     @property
     def next(self) -> float:
         """When to call `expire`."""
-        hold_ends = self._hold_ends() if self._on_hold and not self._members.frozen else math.inf
-        return min(self.customers.next, self.agents.next, hold_ends)
+        hold_deadline = (
+            self._hold_deadline()
+            if self._is_on_hold and not self._members.is_disconnected
+            else math.inf
+        )
+        return min(self.customers.next, self.agents.next, hold_deadline)
 
     def move(
         self,
@@ -45,7 +49,7 @@ class ClusterPresence:
         new: Certainty | None,
         linger_s: float = LINGER_S,
     ) -> None:
-        """Change the certainty of sessions. None stands for a closed session."""
+        """Change the certainty of sessions. None means a closed session."""
         customers: list[str] = []
         agents: list[str] = []
         for session in sessions:
@@ -55,26 +59,26 @@ class ClusterPresence:
 
     def hold_until(self, until: float) -> None:
         """Prevent users from going offline before this time."""
-        self._quiet_until = max(self._quiet_until, until)
-        self._on_hold = True
+        self._grace_until = max(self._grace_until, until)
+        self._is_on_hold = True
 
     def expire(self, now: float) -> None:
         """End the hold if it has expired, and process expired grace periods."""
-        if self._members.frozen:
-            self._on_hold = True
-        elif self._on_hold and now >= self._hold_ends():
-            self._on_hold = False
+        if self._members.is_disconnected:
+            self._is_on_hold = True
+        elif self._is_on_hold and now >= self._hold_deadline():
+            self._is_on_hold = False
             for users in (self.customers, self.agents):
-                users.release(now, RETURN_LINGER_S if self.after_outage else LINGER_S)
-            self.after_outage = False
-        self.customers.expire(now, hold=self._on_hold)
-        self.agents.expire(now, hold=self._on_hold)
+                users.release(now, RETURN_LINGER_S if self.had_long_outage else LINGER_S)
+            self.had_long_outage = False
+        self.customers.expire(now, hold=self._is_on_hold)
+        self.agents.expire(now, hold=self._is_on_hold)
 
-    def _hold_ends(self) -> float:
+    def _hold_deadline(self) -> float:
         """Return when the hold ends. After a long outage, allow time for the logs to sync.
 
         Once the logs are in sync, a user who appears in no log is known to be offline.
         """
-        if not self.after_outage or self._sync.all_in_sync():
-            return self._quiet_until
-        return self._quiet_until + LINGER_S
+        if not self.had_long_outage or self._sync.is_all_in_sync():
+            return self._grace_until
+        return self._grace_until + LINGER_S

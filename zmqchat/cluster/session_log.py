@@ -1,9 +1,9 @@
 """Versioned logs of the open sessions: this node's own log, and copies of the other nodes' logs.
 
-- Each opened or closed session is a new version. Deltas, beats and snapshots contain the log as of
-  the last `take_deltas`.
+- Opening or closing a session creates a new version. Deltas, heartbeats and snapshots describe the
+  log as of the last `take_deltas`.
 - The hash of a log is the XOR of its sessions' hashes, so logs of the same version can be compared.
-- A node that is at most `RING_OPS` changes behind gets a delta; otherwise it gets a snapshot.
+- A node that is at most `MAX_RECENT_CHANGES` behind gets a delta; otherwise it gets a snapshot.
 - A copy is changed only by frames from its owner: a delta that starts at the copy's version, or a
   snapshot whose chunks have all arrived.
 """
@@ -18,11 +18,11 @@ from typing import NamedTuple
 
 from zmqchat.protocol.mesh_frames import Delta, SessionEntry, Snapshot, SyncRequest
 
-RING_OPS = 4096
+MAX_RECENT_CHANGES = 4096
 ENTRIES_PER_FRAME = 1000  # typically 32 KiB, and well below the frame limit even with long names
 
 
-class _Op(NamedTuple):
+class _Change(NamedTuple):
     session: int
     opened: SessionEntry | None  # None if the session was closed
     hash: int  # log hash after this change
@@ -41,10 +41,10 @@ class SessionLog:
         self.hash = 0  # log hash at `version`
         self._open: dict[int, SessionEntry] = {}
         self._published: dict[int, SessionEntry] = {}  # sessions open at `version`
-        self._pending: list[_Op] = []  # changes not yet published
+        self._pending: list[_Change] = []  # changes not yet published
         self._newest_hash = 0
-        self._ring: deque[_Op] = deque()  # the most recent published changes
-        self._ring_start = 0, 0  # version and hash before the ring's first change
+        self._recent: deque[_Change] = deque()  # the most recent published changes
+        self._recent_start = 0, 0  # version and hash before the first change in `_recent`
         self._chunks: list[Snapshot] = []  # cached snapshot of `version`, built on demand
 
     def __len__(self) -> int:
@@ -65,43 +65,43 @@ class SessionLog:
 
     def _append(self, session: int, opened: SessionEntry | None, changed_hash: int) -> None:
         self._newest_hash ^= changed_hash
-        self._pending.append(_Op(session, opened, self._newest_hash))
+        self._pending.append(_Change(session, opened, self._newest_hash))
 
     def take_deltas(self) -> list[Delta]:
-        """Return what has changed since the last call, to be published in this order."""
+        """Return the changes since the last call, in the order in which to publish them."""
         pending, self._pending = self._pending, []
         deltas = _make_deltas(self.version, pending)
-        for op in pending:
-            if op.opened is not None:
-                self._published[op.session] = op.opened
+        for change in pending:
+            if change.opened is not None:
+                self._published[change.session] = change.opened
             else:
-                del self._published[op.session]
+                del self._published[change.session]
         self.version += len(pending)
         self.hash = self._newest_hash
-        self._add_to_ring(pending)
+        self._add_to_recent(pending)
         return deltas
 
-    def _add_to_ring(self, ops: Sequence[_Op]) -> None:
-        if not ops:
+    def _add_to_recent(self, changes: Sequence[_Change]) -> None:
+        if not changes:
             return
         self._chunks = []
-        self._ring.extend(ops)
-        version, _ = self._ring_start
-        while len(self._ring) > RING_OPS:
+        self._recent.extend(changes)
+        version, _ = self._recent_start
+        while len(self._recent) > MAX_RECENT_CHANGES:
             version += 1
-            self._ring_start = version, self._ring.popleft().hash
+            self._recent_start = version, self._recent.popleft().hash
 
     def answer(self, request: SyncRequest) -> Sequence[Delta | Snapshot]:
         """Return the frames that update a peer to the current version."""
         peer_state = request.have_version, request.have_hash
         if peer_state == (self.version, self.hash):
             return ()
-        first, first_hash = self._ring_start
+        first, first_hash = self._recent_start
         position = request.have_version - first
-        if 0 <= position <= len(self._ring):
-            known_hash = self._ring[position - 1].hash if position else first_hash
+        if 0 <= position <= len(self._recent):
+            known_hash = self._recent[position - 1].hash if position else first_hash
             if known_hash == request.have_hash:
-                missed = list(itertools.islice(self._ring, position, None))
+                missed = list(itertools.islice(self._recent, position, None))
                 return _make_deltas(request.have_version, missed)
         return self.snapshot()
 
@@ -122,18 +122,18 @@ class SessionLog:
         return self._chunks
 
 
-def _make_deltas(version: int, ops: Sequence[_Op]) -> list[Delta]:
+def _make_deltas(version: int, changes: Sequence[_Change]) -> list[Delta]:
     """Create deltas for the changes after a version; each contains only net changes."""
     deltas = []
-    for start in range(0, len(ops), ENTRIES_PER_FRAME):
-        batch = ops[start : start + ENTRIES_PER_FRAME]
+    for start in range(0, len(changes), ENTRIES_PER_FRAME):
+        batch = changes[start : start + ENTRIES_PER_FRAME]
         opened: dict[int, SessionEntry] = {}
         closed: list[int] = []
-        for op in batch:
-            if op.opened is not None:
-                opened[op.session] = op.opened
-            elif opened.pop(op.session, None) is None:
-                closed.append(op.session)
+        for change in batch:
+            if change.opened is not None:
+                opened[change.session] = change.opened
+            elif opened.pop(change.session, None) is None:
+                closed.append(change.session)
         first = version + start
         deltas.append(
             Delta(first, first + len(batch), list(opened.values()), closed, batch[-1].hash)
@@ -217,17 +217,19 @@ class PeerLogs:
         log.chunks[snapshot.chunk] = snapshot
         if len(log.chunks) < snapshot.chunks:
             return NO_CHANGES
-        before = log.sessions
-        after = {entry.session: entry for chunk in log.chunks.values() for entry in chunk.sessions}
-        log.sessions, log.version, log.chunks = after, snapshot.version, {}
-        log.agents = _count_agents(after.values())
-        # Recompute the hash, so that the next beat reveals any difference from the owner's log.
+        old_sessions = log.sessions
+        new_sessions = {
+            entry.session: entry for chunk in log.chunks.values() for entry in chunk.sessions
+        }
+        log.sessions, log.version, log.chunks = new_sessions, snapshot.version, {}
+        log.agents = _count_agents(new_sessions.values())
+        # Recompute the hash, so that the next heartbeat reveals any mismatch with the owner.
         log.hash = 0
-        for entry in after.values():
+        for entry in new_sessions.values():
             log.hash ^= session_hash(entry)
         return SessionChanges(
-            opened=[entry for key, entry in after.items() if before.get(key) != entry],
-            closed=[entry for key, entry in before.items() if after.get(key) != entry],
+            opened=[entry for key, entry in new_sessions.items() if old_sessions.get(key) != entry],
+            closed=[entry for key, entry in old_sessions.items() if new_sessions.get(key) != entry],
         )
 
     def drop(self, node: int) -> list[SessionEntry]:

@@ -2,7 +2,7 @@
 
 - Requests are delayed briefly, since the missing frames may still arrive, and only a few are in
   flight at a time. An unanswered request is retried after 1, 2, 4 and 8 s; the backoff is also
-  capped at two of the owner's beat intervals.
+  capped at two of the owner's heartbeat intervals.
 - Responses are rate-limited and built just before they are sent. At most one request is queued per
   peer.
 """
@@ -32,12 +32,14 @@ SyncResponse = Delta | Snapshot
 
 
 class _Gap:
-    __slots__ = ("backoff_s", "in_flight", "request_at", "target", "timeout_at")
+    """The missing part of one node's log, and the state of the request for it."""
+
+    __slots__ = ("backoff_s", "is_in_flight", "request_at", "target", "timeout_at")
 
     def __init__(self, target: tuple[int, int], request_at: float) -> None:
         self.target = target  # the owner's version and hash
         self.request_at = request_at  # no request before this time
-        self.in_flight = False
+        self.is_in_flight = False
         self.timeout_at = 0.0  # when a request in flight is considered lost
         self.backoff_s = REQUEST_TIMEOUT_S
 
@@ -78,13 +80,13 @@ class SyncRequester:
     def close(self, node: int, now: float) -> None:
         gap = self._gaps.pop(node, None)
         self._deadlines.discard(node)
-        if gap is not None and gap.in_flight:
+        if gap is not None and gap.is_in_flight:
             self._free_slot(now)
 
     def extend_timeout(self, node: int, now: float) -> None:
         """Extend the timeout after part of the response has arrived."""
         gap = self._gaps.get(node)
-        if gap is not None and gap.in_flight:
+        if gap is not None and gap.is_in_flight:
             gap.timeout_at = now + REQUEST_TIMEOUT_S
             gap.request_at = max(gap.request_at, gap.timeout_at)
 
@@ -97,15 +99,15 @@ class SyncRequester:
             self._deadlines.add(node, gap.request_at)
 
     def due(self, now: float, max_s: Callable[[int], float]) -> list[int]:
-        """Return the nodes to ask now; ``max_s`` returns the maximum delay between requests."""
+        """Return the nodes to ask now; ``max_s`` returns a node's maximum retry delay."""
         due_nodes: list[int] = []
         for node in self._deadlines.due(now):
             gap = self._gaps[node]
-            if gap.in_flight and now < gap.timeout_at:
+            if gap.is_in_flight and now < gap.timeout_at:
                 self._deadlines.add(node, gap.timeout_at)
                 continue
-            if gap.in_flight:
-                gap.in_flight = False
+            if gap.is_in_flight:
+                gap.is_in_flight = False
                 if self._free_slot(now):  # the slot went to a node that has waited longer
                     gap.request_at = max(gap.request_at, now + WAIT_S[0])
             if now < gap.request_at:
@@ -119,7 +121,7 @@ class SyncRequester:
 
     def _start_request(self, node: int, gap: _Gap, now: float, max_s: float) -> None:
         self._in_flight += 1
-        gap.in_flight = True
+        gap.is_in_flight = True
         gap.timeout_at = now + REQUEST_TIMEOUT_S
         gap.request_at = now + gap.backoff_s
         gap.backoff_s = min(2 * gap.backoff_s, MAX_RETRY_S, max(REQUEST_TIMEOUT_S, max_s))
@@ -144,7 +146,7 @@ class SyncResponder:
         self._requests: dict[int, SyncRequest] = {}
         # Unsent frames of the current response.
         self._frames: deque[tuple[int, SyncResponse]] = deque()
-        self._bytes = float(BURST_BYTES)  # token bucket: bytes that may be sent now
+        self._budget_bytes = float(BURST_BYTES)  # token bucket: bytes that may be sent now
         self._refilled_at = -math.inf
         self.next = math.inf  # when to call `due`
 
@@ -158,15 +160,17 @@ class SyncResponder:
         """Return the frames that may be sent now, each with its target node."""
         if now < self.next:
             return []
-        filled = self._bytes + (now - self._refilled_at) * RATE_BYTES_S
-        self._bytes, self._refilled_at = min(filled, BURST_BYTES), now
+        filled = self._budget_bytes + (now - self._refilled_at) * RATE_BYTES_S
+        self._budget_bytes, self._refilled_at = min(filled, BURST_BYTES), now
         ready: list[tuple[int, SyncResponse]] = []
-        while self._bytes > 0 and self._has_frame():
+        while self._budget_bytes > 0 and self._has_frame():
             node, frame = self._frames.popleft()
-            self._bytes -= _estimate_size(frame)
+            self._budget_bytes -= _estimate_size(frame)
             ready.append((node, frame))
         pending = self._frames or self._requests
-        self.next = now + max(0.0, -self._bytes / RATE_BYTES_S) + 0.001 if pending else math.inf
+        self.next = (
+            now + max(0.0, -self._budget_bytes / RATE_BYTES_S) + 0.001 if pending else math.inf
+        )
         return ready
 
     def _has_frame(self) -> bool:
@@ -213,13 +217,14 @@ class LogSync:
         beat = member.beat
         return self._logs.is_up_to_date(node, member.incarnation, beat.version, beat.hash)
 
-    def all_in_sync(self) -> bool:
+    def is_all_in_sync(self) -> bool:
         return all(
             member.health is Health.ALIVE and self.is_in_sync(node)
             for node, member in self._members.alive.items()
         )
 
     def compare(self, header: Header, reported: tuple[int, int], now: float) -> None:
+        """Request missing entries if the copy is behind the ``reported`` version and hash."""
         node = header.node
         if self._members.get(node) is None:
             return
@@ -231,7 +236,7 @@ class LogSync:
 
     def on_log(self, header: Header, frame: SyncResponse, now: float) -> SessionChanges:
         node, incarnation = header.node, header.incarnation
-        before = self._logs.version(node)
+        previous_version = self._logs.version(node)
         if isinstance(frame, Delta):
             changes = self._logs.on_delta(node, incarnation, frame)
             reported = frame.to_version, frame.hash
@@ -242,7 +247,7 @@ class LogSync:
             changes = self._logs.on_snapshot(node, incarnation, frame)
             reported = frame.version, frame.hash
         self.compare(header, reported, now)
-        if self._logs.version(node) != before:
+        if self._logs.version(node) != previous_version:
             self.requester.on_progress(node, now)
         return changes
 

@@ -53,7 +53,7 @@ class World(Transport):
             self.hosts[number] = Host(number)
             self.network.join(number)
         for host in self.hosts.values():
-            self._begin(host, incarnation=FIRST_INCARNATION, settled=nodes)
+            self._begin(host, incarnation=FIRST_INCARNATION, initial_cluster_size=nodes)
         self._exchange_heartbeats()
 
     def _exchange_heartbeats(self) -> None:
@@ -82,7 +82,7 @@ class World(Transport):
         else:
             incarnation = host.engine.incarnation + 1
         self.note(f"start {number}")
-        self._begin(host, incarnation, settled=0)
+        self._begin(host, incarnation, initial_cluster_size=0)
         for other in self._others(number):
             self._reconnect(other.number, number)
             self._reconnect(number, other.number)
@@ -90,7 +90,7 @@ class World(Transport):
             self._reconnect_forwarder(host, name)
         self._schedule_wake(host)
 
-    def _begin(self, host: Host, incarnation: int, settled: int) -> None:
+    def _begin(self, host: Host, incarnation: int, initial_cluster_size: int) -> None:
         host.running = host.listens = True
         host.started_at = self.now
         host.sessions = {}
@@ -101,7 +101,7 @@ class World(Transport):
             incarnation,
             random.Random(self.seed * 1_000_003 + host.number * 1009 + incarnation),
             self.clock(host),
-            settled=settled,
+            initial_cluster_size=initial_cluster_size,
             relays=self._relays,
             detect_pauses=self._guards_pauses,
         )
