@@ -1,8 +1,8 @@
 """Fetches messages that were written while a client was disconnected.
 
-For a customer it resumes their only conversation; for an agent it first requests the list of
-changed conversations. If a node cannot resume, or a conversation is new to the client, it reads the
-history.
+A customer's client resumes its only conversation; an agent's client first requests the list of
+changed conversations. The client reads the history instead if the node cannot resume, or if the
+client has not seen the conversation before.
 """
 
 from __future__ import annotations
@@ -66,7 +66,7 @@ class Backfill:
         if self._epoch != welcome.database_epoch:  # seqs from a different database are invalid
             self._order.forget()
             self._epoch = welcome.database_epoch
-            if self._since_ms is not None:  # the record of delivered messages is lost too
+            if self._since_ms is not None:  # do not deliver the earlier messages again
                 self._since_ms = max(self._since_ms, self._confirmed_ms - LOOK_BACK_MS)
         self._order.start_backfill()
 
@@ -89,12 +89,12 @@ class Backfill:
         if self._since_ms is None:
             self._since_ms = welcome.time
         else:
-            heads = {welcome.user: MAX_NUMBER}
+            last_seqs = {welcome.user: MAX_NUMBER}
             if welcome.role != Role.CUSTOMER:
-                heads = await self._changed_conversations(session, self._since_ms)
-            for conversation, seq in heads.items():
+                last_seqs = await self._fetch_changed_conversations(session, self._since_ms)
+            for conversation, seq in last_seqs.items():
                 await self._recover(session, conversation, seq)
-            # Advance no further: the node may have been cut off from its peers.
+            # Stay before the connection time: the node may have been cut off from its peers.
             self._since_ms = max(self._since_ms, welcome.time - LOOK_BACK_MS)
         self._deliver(self._order.end_backfill())
         try:
@@ -106,47 +106,49 @@ class Backfill:
             if self._order.is_complete:
                 self._confirmed_ms = session.confirmed_ms
 
-    async def _changed_conversations(self, session: NodeSession, since_ms: int) -> dict[str, int]:
+    async def _fetch_changed_conversations(
+        self, session: NodeSession, since_ms: int
+    ) -> dict[str, int]:
         """Return the newest seq of each changed conversation."""
         resumed = await session.resume(ResumeHeads(since_ms))
         if resumed.complete:
             return {head.conversation: head.seq for head in resumed.heads}
         earliest = iso_time(max(0, since_ms - LOOK_BACK_MS))
-        heads: dict[str, int] = {}
+        last_seqs: dict[str, int] = {}
         cursor = ""
         while True:  # the most recently changed come first
             page = await self._rest.request(
                 "/api/conversations", _ROWS, limit=PAGE_SIZE, before=cursor
             )
-            heads |= {row.conversation: row.last_seq for row in page.data}
+            last_seqs |= {row.conversation: row.last_seq for row in page.data}
             if not page.has_more or page.data[-1].updated_at < earliest:
-                return heads
+                return last_seqs
             cursor = page.data[-1].cursor
 
     async def _recover(self, session: NodeSession, conversation: str, seq: int) -> None:
         """Fetch the missing messages of a conversation, at least up to a seq."""
-        last = self._order.last(conversation)
+        last_seq = self._order.last(conversation)
         try:
-            if last is None:
+            if last_seq is None:
                 await self._fetch_recent(conversation)
-            elif seq > last:
-                resumed = await session.resume(Resume(conversation, last))
+            elif seq > last_seq:
+                resumed = await session.resume(Resume(conversation, last_seq))
                 if resumed.complete:
                     self._deliver(self._order.skip_to(conversation, resumed.up_to))
                 else:
-                    await self._fetch_after(conversation, last)
-        except Refused as refused:
-            if refused.code not in (ErrorCode.ERASED, ErrorCode.NOT_FOUND):
+                    await self._fetch_after(conversation, last_seq)
+        except Refused as error:
+            if error.code not in (ErrorCode.ERASED, ErrorCode.NOT_FOUND):
                 raise
             self._order.forget(conversation)
 
-    async def _fetch_after(self, conversation: str, last: int) -> None:
+    async def _fetch_after(self, conversation: str, last_seq: int) -> None:
         """Read all messages after a seq from the history."""
         has_more = True
         while has_more:
-            page = await self._rest.history(conversation, after=last)
+            page = await self._rest.history(conversation, after=last_seq)
             self._deliver(self._order.add_history(page.data))
-            last = page.data[-1].seq if page.data else last
+            last_seq = page.data[-1].seq if page.data else last_seq
             has_more = page.has_more
 
     async def _fetch_recent(self, conversation: str) -> None:

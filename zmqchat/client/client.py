@@ -30,7 +30,7 @@ from zmqchat.protocol.client_events import MarkRead, Message, Rate, Role, Send, 
 from zmqchat.protocol.client_frames import Receipt, ToCome, Welcome
 
 FLUSH_TIMEOUT_S = 10.0  # timeout for pending messages when the client closes
-MAX_UNREAD = 1000  # maximum events queued while the program is not reading
+MAX_QUEUED_EVENTS = 1000  # maximum events queued while the program is not reading
 SCHEDULED_PATH = "/api/messages/scheduled"
 
 _SCHEDULED_DECODER = Decoder(RestResponse[list[ToCome]])
@@ -159,7 +159,7 @@ class Client:
             self._readers -= 1
 
     def _on_event(self, event: Event) -> None:
-        if not self._readers and len(self._events) >= MAX_UNREAD:
+        if not self._readers and len(self._events) >= MAX_QUEUED_EVENTS:
             self._events.popleft()
         self._events.append(event)
         self._events_ready.set()
@@ -211,12 +211,12 @@ class Client:
     ) -> None:
         """Send a message in the background; ``on_done`` gets what `send` returns or raises."""
 
-        def done(outcome: asyncio.Future[Message | Receipt]) -> None:
+        def report_outcome(outcome: asyncio.Future[Message | Receipt]) -> None:
             failure = outcome.exception()
             on_done(failure if isinstance(failure, Exception) else outcome.result())
 
         outcome = self._enqueue(text, to, client_id or new_client_id(), due_fields(when), reply_to)
-        outcome.add_done_callback(done)
+        outcome.add_done_callback(report_outcome)
 
     def send_and_forget(self, text: str, *, to: str | None = None, **when: Unpack[When]) -> None:
         """Send a message once, without waiting for the result or retrying."""
@@ -224,11 +224,13 @@ class Client:
 
     async def edit(self, message: Message, text: str) -> Message:
         """Replace the text of this user's message; raise `Refused` if it is too late."""
-        return await self._act(_message_path(message), _MESSAGE_DECODER, act="edit", msg=text)
+        return await self._post_action(
+            _message_path(message), _MESSAGE_DECODER, act="edit", msg=text
+        )
 
     async def withdraw(self, message: Message) -> Message:
         """Withdraw this user's message; raise `Refused` if it is too late."""
-        return await self._act(_message_path(message), _MESSAGE_DECODER, act="withdraw")
+        return await self._post_action(_message_path(message), _MESSAGE_DECODER, act="withdraw")
 
     async def tell(self, event: MarkRead | Typing | Rate) -> None:
         """Send an event other than a message: a read mark, a typing status, or a rating."""
@@ -249,12 +251,12 @@ class Client:
 
         Raise `Refused` if the conversation does not exist.
         """
-        found = await self._reconnector.rest.request(
+        response = await self._reconnector.rest.request(
             f"{_conversation_path(conversation)}/entries", _ENTRIES_DECODER
         )
-        if found.case is None:
+        if response.case is None:
             raise Refused(ErrorCode.NOT_FOUND, f"no conversation {conversation!r}")
-        return found.case, found.data
+        return response.case, response.data
 
     async def act(
         self,
@@ -284,16 +286,16 @@ class Client:
 
     async def scheduled(self) -> list[ToCome]:
         """Return this user's scheduled messages."""
-        found: list[ToCome] = []
+        messages: list[ToCome] = []
         has_more = True
         while has_more:
-            after = found[-1].client_id if found else ""
+            cursor = messages[-1].client_id if messages else ""
             page = await self._reconnector.rest.request(
-                SCHEDULED_PATH, _SCHEDULED_DECODER, sender=self._sender, after=after
+                SCHEDULED_PATH, _SCHEDULED_DECODER, sender=self._sender, after=cursor
             )
-            found += page.data
+            messages += page.data
             has_more = page.has_more
-        return found
+        return messages
 
     async def cancel(self, client_id: str) -> None:
         """Cancel a scheduled message; raise `Refused` with ``delivered`` if it is too late."""
@@ -331,9 +333,11 @@ class Client:
     async def _update_scheduled(self, client_id: str, act: str) -> Receipt:
         """Release or cancel a scheduled message."""
         path = f"{SCHEDULED_PATH}/{quote(client_id, safe='')}"
-        return await self._act(path, RECEIPT_DECODER, act=act)
+        return await self._post_action(path, RECEIPT_DECODER, act=act)
 
-    async def _act(self, path: str, decoder: Decoder[RestResponse[_Data]], **fields: str) -> _Data:
+    async def _post_action(
+        self, path: str, decoder: Decoder[RestResponse[_Data]], **fields: str
+    ) -> _Data:
         """Post an idempotent action on one of this user's messages, with retries."""
         body = fields | {"sender": self._sender}
         for failures in range(self._retries):
@@ -342,7 +346,7 @@ class Client:
             await asyncio.sleep(retry_delay_s(failures))
         return (await self._reconnector.rest.request(path, decoder, body)).data
 
-    # Sending.
+    # The send queue.
 
     def _enqueue(
         self,

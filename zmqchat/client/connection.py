@@ -66,14 +66,14 @@ class Connection:
                 )
         except BaseException as error:
             await session.close()
-            where = address.partition("?")[0]  # without the ticket
+            url = address.partition("?")[0]  # without the ticket
             if isinstance(error, WSServerHandshakeError):
                 wait_s = retry_after_s(error.headers)
                 raise Unreachable(
-                    f"{where}: rejected with HTTP status {error.status}", wait_s
+                    f"{url}: rejected with HTTP status {error.status}", wait_s
                 ) from None
             if isinstance(error, ClientError | OSError):
-                raise Unreachable(f"{where}: {error_text(error)}") from None
+                raise Unreachable(f"{url}: {error_text(error)}") from None
             raise
         return cls(session, websocket)
 
@@ -107,8 +107,8 @@ class Connection:
     async def drop(self) -> None:
         """Close the connection at once, and discard unsent data."""
         if (raw := self._socket.get_extra_info("socket")) is not None:
-            with contextlib.suppress(OSError), socket.socket(fileno=os.dup(raw.fileno())) as copy:
-                copy.shutdown(socket.SHUT_RDWR)
+            with contextlib.suppress(OSError), socket.socket(fileno=os.dup(raw.fileno())) as clone:
+                clone.shutdown(socket.SHUT_RDWR)
         await self._session.close()
 
 

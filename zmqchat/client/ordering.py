@@ -15,14 +15,14 @@ class MessageOrder:
     """Orders the messages of all conversations that a client follows."""
 
     def __init__(self) -> None:
-        self._last: dict[str, int] = {}  # the highest seq returned or skipped
+        self._last_seqs: dict[str, int] = {}  # the highest seq returned or skipped
         self._held: dict[str, dict[int, Message]] = {}
-        self._backfill_done = False
+        self._is_backfill_done = False
         # Per conversation, the seq up to which another node may send duplicates.
         self._duplicates_up_to: dict[str, int] = {}
 
     def last(self, conversation: str) -> int | None:
-        return self._last.get(conversation)
+        return self._last_seqs.get(conversation)
 
     def has_gap(self, conversation: str) -> bool:
         """Whether messages are held because earlier ones are missing."""
@@ -35,8 +35,8 @@ class MessageOrder:
 
     def problem(self, message: Message) -> str | None:
         """Describe an unexpected duplicate or out-of-order message. Otherwise return None."""
-        last = self._last.get(message.conversation)
-        if last is None or not self._backfill_done or message.seq == last + 1:
+        last = self._last_seqs.get(message.conversation)
+        if last is None or not self._is_backfill_done or message.seq == last + 1:
             return None
         if message.seq > last:
             return f"arrived out of order, after {last}"
@@ -47,15 +47,15 @@ class MessageOrder:
         )
 
     def start_backfill(self) -> None:
-        """Handle a new connection: unknown conversations may have started before it."""
-        self._backfill_done = False
+        """Handle a new connection: hold messages of unknown conversations until `end_backfill`."""
+        self._is_backfill_done = False
         self._held.clear()  # the backfill fetches these messages again
 
     def end_backfill(self) -> list[Message]:
-        """End the backfill: unknown conversations start with their held messages."""
-        self._backfill_done = True
-        self._duplicates_up_to = self._last.copy()
-        unknown = {name: held for name, held in self._held.items() if name not in self._last}
+        """End the backfill, and return the held messages of conversations that it did not cover."""
+        self._is_backfill_done = True
+        self._duplicates_up_to = self._last_seqs.copy()
+        unknown = {name: held for name, held in self._held.items() if name not in self._last_seqs}
         return [
             message
             for name, held in unknown.items()
@@ -65,8 +65,8 @@ class MessageOrder:
     def add_live(self, message: Message) -> list[Message]:
         """Add a live message; return the messages that are next in order."""
         conversation, seq = message.conversation, message.seq
-        last = self._last.get(conversation)
-        if last is None and self._backfill_done:
+        last = self._last_seqs.get(conversation)
+        if last is None and self._is_backfill_done:
             last = seq - 1
         if last is not None and seq <= last:
             return []
@@ -74,7 +74,7 @@ class MessageOrder:
         return [] if last is None else self.skip_to(conversation, last)
 
     def add_history(self, messages: Sequence[Message]) -> list[Message]:
-        """Add a page of history; gaps within the page are permanent."""
+        """Add a page of history; seqs that are missing from the page are skipped."""
         return [
             ready
             for message in messages
@@ -86,7 +86,7 @@ class MessageOrder:
 
     def skip_to(self, conversation: str, seq: int) -> list[Message]:
         """Stop waiting for messages up to ``seq``. Return the held messages that are now ready."""
-        last = self._last.get(conversation, 0)
+        last = self._last_seqs.get(conversation, 0)
         held = self._held.pop(conversation, {})
         ready = []
         for number in sorted(held):
@@ -96,14 +96,14 @@ class MessageOrder:
             if number > last:
                 ready.append(held[number])
                 last = number
-        self._last[conversation] = max(seq, last)
+        self._last_seqs[conversation] = max(seq, last)
         return ready
 
     def forget(self, conversation: str | None = None) -> None:
         """Forget one conversation, or all conversations if ``conversation`` is None."""
         if conversation is None:
-            self._last.clear()
+            self._last_seqs.clear()
             self._held.clear()
         else:
-            self._last.pop(conversation, None)
+            self._last_seqs.pop(conversation, None)
             self._held.pop(conversation, None)

@@ -1,7 +1,7 @@
 """The outbox: sends messages in order within a conversation, and retries until they are stored.
 
-A conversation's next message is sent only after the previous message has been answered. The number
-of messages in flight is limited, so that a program that writes to thousands of customers is
+A conversation's next message is sent only after the node has responded to the previous one. The
+number of messages in flight is limited, so that a program that writes to thousands of customers is
 throttled by the node's rate limits rather than disconnected.
 """
 
@@ -39,7 +39,7 @@ class SendQueue:
     """Queues messages until they are sent and acknowledged.
 
     ``attempt`` sends a message and returns its outcome. It has a timeout of ``timeout_s``, and is
-    retried up to ``retries`` times. A message without a client id is sent once: it gets no answer,
+    retried up to ``retries`` times. A message without a client id is sent once: it gets no ACK,
     and its outcome is cancelled.
     """
 
@@ -106,12 +106,12 @@ class SendQueue:
             except Unreachable:
                 may_be_stored = True
                 wait_s = retry_delay_s(min(attempt_number, MAX_BACKOFF_STEPS))
-            except Refused as refused:
-                failure = refused
-                if not refused.code.retryable:
+            except Refused as error:
+                failure = error
+                if not error.code.retryable:
                     break
                 wait_s = retry_delay_s(min(attempt_number, MAX_BACKOFF_STEPS))
-                if refused.code is ErrorCode.RATE_LIMITED:
+                if error.code is ErrorCode.RATE_LIMITED:
                     wait_s += RATE_LIMIT_DELAY_S
             except Exception as error:  # noqa: BLE001 - passed to the caller
                 failure = error

@@ -67,8 +67,8 @@ class Reconnector:
         Raises an error if the client has stopped reconnecting.
         """
         session = await asyncio.shield(self._session)
-        if session.closed:
-            await asyncio.sleep(0)  # `_connect_once` is about to notice
+        if session.is_closed:
+            await asyncio.sleep(0)  # let `_connect_once` replace the closed session
             return await self.session()
         return session
 
@@ -108,7 +108,7 @@ class Reconnector:
             session.close_on_drain(),
             self._backfill.run(session),
         )
-        tasks = [asyncio.ensure_future(part) for part in coroutines]
+        tasks = [asyncio.ensure_future(coroutine) for coroutine in coroutines]
         try:
             await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
         finally:

@@ -58,7 +58,7 @@ class Nodes:
         self._order: list[str] = []
 
     def update(self, urls: Iterable[str]) -> None:
-        """Put live nodes before the seeds, and remove all others."""
+        """Replace the list with ``urls``, followed by the seeds."""
         self._order = list(dict.fromkeys(url.rstrip("/") for url in (*urls, *self._seeds)))
 
     def mark_failed(self, url: str) -> None:
@@ -128,8 +128,8 @@ class Rest:
         async def try_node(url: str) -> T:
             try:
                 return await self._request(url, target, decoder, body, self.token)
-            except Refused as refused:
-                if refused.code is not ErrorCode.UNAUTHENTICATED:
+            except Refused as error:
+                if error.code is not ErrorCode.UNAUTHENTICATED:
                     raise
             # Log in again: a renewal token expires after hours, and a cookie is for one node.
             await self._log_in(url)
@@ -145,7 +145,7 @@ class Rest:
             except Unreachable as error:
                 self.nodes.mark_failed(url)
                 failure = error
-            except asyncio.CancelledError:  # the caller's timeout
+            except asyncio.CancelledError:  # the caller has timed out
                 self.nodes.mark_failed(url)
                 raise
         raise failure
@@ -175,12 +175,12 @@ class Rest:
                 text = await response.read()
             if response.status == HTTPStatus.OK:
                 return decoder.decode(text)
-            refused = _decode_error(text)
+            error_body = _decode_error(text)
         except (ClientError, OSError, msgspec.DecodeError) as error:
             raise Unreachable(f"{url}: {error_text(error)}") from None
         if response.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
-            raise Unreachable(f"{url}: {refused.msg}")
-        rejection = to_exception(refused.error, refused.msg, retryable=False)
+            raise Unreachable(f"{url}: {error_body.msg}")
+        rejection = to_exception(error_body.error, error_body.msg, retryable=False)
         if response.status == HTTPStatus.TOO_MANY_REQUESTS:
             raise Limited(rejection.code, rejection.detail, retry_after_s(response.headers))
         raise rejection

@@ -25,13 +25,13 @@ class NodeSession:
     def __init__(self, connection: Connection, emit: Callable[[Event], None]) -> None:
         self.connection = connection
         self.next_url: str | None = None  # where to reconnect, if the node has sent it
-        self.closed = False
+        self.is_closed = False
         self._emit = emit
         self._welcome: asyncio.Future[Welcome] = asyncio.get_running_loop().create_future()
         self._drain: asyncio.Future[Drain] = asyncio.get_running_loop().create_future()
         self._acks: dict[str, asyncio.Future[Ack]] = {}
         self._pending_resume: asyncio.Future[Resumed] | None = None
-        self._resume_conversation = ""  # the requested conversation; "" for all heads
+        self._resume_conversation = ""  # the requested conversation; "" for a `ResumeHeads` request
         self._ping_requested = asyncio.Event()
         self._now = asyncio.get_running_loop().time
         self._welcome_at = 0.0
@@ -45,7 +45,7 @@ class NodeSession:
                 if (event := decode(text)) is not None:
                     self._on_event(event)
         finally:
-            self.closed = True
+            self.is_closed = True
             for future in (self._welcome, self._drain, self._pending_resume, *self._acks.values()):
                 _fail(future, Unreachable(CONNECTION_ENDED))
 
@@ -88,7 +88,7 @@ class NodeSession:
         self._ping_requested.set()
 
     async def post(self, event: ClientEvent) -> None:
-        """Send an event; `read` notices if the connection has ended."""
+        """Send an event; a closed connection is ignored here, and handled by `read`."""
         with contextlib.suppress(OSError):
             await self.connection.send(encode(event))
 
@@ -113,13 +113,13 @@ class NodeSession:
             await self.post(request)
             try:
                 return await self._pending_resume
-            except Refused as refused:
-                if not refused.code.retryable:
+            except Refused as error:
+                if not error.code.retryable:
                     raise
             await asyncio.sleep(retry_delay_s(1))
 
     def _new_future(self) -> asyncio.Future[Any]:
-        if self.closed:
+        if self.is_closed:
             raise Unreachable(CONNECTION_ENDED)
         return asyncio.get_running_loop().create_future()
 
@@ -143,8 +143,8 @@ class NodeSession:
                 _fail(pending, event.error())
         elif isinstance(event, Pong):
             if self._ping_times:
-                after_s = self._ping_times.popleft() - self._welcome_at
-                self.confirmed_ms = self._welcome.result().time + round(after_s * 1000)
+                elapsed_s = self._ping_times.popleft() - self._welcome_at
+                self.confirmed_ms = self._welcome.result().time + round(elapsed_s * 1000)
         else:
             if isinstance(event, Welcome):
                 self._welcome_at, self.confirmed_ms = self._now(), event.time

@@ -32,7 +32,7 @@ class Transmitter:
             return (
                 await self._reconnector.rest.request("/api/messages", RECEIPT_DECODER, body)
             ).data
-        connection_lost = False
+        was_connection_lost = False
         while True:
             session = await self._reconnector.session()
             if send.client_id is None:
@@ -44,11 +44,11 @@ class Transmitter:
             try:
                 return self._message_from_ack(send, await session.send(send, send.client_id))
             except Unreachable:
-                connection_lost = True
-            except Refused as refused:
-                if connection_lost and refused.code.retryable:
+                was_connection_lost = True
+            except Refused as error:
+                if was_connection_lost and error.code.retryable:
                     # The previous node may have stored the message.
-                    raise Unreachable(refused.text) from None
+                    raise Unreachable(error.text) from None
                 raise
             finally:
                 ping_timer.cancel()
