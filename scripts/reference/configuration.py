@@ -93,7 +93,7 @@ VALUES: dict[ValueFormat, tuple[str, dict[str, str]]] = {
             "https://müller.example": "https://xn--mller-kva.example",
         },
     ),
-    formats.LABEL: ("label", {}),
+    formats.IDENTIFIER: ("label", {}),
     formats.NETWORK: ("network", {}),
     formats.FILE_TYPE: ("file type", {}),
 }

@@ -81,7 +81,7 @@ def test_example_config_loads() -> None:
 
 ADDRESS = "expected host:port"
 ENDPOINT = "expected tcp://host:port"
-LABEL = (
+IDENTIFIER = (
     "expected 1 to 64 letters, digits, dots, dashes or underscores, starting with a letter or digit"
 )
 ACCOUNT = "expected a name of 1 to 64 characters, without control characters"
@@ -133,12 +133,12 @@ REFUSED: list[tuple[str, object, str]] = [
     ("nodes[0]", "n1", "expected the keys name, http, mesh, url, got n1"),
     ("nodes[1].name", "n1", "n1 is already used by nodes[0].name"),
     ("nodes[1].name", "f1", "f1 is already used by forwarders[0].name"),
-    ("nodes[1].name", "n 1", f"{LABEL}, got n 1"),
-    ("nodes[1].name", "n/1", f"{LABEL}, got n/1"),
-    ("nodes[1].name", "n\x1b[31m", f"{LABEL}, got 'n\\x1b[31m'"),
-    ("nodes[1].name", 7, f"{LABEL}, got 7; put it in quotes"),
-    ("nodes[1].name", "n" * 65, f"{LABEL}, got {'n' * 65}"),
-    ("cluster", "n" * 99, f"{LABEL}, got {'n' * 80}…"),
+    ("nodes[1].name", "n 1", f"{IDENTIFIER}, got n 1"),
+    ("nodes[1].name", "n/1", f"{IDENTIFIER}, got n/1"),
+    ("nodes[1].name", "n\x1b[31m", f"{IDENTIFIER}, got 'n\\x1b[31m'"),
+    ("nodes[1].name", 7, f"{IDENTIFIER}, got 7; put it in quotes"),
+    ("nodes[1].name", "n" * 65, f"{IDENTIFIER}, got {'n' * 65}"),
+    ("cluster", "n" * 99, f"{IDENTIFIER}, got {'n' * 80}…"),
     ("nodes[0].htp", "a:80", "unknown key; did you mean http?"),
     ("nodes[0].2", 3, "unknown key; expected one of name, http, mesh, url"),
     ("mash", "direct", "unknown key; did you mean mesh?"),
@@ -303,7 +303,7 @@ def test_all_errors_are_reported_together(tmp_path: Path) -> None:
         "mesh.topology: expected direct or forwarder, got star",
         "nodes[0].http: missing; expected host:port",
         "nodes[1].htp: unknown key; did you mean http?",
-        f"nodes[2].name: missing; {LABEL}",
+        f"nodes[2].name: missing; {IDENTIFIER}",
     ]
 
 

@@ -15,7 +15,7 @@ from tests.config.test_config import (
     ENDPOINT,
     EXPOSED,
     GOOD,
-    LABEL,
+    IDENTIFIER,
     ORIGIN,
     UNLESS,
     config_with,
@@ -94,8 +94,8 @@ def test_unlisted_node_is_appended_with_defaults(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("options", "lines"),
     [
-        ({"name": None}, [f"--name: missing; {LABEL}"]),
-        ({"name": "n/9"}, [f"--name: {LABEL}, got n/9"]),
+        ({"name": None}, [f"--name: missing; {IDENTIFIER}"]),
+        ({"name": "n/9"}, [f"--name: {IDENTIFIER}, got n/9"]),
         ({"name": "f1"}, ["--name: f1 is already used by forwarders[0].name"]),
         ({"name": "n2"}, ["--http: the file already lists n2 and its address"]),
         ({"http": ""}, [f"--http: {ADDRESS}, got ''"]),

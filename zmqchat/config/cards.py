@@ -95,12 +95,12 @@ def with_values(part: _Section, values: Mapping[str, Any]) -> _Section:
 
 
 def webhook_id(url: str) -> str:
-    """Return the card item that identifies a webhook defined in nodes.yaml."""
+    """Return the `CardId.item` of a webhook defined in nodes.yaml."""
     return hashlib.blake2b(url.encode(), digest_size=8).hexdigest()
 
 
 def file_cards(config: Config) -> dict[CardId, msgspec.Struct]:
-    """Return the parts of nodes.yaml that have a card."""
+    """Return the sections and list items of nodes.yaml, by the id of their card."""
     return {
         **{CardId("site", site.name): site for site in config.auth.sites},
         **{CardId("webhook", webhook_id(hook.url)): hook for hook in config.webhooks},

@@ -53,7 +53,7 @@ class ChatService(enum.StrEnum):
     WECOM = "wecom"
 
 
-# Host names differ between regions, tenants and self-hosted installations; paths do not.
+# Services are detected by URL path, since host names vary by region, tenant and installation.
 _PATH_ENDINGS = {
     ChatService.DISCORD: r"/api(/v\d+)?/webhooks/\d+/[^/]+(/slack)?",
     ChatService.TEAMS: r"/(webhookb2|workflows/[^/]+/triggers)/.+",
@@ -91,8 +91,8 @@ class ChannelSecret:
             raise ChannelSecretError(
                 "https_required", "the URL must use https:// unless internal is true in nodes.yaml"
             )
-        signs = parsed.service in (ChatService.FEISHU, ChatService.DINGTALK)
-        if parsed.signing_secret and not signs:
+        supports_signing = parsed.service in (ChatService.FEISHU, ChatService.DINGTALK)
+        if parsed.signing_secret and not supports_signing:
             raise ChannelSecretError("unsigned", "only Feishu and DingTalk use a signing secret")
         return parsed
 

@@ -33,7 +33,7 @@ _IMAGE_URL = re.compile(r"(https?://[^/\s]+)/[^\s\"'()\\]*")
 _HTTP_URL = re.compile(r"(https?://[^/?#\s]+)(?:[/?][!-\"$-~]*)?")
 _UPLOADED_PICTURE = re.compile(r"/api/pictures/[0-9a-f]{32}")
 _LANGUAGE = re.compile(r"[a-z]{2,3}(?:-[a-z0-9]{2,8}){0,3}")
-_LABEL = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*")
+_IDENTIFIER = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*")
 _SQLITE = re.compile(r"sqlite:///([^?#]+)")
 _MESH_KEY = re.compile(r"[0-9A-Fa-f]{64}")
 
@@ -45,7 +45,7 @@ class ValueFormat(NamedTuple):
     """The format of a string value: ``expected`` describes it, ``is_valid`` checks it.
 
     ``normalize`` returns the canonical spelling, or the text itself if it is invalid.
-    A ``secret`` is never shown, even if it is invalid.
+    If ``secret`` is set, error messages never show the value.
     """
 
     expected: str
@@ -166,10 +166,10 @@ def _parse_ip(host: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None
         return None
 
 
-LABEL = ValueFormat(
+IDENTIFIER = ValueFormat(
     f"1 to {MAX_NAME_CHARS} letters, digits, dots, dashes or underscores, starting with a letter"
     " or digit",
-    lambda text: len(text) <= MAX_NAME_CHARS and _LABEL.fullmatch(text) is not None,
+    lambda text: len(text) <= MAX_NAME_CHARS and _IDENTIFIER.fullmatch(text) is not None,
 )
 TEAM_ID = ValueFormat(
     "1 to 32 lower-case letters, digits or dashes, starting with a letter or digit",

@@ -39,7 +39,7 @@ _SECRET = re.compile(r"(?<=://)[^/]*(?=@)|[0-9A-Fa-f]{64}")
 
 _LANGUAGE_TAG = KeySpec(str, LANGUAGE)
 
-_WithSecret = TypeVar("_WithSecret", Site, Webhook, ChannelConfig)
+_HasSecretFile = TypeVar("_HasSecretFile", Site, Webhook, ChannelConfig)
 
 
 def load(path: str | Path, environ: Mapping[str, str] = os.environ) -> Config:
@@ -112,7 +112,7 @@ def effective_log(log: Log, environ: Mapping[str, str] = os.environ) -> Log:
     return msgspec.structs.replace(log, **options)
 
 
-def _resolve_secret_files(file: Path, parts: Sequence[_WithSecret]) -> list[_WithSecret]:
+def _resolve_secret_files(file: Path, parts: Sequence[_HasSecretFile]) -> list[_HasSecretFile]:
     return [
         msgspec.structs.replace(part, secret_file=_resolve_path(file, part.secret_file))
         for part in parts
@@ -160,14 +160,14 @@ def join(
         {key: value for key, value in options.items() if value is not None}, KeySpec(Node)
     )
     path = f"nodes[{len(config.nodes)}]"
-    _raise_if_any(_as_options(path, find_errors(raw, KeySpec(Node), path)))
+    _raise_if_any(_paths_to_options(path, find_errors(raw, KeySpec(Node), path)))
     node = msgspec.convert(raw, Node)
     extended = msgspec.structs.replace(config, nodes=[*config.nodes, node])
-    _raise_if_any(_as_options(path, rule_violations(extended)))
+    _raise_if_any(_paths_to_options(path, rule_violations(extended)))
     return extended, node
 
 
-def _as_options(path: str, errors: Iterator[str]) -> Iterator[str]:
+def _paths_to_options(path: str, errors: Iterator[str]) -> Iterator[str]:
     return (line.replace(f"{path}.", "--") for line in errors)
 
 

@@ -10,7 +10,7 @@ from msgspec import Meta
 from zmqchat.config.formats import (
     ENDPOINT,
     FILE,
-    LABEL,
+    IDENTIFIER,
     LISTENER,
     MESH_KEY,
     ORIGIN,
@@ -83,7 +83,7 @@ class Tls(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 class Forwarder(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """A process that relays frames: nodes publish to ``xsub`` and subscribe to ``xpub``."""
 
-    name: Annotated[str, LABEL, "Name for logs and for --name.", Meta(examples=["f1"])]
+    name: Annotated[str, IDENTIFIER, "Name for logs and for --name.", Meta(examples=["f1"])]
     xsub: Annotated[
         str, ENDPOINT, "Endpoint that nodes publish to.", Meta(examples=["tcp://127.0.0.1:5559"])
     ]
@@ -95,7 +95,7 @@ class Forwarder(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 class Node(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """One server process."""
 
-    name: Annotated[str, LABEL, "Name for logs and for --name.", Meta(examples=["n1"])]
+    name: Annotated[str, IDENTIFIER, "Name for logs and for --name.", Meta(examples=["n1"])]
     http: Annotated[
         str,
         LISTENER,

@@ -58,8 +58,12 @@ def _make_shift(
     end = _to_minutes(end_h, end_min, end_am_pm)
     start = _to_minutes(start_h, start_min, start_am_pm)
     if end_am_pm and not start_am_pm:  # 1-5pm is all in the afternoon, 9-5pm is not
-        later = _to_minutes(start_h, start_min, end_am_pm)
-        start = later if later is not None and end is not None and later < end else start
+        shifted_start = _to_minutes(start_h, start_min, end_am_pm)
+        start = (
+            shifted_start
+            if shifted_start is not None and end is not None and shifted_start < end
+            else start
+        )
     if start is None or end is None or start == end or start == 24 * 60:
         return None
     if end < start and not ((start_min and end_min) or end_am_pm):
@@ -112,7 +116,7 @@ def is_date(text: str) -> bool:
 def openings(
     week: Sequence[str], time_zone: str, closed: Collection[str], now: datetime.datetime
 ) -> list[tuple[int, int]]:
-    """Return the current and future opening times as pairs of start and end, in ms since 1970.
+    """Return the current and future open periods as (start, end), in ms since 1970.
 
     ``week`` lists each day's shifts, Monday first. No shift starts on a date in ``closed``.
     """
@@ -132,10 +136,10 @@ def openings(
 
 
 def _iter_shifts(
-    week: Sequence[str], zone: zoneinfo.ZoneInfo, closed: Collection[str], first: datetime.date
+    week: Sequence[str], zone: zoneinfo.ZoneInfo, closed: Collection[str], first_day: datetime.date
 ) -> Iterator[tuple[int, int]]:
-    for number in range(LOOKAHEAD_DAYS + 1):
-        day = first + datetime.timedelta(days=number)
+    for offset in range(LOOKAHEAD_DAYS + 1):
+        day = first_day + datetime.timedelta(days=offset)
         if day.isoformat() in closed:
             continue
         for shift in sorted(parse_shifts(week[day.weekday()]) or ()):
@@ -144,5 +148,7 @@ def _iter_shifts(
 
 def _to_unix_ms(day: datetime.date, minutes: int, zone: zoneinfo.ZoneInfo) -> int:
     """Convert local wall-clock time, in minutes after midnight, to ms since 1970."""
-    wall = datetime.datetime.combine(day, datetime.time()) + datetime.timedelta(minutes=minutes)
-    return int(wall.replace(tzinfo=zone).timestamp() * 1000)
+    local_time = datetime.datetime.combine(day, datetime.time()) + datetime.timedelta(
+        minutes=minutes
+    )
+    return int(local_time.replace(tzinfo=zone).timestamp() * 1000)

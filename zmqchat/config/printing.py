@@ -88,7 +88,7 @@ _DEFAULT_FILES_HASH = "e7123912"
 def shared_hashes(config: Config) -> dict[str, str]:
     """Return a short hash of each section that must be the same on all nodes."""
     shared = _normalize_for_hash(_redact(config))
-    # "auto" counts as the default of the previous release.
+    # Hash "auto" like the previous release's default, so that both releases agree.
     if config.sessions.agent == "auto":
         shared["sessions"]["agent"] = "one"
     for site in shared["auth"]["sites"]:

@@ -19,7 +19,7 @@ from zmqchat.config.texts import find_text_errors
 from zmqchat.errors import ConfigError
 from zmqchat.protocol.mesh_frames import MAX_NODE
 
-MESH_PORTS_END = 32_768  # start of the ephemeral ports
+MESH_PORTS_END = 32_768  # mesh ports must be below the range of ephemeral ports
 
 
 def rule_violations(config: Config) -> Iterator[str]:
@@ -182,8 +182,8 @@ def _check_proxies(config: Config) -> Iterator[str]:
 def _check_webhooks(config: Config) -> Iterator[str]:
     urls = [hook.url for hook in config.webhooks]  # not shown, since a URL may be a secret
     for index, hook in enumerate(config.webhooks):
-        if (first := urls.index(hook.url)) != index:
-            yield f"webhooks[{index}].url: duplicate of webhooks[{first}].url"
+        if (first_use := urls.index(hook.url)) != index:
+            yield f"webhooks[{index}].url: duplicate of webhooks[{first_use}].url"
         if hook.url.startswith("http:") and not hook.internal:
             yield f"webhooks[{index}].url: must use https:// unless internal is true"
 
@@ -248,10 +248,10 @@ def _exposure_problem(address: Address) -> str:
 
 def _find_duplicates(values: Iterator[tuple[str, str]]) -> Iterator[str]:
     """Yield an error for each duplicate; ``values`` are pairs of path and value."""
-    first: dict[str, str] = {}
+    first_use: dict[str, str] = {}
     for path, value in values:
-        if first.setdefault(value, path) != path:
-            yield f"{path}: {value} is already used by {first[value]}"
+        if first_use.setdefault(value, path) != path:
+            yield f"{path}: {value} is already used by {first_use[value]}"
 
 
 def _processes(config: Config) -> Iterator[tuple[str, Node | Forwarder]]:

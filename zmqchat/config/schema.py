@@ -16,7 +16,7 @@ from zmqchat.config.channels import ChannelConfig
 from zmqchat.config.desk import DeskConfig
 from zmqchat.config.formats import (
     DATABASE,
-    LABEL,
+    IDENTIFIER,
     NETWORK,
     ORIGIN,
 )
@@ -36,7 +36,7 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The complete file."""
 
     nodes: Annotated[list[Node], "All nodes of the cluster, 1 to 1,023."]
-    cluster: Annotated[str, LABEL, "Cluster name. Frames from other clusters are dropped."] = (
+    cluster: Annotated[str, IDENTIFIER, "Cluster name. Frames from other clusters are dropped."] = (
         "zmqchat"
     )
     database: Annotated[
@@ -99,7 +99,7 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         return next((site for site in self.auth.sites if site.name == name), None)
 
     def site_languages(self, name: str | None) -> list[str]:
-        """Return the languages for a site's customers whose own is unknown or not available."""
+        """Return a site's fallback languages, used if a customer's language is unavailable."""
         site = self.find_site(name) or Site(name="")
         return [tag for tag in (site.chat_language, site.language) if tag]
 

@@ -93,21 +93,21 @@ def _read_key_file(option: str, path: Path) -> list[str]:
     return [line.strip() for line in lines if line.strip() and not line.lstrip().startswith("#")]
 
 
-def _validate_keys(where: str, keys: list[str]) -> list[str]:
-    if errors := list(_key_errors(where, keys)):
+def _validate_keys(source: str, keys: list[str]) -> list[str]:
+    if errors := list(_key_errors(source, keys)):
         raise ConfigError("\n".join(errors))
     return [key.lower() for key in keys]
 
 
-def _key_errors(where: str, keys: list[str]) -> Iterator[str]:
+def _key_errors(source: str, keys: list[str]) -> Iterator[str]:
     if not 1 <= len(keys) <= MAX_KEYS:
-        yield f"{where}: expected 1 or {MAX_KEYS} keys, got {len(keys) or 'none'}"
+        yield f"{source}: expected 1 or {MAX_KEYS} keys, got {len(keys) or 'none'}"
     for number, key in enumerate(keys, 1):
         if not MESH_KEY.is_valid(key):
             actual = f"{len(key)} characters"
-            yield f"{where}: key {number}: expected {MESH_KEY.expected}, got {actual}"
+            yield f"{source}: key {number}: expected {MESH_KEY.expected}, got {actual}"
     if len({key.lower() for key in keys}) < len(keys):
-        yield f"{where}: the same key is listed twice"
+        yield f"{source}: the same key is listed twice"
 
 
 def site_secrets(config: Config) -> dict[str, bytes]:
@@ -134,15 +134,15 @@ def webhook_secrets(config: Config) -> list[bytes]:
 
 def channel_secrets(config: Config) -> dict[str, bytes]:
     """Read and validate the secret of each channel, by id. Raises `ConfigError` on failure."""
-    found = {}
+    secrets_by_id = {}
     for index, channel in enumerate(config.channels):
         key = f"channels[{index}].secret_file"
-        found[channel.id] = _read(key, Path(channel.secret_file))
+        secrets_by_id[channel.id] = _read_file(key, Path(channel.secret_file))
         try:
-            ChannelSecret.parse(found[channel.id], internal=channel.internal)
+            ChannelSecret.parse(secrets_by_id[channel.id], internal=channel.internal)
         except ChannelSecretError as error:
             raise ConfigError(f"{key}: {channel.secret_file}: {error}") from None
-    return found
+    return secrets_by_id
 
 
 def mail_password(config: Config) -> str | None:
@@ -150,12 +150,12 @@ def mail_password(config: Config) -> str | None:
     path = config.mail.password_file
     if path is None:
         return None
-    return _read("mail.password_file", Path(path)).decode(errors="surrogateescape")
+    return _read_file("mail.password_file", Path(path)).decode(errors="surrogateescape")
 
 
 def sso_secret(config: Config) -> bytes | None:
     path = config.sso.secret_file
-    return None if path is None else _read("sso.secret_file", Path(path))
+    return None if path is None else _read_file("sso.secret_file", Path(path))
 
 
 def check_secrets(config: Config) -> None:
@@ -174,7 +174,9 @@ def check_files(config: Config) -> None:
     """Like `check_secrets`, but also check that the TLS files are readable."""
     files = {f"tls.{key}": getattr(config.tls, key) for key in ("cert", "key", "ca")}
     certificates = [
-        functools.partial(_read, key, Path(path)) for key, path in files.items() if path is not None
+        functools.partial(_read_file, key, Path(path))
+        for key, path in files.items()
+        if path is not None
     ]
     _read_all(lambda: check_secrets(config), *certificates)
 
@@ -191,10 +193,10 @@ def _read_all(*readers: Callable[[], object]) -> None:
 
 
 def _read_secret(key: str, path: Path) -> bytes:
-    return _check_length(f"{key}: {path}", _read(key, path))
+    return _check_length(f"{key}: {path}", _read_file(key, path))
 
 
-def _read(key: str, path: Path) -> bytes:
+def _read_file(key: str, path: Path) -> bytes:
     try:
         return text_file.secret(path.read_bytes())
     except OSError as error:
@@ -212,7 +214,9 @@ def read_cluster_secret(environ: Mapping[str, str] = os.environ) -> bytes | None
     return _check_length(SECRET_VARIABLE, secret) if secret else None
 
 
-def _check_length(where: str, secret: bytes) -> bytes:
+def _check_length(source: str, secret: bytes) -> bytes:
     if len(secret) < MIN_SECRET_BYTES:
-        raise ConfigError(f"{where}: expected at least {MIN_SECRET_BYTES} bytes, got {len(secret)}")
+        raise ConfigError(
+            f"{source}: expected at least {MIN_SECRET_BYTES} bytes, got {len(secret)}"
+        )
     return secret

@@ -14,8 +14,8 @@ from zmqchat.config.formats import (
     DOMAIN,
     FILE,
     FILE_TYPE,
+    IDENTIFIER,
     IMAGE_URL,
-    LABEL,
     LANGUAGE,
     ORIGIN,
     QUESTIONS,
@@ -111,7 +111,10 @@ class Site(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """A web site that embeds the chat, and can identify its signed-in users."""
 
     name: Annotated[
-        str, LABEL, "Name of the site, and issuer of its identity tokens.", Meta(examples=["shop"])
+        str,
+        IDENTIFIER,
+        "Name of the site, and issuer of its identity tokens.",
+        Meta(examples=["shop"]),
     ]
     secret_file: Annotated[
         str | None,

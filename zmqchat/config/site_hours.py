@@ -1,4 +1,4 @@
-"""The opening hours of a site: its own if it has any, else the desk's."""
+"""The opening hours of a site: its own if it has any, otherwise the desk's."""
 
 from __future__ import annotations
 
@@ -17,9 +17,11 @@ _cached_openings = functools.lru_cache(maxsize=1024)(openings)
 def site_hours(config: Config, site: str) -> Hours:
     """Return the effective hours; the holidays of both the site and the desk apply."""
     default = config.support.hours
-    own = next((entry.hours for entry in config.auth.sites if entry.name == site), default)
-    hours = own if any(own.week) else default
-    return msgspec.structs.replace(hours, closed=[*default.closed, *own.closed])
+    site_specific = next(
+        (entry.hours for entry in config.auth.sites if entry.name == site), default
+    )
+    hours = site_specific if any(site_specific.week) else default
+    return msgspec.structs.replace(hours, closed=[*default.closed, *site_specific.closed])
 
 
 def site_openings(config: Config, site: str, at_ms: int) -> list[tuple[int, int]]:

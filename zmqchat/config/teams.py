@@ -7,7 +7,7 @@ from typing import Annotated, Literal
 import msgspec
 from msgspec import Meta
 
-from zmqchat.config.formats import EMAIL, LABEL, LANGUAGE, PAGE_PREFIX, TEAM_ID, TEXT, TITLE
+from zmqchat.config.formats import EMAIL, IDENTIFIER, LANGUAGE, PAGE_PREFIX, TEAM_ID, TEXT, TITLE
 from zmqchat.config.key_specs import EDITABLE
 
 
@@ -24,7 +24,7 @@ class TeamConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         bool, EDITABLE, "Let customers choose this team if routing.ask_customer is enabled."
     ] = True
     sites: Annotated[
-        list[Annotated[str, LABEL]], EDITABLE, "Rule: the customer is on one of these sites."
+        list[Annotated[str, IDENTIFIER]], EDITABLE, "Rule: the customer is on one of these sites."
     ] = []
     pages: Annotated[
         list[Annotated[str, PAGE_PREFIX]],

@@ -10,7 +10,7 @@ from typing import Annotated, Literal
 
 import msgspec
 
-from zmqchat.config.formats import LABEL
+from zmqchat.config.formats import IDENTIFIER
 from zmqchat.i18n.catalogues import (
     DEFAULT_LANGUAGE,
     CustomPhrases,
@@ -26,7 +26,7 @@ class CustomText(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """Replaces one built-in text."""
 
     key: Annotated[
-        str, LABEL, "A key of zmqchat/i18n/en.toml.", msgspec.Meta(examples=["composer.send"])
+        str, IDENTIFIER, "A key of zmqchat/i18n/en.toml.", msgspec.Meta(examples=["composer.send"])
     ]
     text: Annotated[dict[str, str], "The new text. Other languages keep the built-in one."] = {}
     plural: Annotated[
@@ -40,7 +40,7 @@ def custom_phrases(texts: Sequence[CustomText]) -> CustomPhrases:
     for item in texts:
         for language, text in item.text.items():
             phrases = custom.setdefault(language, {})
-            forms = _plural_forms(phrases.get(item.key) or _built_in(language, item.key))
+            forms = _plural_forms(phrases.get(item.key) or _built_in_phrase(language, item.key))
             phrases[item.key] = text if item.plural == "all" else forms | {item.plural: text}
     return custom
 
@@ -51,7 +51,7 @@ def find_text_errors(item: CustomText, path: str) -> Iterator[str]:
         advice = f"did you mean {similar[0]}?" if similar else "see zmqchat/i18n/en.toml"
         yield f"{path}.key: there is no text {item.key}; {advice}"
         return
-    original = _plural_forms(_built_in(DEFAULT_LANGUAGE, item.key))["other"]
+    original = _plural_forms(_built_in_phrase(DEFAULT_LANGUAGE, item.key))["other"]
     allowed = set(_PLACEHOLDER_OR_BRACE.findall(original))
     if item.plural != "all" and "{count}" not in allowed:
         yield f"{path}.plural: {item.key} has no plural forms"
@@ -63,7 +63,7 @@ def find_text_errors(item: CustomText, path: str) -> Iterator[str]:
             yield f"{path}.text.{language}: expected {expected}, got {', '.join(sorted(unknown))}"
 
 
-def _built_in(language: str, key: str) -> Phrase:
+def _built_in_phrase(language: str, key: str) -> Phrase:
     return read_catalogue(language, _catalogues_by_key()[key])[key]
 
 
@@ -73,5 +73,6 @@ def _plural_forms(phrase: Phrase) -> dict[str, str]:
 
 @functools.cache
 def _catalogues_by_key() -> dict[str, str]:
-    names = sorted(languages()[DEFAULT_LANGUAGE].catalogues, reverse=True)  # "common" wins
+    # In reverse order, so that "common" takes precedence if a key is in several catalogues.
+    names = sorted(languages()[DEFAULT_LANGUAGE].catalogues, reverse=True)
     return {key: name for name in names for key in read_catalogue(DEFAULT_LANGUAGE, name)}

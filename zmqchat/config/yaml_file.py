@@ -31,7 +31,7 @@ _TYPOS = (
 
 
 class _Loader(yaml.SafeLoader):
-    """The safe loader, which also refuses duplicate keys, deep nesting and undecodable values."""
+    """The safe loader, which also rejects duplicate keys, deep nesting and undecodable values."""
 
     depth = 0
 
@@ -81,7 +81,7 @@ class _StrictLoader(_Loader):
 def read_yaml(path: Path, *, strict: bool = False) -> object:
     """Return the content of a YAML file; raise `ConfigError` with the line and the cause."""
     try:
-        # A comment may be in any code page; a value that cannot be decoded is refused.
+        # A comment may be in any code page; a value that cannot be decoded is rejected.
         text = decode(path.read_bytes(), errors="replace")
     except OSError as error:
         raise ConfigError(f"{path}: cannot be read: {describe_os_error(error)}") from error
@@ -90,9 +90,9 @@ def read_yaml(path: Path, *, strict: bool = False) -> object:
         raw: object = yaml.load(text, loader)  # nosec B506 # noqa: S506 - a safe loader
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
-        where = f"{_error_position(text, error)}: " if mark else ""
+        position = f"{_error_position(text, error)}: " if mark else ""
         cause = " ".join(", ".join(filter(None, [error.context, error.problem])).split())
-        problem = f"{where}{cause}"
+        problem = f"{position}{cause}"
         if typo := _find_typo(text):
             # A match on another line may just be part of a string value.
             is_cause = mark is not None and typo.startswith(f"line {mark.line + 1},")
@@ -115,21 +115,31 @@ def _error_position(text: str, error: yaml.MarkedYAMLError) -> str:
     """Return the position of an error; YAML reports some in a later line than their cause."""
     mark, start = error.problem_mark or error.context_mark, error.context_mark
     assert mark is not None  # nosec B101 # noqa: S101 - the caller has checked it
-    current = mark.line + 1
+    current_line = mark.line + 1
     lines = text.splitlines()
     content_lines = [
-        number for number, line in enumerate(lines[: current - 1], 1) if _has_content(line)
+        number for number, line in enumerate(lines[: current_line - 1], 1) if _has_content(line)
     ]
-    previous = content_lines[-1] if content_lines else current
-    if "simple key" in (error.context or "") and start is not None and start.line + 1 < current:
+    previous_line = content_lines[-1] if content_lines else current_line
+    if (
+        "simple key" in (error.context or "")
+        and start is not None
+        and start.line + 1 < current_line
+    ):
         return f"line {start.line + 1}"  # a key without a colon
-    starts_line = current > len(lines) or not lines[current - 1][: mark.column].strip(" -")
-    is_unclosed = starts_line and "flow" in (error.context or "")  # a bracket that was not closed
+    is_at_line_start = current_line > len(lines) or not lines[current_line - 1][
+        : mark.column
+    ].strip(" -")
+    is_unclosed = is_at_line_start and "flow" in (
+        error.context or ""
+    )  # a bracket that was not closed
     # A key without a colon, and the next line, are read as one long key.
     is_joined = "mapping values are not allowed" in (error.problem or "")
-    if (is_unclosed or (is_joined and ":" not in lines[previous - 1])) and previous < current:
-        return f"line {previous} or {current}"
-    return f"line {current}, column {mark.column + 1}"
+    if (
+        is_unclosed or (is_joined and ":" not in lines[previous_line - 1])
+    ) and previous_line < current_line:
+        return f"line {previous_line} or {current_line}"
+    return f"line {current_line}, column {mark.column + 1}"
 
 
 def _has_content(line: str) -> bool:

@@ -1,6 +1,7 @@
 """Changes stored settings: checks locks, conflicts and rules, and writes the audit log.
 
-All functions block. Each runs one exclusive transaction, since rules can span several cards.
+A card is a group of settings that are edited together; see `config.cards`. All functions block.
+Each runs one exclusive transaction, since rules can span several cards.
 """
 
 from __future__ import annotations
@@ -20,17 +21,17 @@ from zmqchat.settings.encryption import SecretCipher
 from zmqchat.settings.merging import (
     MAIL,
     ROUTING,
-    SECRET_RECIPIENTS,
+    SECRET_SERVER_KEYS,
     SSO,
     Card,
     MergedSettings,
     SecretState,
     SettingsSources,
     decode_values,
-    duplicate_url,
+    duplicate_url_problem,
     new_card,
 )
-from zmqchat.settings.parsing import InvalidSetting, SettingProblem, parse_changes, problem
+from zmqchat.settings.parsing import InvalidSetting, SettingProblem, make_problem, parse_changes
 from zmqchat.settings.sso_guard import sso_problems
 from zmqchat.store import audit_log, factors, nodes, pictures, settings, shop_settings, teams
 from zmqchat.store.records import AuditEntry
@@ -38,9 +39,9 @@ from zmqchat.store.shop_settings import CardRow
 from zmqchat.store.transactions import OPERATOR, Transactions
 
 MAX_CARDS = 200
-_LOGO = "look.logo"
-_INTERNAL = "addresses in the internal network must be allowed in nodes.yaml"
-_LOCKED = "is set in nodes.yaml"
+_LOGO_PATH = "look.logo"
+_INTERNAL_ADDRESS_MESSAGE = "addresses in the internal network must be allowed in nodes.yaml"
+_LOCKED_MESSAGE = "is set in nodes.yaml"
 
 
 class Editor(NamedTuple):
@@ -75,8 +76,8 @@ def change(
         card = edit.card(card_id)
         current, defaults = card.values, new_card(card_id).values
         for path in values.keys() & expected.keys():
-            seen = defaults[path] if expected[path] is None else expected[path]
-            if current[path] not in (seen, values[path]):
+            expected_value = defaults[path] if expected[path] is None else expected[path]
+            if current[path] not in (expected_value, values[path]):
                 raise SettingConflict(card)
         edit.change(card, values)
     return edit.card(card_id)
@@ -91,11 +92,11 @@ def change_all(
     with _edit_transaction(transactions, editor) as edit:
         for card_id, values in parsed.items():
             card = edit.card(card_id)
-            skipped += [locked.message for locked in _locked_values(card, values)]
-            logo = pictures.key_from_url(values.get(_LOGO))
+            skipped += [problem.message for problem in _lock_problems(card, values)]
+            logo = pictures.key_from_url(values.get(_LOGO_PATH))
             if logo is not None and pictures.find(transactions.database, logo) is None:
-                skipped.append(f"{card_id}: {_LOGO}: the picture is not in this database")
-                del values[_LOGO]
+                skipped.append(f"{card_id}: {_LOGO_PATH}: the picture is not in this database")
+                del values[_LOGO_PATH]
             edit.change(card, {path: values[path] for path in values if path not in card.locked})
     return skipped
 
@@ -106,11 +107,11 @@ def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
     The card's secret is deleted too. Raises `Refused` if the card cannot be deleted.
     """
     if card_id.section == "site" and shop_settings.has_customers(transactions.reader, card_id.item):
-        raise InvalidSetting([problem(card_id, "name", "in_use", "the site has customers")])
+        raise InvalidSetting([make_problem(card_id, "name", "in_use", "the site has customers")])
     with _edit_transaction(transactions, editor) as edit:
         card = edit.card(card_id)
         if card.in_file and card_id.section in LIST_SECTIONS:
-            raise InvalidSetting([problem(card_id, "name", "locked", _LOCKED)])
+            raise InvalidSetting([make_problem(card_id, "name", "locked", _LOCKED_MESSAGE)])
         if card.row.version:
             shop_settings.delete(transactions.database, card_id)
             edit.record("setting_deleted", card, card.stored, {})
@@ -134,11 +135,13 @@ def set_secret(
     with _edit_transaction(transactions, editor) as edit:
         card = edit.card(card_id)
         if card.secret_state == SecretState.FILE:
-            raise InvalidSetting([problem(card_id, "secret", "locked", _LOCKED)])
+            raise InvalidSetting([make_problem(card_id, "secret", "locked", _LOCKED_MESSAGE)])
         if expected not in (None, card.secret_state):
             raise SettingConflict(card)
-        if secret and (key := SECRET_RECIPIENTS.get(card_id)) and card.values[key] is None:
-            raise InvalidSetting([problem(card_id, key, "required", "enter it before the secret")])
+        if secret and (key := SECRET_SERVER_KEYS.get(card_id)) and card.values[key] is None:
+            raise InvalidSetting(
+                [make_problem(card_id, key, "required", "enter it before the secret")]
+            )
         if card_id.section == "channel":
             _check_channel_secret(card_id, secret, edit.merged)
         edit.save(card, {})
@@ -150,20 +153,22 @@ def _check_channel_secret(card_id: CardId, secret: str, merged: MergedSettings) 
     try:
         url = ChannelSecret.parse(secret.encode()).url
     except ChannelSecretError as error:
-        raise InvalidSetting([problem(card_id, "secret", error.reason, str(error))]) from None
+        raise InvalidSetting([make_problem(card_id, "secret", error.reason, str(error))]) from None
     if _is_internal(url):
-        raise InvalidSetting([problem(card_id, "secret", "internal_address", _INTERNAL)])
+        raise InvalidSetting(
+            [make_problem(card_id, "secret", "internal_address", _INTERNAL_ADDRESS_MESSAGE)]
+        )
     if url in (other.url for item, other in merged.channel_secrets.items() if item != card_id.item):
         text = "another channel has this address"
-        raise InvalidSetting([problem(card_id, "secret", "duplicate", text)])
+        raise InvalidSetting([make_problem(card_id, "secret", "duplicate", text)])
 
 
 def reencrypt_secrets(transactions: Transactions, sources: SettingsSources) -> None:
     """Re-encrypt the secrets that were stored before ``ZMQCHAT_SECRET`` was set."""
-    previous = settings.get(transactions.reader, settings.CLUSTER_SECRET)
-    if previous is None:
+    previous_secret = settings.get(transactions.reader, settings.CLUSTER_SECRET)
+    if previous_secret is None:
         return
-    cipher = SecretCipher(bytes.fromhex(previous))
+    cipher = SecretCipher(bytes.fromhex(previous_secret))
 
     def convert(encrypted: str, purpose: str) -> str | None:
         secret = cipher.decrypt(encrypted, purpose)
@@ -184,11 +189,15 @@ def _edit_transaction(transactions: Transactions, editor: Editor) -> Iterator[_E
     """Run a transaction; roll it back if it violates a rule that was not violated before."""
     with transactions.exclusive() as now_ms:
         edit = _Edit(transactions, editor, now_ms)
-        existing = list(edit.merged.violations.values())
-        sso = edit.merged.config.sso
+        existing_violations = list(edit.merged.violations.values())
+        old_sso = edit.merged.config.sso
         yield edit
-        problems = [item for item in edit.merged.violations.values() if item not in existing]
-        problems += sso_problems(transactions.database, editor.account, sso, edit.merged.config.sso)
+        problems = [
+            item for item in edit.merged.violations.values() if item not in existing_violations
+        ]
+        problems += sso_problems(
+            transactions.database, editor.account, old_sso, edit.merged.config.sso
+        )
         if problems:
             raise InvalidSetting(problems)
 
@@ -220,7 +229,7 @@ class _Edit:
             if value != current[path] or path in ignored
         }
         for check in (
-            _locked_values,
+            _lock_problems,
             self._address_problems,
             self._team_problems,
             self._factor_problems,
@@ -232,7 +241,7 @@ class _Edit:
         self.save(card, changes)
         self.record("setting_changed", card, {path: current[path] for path in changes}, changes)
         has_secret = card.secret_state in (SecretState.STORED, SecretState.UNREADABLE)
-        if has_secret and SECRET_RECIPIENTS.get(card.id) in changes:
+        if has_secret and SECRET_SERVER_KEYS.get(card.id) in changes:
             self.set_secret(card, "")
 
     def save(self, card: Card, changes: Values) -> None:
@@ -267,36 +276,36 @@ class _Edit:
 
     def _team_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         if card.id.section == "team" and not (card.part.name or "name" in changes):
-            yield problem(card.id, "name", "required", "must not be empty")
-        restricts = card.id == ROUTING and changes.get("visibility") == "teams"
-        if restricts and (outdated := nodes.list_outdated(self._database)):
-            yield problem(
+            yield make_problem(card.id, "name", "required", "must not be empty")
+        is_restricting = card.id == ROUTING and changes.get("visibility") == "teams"
+        if is_restricting and (outdated := nodes.list_outdated(self._database)):
+            yield make_problem(
                 ROUTING, "visibility", "old_nodes", f"upgrade {', '.join(outdated)} first"
             )
 
     def _factor_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         path = "require_second_factor"
         if changes.get(path) and (outdated := nodes.list_outdated(self._database)):
-            yield problem(card.id, path, "old_nodes", f"upgrade {', '.join(outdated)} first")
+            yield make_problem(card.id, path, "old_nodes", f"upgrade {', '.join(outdated)} first")
 
     def _address_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         if card.id.section == "webhook" and (url := changes.get("url")):
             if any(hook.url == url for hook in self.merged.webhooks.values()):
-                yield duplicate_url(card.id)
+                yield duplicate_url_problem(card.id)
             elif _is_internal(url):
-                yield problem(card.id, "url", "internal_address", _INTERNAL)
+                yield make_problem(card.id, "url", "internal_address", _INTERNAL_ADDRESS_MESSAGE)
         server = changes.get("server") if card.id == MAIL else None
         if server and not card.part.internal and _is_internal(f"//{server}"):
-            yield problem(MAIL, "server", "internal_address", _INTERNAL)
+            yield make_problem(MAIL, "server", "internal_address", _INTERNAL_ADDRESS_MESSAGE)
         issuer = changes.get("issuer") if card.id == SSO else None
         if issuer and not card.part.internal and _is_internal(issuer):
-            yield problem(SSO, "issuer", "internal_address", _INTERNAL)
+            yield make_problem(SSO, "issuer", "internal_address", _INTERNAL_ADDRESS_MESSAGE)
 
 
-def _locked_values(card: Card, values: Values) -> Iterator[SettingProblem]:
+def _lock_problems(card: Card, values: Values) -> Iterator[SettingProblem]:
     for path in card.locked:
         if path in values and values[path] != card.values[path]:
-            yield problem(card.id, path, "locked", _LOCKED)
+            yield make_problem(card.id, path, "locked", _LOCKED_MESSAGE)
 
 
 def _is_internal(url: str) -> bool:

@@ -86,7 +86,7 @@ class LiveSettings:
         if self.file.auth.mode == "open":
             return
         async with self._reload_lock:
-            teams_in_use, stored, staff = await self._store.read(_read)
+            teams_in_use, stored, staff = await self._store.read(_read_snapshot)
             is_changed = stored != self._stored
             if is_changed:
                 self._apply(stored)
@@ -101,10 +101,10 @@ class LiveSettings:
             await self.reload()
 
     def _apply(self, stored: StoredSettings) -> None:
-        reported = self.merged.problems
+        known_problems = self.merged.problems
         self._stored, self.merged = stored, MergedSettings(self.sources, stored)
         for problem in self.merged.problems:
-            if problem not in reported:
+            if problem not in known_problems:
                 log.warning("cannot use a stored setting: %s", problem)
 
     def _notify(self) -> None:
@@ -115,8 +115,8 @@ class LiveSettings:
                 log.exception("cannot apply the changed settings")
 
 
-def _read(
+def _read_snapshot(
     database: Database,
 ) -> tuple[frozenset[str], StoredSettings, dict[str, teams.StaffMember]]:
-    # In this order, a team that is created concurrently is never mistaken for a deleted one.
+    # The order of the reads matters: it keeps a concurrently created team from appearing deleted.
     return teams.in_use(database), shop_settings.read(database), teams.read_staff(database)

@@ -44,8 +44,8 @@ from zmqchat.settings.parsing import (
     SettingProblem,
     check_value,
     is_valid_id,
+    make_problem,
     normalize_hours,
-    problem,
 )
 from zmqchat.store import settings, shop_settings
 from zmqchat.store.shop_settings import CardRow, StoredSettings
@@ -54,7 +54,7 @@ from zmqchat.store.transactions import Transactions
 MAIL, AUTH, ROUTING = CardId("mail"), CardId("auth"), CardId("routing")
 SSO = CardId("sso")
 # For each secret that is sent to a server, the key that names the server.
-SECRET_RECIPIENTS = {MAIL: "server", SSO: "issuer"}
+SECRET_SERVER_KEYS = {MAIL: "server", SSO: "issuer"}
 _WEEKDAYS = [f"hours.{day}" for day in ("mon", "tue", "wed", "thu", "fri")]
 
 
@@ -82,7 +82,7 @@ def read_file_secrets(file: Config) -> dict[CardId, bytes]:
     for hook, secret in zip(file.webhooks, webhook_secrets(file), strict=True):
         secrets[CardId("webhook", webhook_id(hook.url))] = secret
     secrets |= {CardId("channel", item): secret for item, secret in channel_secrets(file).items()}
-    # This password must not be sent to a server that an admin enters.
+    # Use the password only for the server in nodes.yaml, never for one entered in the browser.
     if (password := mail_password(file)) is not None and file.mail.server is not None:
         secrets[MAIL] = password.encode(errors="surrogateescape")
     if client_secret := sso_secret(file):
@@ -131,8 +131,8 @@ class Card:
 
     @property
     def secret_purpose(self) -> str:
-        """Binds a secret to its card, and to the server that receives it."""
-        key = SECRET_RECIPIENTS.get(self.id)
+        """The encryption context, which binds a secret to its card and its server."""
+        key = SECRET_SERVER_KEYS.get(self.id)
         return f"{self.id} {getattr(self.part, key)}" if key else str(self.id)
 
 
@@ -161,7 +161,7 @@ class MergedSettings:
         self.cards = {card.id: card for card in _cards_in_file(sources)}
         if sources.file.auth.mode == "accounts":
             for card_id, row in stored.cards.items():
-                if is_valid_id(card_id):  # otherwise it is from a newer release
+                if is_valid_id(card_id):  # an unknown card is from a newer release
                     card = self._add_row(card_id, row)
                     self._add_secret(card, stored.secrets.get(str(card_id)), sources.cipher)
         self.violations = dict(self._find_violations(sources.file))
@@ -169,7 +169,7 @@ class MergedSettings:
 
         hooks = [
             card
-            for card in self._section("webhook")
+            for card in self._cards_in_section("webhook")
             if card.part.url and card.id not in self.violations
         ]
         self.webhooks: dict[str, Webhook] = {card.id.item: card.part for card in hooks}
@@ -178,7 +178,7 @@ class MergedSettings:
         }
         self.site_secrets = {
             card.id.item: card.secret
-            for card in self._section("site")
+            for card in self._cards_in_section("site")
             if card.secret and self.cards[AUTH].part.identity != "off"
         }
         self.channel_secrets = dict(self._channel_secrets())
@@ -189,24 +189,24 @@ class MergedSettings:
             sources.file,
             {section: self.cards[CardId(section)].part for section in SINGLE_SECTIONS}
             | {
-                "auth.sites": [card.part for card in self._section("site")],
+                "auth.sites": [card.part for card in self._cards_in_section("site")],
                 "webhooks": [card.part for card in hooks if card.secret],
                 "channels": [
                     self.cards[CardId("channel", item)].part for item in self.channel_secrets
                 ],
                 "teams": [
                     replace(card.part, name=card.part.name or card.id.item)
-                    for card in self._section("team")
+                    for card in self._cards_in_section("team")
                 ],
                 "mail": self._usable_mail(mail.part),
             },
         )
 
-    def _section(self, section: str) -> list[Card]:
+    def _cards_in_section(self, section: str) -> list[Card]:
         return [card for card in self.cards.values() if card.id.section == section]
 
     def _channel_secrets(self) -> Iterator[tuple[str, ChannelSecret]]:
-        for card in self._section("channel"):
+        for card in self._cards_in_section("channel"):
             if card.secret is None:
                 continue
             try:
@@ -217,9 +217,9 @@ class MergedSettings:
     def _add_row(self, card_id: CardId, row: CardRow) -> Card:
         stored = dict(self._valid_values(card_id, row))
         if card_id == ROUTING and ((raw := decode_values(row)) is None or "visibility" in raw):
-            stored.setdefault("visibility", "teams")  # the default would reveal all conversations
+            stored.setdefault("visibility", "teams")  # fail closed: the default shows everything
         card = (
-            self.cards.get(card_id) or self._take_file_webhook(card_id, stored) or new_card(card_id)
+            self.cards.get(card_id) or self._pop_file_webhook(card_id, stored) or new_card(card_id)
         )
         card.id, card.row, card.stored = card_id, row, stored
         unlocked = {path: value for path, value in stored.items() if path not in card.locked}
@@ -237,10 +237,10 @@ class MergedSettings:
             elif error.reason != "unknown":  # a newer release may have more keys
                 self.problems.append(error.message)
 
-    def _take_file_webhook(self, card_id: CardId, stored: Values) -> Card | None:
+    def _pop_file_webhook(self, card_id: CardId, stored: Values) -> Card | None:
         """Remove and return the webhook in nodes.yaml whose URL matches the stored webhook."""
         if card_id.section == "webhook":
-            for card in self._section("webhook"):
+            for card in self._cards_in_section("webhook"):
                 if card.part.url == stored.get("url") and card.row.version == 0:
                     return self.cards.pop(card.id)
         return None
@@ -258,35 +258,41 @@ class MergedSettings:
     def _find_violations(self, file: Config) -> Iterator[tuple[CardId, SettingProblem]]:
         """Check the combinations of values that `config.rules` checks in nodes.yaml."""
         urls = {hook.url for hook in file.webhooks}
-        for card in self._section("webhook"):
+        for card in self._cards_in_section("webhook"):
             if card.in_file or not card.part.url:
                 continue
             if card.part.url in urls:
-                yield card.id, duplicate_url(card.id)
+                yield card.id, duplicate_url_problem(card.id)
             elif card.part.url.startswith("http:"):
-                yield card.id, problem(card.id, "url", "https_required", "expected https://")
+                yield card.id, make_problem(card.id, "url", "https_required", "expected https://")
             urls.add(card.part.url)
         mail = self.cards[MAIL].part
         server = parse_address(mail.server or "")
         if mail.security == "none" and server is not None and not server.is_loopback:
-            yield MAIL, problem(MAIL, "security", "encryption_required", "expected starttls or tls")
+            yield (
+                MAIL,
+                make_problem(MAIL, "security", "encryption_required", "expected starttls or tls"),
+            )
         auth = self.cards[AUTH].part
-        has_secret = any(card.secret for card in self._section("site"))
+        has_secret = any(card.secret for card in self._cards_in_section("site"))
         if auth.mode == "accounts" and auth.identity == "required" and not has_secret:
-            yield AUTH, problem(AUTH, "identity", "secret_required", "no site has a secret")
+            yield AUTH, make_problem(AUTH, "identity", "secret_required", "no site has a secret")
         for violation in self.cards[SSO].part.violations():
-            yield SSO, problem(SSO, *violation)
+            yield SSO, make_problem(SSO, *violation)
         default_team = self.cards[ROUTING].part.default_team
         if default_team is not None and CardId("team", default_team) not in self.cards:
-            yield ROUTING, problem(ROUTING, "default_team", "invalid", f"no team {default_team!r}")
+            yield (
+                ROUTING,
+                make_problem(ROUTING, "default_team", "invalid", f"no team {default_team!r}"),
+            )
 
     def _usable_mail(self, mail: Mail) -> Mail:
         is_complete = mail.sender and (mail.user is None or self.mail_password is not None)
         return mail if is_complete and MAIL not in self.violations else replace(mail, server=None)
 
 
-def duplicate_url(card_id: CardId) -> SettingProblem:
-    return problem(card_id, "url", "duplicate", "another webhook has this address")
+def duplicate_url_problem(card_id: CardId) -> SettingProblem:
+    return make_problem(card_id, "url", "duplicate", "another webhook has this address")
 
 
 def _cards_in_file(sources: SettingsSources) -> Iterator[Card]:

@@ -59,7 +59,7 @@ class InvalidSetting(Refused):
         self.data = {"problems": problems}
 
 
-def problem(card: CardId, path: str, reason: str, text: str) -> SettingProblem:
+def make_problem(card: CardId, path: str, reason: str, text: str) -> SettingProblem:
     return SettingProblem(path, reason, f"{card}: {path}: {text}")
 
 
@@ -67,7 +67,7 @@ def is_valid_id(card: CardId) -> bool:
     if card.section not in LIST_SECTIONS:
         return card.section in SINGLE_SECTIONS and card.item == SINGLE
     if card.section == "site":
-        return formats.LABEL.is_valid(card.item)
+        return formats.IDENTIFIER.is_valid(card.item)
     if card.section in ("team", "channel"):
         return formats.TEAM_ID.is_valid(card.item)
     return _WEBHOOK_ID.fullmatch(card.item) is not None
@@ -98,21 +98,23 @@ def parse_changes(card: CardId, raw_values: Mapping[str, Any]) -> Values:
 def check_value(card: CardId, path: str, value: object) -> SettingProblem | None:
     key = editable_keys(card.section).get(path)
     if key is None:
-        return problem(card, path[:100], "unknown", "unknown key, or allowed in nodes.yaml only")
+        return make_problem(
+            card, path[:100], "unknown", "unknown key, or allowed in nodes.yaml only"
+        )
     if value is None and key.required:
-        return problem(card, path, "required", "must not be empty")
+        return make_problem(card, path, "required", "must not be empty")
     items = _items(value)
     if len(items) > MAX_ITEMS:
-        return problem(card, path, "too_long", f"expected at most {MAX_ITEMS} entries")
+        return make_problem(card, path, "too_long", f"expected at most {MAX_ITEMS} entries")
     limit = _MAX_CHARS.get((key.item or key).value_format or formats.TEXT, _DEFAULT_MAX_CHARS)
     if any(isinstance(item, str) and len(item) > limit for item in items):
-        return problem(card, path, "too_long", f"expected at most {limit} characters")
+        return make_problem(card, path, "too_long", f"expected at most {limit} characters")
     if (error := next(find_errors(value, key, path), None)) is not None:
         return SettingProblem(path, "invalid", f"{card}: {error}")
     if (key.item or key).value_format in _ADDRESSES and not all(
         map(_has_valid_host, filter(None, items))
     ):
-        return problem(card, path, "invalid", "invalid host name")
+        return make_problem(card, path, "invalid", "invalid host name")
     return None
 
 

@@ -1,4 +1,4 @@
-"""The first names and pictures that customers may see, if both an admin and the agent agree."""
+"""The first names and pictures that customers may see, if an admin and the agent opt in."""
 
 from __future__ import annotations
 
@@ -21,9 +21,10 @@ def first_name(display_name: str) -> str:
 
 
 def public_profiles(staff: Iterable[StaffMember]) -> dict[str, PublicProfile]:
-    """Return the profiles of the agents who agree, by display name.
+    """Return the profiles of the agents who have opted in, by display name.
 
-    Messages carry only the display name. Agents who share one must all agree, and get no picture.
+    Messages carry only the display name. If several agents share a name, all of them must opt in,
+    and no picture is shown.
     """
     by_name = defaultdict(list)
     for member in staff:

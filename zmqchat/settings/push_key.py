@@ -1,7 +1,7 @@
 """The cluster's private VAPID key, which is created on first use and stored encrypted.
 
-A node that cannot decrypt the key may just have the wrong ``ZMQCHAT_SECRET``. So it adds a key of
-its own instead of replacing the one that all subscriptions depend on.
+A node that cannot decrypt the key may just have the wrong ``ZMQCHAT_SECRET``. It therefore adds
+another key instead of replacing the one that all subscriptions depend on.
 """
 
 from __future__ import annotations
@@ -20,31 +20,31 @@ log = logging.getLogger(__name__)
 
 def get_or_create(transactions: Transactions, cipher: SecretCipher) -> str:
     """Return the key. If ``ZMQCHAT_SECRET`` was set after it was stored, re-encrypt it."""
-    _, key = _find(transactions.reader, cipher)
+    _, key = _find_key(transactions.reader, cipher)
     if key:
         return key
     database = transactions.database
     with transactions.exclusive():
-        slot, key = _find(database, cipher)
+        slot, key = _find_key(database, cipher)
         if key is None:
-            previous = bytes.fromhex(settings.get(database, settings.CLUSTER_SECRET) or "")
-            slot, key = _find(database, SecretCipher(previous))
+            previous_secret = bytes.fromhex(settings.get(database, settings.CLUSTER_SECRET) or "")
+            slot, key = _find_key(database, SecretCipher(previous_secret))
         if key is None and slot > 0:
             log.warning("cannot decrypt the push key, adding another: has ZMQCHAT_SECRET changed?")
         key = key or web_push.generate_key()
-        shop_settings.set_secret(database, _name(slot), cipher.encrypt(key, str(_name(slot))))
+        shop_settings.set_secret(database, _card_id(slot), cipher.encrypt(key, str(_card_id(slot))))
         return key
 
 
-def _find(database: Database, cipher: SecretCipher) -> tuple[int, str | None]:
+def _find_key(database: Database, cipher: SecretCipher) -> tuple[int, str | None]:
     """Return the slot and value of the key that can be decrypted, or a free slot and None."""
     secrets, slot = shop_settings.read(database).secrets, 0
-    while (name := str(_name(slot))) in secrets:
+    while (name := str(_card_id(slot))) in secrets:
         if key := cipher.decrypt(secrets[name], name):
             return slot, key.decode()
         slot += 1
     return slot, None
 
 
-def _name(slot: int) -> CardId:
+def _card_id(slot: int) -> CardId:
     return CardId("push", f"vapid-{slot}")

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from zmqchat.config.sso import SsoConfig
 from zmqchat.protocol.client_events import Role
 from zmqchat.settings.merging import SSO
-from zmqchat.settings.parsing import SettingProblem, problem
+from zmqchat.settings.parsing import SettingProblem, make_problem
 from zmqchat.store import accounts, nodes, sso_sessions
 from zmqchat.store.dialects.base import Database
 
@@ -15,20 +15,20 @@ from zmqchat.store.dialects.base import Database
 def sso_problems(
     database: Database, editor: str, old: SsoConfig, new: SsoConfig
 ) -> Iterator[SettingProblem]:
-    """Check a change. ``editor`` is "" for a command, which another command can undo."""
+    """Check a change. ``editor`` is "" for the CLI, which needs no lockout protection."""
     if new.enabled and not old.enabled and (outdated := nodes.list_outdated(database)):
-        yield problem(SSO, "enabled", "old_nodes", f"upgrade {', '.join(outdated)} first")
+        yield make_problem(SSO, "enabled", "old_nodes", f"upgrade {', '.join(outdated)} first")
     if not editor or old == new or (new.allows_passwords and _has_password_admin(database)):
         return
-    sessions = [one for one in sso_sessions.read(database, editor) if one.has_device]
-    groups = next((one.groups for one in sessions if one.issuer == old.active_issuer), None)
-    if groups is None:  # for example, an admin who repairs the settings after `user link`
+    sessions = [row for row in sso_sessions.read(database, editor) if row.has_device]
+    groups = next((row.groups for row in sessions if row.issuer == old.active_issuer), None)
+    if groups is None:  # the admin signed in another way, such as with `zmqchat user link`
         if old.allows_passwords and not new.allows_passwords:
             text = "sign in through the provider before switching passwords off"
-            yield problem(SSO, "passwords", "sso_untested", text)
-    elif not _stays_admin(groups, old, new):
+            yield make_problem(SSO, "passwords", "sso_untested", text)
+    elif not _will_stay_admin(groups, old, new):
         text = "this change could lock you out; it requires an admin who can use a password"
-        yield problem(SSO, "passwords", "sso_lockout", text)
+        yield make_problem(SSO, "passwords", "sso_lockout", text)
 
 
 def _has_password_admin(database: Database) -> bool:
@@ -36,7 +36,7 @@ def _has_password_admin(database: Database) -> bool:
     return any(account.role is Role.ADMIN and account.password_hash for account in staff)
 
 
-def _stays_admin(groups: frozenset[str], old: SsoConfig, new: SsoConfig) -> bool:
+def _will_stay_admin(groups: frozenset[str], old: SsoConfig, new: SsoConfig) -> bool:
     if (old.active_issuer, old.client_id) != (new.active_issuer, new.client_id):
         return False
     if (old.groups_claim, old.scopes) != (new.groups_claim, new.scopes):

@@ -36,7 +36,7 @@ class TeamDirectory:
         self.staff: Mapping[str, StaffMember] = {}
         self.public_profiles: Mapping[str, PublicProfile] = {}  # by display name
         self._members: dict[str, frozenset[str]] = {}
-        self._unstaffed: frozenset[str] = frozenset()
+        self._teams_without_members: frozenset[str] = frozenset()
         self._viewers: dict[str, Viewer] = {}
         self._callbacks: list[Callable[[], object]] = []
 
@@ -63,22 +63,22 @@ class TeamDirectory:
         self, config: Config, staff: Mapping[str, StaffMember], in_use: frozenset[str]
     ) -> None:
         """Replace the contents; ``in_use`` lists the teams that conversations refer to."""
-        before = (self.by_id, self.restricted, self._members, self._viewers)
+        previous_state = (self.by_id, self.restricted, self._members, self._viewers)
         self.staff = staff
         self.public_profiles = public_profiles(staff.values()) if config.support.show_agents else {}
         self.by_id = {team.id: team for team in config.teams}
         self.restricted = bool(self.by_id) and config.routing.visibility == "teams"
         self.auditors = frozenset(name for name in staff if staff[name].auditor)
-        active = [name for name in staff if staff[name].active]
+        active_names = [name for name in staff if staff[name].active]
         self._members = {
-            team: frozenset(name for name in active if team in staff[name].teams)
+            team: frozenset(name for name in active_names if team in staff[name].teams)
             for team in self.by_id
         }
-        self._unstaffed = frozenset(
+        self._teams_without_members = frozenset(
             team for team in in_use.union(self.by_id) if not self.members(team)
         )
         self._viewers = {name: self._build_viewer(name, staff[name]) for name in staff}
-        if before != (self.by_id, self.restricted, self._members, self._viewers):
+        if previous_state != (self.by_id, self.restricted, self._members, self._viewers):
             for callback in self._callbacks:
                 try:
                     callback()
@@ -92,5 +92,9 @@ class TeamDirectory:
         leads = frozenset(team for team in teams if account.teams[team])
         return Viewer(name, self._visible_teams(account.role, teams), teams=teams, leads=leads)
 
-    def _visible_teams(self, role: Role, own: frozenset[str]) -> frozenset[str] | None:
-        return own | self._unstaffed if self.restricted and role is Role.AGENT else None
+    def _visible_teams(self, role: Role, own_teams: frozenset[str]) -> frozenset[str] | None:
+        return (
+            own_teams | self._teams_without_members
+            if self.restricted and role is Role.AGENT
+            else None
+        )

@@ -59,8 +59,10 @@ def from_document(document: object, settings: MergedSettings) -> dict[CardId, Va
     sections["auth"] = _expect_mapping("auth", sections.get("auth", {}))
     sites = _expect_list("auth.sites", sections["auth"].pop("sites", []))
     cards = {check_id(name, SINGLE): _expect_mapping(name, part) for name, part in sections.items()}
-    cards |= _by_key("auth.sites", "site", "name", sites) | _by_key("teams", "team", "id", teams)
-    cards |= _by_key("channels", "channel", "id", channels)
+    cards |= _index_cards("auth.sites", "site", "name", sites) | _index_cards(
+        "teams", "team", "id", teams
+    )
+    cards |= _index_cards("channels", "channel", "id", channels)
     items = {hook.url: item for item, hook in settings.webhooks.items()}
     for index, hook in enumerate(hooks):
         url = parse_changes(CardId("webhook"), {"url": hook.get("url")})["url"]
@@ -70,7 +72,7 @@ def from_document(document: object, settings: MergedSettings) -> dict[CardId, Va
     return {card: dict(_flatten(card.section, part)) for card, part in cards.items()}
 
 
-def _by_key(path: str, section: str, key: str, parts: list[Values]) -> dict[CardId, Values]:
+def _index_cards(path: str, section: str, key: str, parts: list[Values]) -> dict[CardId, Values]:
     cards: dict[CardId, Values] = {}
     for part in parts:
         if not isinstance(item := part.pop(key, None), str):
