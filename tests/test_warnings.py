@@ -54,7 +54,7 @@ def test_different_detail_is_the_same_warning(
     caplog: pytest.LogCaptureFixture, clock: list[float], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Varying it fills neither the log nor memory, from one address or from many."""
-    monkeypatch.setattr(log, "MAX_SUBJECTS", 3)
+    monkeypatch.setattr(log, "MAX_TRACKED_WARNINGS", 3)
     one = RateLimitedLog(LOGGER, lambda: clock[0])
     said = [one.warn("a wrong token", "10.0.0.9", f"it is {number}") for number in range(100)]
     assert said == [True] + [False] * 99
@@ -69,7 +69,7 @@ def test_many_addresses_share_one_line(
     caplog: pytest.LogCaptureFixture, clock: list[float], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Applies beyond a number of addresses per minute, and resets after a minute."""
-    monkeypatch.setattr(log, "MAX_SUBJECTS", 3)
+    monkeypatch.setattr(log, "MAX_TRACKED_WARNINGS", 3)
     one = RateLimitedLog(LOGGER, lambda: clock[0])
     for number in range(9):
         one.warn("it has no key", f"10.0.0.{number}")

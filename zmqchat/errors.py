@@ -172,7 +172,7 @@ class Unreachable(ZmqchatError, ConnectionError):  # noqa: N818 - names a state
         self.retry_after_s = retry_after_s
 
 
-class Unanswered(ZmqchatError):  # noqa: N818 - what happened to the message
+class Unanswered(ZmqchatError):  # noqa: N818 - names the message's state
     """No node has acknowledged a client's message, although it may be stored.
 
     Sending it again with the same ``client_id`` never creates a duplicate.
@@ -192,7 +192,7 @@ class Closed(ZmqchatError):  # noqa: N818 - a state of the client
         self.reason = reason
 
 
-class BadFrame(ZmqchatError):  # noqa: N818 - names the thing that is bad
+class BadFrame(ZmqchatError):  # noqa: N818 - names the invalid input
     """An invalid mesh frame; ``reason`` is the label of its metric."""
 
     def __init__(self, reason: str) -> None:

@@ -20,9 +20,9 @@ def describe_os_error(error: OSError) -> str:
     inaccessible = (
         parent for parent in parents if not os.access(parent, os.X_OK, effective_ids=True)
     )
-    denied = next(inaccessible, None) or (path if path.exists() else path.parent)
-    owner, user = _user_name(denied.stat().st_uid), _user_name(os.geteuid())
-    return f"{text}; {denied} belongs to {owner}, and this process runs as {user}"
+    denied_path = next(inaccessible, None) or (path if path.exists() else path.parent)
+    owner, user = _user_name(denied_path.stat().st_uid), _user_name(os.geteuid())
+    return f"{text}; {denied_path} belongs to {owner}, and this process runs as {user}"
 
 
 def write_problem(path: Path) -> str:
@@ -34,16 +34,15 @@ def write_problem(path: Path) -> str:
         return ""
     try:
         is_read_only = os.statvfs(path).f_flag & os.ST_RDONLY
-    except FileNotFoundError:  # other processes delete and recreate SQLite's log at any time
+    except FileNotFoundError:  # other processes delete and recreate SQLite's WAL at any time
         return ""
     except OSError as error:
         return describe_os_error(error)
     if os.access(path, os.R_OK | os.W_OK, effective_ids=True):  # it has just been recreated
         return ""
-    number = errno.EROFS if is_read_only else errno.EACCES
-    return (
-        f"cannot be written: {describe_os_error(OSError(number, os.strerror(number), str(path)))}"
-    )
+    error_number = errno.EROFS if is_read_only else errno.EACCES
+    write_error = OSError(error_number, os.strerror(error_number), str(path))
+    return f"cannot be written: {describe_os_error(write_error)}"
 
 
 def _user_name(uid: int) -> str:

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import NamedTuple, TextIO
 
 INTERVAL_S = 60.0
-MAX_SUBJECTS = 1000
+MAX_TRACKED_WARNINGS = 1000
 
 _LINE_FORMAT = "%(asctime)s.%(msecs)03dZ %(levelname)-7s %(name)s: %(message)s"
 _TIME_FORMAT = "%Y-%m-%dT%H:%M:%S"
@@ -95,8 +95,8 @@ class _LastWarning(NamedTuple):
 class RateLimitedLog:
     """Logs each combination of warning and address at most once per `INTERVAL_S`.
 
-    The next logged line reports how many repeats were suppressed. Once `MAX_SUBJECTS` combinations
-    are being tracked, any further addresses are grouped together.
+    The next logged line reports how many repeats were suppressed. Once `MAX_TRACKED_WARNINGS`
+    combinations are being tracked, any further addresses are grouped together.
     """
 
     def __init__(self, log: logging.Logger, now: Callable[[], float] = time.monotonic) -> None:
@@ -109,24 +109,24 @@ class RateLimitedLog:
 
         Client-controlled text belongs in ``detail``, or clients could bypass the rate limit.
         """
-        subject = (message, address)
-        if subject not in self._last_warnings and len(self._last_warnings) >= MAX_SUBJECTS:
+        key = (message, address)
+        if key not in self._last_warnings and len(self._last_warnings) >= MAX_TRACKED_WARNINGS:
             self._prune()
-            if len(self._last_warnings) >= MAX_SUBJECTS:
-                subject = (message, "further addresses")
-        last = self._last_warnings.get(subject)
+            if len(self._last_warnings) >= MAX_TRACKED_WARNINGS:
+                key = (message, "further addresses")
+        last = self._last_warnings.get(key)
         if last is not None and self._now() - last.at_s < INTERVAL_S:
-            self._last_warnings[subject] = last._replace(suppressed=last.suppressed + 1)
+            self._last_warnings[key] = last._replace(suppressed=last.suppressed + 1)
             return False
         suffix = (
             f"; {last.suppressed} similar warnings suppressed" if last and last.suppressed else ""
         )
-        self._last_warnings[subject] = _LastWarning(self._now(), 0)
-        self._log.warning("%s: %s%s%s", subject[1], message, detail and f": {detail}", suffix)
+        self._last_warnings[key] = _LastWarning(self._now(), 0)
+        self._log.warning("%s: %s%s%s", key[1], message, detail and f": {detail}", suffix)
         return True
 
     def _prune(self) -> None:
-        limit_s = self._now() - INTERVAL_S
+        cutoff_s = self._now() - INTERVAL_S
         self._last_warnings = {
-            k: last for k, last in self._last_warnings.items() if last.at_s > limit_s
+            k: last for k, last in self._last_warnings.items() if last.at_s > cutoff_s
         }

@@ -41,7 +41,7 @@ log = logging.getLogger(__name__)
 
 DATABASE_RETRY_S = 2.0  # delay between connection attempts while the server is down
 # Thresholds of the garbage collector. A connection has several hundred long-lived objects. With
-# Python's default of 700, scanning them took a fifth of the time of a connect, and more frequent
+# Python's default of 700, scanning them took a fifth of the connection setup time, and frequent
 # full collections delayed 10,000 clients by 100 ms.
 GC_THRESHOLDS = (10_000, 2, 1000)
 # How long a thread may run while others wait. A message switches threads a dozen times before it is
@@ -104,19 +104,19 @@ async def _run(config: Config, node: Node, *, wait_for_db: bool = False) -> None
         notify("STOPPING=1")
         for condition in exit_conditions:
             condition.cancel()
-        newer = None if stop.is_set() else instance.replaced_by
-        if newer is not None:
-            log.error("%s; stopping this one", _describe_replacement(newer))
+        replacement = None if stop.is_set() else instance.replaced_by
+        if replacement is not None:
+            log.error("%s; stopping this one", _describe_replacement(replacement))
         log.info("%s is stopping", node.name)
     if instance.failed.is_set():
         raise StartError(f"{node.name}: a background task failed, see the log; restart the node")
-    if newer is not None:
-        raise NodeReplaced(f"{_describe_replacement(newer)}; give every node a unique name")
+    if replacement is not None:
+        raise NodeReplaced(f"{_describe_replacement(replacement)}; give every node a unique name")
 
 
-def _describe_replacement(newer: NodeRecord) -> str:
-    where = f" at {newer.http}" if newer.http else ""
-    return f"another instance of node {newer.name} was started{where}"
+def _describe_replacement(replacement: NodeRecord) -> str:
+    location = f" at {replacement.http}" if replacement.http else ""
+    return f"another instance of node {replacement.name} was started{location}"
 
 
 @contextlib.asynccontextmanager
@@ -171,15 +171,15 @@ async def running(
 async def _register(store: Store, config: Config, node: Node, port: int) -> NodeRecord:
     """Register a new incarnation; raise `NodeReplaced` if a newer instance is running."""
     http = str(node.http_address._replace(port=port))
-    newer = await store.read(
+    replacement = await store.read(
         nodes.find_replacement,
         node.name,
         http=http,
         host=socket.gethostname(),
         now_ms=await store.time_ms(),
     )
-    if newer is not None:
-        raise NodeReplaced(f"{_describe_replacement(newer)}; stop that one first")
+    if replacement is not None:
+        raise NodeReplaced(f"{_describe_replacement(replacement)}; stop that one first")
     return await store.register(
         node.name,
         http=http,
@@ -260,4 +260,4 @@ def _make_bus(config: Config, node: Node, codec: Codec) -> Bus:
     keys = Keys(config.mesh.keys)
     if config.mesh.topology == "direct":
         return DirectBus(codec, node.mesh, keys)
-    return ForwardedBus(codec, [(part.xsub, part.xpub) for part in config.forwarders], keys)
+    return ForwardedBus(codec, [(entry.xsub, entry.xpub) for entry in config.forwarders], keys)

@@ -59,8 +59,8 @@ class RunningNode:
     ) -> None:
         self.record = record
         self.failed = asyncio.Event()  # an essential background task has failed
-        self._loops = Tasks(self.failed.set)
-        self._maintenance = Tasks()  # not essential for chat
+        self._essential_tasks = Tasks(self.failed.set)
+        self._maintenance_tasks = Tasks()  # not essential for chat
         self._rng = random.Random()  # nosec B311 # noqa: S311 - only for load balancing
         self._bus = bus
         self._certificate = certificate
@@ -69,8 +69,8 @@ class RunningNode:
         chat = Chat(settings, store, bus, cluster, secret, self._rng)
         clock, tasks = StoreClock(store), Tasks()
         proxies = Proxies(config.trusted_proxies)
-        connections = max(1, file_limit() - RESERVED_FILES)
-        limiter = Limiter(config.limits, proxies, asyncio.get_running_loop().time, connections)
+        max_connections = max(1, file_limit() - RESERVED_FILES)
+        limiter = Limiter(config.limits, proxies, asyncio.get_running_loop().time, max_connections)
         tokens = Tokens(secret, config.cluster)
         self._outbound = Outbound(settings, store, cluster, tokens, clock.now_ms)
         chat.bell.wake_senders = self._outbound.send_alerts_soon
@@ -138,8 +138,8 @@ class RunningNode:
             *services.chat.periodic_tasks,
             self._sockets.ping_task,
         ):
-            self._loops.spawn(task.run())
-        self._loops.spawn(services.monitor.run())
+            self._essential_tasks.spawn(task.run())
+        self._essential_tasks.spawn(services.monitor.run())
         for task in (
             *maintenance_tasks(services.store, services.settings.file),
             self._timed_worker.poll_task,
@@ -151,10 +151,10 @@ class RunningNode:
             ),
             *self._outbound.periodic_tasks,
         ):
-            self._maintenance.spawn(task.run())
+            self._maintenance_tasks.spawn(task.run())
         if self._certificate is not None:
             self._certificate.expiry_check_task.run_soon()
-            self._maintenance.spawn(self._certificate.expiry_check_task.run())
+            self._maintenance_tasks.spawn(self._certificate.expiry_check_task.run())
         self._server.add_sockets(listeners)
 
     async def join(self) -> None:
@@ -165,15 +165,17 @@ class RunningNode:
         self._server.stop()
         cluster.drain()
         await self._sockets.drain(cluster.peers.random_peer, self._rng)
-        await self._loops.cancel()
-        await self._maintenance.cancel()
+        await self._essential_tasks.cancel()
+        await self._maintenance_tasks.cancel()
         await self._outbound.stop()
         services.sso.close()
         await services.tasks.finish()
         await services.chat.stop()
         await cluster.peers.unregister()
         await services.store.close()
-        alone = cluster.peers.random_peer() is None
-        await self._sockets.close_all(CloseCode.SERVICE_RESTART if alone else CloseCode.DRAINING)
+        is_last_node = cluster.peers.random_peer() is None
+        await self._sockets.close_all(
+            CloseCode.SERVICE_RESTART if is_last_node else CloseCode.DRAINING
+        )
         cluster.leave()
         await self._server.close_all_connections()

@@ -43,13 +43,13 @@ class Tasks:
     def __init__(self, on_failure: Callable[[], None] = lambda: None) -> None:
         self._on_failure = on_failure
         self._running: set[asyncio.Task[None]] = set()
-        self._cancelled = False
+        self._is_cancelled = False
 
     def spawn(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
         task = asyncio.get_running_loop().create_task(work)
         self._running.add(task)
         task.add_done_callback(self._on_done)
-        if self._cancelled:
+        if self._is_cancelled:
             task.cancel()
         return task
 
@@ -60,7 +60,7 @@ class Tasks:
         await self.cancel()
 
     async def cancel(self) -> None:
-        self._cancelled = True
+        self._is_cancelled = True
         for task in self._running:
             task.cancel()
         await asyncio.gather(*self._running, return_exceptions=True)
@@ -101,7 +101,7 @@ class PeriodicTask:
         self._interval_s = interval_s
         self._min_s = min_s
         self._wake = asyncio.Event()
-        self.failing = False  # the database was unavailable in the last run
+        self.is_failing = False  # the database was unavailable in the last run
 
     def run_soon(self) -> None:
         self._wake.set()
@@ -115,11 +115,11 @@ class PeriodicTask:
             try:
                 await self._work()
             except StoreUnavailable as error:
-                if not self.failing:
+                if not self.is_failing:
                     log.warning("cannot %s, will retry: %s", self._description, error)
-                self.failing = True
+                self.is_failing = True
             else:
-                if self.failing:
+                if self.is_failing:
                     log.info("task resumed: %s", self._description)
-                self.failing = False
+                self.is_failing = False
             await asyncio.sleep(self._min_s)

@@ -213,7 +213,7 @@ async def test_changes_during_a_database_outage_are_found_later(
 
         monkeypatch.setattr(site.here.store, "read", away)
         await site.disable("u1")
-        await until("a failure", lambda: revocation.recheck.failing, lambda: revocation.rechecks)
+        await until("a failure", lambda: revocation.recheck.is_failing, lambda: revocation.rechecks)
         before = revocation.rechecks
         revocation.recheck.run_soon()
         await until("another", lambda: revocation.rechecks > before, lambda: revocation.rechecks)

@@ -56,7 +56,7 @@ class ArchiveWriter:
         self._zip = zipfile.ZipFile(self._pipe, "w")
 
     async def write(self, settings: MergedSettings) -> None:
-        """Send the archive. If this fails, the output has no index, so it cannot look complete."""
+        """Send the archive. After a failure it has no index, so ZIP readers reject it."""
         with self._zip:
             counts = {name: await self._add_dataset(name) for name in datasets.DATASETS}
             counts["saved-replies"] = await self._add_replies()
@@ -71,31 +71,32 @@ class ArchiveWriter:
             await self._add("manifest.json", msgspec.json.format(msgspec.json.encode(manifest)))
         await self._send(self._pipe.drain())
 
-    async def _pages(self, name: str) -> AsyncIterator[dict[int, Record]]:
-        dataset, after = datasets.DATASETS[name], 0
-        last = await self._read(datasets.last_id, dataset)  # a busy table would never end
-        while page := await self._read(datasets.read_page, dataset, after, last):
+    async def _read_pages(self, name: str) -> AsyncIterator[dict[int, Record]]:
+        dataset, after_id = datasets.DATASETS[name], 0
+        # Fix the end now, or the export of a growing table would never finish.
+        last_id = await self._read(datasets.last_id, dataset)
+        while page := await self._read(datasets.read_page, dataset, after_id, last_id):
             yield page
-            after = max(page)
+            after_id = max(page)
 
     async def _add_dataset(self, name: str) -> int:
         count = 0
         with self._open(f"{name}.jsonl") as member:
-            async for page in self._pages(name):
+            async for page in self._read_pages(name):
                 await self._append(member, _encode_lines(page.values()))
                 count += len(page)
         return count
 
     async def _add_replies(self) -> int:
-        saved = await self._read(replies.read)
-        records = [{"name": reply.name, "texts": reply.texts} for reply in saved]
+        saved_replies = await self._read(replies.read)
+        records = [{"name": reply.name, "texts": reply.texts} for reply in saved_replies]
         await self._add("saved-replies.jsonl", _encode_lines(records))
         return len(records)
 
     async def _add_files(self) -> list[str]:
         """Add all attachments; return the ids of those that were deleted while being read."""
         incomplete = []
-        async for page in self._pages("files"):
+        async for page in self._read_pages("files"):
             for row, record in page.items():
                 file = msgspec.convert(record, File)
                 if await self._add_file(StoredFile(row, file)) != file.bytes:
@@ -103,13 +104,13 @@ class ArchiveWriter:
         return incomplete
 
     async def _add_file(self, stored: StoredFile) -> int:
-        size = number = 0
-        extension = PurePath(stored.file.name).suffix  # not every name is valid on every system
+        size = chunk_number = 0
+        extension = PurePath(stored.file.name).suffix  # the full name may be invalid in a path
         with self._open(f"files/{stored.file.id}{extension}") as member:
-            while chunk := await self._read(files.read_chunk, stored, number):
+            while chunk := await self._read(files.read_chunk, stored, chunk_number):
                 await self._append(member, chunk)
                 size += len(chunk)
-                number += 1
+                chunk_number += 1
         return size
 
     async def _add(self, path: str, data: bytes) -> None:

@@ -29,7 +29,7 @@ class _DeskTranslator(Translator):
 
 
 class Passage(NamedTuple):
-    """A text, or a remark, or a text with a remark that introduces it."""
+    """Part of an item: a generated ``remark``, a ``text`` that a user wrote, or both."""
 
     remark: str = ""
     text: str = ""
@@ -61,11 +61,11 @@ class TranscriptDocument:
         self._teams = teams
         self._t = StaffTranslator(language, custom=custom)
         self._desk_t = _DeskTranslator(self._t.language, custom=custom)
-        self._title = self._t("transcript.title", name=self._name(transcript.conversation))
+        self._title = self._t("transcript.title", name=self._display_name(transcript.conversation))
 
     def to_text(self) -> bytes:
-        """Quote each line that people wrote, so that it cannot pass for another message."""
-        lines = [self._title, *self._facts()]
+        """Render plain text. User text is quoted with ">", so it cannot imitate a message."""
+        lines = [self._title, *self._summary_lines()]
         for item in self._items():
             lines += ["", f"{item.time}  {item.title}"]
             for remark, text in item.passages:
@@ -74,46 +74,54 @@ class TranscriptDocument:
         return "".join(_CONTROLS.sub("\ufffd", line) + "\n" for line in lines).encode()
 
     def to_html(self, contents: Mapping[str, bytes]) -> bytes:
-        """Embed the files whose ``contents`` are given by id."""
+        """Render HTML. ``contents`` maps the ids of the files to embed to their data."""
         return _templates.load("document.html").generate(
             t=self._t,
             title=self._title,
-            facts=self._facts(),
+            facts=self._summary_lines(),
             items=self._items(),
             contents={key: base64.b64encode(content) for key, content in contents.items()},
         )
 
-    def _facts(self) -> Iterator[str]:
+    def _summary_lines(self) -> Iterator[str]:
         t, transcript = self._t, self._transcript
         yield t("transcript.account", account=transcript.conversation)
         if transcript.email:
             yield t("transcript.email", email=transcript.email)
-        yield t("transcript.exported", time=self._time(transcript.export_time), zone=self._zone.key)
+        yield t(
+            "transcript.exported",
+            time=self._format_time(transcript.export_time),
+            zone=self._zone.key,
+        )
         if transcript.internal:
             yield t("transcript.internal")
         if transcript.deleted_messages:
             yield t("transcript.deleted", number=transcript.deleted_messages)
 
     def _items(self) -> Iterator[DocumentItem]:
-        messages = ((one.create_time, self._message(one)) for one in self._transcript.messages)
-        entries = ((one.create_time, self._entry(one)) for one in self._transcript.entries)
+        messages = (
+            (item.create_time, self._message_item(item)) for item in self._transcript.messages
+        )
+        entries = ((item.create_time, self._entry_item(item)) for item in self._transcript.entries)
         return (item for _, item in heapq.merge(messages, entries, key=lambda pair: pair[0]))
 
-    def _message(self, message: Message) -> DocumentItem:
+    def _message_item(self, message: Message) -> DocumentItem:
         t, seq = self._t, message.seq
         if message.sender == message.conversation:
             kind, title = (
                 "customer",
-                t("transcript.customer", seq=seq, name=self._name(message.sender)),
+                t("transcript.customer", seq=seq, name=self._display_name(message.sender)),
             )
         elif message.agent:
             kind, title = "desk", t("transcript.agent", seq=seq, name=message.agent)
         else:
             kind, title = "desk", t("transcript.desk", seq=seq)
-        passages = [*self._content(message), *self._history(message)]
-        return DocumentItem(kind, self._time(message.create_time), title, passages, message.file)
+        passages = [*self._content_passages(message), *self._edit_passages(message)]
+        return DocumentItem(
+            kind, self._format_time(message.create_time), title, passages, message.file
+        )
 
-    def _content(self, message: Message) -> Iterator[Passage]:
+    def _content_passages(self, message: Message) -> Iterator[Passage]:
         t, file = self._t, message.file
         if message.reply_to is not None:
             yield Passage(t("transcript.reply", seq=message.reply_to))
@@ -122,32 +130,32 @@ class TranscriptDocument:
         if file is not None:
             yield Passage(t("transcript.file", name=file.name))
 
-    def _history(self, message: Message) -> Iterator[Passage]:
+    def _edit_passages(self, message: Message) -> Iterator[Passage]:
         t = self._t
         if message.edit_time is not None:
             key = "transcript.withdrawn" if message.withdrawn else "transcript.edited"
-            yield Passage(t(key, time=self._time(message.edit_time)))
+            yield Passage(t(key, time=self._format_time(message.edit_time)))
         for earlier in self._transcript.earlier_texts.get(message.id, []):
-            remark = t("transcript.earlier", time=self._time(earlier.replace_time))
+            remark = t("transcript.earlier", time=self._format_time(earlier.replace_time))
             yield Passage(remark, earlier.msg)
             if earlier.file_name and message.file is None:
                 yield Passage(t("transcript.file", name=earlier.file_name))
 
-    def _entry(self, entry: Entry) -> DocumentItem:
+    def _entry_item(self, entry: Entry) -> DocumentItem:
         title = self._desk_t(
             f"entry.{entry_phrase(entry)}",
             agent=entry.agent,
-            name=self._name(entry.to or ""),
+            name=self._display_name(entry.to or ""),
             team=self._teams.get(entry.team or "", entry.team),
         )
         return DocumentItem(
-            "entry", self._time(entry.create_time), title, [Passage(text=entry.msg)]
+            "entry", self._format_time(entry.create_time), title, [Passage(text=entry.msg)]
         )
 
-    def _name(self, account: str) -> str:
+    def _display_name(self, account: str) -> str:
         return self._transcript.display_names.get(account, account)
 
-    def _time(self, iso_time: str) -> str:
+    def _format_time(self, iso_time: str) -> str:
         """Format a time so that it is unambiguous in every country, even when clocks change."""
         local = datetime.datetime.fromisoformat(iso_time).astimezone(self._zone)
         return local.isoformat(" ", "seconds")

@@ -17,14 +17,14 @@ DEFAULT_LANGUAGE = "en"
 LANGUAGE_FILES = {file.stem: file for file in sorted(Path(__file__).parent.glob("*.toml"))}
 
 Phrase = str | Mapping[str, str]  # a text, or one text per plural category
-CustomPhrases = Mapping[str, Mapping[str, Phrase]]  # an installation's own, by language and key
+CustomPhrases = Mapping[str, Mapping[str, Phrase]]  # overrides, by language and key
 
 _TABLE_HEADER = re.compile(r"^\[(\w+)\].*", re.MULTILINE)
 _MAX_SUBTAGS = 3  # language, script and region
 
 
 class Language(NamedTuple):
-    """What a language file says about itself."""
+    """The metadata of a language file."""
 
     name: str  # in the language itself
     locale: str  # for the `lang` attribute, such as pt-BR
@@ -36,13 +36,13 @@ class Language(NamedTuple):
 @functools.cache
 def languages(catalogue: str = "common") -> Mapping[str, Language]:
     """Return the languages that have a catalogue, by tag."""
-    found = {tag: _describe(tag) for tag in LANGUAGE_FILES}
-    return {tag: language for tag, language in found.items() if catalogue in language.catalogues}
+    by_tag = {tag: _read_metadata(tag) for tag in LANGUAGE_FILES}
+    return {tag: language for tag, language in by_tag.items() if catalogue in language.catalogues}
 
 
 @functools.cache
 def read_catalogue(language: str, catalogue: str) -> Mapping[str, Phrase]:
-    """Return a language's phrases by key; those that it lacks are in English."""
+    """Return a language's phrases by key; missing ones fall back to English."""
     fallback = {} if language == DEFAULT_LANGUAGE else read_catalogue(DEFAULT_LANGUAGE, catalogue)
     return {**fallback, **tomllib.loads(_split_tables(language).get(catalogue, ""))}
 
@@ -53,27 +53,27 @@ def choose_language(tags: Iterable[str | None], catalogue: str = "common") -> st
     >>> choose_language(["tlh", "zh_Hans_CN", "en"])
     'zh'
     """
-    found = (find_language(tag or "", catalogue) for tag in tags)
-    return next(filter(None, found), DEFAULT_LANGUAGE)
+    matches = (find_language(tag or "", catalogue) for tag in tags)
+    return next(filter(None, matches), DEFAULT_LANGUAGE)
 
 
 def find_language(tag: str, catalogue: str = "common") -> str | None:
-    known = known_tags(catalogue)
+    language_by_tag = known_tags(catalogue)
     subtags = re.split("[-_]", tag.strip().lower())[:_MAX_SUBTAGS]
     prefixes = ("-".join(subtags[:length]) for length in range(len(subtags), 0, -1))
-    return next((known[prefix] for prefix in prefixes if prefix in known), None)
+    return next((language_by_tag[prefix] for prefix in prefixes if prefix in language_by_tag), None)
 
 
 @functools.cache
 def known_tags(catalogue: str = "common") -> Mapping[str, str]:
-    """Map each tag and alias to its language. A language's own tag beats another's alias."""
+    """Map each tag and alias to its language. A tag takes precedence over an alias."""
     available = languages(catalogue)
     aliases = {alias: tag for tag, language in available.items() for alias in language.aliases}
     return aliases | {tag: tag for tag in available}
 
 
 @functools.cache
-def _describe(language: str) -> Language:
+def _read_metadata(language: str) -> Language:
     tables = _split_tables(language)
     header = tomllib.loads(tables.pop(""))
     aliases = tuple(header.get("aliases", ()))
@@ -83,6 +83,6 @@ def _describe(language: str) -> Language:
 
 
 def _split_tables(language: str) -> dict[str, str]:
-    """Return the source of each table; the key "" has what precedes the first one."""
+    """Return the source of each table; the text before the first table has the key ""."""
     parts = ["", *_TABLE_HEADER.split(LANGUAGE_FILES[language].read_text(encoding="utf-8-sig"))]
     return dict(zip(parts[::2], parts[1::2], strict=True))

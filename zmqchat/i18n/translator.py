@@ -1,4 +1,4 @@
-"""Fills in the texts that the server writes itself, such as e-mails and alerts."""
+"""Translates the texts that the server generates, such as e-mails and alerts."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ class Translator:
         }
 
     def __call__(self, key: str, /, **values: object) -> str:
-        """Fill in a text. ``count`` selects the plural form; if it is 1, ``KEY_one`` wins."""
+        """Format a text. ``count`` selects the plural form; 1 prefers ``KEY_one``."""
         phrase, count = self._phrases[key], values.get("count")
         if count == 1:
             phrase = self._phrases.get(f"{key}_one", phrase)
@@ -41,13 +41,13 @@ class Translator:
             phrase = phrase.get(category, phrase["other"])
         return phrase.format_map(values)
 
-    def format_time(self, at: datetime.datetime) -> str:
-        """Format a time within the year, with its weekday and time zone."""
+    def format_time(self, moment: datetime.datetime) -> str:
+        """Format a date and time with the weekday and time zone, but without the year."""
         from babel.dates import format_skeleton, format_time  # noqa: PLC0415 - slow to import
 
         locale = _locale(self.language)
-        day = format_skeleton("MMMEd", at, locale=locale)
-        clock = f"{format_time(at, 'short', locale=locale)} {at:%Z}"
+        day = format_skeleton("MMMEd", moment, locale=locale)
+        clock = f"{format_time(moment, 'short', locale=locale)} {moment:%Z}"
         return str(locale.datetime_formats["medium"]).replace("'", "").format(clock, day)
 
 
@@ -61,5 +61,5 @@ class StaffTranslator(Translator):
 def _locale(language: str) -> Locale:
     from babel import Locale  # noqa: PLC0415 - slow to import
 
-    # English is also the fallback, and the US date order would confuse most of those readers.
+    # English is also the fallback, and the US date order would confuse most readers elsewhere.
     return Locale.parse("en-GB" if language == "en" else languages()[language].locale, sep="-")
