@@ -76,6 +76,7 @@ async def test_a_backup_under_load_misses_nothing_that_was_acknowledged(
         await asyncio.gather(*tasks)
         code, output = await _run(cluster, "verify", "chat.backup")
         assert (code, "; 4 conversations" in output) == (SUCCESS, True), output
+        assert "OK: the backup is complete and intact" in output
         code, output = await _run(cluster, "restore", "chat.backup", "--yes")
         assert code == ERROR
         assert re.search(r"is in use.*; stop all nodes first", output), output
