@@ -18,7 +18,6 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.customer_profile import Details
 from zmqchat.protocol.search_text import fold
 from zmqchat.store import settings
-from zmqchat.store.bigrams import encode_char
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import (
     ConversationTable,
@@ -28,6 +27,7 @@ from zmqchat.store.models import (
     UserWordTable,
     fetch_rows,
 )
+from zmqchat.store.ngrams import encode_char
 from zmqchat.store.records import FoundCustomer
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
 from zmqchat.store.word_index import MAX_CHAR, WordSource, has_prefix

@@ -14,9 +14,9 @@ from zmqchat.protocol.cases import NOTE, Act
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.search_text import fold
 from zmqchat.store import settings
-from zmqchat.store.bigrams import SearchQuery, encode_char
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import CaseEntryTable, ConversationTable, NoteWordTable, fetch_rows
+from zmqchat.store.ngrams import SearchQuery, encode_char
 from zmqchat.store.paging import first_page
 from zmqchat.store.records import FoundNote
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible

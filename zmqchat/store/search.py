@@ -15,11 +15,11 @@ import peewee
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import MAX_NUMBER
-from zmqchat.store.bigrams import SearchQuery
 from zmqchat.store.conversations import message_rows
 from zmqchat.store.dialects.base import Database, SearchStatements
 from zmqchat.store.ids import format_id
 from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
+from zmqchat.store.ngrams import SearchQuery
 from zmqchat.store.paging import batched, first_page
 from zmqchat.store.records import Hit, SearchPage
 from zmqchat.store.rows import MessageRow

@@ -24,7 +24,6 @@ from peewee import fn
 
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.store import settings
-from zmqchat.store.bigrams import tokenize
 from zmqchat.store.customer_search import ADDRESSES, NAMES
 from zmqchat.store.dialects.base import Clock, Database, SearchStatements, expand_rows
 from zmqchat.store.ids import lowest_id
@@ -37,6 +36,7 @@ from zmqchat.store.models import (
     SettingTable,
     fetch_rows,
 )
+from zmqchat.store.ngrams import tokenize
 from zmqchat.store.note_search import NOTES
 from zmqchat.store.records import LOOK_BACK_MS
 from zmqchat.store.transactions import Transactions

@@ -8,9 +8,9 @@ import time
 from pathlib import Path
 
 from zmqchat.store import migrate
-from zmqchat.store.bigrams import tokenize
 from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.ids import MessageIds
+from zmqchat.store.ngrams import tokenize
 
 TEXT = "is my order on its way?"
 

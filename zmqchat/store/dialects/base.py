@@ -13,7 +13,7 @@ import peewee
 from zmqchat.errors import StartError
 from zmqchat.protocol.cases import Case
 from zmqchat.protocol.mesh_frames import Audience
-from zmqchat.store.bigrams import SearchQuery
+from zmqchat.store.ngrams import SearchQuery
 from zmqchat.store.records import Login
 from zmqchat.store.rows import FileRow, MessageRow, make_case
 

@@ -16,7 +16,6 @@ import itertools
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from zmqchat.store.bigrams import SearchQuery, encode_bigrams, encode_char
 from zmqchat.store.dialects.base import (
     HEAD_COLUMNS,
     Cursor,
@@ -35,6 +34,7 @@ from zmqchat.store.dialects.base import (
     one_column,
     wait_insert_sql,
 )
+from zmqchat.store.ngrams import SearchQuery, encode_bigrams, encode_char
 from zmqchat.store.records import Login
 from zmqchat.store.rows import FILE_COLUMNS, MESSAGE_COLUMNS, FileRow, MessageRow
 from zmqchat.store.settings import ERASE_KEY

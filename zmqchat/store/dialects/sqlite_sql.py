@@ -20,7 +20,6 @@ from typing import Any
 
 import msgspec
 
-from zmqchat.store.bigrams import SearchQuery, encode_bigrams, encode_char
 from zmqchat.store.dialects.base import (
     HEAD_COLUMNS,
     Cursor,
@@ -39,6 +38,7 @@ from zmqchat.store.dialects.base import (
     one_column,
     wait_insert_sql,
 )
+from zmqchat.store.ngrams import SearchQuery, encode_bigrams, encode_char
 from zmqchat.store.records import Login
 from zmqchat.store.rows import FILE_COLUMNS, MESSAGE_COLUMNS, FileRow, MessageRow
 

@@ -15,7 +15,7 @@ from zmqchat.store.models.desk import (
 
 
 class SearchTextTable(Table):
-    """The search tokens of a message; see `bigrams`."""
+    """The search tokens of a message; see `ngrams`."""
 
     message = peewee.BigIntegerField(primary_key=True)
     tokens = peewee.TextField()

@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.search_text import fold
-from zmqchat.store import bigrams
-from zmqchat.store.bigrams import SearchQuery, encode_bigrams, encode_char, tokenize
+from zmqchat.store import ngrams
+from zmqchat.store.ngrams import SearchQuery, encode_bigrams, encode_char, tokenize
 
 
 @pytest.mark.parametrize(
@@ -96,7 +96,7 @@ def test_only_selective_runs_use_the_index() -> None:
 
 
 def test_code_cache_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(bigrams, "_MAX_CACHED_CHARS", 50)
+    monkeypatch.setattr(ngrams, "_MAX_CACHED_CHARS", 50)
     for start in range(0x4E00, 0x4F00):
         assert tokenize(chr(start)) == f"u{start:x}"
-    assert len(bigrams._codes) <= 50
+    assert len(ngrams._codes) <= 50
