@@ -18,6 +18,7 @@ from zmqchat.store import (
     privacy,
     purge,
     scheduled,
+    search_candidates,
     unattended,
 )
 from zmqchat.store.transactions import open_database
@@ -100,7 +101,7 @@ async def test_search_finds_only_the_current_text(db, monkeypatch):
     async with opened(db) as store:
         await store_draft(store, draft("u1", "tent"))
         indexer = store._indexer
-        monkeypatch.setattr(indexer._search, "initial_scan_rows", 0)
+        monkeypatch.setattr(search_candidates, "SAMPLE_ROWS", 0)
         write = indexer._writer.write
 
         def write_after_edit(prepared):

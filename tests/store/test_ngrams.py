@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
@@ -9,60 +11,61 @@ from hypothesis import strategies as st
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.search_text import fold
 from zmqchat.store import ngrams
-from zmqchat.store.ngrams import SearchQuery, encode_bigrams, encode_char, tokenize
+from zmqchat.store.ngrams import SearchQuery, tokenize
 
 
 @pytest.mark.parametrize(
     ("text", "tokens"),
     [
         ("", ""),
-        ("上海", "u4e0au6d77 u6d77"),
-        ("ab bc", "u61u62 u62 u62u63 u63"),
-        ("A-1", "u61 u31"),
-        ("ＡＢ", "u61u62 u62"),
-        ("e\N{COMBINING ACUTE ACCENT}", "u65"),
-        ("👍🏽", "u1f44d"),
-        ("❤\N{VARIATION SELECTOR-16}", "u2764"),
-        ("हि", "u939u93f u93f"),
+        ("上海市", " 0_4e0a_6d77 0_6d77_5e02 0_5e02"),
+        ("ab bc ab", " 0ab 0bc"),
+        ("A-1", ""),
+        ("ＡＢ", " 0ab"),
+        ("12345678", " 0123456 0234567 0345678 045678 05678 0678 078"),
+        ("ne\N{COMBINING ACUTE ACCENT}", " 0ne"),
+        ("👍🏽", " 0__1f44d"),
+        ("❤\N{VARIATION SELECTOR-16}", " 0_2764"),
+        ("हि", " 0_0939_093f 0_093f"),
         ("..., !?", ""),
     ],
 )
-def test_tokens_are_bigrams_plus_last_character(text: str, tokens: str) -> None:
+def test_a_token_starts_at_every_position(text: str, tokens: str) -> None:
     assert tokenize(text) == tokens
 
 
 @given(st.text(), st.text())
-def test_tokens_are_ascii_and_at_most_one_per_character(text: str, other: str) -> None:
-    tokens = tokenize(text + other).split(" ")
-    assert all(token == "" or (token.isascii() and token.isalnum()) for token in tokens)
-    assert len(tokens) <= max(1, len(fold(text + other)))
+def test_tokens_suit_both_databases(text: str, other: str) -> None:
+    """InnoDB indexes words of 3 to 84 characters."""
+    tokens = tokenize(text + other).split()
+    assert all(re.fullmatch("[0-9a-z_]{3,84}", token) for token in tokens)
+    assert len(tokens) <= len(fold(text + other))
 
 
 def found_by_tokens(wanted: SearchQuery, text: str) -> bool:
-    """Search like a positional index."""
-    tokens = f" {tokenize(text)} "
-    for run in wanted.runs:
-        if len(run) > 1:
-            found = f" {' '.join(encode_bigrams(run))} " in tokens
-        else:
-            found = f" {encode_char(run)} " in tokens or f" {encode_char(run)}u" in tokens
-        if not found:
-            return False
-    return True
+    tokens = f"{tokenize(text)} "
+    return all(f" {token}{'' if is_prefix else ' '}" in tokens for token, is_prefix in wanted.grams)
 
 
 few = st.text(alphabet="ab上海A éE\N{COMBINING ACUTE ACCENT}😀.", max_size=12)
 
 
-@given(few, few)
-@example("abc", "ab bc")
-@example("上海", "上 海")
-def test_token_match_equals_substring_match(q: str, text: str) -> None:
+@given(st.text(alphabet="abя上海😀 ", max_size=24), st.integers(0, 12), st.integers(1, 24))
+@example("a上海ababab", 0, 3)
+def test_every_part_of_a_text_is_found_by_its_tokens(text: str, start: int, length: int) -> None:
     try:
-        wanted = SearchQuery.read(q)
+        wanted = SearchQuery.read(text[start : start + length])
     except Refused:
         return
-    assert found_by_tokens(wanted, text) == wanted.matches(text)
+    assert found_by_tokens(wanted, text)
+
+
+@pytest.mark.parametrize(
+    ("q", "text"),
+    [("abc", "ab bc"), ("上海", "上 海"), ("4e0a", "上"), ("ا", "扰"), ("reorder", "reord order")],
+)
+def test_other_texts_lack_a_token(q: str, text: str) -> None:
+    assert not found_by_tokens(SearchQuery.read(q), text)
 
 
 @given(few.filter(str.strip), few, few)
@@ -92,11 +95,17 @@ def test_invalid_query_is_refused_with_reason(q: str, words: str) -> None:
 
 def test_only_selective_runs_use_the_index() -> None:
     wanted = SearchQuery.read("a 海 to a TO")
-    assert (wanted.runs, wanted.selective_runs) == (("a", "海", "to"), ["海", "to"])
+    assert wanted.runs == ("a", "海", "to")
+    assert wanted.grams == [("0_6d77", True), ("0to", True)]
+
+
+def test_a_long_word_leaves_grams_for_the_others() -> None:
+    grams = SearchQuery.read("abcdefghijklmnopqrstuvwxyz 42").grams
+    assert (len(grams), grams[:2]) == (ngrams.MAX_GRAMS, [("0abcdef", False), ("042", True)])
 
 
 def test_code_cache_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ngrams, "_MAX_CACHED_CHARS", 50)
     for start in range(0x4E00, 0x4F00):
-        assert tokenize(chr(start)) == f"u{start:x}"
+        assert tokenize(chr(start)) == f" 0_{start:x}"
     assert len(ngrams._codes) <= 50

@@ -10,7 +10,7 @@ import pytest
 
 from tests.store.stores import TempDatabase, draft, opened, store_draft
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.store import paging, privacy, purge, search, search_index
+from zmqchat.store import paging, privacy, purge, search, search_candidates, search_index
 from zmqchat.store.database import Store
 from zmqchat.store.migrate import inspect_database
 from zmqchat.store.models import ConversationTable, MessageTable
@@ -115,7 +115,7 @@ async def test_index_alone_gives_same_matches(
         for text in SAID:
             await store_draft(store, draft("u1", text))
         await index(store)
-        monkeypatch.setattr(store._search._statements, "initial_scan_rows", 0)
+        monkeypatch.setattr(search_candidates, "SAMPLE_ROWS", 0)
         for q, expected in FOUND:
             if expected is not None:
                 assert await texts(store, q) == expected, q
@@ -188,9 +188,9 @@ async def test_search_resumes_after_candidate_limit(
     db: TempDatabase, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(search, "MAX_CANDIDATES", 4)
-    monkeypatch.setattr(search, "BATCH_CANDIDATES", 2)
+    monkeypatch.setattr(search_candidates, "BATCH_CANDIDATES", 2)
     async with opened(db) as store:
-        monkeypatch.setattr(store._search._statements, "initial_scan_rows", 0)
+        monkeypatch.setattr(search_candidates, "SAMPLE_ROWS", 0)
         await store_draft(store, draft("u1", "one hello"))
         await store_draft(store, draft("u1", "x hello"))
         for number in range(10):
@@ -223,7 +223,7 @@ async def test_result_is_incomplete_beyond_scan_limit(
 ) -> None:
     monkeypatch.setattr(search, "MAX_UNINDEXED", 3)
     async with opened(db) as store:
-        monkeypatch.setattr(store._search._statements, "initial_scan_rows", 0)
+        monkeypatch.setattr(search_candidates, "SAMPLE_ROWS", 0)
         for number in range(5):
             await store_draft(store, draft("u1", f"hello {number}"))
         page = await store.search("hello", None, 10)
@@ -318,7 +318,10 @@ async def test_two_nodes_index_at_the_same_time(db: TempDatabase) -> None:
         assert db.run("SELECT COUNT(*) FROM search_text") == [(2000,)]
 
 
-async def test_erased_and_purged_messages_leave_the_index(db: TempDatabase) -> None:
+async def test_erased_and_purged_messages_leave_the_index(
+    db: TempDatabase, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(search_candidates, "SAMPLE_ROWS", 0)
     day_ms = 24 * 3600 * 1000
     async with opened(db, clock=lambda: day_ms) as store:
         await store_draft(store, draft("u1", "hello old"))
@@ -368,9 +371,8 @@ async def test_search_is_fast_among_many_messages(
 ) -> None:
     monkeypatch.setattr(search_index, "BATCH_MESSAGES", 5000)
     async with opened(db) as store:
-        statements = store._search._statements  # scale the fixed cost along with the time limit
-        rows = statements.initial_scan_rows * messages // 200_000
-        monkeypatch.setattr(statements, "initial_scan_rows", rows)
+        rows = search_candidates.SAMPLE_ROWS * messages // 200_000
+        monkeypatch.setattr(search_candidates, "SAMPLE_ROWS", rows)  # scale the fixed cost, too
         db.fill(messages // 400, messages)
         db.run("UPDATE message SET msg = '我在上海工作' WHERE id = 1234")
         db.run("UPDATE message SET msg = '您的订单已发货' WHERE id % 50 = 7")

@@ -1,4 +1,4 @@
-"""Team filters in search, statistics and the event queue."""
+"""Team filters in search, search_candidates, statistics and the event queue."""
 
 import datetime
 import zoneinfo
@@ -9,7 +9,14 @@ from tests.store.test_customer_search import index as index_customers
 from tests.store.test_events import ALL, ANNA, clock, kinds
 from tests.store.test_search import index
 from zmqchat.protocol.cases import Act, Rating
-from zmqchat.store import cases, conversations, customer_search, search, statistics
+from zmqchat.store import (
+    cases,
+    conversations,
+    customer_search,
+    search,
+    search_candidates,
+    statistics,
+)
 from zmqchat.store.models import ConversationTable
 from zmqchat.store.statistics_sources import ReportScope, days_between
 from zmqchat.store.visibility import Viewer
@@ -22,17 +29,20 @@ async def transfer(store, customer, team):
 
 
 async def test_hidden_matches_do_not_count_towards_search_limits(db, monkeypatch):
-    for name in ("MAX_CANDIDATES", "BATCH_CANDIDATES", "MAX_UNINDEXED"):
+    for name in ("MAX_CANDIDATES", "MAX_UNINDEXED"):
         monkeypatch.setattr(search, name, 2)
+    monkeypatch.setattr(search_candidates, "BATCH_CANDIDATES", 2)
     monkeypatch.setattr(customer_search, "MAX_CANDIDATES", 2)
     async with opened(db) as store:
-        monkeypatch.setattr(store._search._statements, "initial_scan_rows", 1)
         for number in range(7):
             await add_customer(store, f"id{number}", "Tom")
             await transfer(store, f"id{number}", "sales" if number == 3 else "support")
-        unindexed = await store.search("hello", None, 10, SALES)
+        pages = [await store.search("hello", None, 10, SALES)]
         await index(store)
-        for page in (unindexed, await store.search("hello", None, 10, SALES)):
+        for rows in (0, 1, 10):  # use the index, the visible conversations, and a scan
+            monkeypatch.setattr(search_candidates, "SAMPLE_ROWS", rows)
+            pages.append(await store.search("hello", None, 10, SALES))
+        for page in pages:
             assert [hit.conversation for hit in page.hits] == ["id3"]
             assert (page.next, page.complete) == (None, True)
         await index_customers(store)

@@ -4,26 +4,21 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
-
 from tests.store.stores import TempSqlite, draft, opened, store_draft
-from tests.tools.bench.filled import TEXT, fill
+from tests.tools.bench.filled import fill
 from zmqchat.store import conversations
 
 
-@pytest.mark.parametrize("random_ids", [False, True])
-async def test_store_can_read_search_and_extend_a_filled_database(
-    tmp_path: Path, random_ids: bool
-) -> None:
+async def test_store_can_read_search_and_extend_a_filled_database(tmp_path: Path) -> None:
     place = TempSqlite(tmp_path)
-    fill(place.path, 1000, 20, random_ids=random_ids)
+    fill(place.path, 1000, 20)
     async with opened(place) as store:
         page = await store.read(conversations.read_page, "old20", limit=100)
         assert [message.seq for message in page.messages] == list(range(1, 51))
         while await store.index_batch() < 1:
             pass
         assert place.run("SELECT count(*) FROM search_text") == [(1000,)]
-        found = await store.search(TEXT, None, 10)
+        found = await store.search("order", None, 10)
         assert found.complete
         assert len(found.hits) == 10
         stored = await store_draft(store, draft("old20", "again", client_id="c"))

@@ -27,7 +27,7 @@ from zmqchat.store.models import (
     UserWordTable,
     fetch_rows,
 )
-from zmqchat.store.ngrams import encode_char
+from zmqchat.store.ngrams import is_searchable
 from zmqchat.store.records import FoundCustomer
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
 from zmqchat.store.word_index import MAX_CHAR, WordSource, has_prefix
@@ -57,9 +57,9 @@ def extract_words(text: str) -> set[str]:
 def _word_starts(part: str) -> Iterator[int]:
     in_word = False
     for at, char in enumerate(part):
-        if unicodedata.category(char) == "Lo" or (encode_char(char) and not in_word):
+        if unicodedata.category(char) == "Lo" or (is_searchable(char) and not in_word):
             yield at
-        in_word = encode_char(char) != ""
+        in_word = is_searchable(char)
 
 
 def find(database: Database, q: str, viewer: Viewer = UNRESTRICTED) -> list[FoundCustomer]:
@@ -82,7 +82,7 @@ def find(database: Database, q: str, viewer: Viewer = UNRESTRICTED) -> list[Foun
 
 def _strip_separators(part: str) -> str:
     """Strip separators from both ends."""
-    return part.strip("".join(char for char in part if not encode_char(char)))[:MAX_WORD_CHARS]
+    return part.strip("".join(char for char in part if not is_searchable(char)))[:MAX_WORD_CHARS]
 
 
 def _by_account_name(database: Database, q: str, viewer: Viewer) -> list[tuple[str]]:

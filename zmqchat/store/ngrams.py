@@ -1,10 +1,12 @@
-"""Search tokens: the bigrams of a text, each written in plain ASCII.
+"""Search tokens: the n-grams of a text, each written in plain ASCII.
 
-Chinese has no spaces between words, so every pair of neighbouring characters is a token, encoded as
-two hex code points: 上海 becomes ``u4e0au6d77``. Such tokens are unaffected by database rules about
-short words, stop words or scripts. A *run* is a sequence of characters without separators. Its last
-character also gets a separate token. This ensures that adjacent tokens always represent adjacent
-characters, and lets a prefix query find any single character.
+A *run* is a sequence of characters without separators. A token starts at every position of a run,
+so any part of a word is the prefix of a token, and Chinese needs no spaces. Tokens are long enough
+for a rare word to have rare tokens: six letters, or two Chinese characters. Shorter ones would be
+in so many messages that every search read a large part of the index.
+
+Other characters than ASCII are written as hex code points, and every token starts with 0. Such
+tokens are unaffected by database rules about short words, stop words or scripts.
 
 This module must not depend on the database. After folding by `search_text`, letters, digits, marks
 and symbols such as emoji are searchable; everything else is a separator.
@@ -14,40 +16,83 @@ from __future__ import annotations
 
 import itertools
 import unicodedata
+from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.search_text import fold, fold_letters
 
 MAX_CHARS = 100  # maximum query length
+MAX_GRAMS = 12  # of a query; more would cost time but barely narrow the result
 
+_LETTERS = 6  # characters per token
+_IDEOGRAPHS = 2  # characters per token that starts with a Chinese or Korean character or an emoji
+_FIRST_IDEOGRAPH = "\u3400"
 _MAX_CACHED_CHARS = 65_536
 
 
-class _Codes(dict[str, str]):
-    """Caches each character's code. Separators map to ""."""
+class _Table(dict[int, str]):
+    """A table for `str.translate` that caches the results of a function."""
 
-    def __missing__(self, char: str) -> str:
-        category = unicodedata.category(char)
-        is_searchable = category[0] in "LMN" or category == "So"
+    def __init__(self, translate: Callable[[str], str]) -> None:
+        super().__init__()
+        self._translate = translate
+
+    def __missing__(self, point: int) -> str:
         if len(self) >= _MAX_CACHED_CHARS:
             self.clear()
-        code = self[char] = f"u{ord(char):x}" if is_searchable else ""
-        return code
+        result = self[point] = self._translate(chr(point))
+        return result
 
 
-_codes = _Codes()
+def is_searchable(char: str) -> bool:
+    category = unicodedata.category(char)
+    return category[0] in "LMN" or category == "So"
+
+
+def _encode(char: str) -> str:
+    """Encode a character so that no code is the prefix of another."""
+    if char.isascii():
+        return char
+    return f"_{ord(char):04x}" if char <= "\uffff" else f"__{ord(char):05x}"
+
+
+_spaces = _Table(lambda char: char if is_searchable(char) else " ")
+_codes = _Table(_encode)
+
+
+def split_runs(folded: str) -> list[str]:
+    return folded.translate(_spaces).split()
 
 
 def tokenize(text: str) -> str:
-    """Return the text's tokens in order, separated by spaces.
+    """Return the text's distinct tokens, each after a space.
 
-    >>> tokenize("上海 ok")
-    'u4e0au6d77 u6d77 u6fu6b u6b'
+    >>> tokenize("上海 voucher")
+    ' 0_4e0a_6d77 0_6d77 0vouche 0oucher 0ucher 0cher 0her 0er'
     """
-    codes = [_codes[char] for char in fold(text)]
-    codes.append("")
-    return " ".join([code + following for code, following in itertools.pairwise(codes) if code])
+    grams = [gram for run in split_runs(fold(text)) for gram in _grams(run)]
+    tokens = " 0".join(["", *dict.fromkeys(grams)])
+    return tokens if tokens.isascii() else tokens.translate(_codes)
+
+
+def _grams(run: str) -> list[str]:
+    """Return the n-gram at each position, except for a last one that is not selective."""
+    if run.isascii():
+        return [run[start : start + _LETTERS] for start in range(len(run) - 1)]
+    starts = run[:-1] if run[-1].isascii() else run
+    return [run[start : start + _length(char)] for start, char in enumerate(starts)]
+
+
+def _length(first: str) -> int:
+    return _LETTERS if first < _FIRST_IDEOGRAPH else _IDEOGRAPHS
+
+
+class Gram(NamedTuple):
+    """A token that every match has, or else the prefix of one."""
+
+    token: str
+    is_prefix: bool
 
 
 class SearchQuery(NamedTuple):
@@ -60,8 +105,7 @@ class SearchQuery(NamedTuple):
         """Parse a query as typed; raise `Refused` if it cannot be searched for."""
         if len(text) > MAX_CHARS:
             raise _query_error(f"{len(text)} characters; expected at most {MAX_CHARS}")
-        spaced = "".join(char if _codes[char] else " " for char in fold_letters(text))
-        runs = tuple(dict.fromkeys(spaced.split()))
+        runs = tuple(dict.fromkeys(split_runs(fold_letters(text))))
         if not runs:
             raise _query_error("expected letters, digits or symbols")
         if not any(map(_is_selective, runs)):
@@ -70,8 +114,15 @@ class SearchQuery(NamedTuple):
 
     @property
     def selective_runs(self) -> list[str]:
-        """The runs to look up in the index; never empty."""
+        """The runs that narrow the search; never empty."""
         return [run for run in self.runs if _is_selective(run)]
+
+    @property
+    def grams(self) -> list[Gram]:
+        """What to look up in the index, taken from all runs in turn; never empty."""
+        turns = itertools.zip_longest(*map(_query_grams, self.selective_runs))
+        grams = dict.fromkeys(gram for turn in turns for gram in turn if gram)
+        return list(grams)[:MAX_GRAMS]
 
     def matches(self, text: str) -> bool:
         """Whether a text contains all runs."""
@@ -79,13 +130,13 @@ class SearchQuery(NamedTuple):
         return all(run in folded for run in self.runs)
 
 
-def encode_bigrams(run: str) -> list[str]:
-    """Return the adjacent tokens of a run of two or more characters."""
-    return [_codes[char] + _codes[following] for char, following in itertools.pairwise(run)]
-
-
-def encode_char(char: str) -> str:
-    return _codes[char]
+def _query_grams(run: str) -> Iterator[Gram]:
+    """Yield the n-grams of a run until they cover it."""
+    end = 0
+    for start, gram in enumerate(_grams(run)):
+        if start + len(gram) > end:
+            end = start + len(gram)
+            yield Gram(f"0{gram}".translate(_codes), is_prefix=len(gram) < _length(gram[0]))
 
 
 def _is_selective(run: str) -> bool:

@@ -16,7 +16,7 @@ from zmqchat.protocol.search_text import fold
 from zmqchat.store import settings
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import CaseEntryTable, ConversationTable, NoteWordTable, fetch_rows
-from zmqchat.store.ngrams import SearchQuery, encode_char
+from zmqchat.store.ngrams import SearchQuery, split_runs
 from zmqchat.store.paging import first_page
 from zmqchat.store.records import FoundNote
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
@@ -40,7 +40,7 @@ def extract_words(text: str) -> set[str]:
     >>> sorted(extract_words("@Zoë: A42, 上海"))
     ['2', '42', 'a42', 'zoe', '上海', '海']
     """
-    runs = "".join(char if encode_char(char) else " " for char in fold(text)).split()
+    runs = split_runs(fold(text))
     words = dict.fromkeys(
         run[at : at + WORD_CHARS]
         for run in runs

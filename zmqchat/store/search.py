@@ -1,7 +1,7 @@
 """Full-text search of messages, newest first.
 
-A bigram index returns candidates, which are then checked against the query. Messages that have not
-been indexed yet are scanned directly.
+Indexed messages are candidates if they have the query's tokens, and are then checked against the
+query. Messages that have not been indexed yet are scanned directly.
 """
 
 from __future__ import annotations
@@ -11,25 +11,23 @@ import re
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-import peewee
-
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.store.conversations import message_rows
 from zmqchat.store.dialects.base import Database, SearchStatements
 from zmqchat.store.ids import format_id
-from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
+from zmqchat.store.models import MessageTable, fetch_rows
 from zmqchat.store.ngrams import SearchQuery
 from zmqchat.store.paging import batched, first_page
 from zmqchat.store.records import Hit, SearchPage
 from zmqchat.store.rows import MessageRow
+from zmqchat.store.search_candidates import Candidates
 from zmqchat.store.search_index import in_spans, indexed_since, limit_spans, recently_changed
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
 
 MAX_UNINDEXED = 5000  # maximum unindexed messages to scan
 MAX_CONVERSATIONS = 2000  # maximum conversations to check for unindexed messages
 MAX_CANDIDATES = 2000  # maximum candidates to check per result page
-BATCH_CANDIDATES = 200
 
 _CURSOR = re.compile("[0-9a-f]{16}")
 
@@ -67,49 +65,29 @@ class MessageSearch:
         terms = SearchQuery.read(q)
         below = MAX_NUMBER if before is None else _parse_cursor(before)
         tail = self._scan_unindexed(terms, below)
-        progress = _ScanProgress()
-        rows = self._matches(terms, below, tail.rows, progress)
+        candidates = Candidates(self._database, self._statements, self._viewer, terms, limit + 1)
+        indexed = self._indexed_matches(terms, candidates, below)
+        rows = _merge(tail.rows, indexed, candidates)
         found = (Hit(row.to_message(), row.conversation, format_id(row.id)) for row in rows)
         hits, has_more = first_page(found, limit)
         if has_more:
             next_cursor: str | None = hits[-1].cursor
         else:
-            next_cursor = None if progress.last is None else format_id(progress.last)
+            stopped_at = candidates.stopped_at
+            next_cursor = None if stopped_at is None else format_id(stopped_at)
         return SearchPage(hits, next_cursor, complete=tail.complete)
 
-    def _matches(
-        self, terms: SearchQuery, below: int, tail: Iterator[MessageRow], progress: _ScanProgress
-    ) -> Iterator[MessageRow]:
-        """Yield each match once."""
-        indexed = self._indexed_matches(terms, below, progress)
-        last = below
-        for row in heapq.merge(tail, indexed, key=lambda row: row.id, reverse=True):
-            if progress.last is not None and row.id < progress.last:
-                return  # it belongs to the next page
-            if row.id < last:  # a message that was just indexed appears in both sources
-                last = row.id
-                yield row
-
     def _indexed_matches(
-        self, terms: SearchQuery, below: int, progress: _ScanProgress
+        self, terms: SearchQuery, candidates: Candidates, below: int
     ) -> Iterator[MessageRow]:
         """Yield the matches among the candidates, which are read lazily."""
-        first = self._statements.initial_scan_rows
-        if first:
-            newest = self._newest_ids(MessageTable.id < below, first)
-            yield from self._scan(terms, newest)
-            if len(newest) < first:
+        checked = 0
+        for ids in candidates.batches(below):
+            yield from (row for row in self._rows(ids) if terms.matches(row.msg))
+            checked += len(ids)
+            if checked >= MAX_CANDIDATES:
+                candidates.stopped_at = ids[-1]
                 return
-            below = newest[-1]
-        while progress.candidates < MAX_CANDIDATES:
-            ids = self._candidates(terms, below)
-            if ids:
-                yield from (row for row in self._rows(ids) if terms.matches(row.msg))
-                below = ids[-1]
-            if len(ids) < BATCH_CANDIDATES:
-                return
-            progress.candidates += len(ids)
-        progress.last = below
 
     def _newest_ids(self, where: Any, limit: int) -> list[int]:
         query = (
@@ -131,25 +109,6 @@ class MessageSearch:
             if matching:
                 yield from self._rows(matching)
 
-    def _candidates(self, terms: SearchQuery, below: int) -> list[int]:
-        condition, condition_values = self._candidate_filter()
-        sql, values = self._statements.candidates(terms, below, BATCH_CANDIDATES, condition)
-        cursor = self._database.execute_sql(sql, (*condition_values, *values))
-        return [message_id for (message_id,) in cursor.fetchall()]
-
-    def _candidate_filter(self) -> tuple[str, list[Any]]:
-        """Return the SQL condition that excludes hidden messages, and its values.
-
-        If they were filtered afterwards, an empty page with a cursor would reveal hidden matches.
-        """
-        if not self._viewer.restricted:
-            return "1 = 1", []
-        is_candidate = MessageTable.id == peewee.SQL(self._statements.id_column)
-        # Use COUNT: MySQL would turn EXISTS into a join, and might not start with the index.
-        query = MessageTable.select(peewee.fn.COUNT(MessageTable.id)).join(ConversationTable)
-        sql, values = query.where(is_candidate, visible(self._viewer)).bind(self._database).sql()
-        return f"({sql}) > 0", values
-
     def _scan_unindexed(self, terms: SearchQuery, below: int) -> _UnindexedMatches:
         database = self._database
         changed = recently_changed(
@@ -170,12 +129,17 @@ class MessageSearch:
         return message_rows(self._database, where, MessageTable.id.desc())
 
 
-class _ScanProgress:
-    """The number of compared candidates; ``last`` is the id where the search stopped."""
-
-    def __init__(self) -> None:
-        self.candidates = 0
-        self.last: int | None = None
+def _merge(
+    tail: Iterator[MessageRow], indexed: Iterator[MessageRow], candidates: Candidates
+) -> Iterator[MessageRow]:
+    """Yield each match once, newest first."""
+    last = None
+    for row in heapq.merge(tail, indexed, key=lambda row: row.id, reverse=True):
+        if candidates.stopped_at is not None and row.id < candidates.stopped_at:
+            return  # it belongs to the next page
+        if row.id != last:  # a message that was just indexed appears in both sources
+            last = row.id
+            yield row
 
 
 def _parse_cursor(cursor: str) -> int:

@@ -342,7 +342,8 @@ def _write_statements(
     """Yield the statements that store tokens and marks, in plain SQL because peewee is slower."""
     placeholders = f"[({database.param},{database.param})]"
     if tokens:
+        rows = sorted(tokens.items())  # FTS5 writes a new segment whenever the id goes down
         sql = f"INSERT INTO search_text (message, tokens) VALUES {placeholders}"  # nosec B608 # noqa: S608 - placeholders only
-        yield expand_rows(sql, len(tokens)), [value for row in tokens.items() for value in row]
+        yield expand_rows(sql, len(tokens)), [value for row in rows for value in row]
     sql = f"REPLACE INTO search_mark (conversation, seq) VALUES {placeholders}"  # nosec B608 # noqa: S608 - as above
     yield expand_rows(sql, len(spans)), [value for span in spans for value in (span[0], span.last)]

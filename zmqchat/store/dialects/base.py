@@ -13,7 +13,7 @@ import peewee
 from zmqchat.errors import StartError
 from zmqchat.protocol.cases import Case
 from zmqchat.protocol.mesh_frames import Audience
-from zmqchat.store.ngrams import SearchQuery
+from zmqchat.store.ngrams import Gram
 from zmqchat.store.records import Login
 from zmqchat.store.rows import FileRow, MessageRow, make_case
 
@@ -257,16 +257,15 @@ class SearchStatements(Protocol):
     """The SQL for searching and indexing."""
 
     duty_cycle: float  # the fraction of time that a node may spend indexing
-    initial_scan_rows: int  # the number of newest messages that are scanned without the index
-    id_column: str  # the message id in the `candidates` query
+    # How many messages can be scanned in the time that the index needs for one message with a gram.
+    lookup_cost: float
+    max_lookup_share: float  # a gram in a larger share of the messages is too slow to look up
 
-    def candidates(
-        self, terms: SearchQuery, before: int, limit: int, condition: str
-    ) -> tuple[str, tuple[Any, ...]]:
-        """Build the query for ids of possible matches below ``before``, newest first.
+    def lookup(self, grams: Sequence[Gram], condition: str) -> tuple[str, str]:
+        """Build the query for the ids of messages with all ``grams``, and its search expression.
 
-        The result contains all matches, and may contain other messages. ``condition`` is an
-        additional SQL filter; the caller passes its values before the returned ones.
+        ``condition`` is an additional SQL filter on ``search_text``. The query takes its values,
+        then the expression, an id and a limit. It returns the ids below that one, newest first.
         """
 
     def with_row_lock(self, query: Any, *, shared: bool) -> Any:

@@ -4,10 +4,8 @@
 Each statement handles all rows at once. Every table has an index hint: for a small table, or with
 old statistics, the server would scan all rows, and a locking statement would then lock them all.
 
-Searches use FULLTEXT in boolean mode. The server collects all matching rows before returning the
-newest. That takes 8 ms per thousand rows, and ten times as long for phrase searches, which re-read
-every text. The query therefore only checks that all tokens are present, and the caller verifies the
-matches. The query runs only if a scan of the newest messages does not find enough matches.
+Searches use FULLTEXT in boolean mode. The server collects all matching rows before it returns the
+newest, so the index suits rare tokens only; see `zmqchat.store.search_candidates`.
 """
 
 from __future__ import annotations
@@ -34,7 +32,7 @@ from zmqchat.store.dialects.base import (
     one_column,
     wait_insert_sql,
 )
-from zmqchat.store.ngrams import SearchQuery, encode_bigrams, encode_char
+from zmqchat.store.ngrams import Gram
 from zmqchat.store.records import Login
 from zmqchat.store.rows import FILE_COLUMNS, MESSAGE_COLUMNS, FileRow, MessageRow
 from zmqchat.store.settings import ERASE_KEY
@@ -214,33 +212,20 @@ def _execute(
     return list(cursor.fetchall())
 
 
-MAX_TOKENS = 4  # tokens used per search term; more would cost time but barely narrow the result
-
-
 class MysqlSearch:
     """See `zmqchat.store.dialects.base.SearchStatements`."""
 
     duty_cycle = 0.25  # writers don't block each other
-    initial_scan_rows = 1000
-    id_column = "search_text.message"
+    lookup_cost = 5.0
+    max_lookup_share = 0.02
 
-    def candidates(
-        self, terms: SearchQuery, before: int, limit: int, condition: str
-    ) -> tuple[str, tuple[Any, ...]]:
-        expression = " ".join(token for run in terms.selective_runs for token in _tokens(run))
+    def lookup(self, grams: Sequence[Gram], condition: str) -> tuple[str, str]:
         sql = (
             f"SELECT message FROM search_text WHERE {condition}"  # nosec B608
             " AND MATCH(tokens) AGAINST (%s IN BOOLEAN MODE) AND message < %s"
             " ORDER BY message DESC LIMIT %s"
         )
-        return sql, (expression, before, limit)
+        return sql, " ".join(f"+{token}{'*' * is_prefix}" for token, is_prefix in grams)
 
     def with_row_lock(self, query: Any, *, shared: bool) -> Any:
         return query.for_update("LOCK IN SHARE MODE" if shared else True)
-
-
-def _tokens(run: str) -> list[str]:
-    if len(run) > 1:
-        return [f"+{token}" for token in dict.fromkeys(encode_bigrams(run)[:MAX_TOKENS])]
-    code = encode_char(run)
-    return [f"+({code} {code}u*)"]

@@ -6,8 +6,8 @@ it back. Working row by row (``executemany``, or fetching many rows), a batch of
 on a busy node. Rows are therefore inserted with multi-row statements of 1, 2, 4 … 256 rows, few
 enough variants to fit in the statement cache, and heads are returned as a single JSON value.
 
-Searches use FTS5, which returns rows lazily, newest first. Each search term becomes a phrase of
-adjacent tokens. The expression contains only generated tokens, never user input.
+Searches use FTS5. It reads the messages with a token lazily, but those with a prefix all at once.
+The expression contains only generated tokens, never user input.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ from zmqchat.store.dialects.base import (
     one_column,
     wait_insert_sql,
 )
-from zmqchat.store.ngrams import SearchQuery, encode_bigrams, encode_char
+from zmqchat.store.ngrams import Gram
 from zmqchat.store.records import Login
 from zmqchat.store.rows import FILE_COLUMNS, MESSAGE_COLUMNS, FileRow, MessageRow
 
@@ -206,26 +206,18 @@ class SqliteSearch:
     """See `zmqchat.store.dialects.base.SearchStatements`."""
 
     duty_cycle = 0.01  # indexing locks the whole file
-    initial_scan_rows = 0  # the index is fast even for very common text
-    id_column = "search_index.rowid"
+    lookup_cost = 0.5
+    max_lookup_share = 1.0
 
-    def candidates(
-        self, terms: SearchQuery, before: int, limit: int, condition: str
-    ) -> tuple[str, tuple[Any, ...]]:
-        expression = " AND ".join(map(_phrase, terms.selective_runs))
+    def lookup(self, grams: Sequence[Gram], condition: str) -> tuple[str, str]:
         sql = (
-            f"SELECT rowid FROM search_index WHERE {condition}"  # nosec B608
-            " AND search_index MATCH ? AND rowid < ? ORDER BY rowid DESC LIMIT ?"
+            "SELECT search_index.rowid FROM search_index"  # nosec B608
+            f" CROSS JOIN search_text ON search_text.message = search_index.rowid WHERE {condition}"
+            " AND search_index MATCH ? AND search_index.rowid < ?"
+            " ORDER BY search_index.rowid DESC LIMIT ?"
         )
-        return sql, (expression, before, limit)
+        return sql, " AND ".join(f'"{token}"{"*" * is_prefix}' for token, is_prefix in grams)
 
     def with_row_lock(self, query: Any, *, shared: bool) -> Any:  # noqa: ARG002 - the protocol's signature
         """Do nothing: a write transaction locks the whole file."""
         return query
-
-
-def _phrase(run: str) -> str:
-    if len(run) > 1:
-        return f'"{" ".join(encode_bigrams(run))}"'
-    code = encode_char(run)
-    return f'("{code}" OR {code}u*)'

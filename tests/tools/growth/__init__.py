@@ -1,0 +1,1 @@
+"""Measures whether searching and storing messages get more expensive as the database grows."""

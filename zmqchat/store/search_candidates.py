@@ -1,0 +1,160 @@
+# ruff: noqa: S608 - only placeholders are interpolated; this also covers each B608
+"""Finds the indexed messages that have a query's tokens, newest first, in the cheapest way.
+
+Scanning the newest messages fills a page quickly if the words are common. The full-text index is
+quick if one of them is rare, since it reads every message with a token that it looks up. So a
+search first scans a sample, and counts each token there. It scans on for as long as the index would
+take, and then looks up the rarest tokens only.
+
+Hidden messages are excluded in SQL. If they were filtered afterwards, an empty page with a cursor
+would reveal hidden matches.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator, Iterator, Sequence
+from typing import Any
+
+import peewee
+
+from zmqchat.store.dialects.base import Database, SearchStatements
+from zmqchat.store.models import ConversationTable, MessageTable, SearchTextTable, fetch_rows
+from zmqchat.store.ngrams import Gram, SearchQuery
+from zmqchat.store.visibility import Viewer, visible
+
+SAMPLE_ROWS = 5000
+# The size of the store that a scan is weighed against. A smaller one is scanned for longer than
+# necessary, but no search is slower in it.
+ASSUMED_MESSAGES = 10_000_000
+MAX_SCAN_ROWS = 400_000
+SCAN_GROWTH = 3  # each part of a scan has this many times the rows of the previous one
+LOOKUP_SPREAD = 8  # tokens up to this many times as common as the rarest are looked up with it
+FEW_CONVERSATIONS = 500  # if a viewer sees fewer, only their messages are scanned
+FEW_MESSAGES = 50_000  # in those conversations
+BATCH_CANDIDATES = 200
+
+
+class Candidates:
+    """The candidates for one result page, which needs ``wanted`` matches. All methods block.
+
+    If the search ended early, ``stopped_at`` is the id below which the next page continues.
+    """
+
+    def __init__(
+        self,
+        database: Database,
+        statements: SearchStatements,
+        viewer: Viewer,
+        terms: SearchQuery,
+        wanted: int,
+    ) -> None:
+        self.stopped_at: int | None = None
+        self._database = database
+        self._statements = statements
+        self._viewer = viewer
+        self._grams = terms.grams
+        self._batch = min(wanted, BATCH_CANDIDATES)
+        self._has_gram = f"INSTR(search_text.tokens, {database.param}) > 0"
+        self._needles = [f" {gram.token}" for gram in self._grams]
+        visibility, values = self._visibility()
+        self._condition = " AND ".join([*[self._has_gram] * len(self._grams), visibility])
+        self._values = [*self._needles, *values]
+
+    def batches(self, below: int) -> Iterator[list[int]]:
+        """Yield the ids below ``below``; each batch is read when it is needed."""
+        lowest = yield from self._scan(below, SAMPLE_ROWS)
+        if lowest is None:
+            return
+        counts = self._count_grams(lowest, below)
+        share = min(counts) / max(1, SAMPLE_ROWS)
+        if share and (conversations := self._few_conversations()) is not None:
+            yield from self._scan_conversations(conversations, lowest)
+            return
+        rows = min(MAX_SCAN_ROWS, int(share * ASSUMED_MESSAGES * self._statements.lookup_cost))
+        lowest = yield from self._scan(lowest, rows)
+        if lowest is None:
+            return
+        if share > self._statements.max_lookup_share:
+            self.stopped_at = lowest
+        else:
+            yield from self._look_up(_rarest(self._grams, counts), lowest)
+
+    def _scan(self, below: int, rows: int) -> Generator[list[int], None, int | None]:
+        """Scan ``rows`` messages; return the id to continue below, or None if none are left."""
+        table, mark = SearchTextTable, self._database.param
+        sql = (
+            f"SELECT message FROM search_text WHERE {self._condition}"  # nosec B608
+            f" AND message >= {mark} AND message < {mark} ORDER BY message DESC LIMIT {mark}"
+        )
+        part = max(1, SAMPLE_ROWS)
+        while rows > 0:
+            part = min(rows, part * SCAN_GROWTH)
+            older = table.select(table.message).where(table.message < below)
+            last = older.order_by(table.message.desc()).limit(1).offset(part - 1)
+            lowest: int | None = last.bind(self._database).scalar()
+            yield from self._read(sql, [lowest or 0], below)
+            if lowest is None:
+                return None
+            below, rows = lowest, rows - part
+        return below
+
+    def _count_grams(self, lowest: int, below: int) -> list[int]:
+        """Count the messages with each gram in a range of ids, hidden ones included."""
+        sums, mark = ", ".join([f"SUM({self._has_gram})"] * len(self._grams)), self._database.param
+        sql = f"SELECT {sums} FROM search_text WHERE message >= {mark} AND message < {mark}"  # nosec B608
+        counts = self._database.execute_sql(sql, (*self._needles, lowest, below)).fetchone()
+        return [int(count or 0) for count in counts]
+
+    def _look_up(self, grams: Sequence[Gram], below: int) -> Iterator[list[int]]:
+        sql, expression = self._statements.lookup(grams, self._condition)
+        return self._read(sql, [expression], below)
+
+    def _few_conversations(self) -> list[int] | None:
+        """Return the conversations that the viewer may see, or None if they are not few."""
+        if not self._viewer.restricted:
+            return None
+        query = ConversationTable.select(ConversationTable.id, ConversationTable.last_seq)
+        query = query.where(visible(self._viewer)).limit(FEW_CONVERSATIONS)
+        lengths = dict(fetch_rows(self._database, query))
+        is_few = len(lengths) < FEW_CONVERSATIONS and sum(lengths.values()) <= FEW_MESSAGES
+        return list(lengths) if is_few else None
+
+    def _scan_conversations(self, conversations: list[int], below: int) -> Iterator[list[int]]:
+        if not conversations:
+            return
+        mark = self._database.param
+        # "+ 0" keeps the database from walking all messages in the order of their ids.
+        sql = (
+            "SELECT m.id FROM message m CROSS JOIN search_text ON search_text.message = m.id + 0"  # nosec B608
+            f" WHERE {self._condition}"
+            f" AND m.conversation_id IN ({', '.join([mark] * len(conversations))})"
+            f" AND m.id + 0 < {mark} ORDER BY m.id + 0 DESC LIMIT {mark}"
+        )
+        yield from self._read(sql, conversations, below)
+
+    def _read(self, sql: str, values: Sequence[Any], below: int) -> Iterator[list[int]]:
+        """Page through a query that takes the condition's values, ``values``, an id and a limit."""
+        while True:
+            limit = self._batch
+            cursor = self._database.execute_sql(sql, (*self._values, *values, below, limit))
+            ids = [message_id for (message_id,) in cursor.fetchall()]
+            if ids:
+                yield ids
+            if len(ids) < limit:
+                return
+            below, self._batch = ids[-1], BATCH_CANDIDATES
+
+    def _visibility(self) -> tuple[str, list[Any]]:
+        """Return the SQL condition that excludes hidden messages, and its values."""
+        if not self._viewer.restricted:
+            return "1 = 1", []
+        is_candidate = MessageTable.id == peewee.SQL("search_text.message")
+        # Use COUNT: MySQL would turn EXISTS into a join, and might not start with the index.
+        query = MessageTable.select(peewee.fn.COUNT(MessageTable.id)).join(ConversationTable)
+        sql, values = query.where(is_candidate, visible(self._viewer)).bind(self._database).sql()
+        return f"({sql}) > 0", values
+
+
+def _rarest(grams: Sequence[Gram], counts: Sequence[int]) -> list[Gram]:
+    most = max(1, min(counts)) * LOOKUP_SPREAD
+    return [gram for gram, count in zip(grams, counts, strict=True) if count <= most]
