@@ -1,0 +1,126 @@
+"""Measures what a large database costs: ``python -m tests.tools.growth --help``."""
+
+from __future__ import annotations
+
+import contextlib
+import shutil
+import sys
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+import click
+
+from tests.support.databases import MariaServer
+from tests.tools.bench.filled import fill, fill_url
+from tests.tools.bench.servers import MESSAGES_PER_CONVERSATION
+from tests.tools.growth import instructions, searches
+from tests.tools.growth.counted_node import BATCH
+
+MAX_INCREASE = 0.05
+
+_SERVER_OPTIONS = (
+    "--innodb-buffer-pool-size=4G",
+    "--innodb-log-file-size=1G",
+    "--innodb-sort-buffer-size=64M",
+)
+
+_folder = click.argument("folder", type=click.Path(file_okay=False, path_type=Path))
+_stored = click.option(
+    "--stored", type=click.IntRange(1000), default=10_000_000, help="Messages in the database."
+)
+
+
+@click.group()
+def main() -> None:
+    """Measure what a large database costs.
+
+    Each database is generated in FOLDER on first use, and kept for later runs.
+    """
+
+
+@main.command()
+@_folder
+@_stored
+@click.option("--mariadb", is_flag=True, help="Use a private MariaDB server instead of SQLite.")
+@click.option("--runs", type=click.IntRange(0), default=5, help="Runs per search; 0 only fills.")
+def search(folder: Path, stored: int, mariadb: bool, runs: int) -> None:
+    """Time common and rare searches; fail if a result is wrong or a search times out."""
+    with contextlib.ExitStack() as stack:
+        if mariadb:
+            url = stack.enter_context(_server(folder, stored))
+        else:
+            url = f"sqlite:///{_file(folder, stored)}"
+        if runs:
+            sys.exit(_report(searches.measure(url, runs)))
+
+
+@main.command("instructions")
+@_folder
+@_stored
+@click.option("--batches", type=click.IntRange(1), default=200, help=f"Of {BATCH} messages each.")
+def count_instructions(folder: Path, stored: int, batches: int) -> None:
+    """Count instructions per message on SQLite; fail if the stored messages add more than 5%."""
+    if shutil.which("valgrind") is None:
+        raise click.ClickException("needs valgrind; on Debian: apt-get install valgrind")
+    original = _file(folder, stored)
+    with tempfile.TemporaryDirectory(dir=original.parent) as name:
+        empty = instructions.count(Path(name, "empty.db"), 0, batches * BATCH)
+        copy = shutil.copyfile(original, Path(name, "large.db"))
+        large = instructions.count(copy, stored // MESSAGES_PER_CONVERSATION, batches * BATCH)
+    click.echo(f"{'stored messages':26}{0:12}{stored:12,}")
+    for label, before, after in (
+        ("delivery, per message", empty.delivery, large.delivery),
+        ("indexing, per message", empty.indexing, large.indexing),
+        ("total, per message", empty.total, large.total),
+        ("periodic tasks, once each", empty.periodic, large.periodic),
+    ):
+        click.echo(f"{label:26}{before:12,.0f}{after:12,.0f}{after / before - 1:+9.1%}")
+    sys.exit(large.total > empty.total * (1 + MAX_INCREASE))
+
+
+def _report(results: Iterator[searches.Result]) -> bool:
+    """Print the results, and return whether any failed."""
+    click.echo(f"{'search':28}{'first ms':>9}{'median ms':>10}{'hits':>5}  words")
+    failed = False
+    for result in results:
+        case, first_ms, median_ms, hits, remark = result
+        click.echo(f"{case.name:28}{first_ms:9.0f}{median_ms:10.0f}{hits:5}  {case.q}  {remark}")
+        failed |= result.failed
+    return failed
+
+
+def _file(folder: Path, stored: int) -> Path:
+    path = folder.resolve() / f"sqlite-{stored}.db"
+    if not path.exists():
+        folder.mkdir(parents=True, exist_ok=True)
+        partial = path.with_suffix(".partial")
+        partial.unlink(missing_ok=True)
+        fill(partial, stored, stored // MESSAGES_PER_CONVERSATION)
+        partial.rename(path)
+    return path
+
+
+@contextlib.contextmanager
+def _server(folder: Path, stored: int) -> Iterator[str]:
+    server = MariaServer(folder.resolve() / f"mariadb-{stored}", *_SERVER_OPTIONS)
+    is_new = not server.folder.exists()
+    complete = server.folder / "database-name"
+    if is_new:
+        server.install()
+    elif not complete.exists():
+        raise click.ClickException(f"{server.folder} was not filled completely; delete it")
+    server.start()
+    try:
+        if is_new:
+            server.add_user()
+            url = server.fresh()
+            fill_url(url, stored, stored // MESSAGES_PER_CONVERSATION)
+            complete.write_text(url.rpartition("/")[2])
+        yield server.url(complete.read_text())
+    finally:
+        server.stop()
+
+
+if __name__ == "__main__":
+    main()
