@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import multiprocessing
 import tempfile
 from concurrent.futures import ProcessPoolExecutor
@@ -10,6 +11,7 @@ from pathlib import Path
 
 import click
 
+from tests.support.databases import MariaServer
 from tests.support.processes import ClusterProcesses
 from tests.tools.attacks.catalogue import ATTACKS, Attack
 from tests.tools.attacks.measure import Impact, cost, flood, impact, populate, watched_node
@@ -22,7 +24,8 @@ from tests.tools.attacks.watched import LoopTimes
     "--seconds", type=click.FloatRange(0), default=3.0, help="Flood duration; 0 for none."
 )
 @click.option("--lines", type=click.IntRange(1), default=8, help="Connections per flood.")
-def main(only: str, seconds: float, lines: int) -> None:
+@click.option("--mariadb", is_flag=True, help="Use a private MariaDB server instead of SQLite.")
+def main(only: str, seconds: float, lines: int, mariadb: bool) -> None:
     """Send the most expensive requests to a local node, and measure their impact.
 
     "loop ms" is the event loop time per request, "longest" its longest uninterrupted part. One
@@ -34,16 +37,17 @@ def main(only: str, seconds: float, lines: int) -> None:
         for number, attack in enumerate(ATTACKS)
         if only in f"{attack.who} {attack.what}"
     ]
-    with (
-        tempfile.TemporaryDirectory(prefix="zmqchat-attacks-") as name,
-        watched_node(Path(name)) as (cluster, times),
-        ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as pool,
-    ):
-        asyncio.run(_measure(cluster, times, chosen, pool, lines, seconds))
+    with contextlib.ExitStack() as stack:
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="zmqchat-attacks-")))
+        database = stack.enter_context(MariaServer(folder / "mariadb")).fresh() if mariadb else ""
+        cluster, times = stack.enter_context(watched_node(folder, database))
+        pool = stack.enter_context(ProcessPoolExecutor(1, multiprocessing.get_context("spawn")))
+        asyncio.run(_measure(cluster, database, times, chosen, pool, lines, seconds))
 
 
 async def _measure(
     cluster: ClusterProcesses,
+    database: str,
     times: LoopTimes,
     chosen: list[tuple[int, Attack]],
     pool: ProcessPoolExecutor,
@@ -52,7 +56,7 @@ async def _measure(
 ) -> None:
     (url,) = cluster.urls
     node = cluster.processes["n1"]
-    target = await populate(cluster)
+    target = await populate(cluster, database)
     loop = asyncio.get_running_loop()
     heads = ("loop ms", "longest", "times", "busy", "p50 ms", "p99 ms", "MiB")
     print(" " * 40 + "".join(f"{head:>9}" for head in heads))

@@ -6,7 +6,6 @@ import asyncio
 import contextlib
 import itertools
 import math
-import sqlite3
 import statistics
 import sys
 import time
@@ -24,6 +23,7 @@ from tests.tools.attacks.connection import RawConnection
 from tests.tools.attacks.watched import LoopTimes
 from zmqchat.protocol.client_events import Key, Role
 from zmqchat.store import accounts
+from zmqchat.store.dialects.base import Database
 from zmqchat.store.transactions import open_database
 
 LONG_MESSAGES = 100
@@ -54,8 +54,8 @@ class Impact(NamedTuple):
 
 
 @contextlib.contextmanager
-def watched_node(folder: Path) -> Iterator[tuple[ClusterProcesses, LoopTimes]]:
-    """Run an instrumented node in accounts mode, with default limits."""
+def watched_node(folder: Path, database: str = "") -> Iterator[tuple[ClusterProcesses, LoopTimes]]:
+    """Run an instrumented node in accounts mode, with default limits; by default on SQLite."""
     file = folder / "times"
     times = LoopTimes(file)
     watched = (sys.executable, "-m", "tests.tools.attacks.watched", str(file))
@@ -66,18 +66,21 @@ def watched_node(folder: Path) -> Iterator[tuple[ClusterProcesses, LoopTimes]]:
             auth={"mode": "accounts"},
             limits={"files_per_min": 1000},  # emulates many visitors at one address
             own_argv=lambda _, argv: (*watched, *argv[len(ZMQCHAT) :]),
+            **({"database": database} if database else {}),
         ) as cluster
     ):
         yield cluster, times
 
 
-async def populate(cluster: ClusterProcesses) -> Target:
+async def populate(cluster: ClusterProcesses, database: str = "") -> Target:
     """Fill a new node with as much data as anonymous clients can store."""
-    (url,), database = cluster.urls, cluster.database
-    with open_database(f"sqlite:///{database}") as transactions:
+    (url,) = cluster.urls
+    someone = await visitor(url)
+    with open_database(database or f"sqlite:///{cluster.database}") as transactions:
         accounts.add_user(transactions, "anna", role=Role.AGENT, password=PASSWORD)
-    someone, agent = await visitor(url), await sign_in(url, "anna")
-    _fill(database, someone.user)
+        with transactions.write():
+            _fill(transactions.database, someone.user)
+    agent = await sign_in(url, "anna")
     file = await AsyncHTTPClient().fetch(
         f"{url}/api/files/{someone.user}",
         method="POST",
@@ -87,7 +90,7 @@ async def populate(cluster: ClusterProcesses) -> Target:
     return Target(url, someone, agent, f"/api/files/{someone.user}/{data_of(file)['id']}")
 
 
-def _fill(database: Path, user: str) -> None:
+def _fill(database: Database, user: str) -> None:
     """Store long messages of one user, and many users with a message and a long name."""
     now_ms = int(time.time() * 1000)
     text = WORD + CONTROL * (MESSAGE - len(WORD))
@@ -96,20 +99,18 @@ def _fill(database: Path, user: str) -> None:
     heads += [(n, name, 1, 0, 0, now_ms - n) for n, name in enumerate(names, 2)]
     messages = [(n, 1, n, user, user, text) for n in range(1, LONG_MESSAGES + 1)]
     messages += [(LONG_MESSAGES + n, n, 1, name, name, "hi") for n, name in enumerate(names, 2)]
-    with sqlite3.connect(database, timeout=60) as connection:
-        connection.executemany(
-            "INSERT INTO conversation"
-            " (id, customer, last_seq, customer_read_seq, desk_read_seq, updated_at)"
-            " VALUES (?, ?, ?, ?, ?, ?)",
-            heads,
-        )
-        connection.executemany(
-            "INSERT INTO message (id, conversation_id, seq, author, sender, msg,"
-            " kind, audience, receiver, create_time)"
-            f" VALUES (?, ?, ?, ?, ?, ?, 'text', 0, '{DESK}', {now_ms})",
-            messages,
-        )
-    connection.close()
+    cursor, six = database.cursor(), ", ".join([database.param] * 6)
+    cursor.executemany(
+        "INSERT INTO conversation"
+        f" (id, customer, last_seq, customer_read_seq, desk_read_seq, updated_at) VALUES ({six})",
+        heads,
+    )
+    cursor.executemany(
+        "INSERT INTO message (id, conversation_id, seq, author, sender, msg,"
+        " kind, audience, receiver, create_time)"
+        f" VALUES ({six}, 'text', 0, '{DESK}', {now_ms})",
+        messages,
+    )
 
 
 async def cost(
