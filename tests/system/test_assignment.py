@@ -108,8 +108,6 @@ def check_history(database, agents, expected_teams):
 
 @pytest.mark.long
 async def test_a_simulated_day(tmp_path, monkeypatch):
-    # Parallel tests would starve low-priority store threads, even while they hold the write lock.
-    monkeypatch.setattr("zmqchat.store.threads.lower_priority", lambda: None)
     # Unlike real clients, the simulated ones do not retry when a busy machine delays a write.
     monkeypatch.setattr("zmqchat.store.database.WRITE_TIMEOUT_S", PATIENCE_S)
     monkeypatch.setattr("zmqchat.store.dialects.sqlite.LOCK_TIMEOUT_S", PATIENCE_S)

@@ -142,7 +142,7 @@ class Store:
         It is retried for `WRITE_TIMEOUT_S` while the database rejects writes, for example during a
         failover.
         """
-        return await self._threads.run(
+        return await self._threads.write(
             lambda: function(self._transactions, *args, **kwargs), WRITE_TIMEOUT_S
         )
 

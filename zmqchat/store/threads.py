@@ -1,15 +1,19 @@
-"""A thread pool with one database connection per thread, which keeps the event loop free."""
+"""Thread pools with one database connection per thread, which keep the event loop free.
+
+Reads run at low priority, so that a flood of requests hardly delays messages. Writes must not: on a
+saturated machine they would be starved inside their transaction, and block all other writers.
+"""
 
 from __future__ import annotations
 
 import asyncio
-import concurrent.futures
 import contextlib
 import os
 import sys
 import threading
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any, TypeVar
 
 import peewee
@@ -27,32 +31,40 @@ _Result = TypeVar("_Result")
 def lower_priority() -> None:
     """Lower the priority of this thread, in favour of the event loop and the writer."""
     if sys.platform == "linux":  # elsewhere this would affect the whole process
-        os.setpriority(os.PRIO_PROCESS, threading.get_native_id(), NICE)
+        os.nice(NICE)
 
 
 class DatabaseThreadPool:
-    """Runs functions that use ``database``, at most `POOL_SIZE` at once."""
+    """Runs functions that use ``database``: `POOL_SIZE` reads and as many writes at once."""
 
     def __init__(self, dialect: Dialect) -> None:
         self.database: Database = dialect.database(for_writing=False)
         self._dialect = dialect
         # Include driver errors, since peewee does not always wrap them (e.g. while fetching rows).
         self._errors: tuple[type[Exception], ...] = (peewee.PeeweeException, *dialect.errors)
-        self._pool = concurrent.futures.ThreadPoolExecutor(POOL_SIZE, "store", lower_priority)
+        self._read_pool = ThreadPoolExecutor(POOL_SIZE, "store-read", lower_priority)
+        self._write_pool = ThreadPoolExecutor(POOL_SIZE, "store-write")
         self._connections: set[Any] = set()
         self._lock = threading.Lock()
 
-    async def run(self, work: Callable[[], _Result], retry_for_s: float = 0.0) -> _Result:
-        """Run a function in the pool; raise `StoreUnavailable` on a database error.
+    async def run(self, work: Callable[[], _Result]) -> _Result:
+        """Run a function that takes no locks; raise `StoreUnavailable` on a database error.
 
-        Temporary errors are retried for ``retry_for_s``, without blocking a thread in between. A
-        query that took too long is not retried, and raises `QueryTimeout`.
+        A query that took too long raises `QueryTimeout`.
+        """
+        return await self._run_in(self._read_pool, work)
+
+    async def write(self, work: Callable[[], _Result], retry_for_s: float) -> _Result:
+        """Run a function that writes; see also `run`.
+
+        Temporary errors other than `QueryTimeout` are retried for ``retry_for_s``, without blocking
+        a thread in between.
         """
         deadline = time.monotonic() + retry_for_s
         delays = retry_delays_s()
         while True:
             try:
-                return await self._run_in_thread(work)
+                return await self._run_in(self._write_pool, work)
             except StoreUnavailable as error:
                 cause, wait_s = error.__cause__, next(delays)
                 if isinstance(error, QueryTimeout):
@@ -63,9 +75,9 @@ class DatabaseThreadPool:
                     raise
             await asyncio.sleep(wait_s)
 
-    async def _run_in_thread(self, work: Callable[[], _Result]) -> _Result:
+    async def _run_in(self, pool: ThreadPoolExecutor, work: Callable[[], _Result]) -> _Result:
         try:
-            future = asyncio.get_running_loop().run_in_executor(self._pool, self._run, work)
+            future = asyncio.get_running_loop().run_in_executor(pool, self._run, work)
         except RuntimeError:  # the pool is shut down
             raise StoreUnavailable("the store is closed") from None
         try:
@@ -115,7 +127,9 @@ class DatabaseThreadPool:
 
     def close(self) -> None:
         """Wait for running functions, cancel the queued ones, and close all connections."""
-        self._pool.shutdown(wait=True, cancel_futures=True)
+        for wait in (False, True):  # cancel in both pools before waiting for either
+            for pool in (self._read_pool, self._write_pool):
+                pool.shutdown(wait=wait, cancel_futures=True)
         for connection in self._connections:
             connection.close()
         self._connections.clear()

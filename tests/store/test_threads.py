@@ -1,0 +1,32 @@
+"""The store's thread pools."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import sys
+import threading
+from pathlib import Path
+
+import pytest
+
+from tests.store.stores import TempSqlite, opened
+from tests.support.processes import PATIENCE_S
+from zmqchat.store.threads import NICE, POOL_SIZE
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux has a priority per thread")
+async def test_only_reads_run_at_low_priority(tmp_path: Path) -> None:
+    """A write that is starved holds the write lock for that long."""
+    own = os.nice(0)
+    async with opened(TempSqlite(tmp_path)) as store:
+        assert await store.read(lambda _: os.nice(0)) == min(own + NICE, 19)
+        assert await store.write(lambda _: os.nice(0)) == own
+
+
+async def test_slow_reads_do_not_block_a_write(tmp_path: Path) -> None:
+    written = threading.Event()
+    async with opened(TempSqlite(tmp_path)) as store:
+        reads = [store.read(lambda _: written.wait(PATIENCE_S)) for _ in range(POOL_SIZE)]
+        *results, _ = await asyncio.gather(*reads, store.write(lambda _: written.set()))
+        assert all(results)
