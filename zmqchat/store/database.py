@@ -287,6 +287,11 @@ class Store:
             await self.write(files.add_chunk, upload, number, data, self._file_limits)
             await asyncio.sleep(time.monotonic() - started)
 
+    async def abort_upload(self, upload: Upload) -> None:
+        """Delete an incomplete upload; this takes turns with the chunks of other uploads."""
+        async with self._chunk_lock:
+            await self.write(files.abort_upload, upload)
+
     def name_hash(self, name: str) -> str:
         """Return the hash that identifies an erased name; does not use the database."""
         return self._names.hash_name(name)

@@ -2,12 +2,16 @@
 
 A file's row is created with its first chunk, and has no size until the upload is complete. The file
 is deleted after an hour unless it is attached to a sent or scheduled message.
+
+Uploads are written, and unsent ones deleted, one chunk per transaction: SQLite has a single write
+lock, and may overwrite what it deletes, so that deleting a file can cost as much as storing it.
 """
 
 from __future__ import annotations
 
 import logging
 import secrets
+import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple
 
@@ -17,6 +21,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol import client_events
 from zmqchat.store import accounts
 from zmqchat.store.dialects.base import Database
+from zmqchat.store.dialects.sqlite import bulk_mode
 from zmqchat.store.models import FileChunkTable, FileTable, ScheduledMessageTable, fetch_rows
 from zmqchat.store.records import StoredFile, Upload
 from zmqchat.store.rows import FILE_ROW, FileRow
@@ -69,10 +74,11 @@ def add_chunk(
     """Store the next file chunk. ``number`` is zero-based.
 
     Raise `Refused` if the upload was deleted, or if a storage limit is reached. Nodes that write at
-    the same moment may exceed a limit by one chunk each.
+    the same moment may exceed a limit by one chunk each. The chunk is durable only after
+    `finish_upload`.
     """
-    with transactions.write():
-        database = transactions.database
+    database = transactions.database
+    with bulk_mode(database), transactions.write():
         query = FileTable.select(FileTable.conversation).where(_in_progress(upload)).bind(database)
         conversation: str | None = query.scalar()
         if conversation is None:
@@ -93,8 +99,7 @@ def finish_upload(transactions: Transactions, upload: Upload, file: client_event
 
 
 def abort_upload(transactions: Transactions, upload: Upload) -> None:
-    with transactions.write():
-        _delete(transactions.database, _in_progress(upload))
+    _delete_gradually(transactions, upload.id, _in_progress(upload))
 
 
 def check_unsent(database: Database, key: str, conversation: str, uploader: str) -> None:
@@ -122,13 +127,45 @@ def _unsent(transactions: Transactions) -> Any:
 def delete_unsent(transactions: Transactions) -> int:
     """Delete old unattached uploads, in several transactions; return how many."""
     unsent = _unsent(transactions)
-    rows = 0
-    while True:
+    query = FileTable.select(FileTable.key).where(unsent).limit(BATCH_ROWS)
+    deleted = 0
+    with transactions.database.connection_context():
+        while rows := fetch_rows(transactions.database, query):
+            deleted += sum(_delete_gradually(transactions, key, unsent) for (key,) in rows)
+    return deleted
+
+
+def _delete_gradually(transactions: Transactions, key: str, where: Any) -> bool:
+    """Delete an unattached file if it matches ``where``, and let other writers run in between.
+
+    The file first loses its size and its key, so that it cannot be completed, sent or read with
+    chunks missing. If the deletion is interrupted, `delete_unsent` finishes it. Every node derives
+    the same new key, so several can work on one file.
+    """
+    database, hidden_key = transactions.database, "-" + key[1:]
+    with bulk_mode(database):
         with transactions.write():
-            deleted = _delete(transactions.database, unsent)
-        rows += deleted
-        if deleted < BATCH_ROWS:
-            return rows
+            if (row := _lock(database, key, where)) is None:
+                return False
+            hide = FileTable.update(key=hidden_key, bytes=None).where(FileTable.id == row)
+            hide.execute(database)
+        while True:
+            started = time.monotonic()
+            with transactions.write():
+                if not _delete_chunk(database, hidden_key):
+                    return bool(_delete(database, FileTable.key == hidden_key))
+            time.sleep(time.monotonic() - started)
+
+
+def _delete_chunk(database: Database, key: str) -> bool:
+    """Delete one chunk of a file; return False if there is none."""
+    if (row := _lock(database, key, FileTable.message.is_null())) is None:
+        return False
+    chunks = FileChunkTable.select(FileChunkTable.id).where(FileChunkTable.file == row)
+    if (chunk := chunks.limit(1).bind(database).scalar()) is None:
+        return False
+    FileChunkTable.delete().where(FileChunkTable.id == chunk).execute(database)
+    return True
 
 
 def count_unsent(transactions: Transactions) -> int:

@@ -143,7 +143,7 @@ class FileUploadHandler(ApiHandler):
         if upload is None:
             return
         with contextlib.suppress(StoreUnavailable):  # deleted later with other unattached uploads
-            await self.services.store.write(files.abort_upload, upload)
+            await self.services.store.abort_upload(upload)
 
 
 def _is_picture(file: File) -> bool:

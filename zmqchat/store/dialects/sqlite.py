@@ -16,7 +16,7 @@ import os
 import shutil
 import sqlite3
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -49,6 +49,8 @@ _PRAGMAS = {
 }
 # Data deleted by CLI commands is overwritten, so that it cannot be recovered from unused pages.
 _COMMAND_PRAGMAS = {"secure_delete": "ON"}
+# See `bulk_mode`. Other connections run a checkpoint at 1,000 pages.
+_BULK_PRAGMAS = {"synchronous": "NORMAL", "wal_autocheckpoint": 250}
 _TRANSIENT_CODES = frozenset(
     {
         sqlite3.SQLITE_BUSY,
@@ -285,6 +287,29 @@ class SqliteDialect:
     def is_timeout(self, error: Exception) -> bool:  # noqa: ARG002 - the protocol's signature
         """Return False: SQLite has no query timeout."""
         return False
+
+
+@contextlib.contextmanager
+def bulk_mode(database: Database) -> Iterator[None]:
+    """Keep a connection open, and tune it for large transactions if it is SQLite's.
+
+    Its commits don't wait for the disk while they hold the write lock; the next ordinary commit
+    makes them durable. It also runs checkpoints early, which needs no write lock, so that a
+    message's commit does not have to copy megabytes of the log.
+    """
+    pragmas = _BULK_PRAGMAS if isinstance(database, FairDatabase) else {}
+    with database.connection_context():
+        usual = {name: database.execute_sql(f"PRAGMA {name}").fetchone()[0] for name in pragmas}
+        try:
+            _set_pragmas(database, pragmas)
+            yield
+        finally:
+            _set_pragmas(database, usual)
+
+
+def _set_pragmas(database: Database, pragmas: Mapping[str, object]) -> None:
+    for name, value in pragmas.items():
+        database.execute_sql(f"PRAGMA {name} = {value}")
 
 
 def copy_file(source: Path, target: Path) -> None:
