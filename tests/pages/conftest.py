@@ -12,7 +12,6 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser
 
-from tests.network import steady_network
 from tests.support.browser import chromium
 from tests.support.browser.contexts import ContextPool
 from tests.support.browser.pages import Windows
@@ -55,9 +54,8 @@ def windows(browser: Browser, contexts: ContextPool) -> Iterator[Windows]:
 
     A script that failed or broke the Content-Security-Policy in one of them fails the test.
     """
-    with steady_network():
-        opened = Windows(browser, contexts)
-        yield opened
-        opened.close()
+    opened = Windows(browser, contexts)
+    yield opened
+    opened.close()
     print(*opened.console, sep="\n")  # noqa: T201 - pytest shows it if the test failed
     assert opened.complaints == []

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import contextlib
 from pathlib import Path
 
-from tests.network import changing_network
 from tests.tools.faults.databases import Database
 from tests.tools.faults.faults import possible
 from tests.tools.faults.report import complaints
@@ -17,9 +15,7 @@ SEED = 7
 
 async def outcome_of(plan: Plan, database: Database, folder: Path) -> Outcome:
     """Run a plan with the faults available on this machine, and assert a clean outcome."""
-    wires = "pull-wire" in plan.faults  # only if needed: browser tests must wait meanwhile
-    network = changing_network() if wires else contextlib.nullcontext()
-    with network, Site(folder, database, wires=wires) as site:
+    with Site(folder, database, wires=False) as site:
         faults = possible(site, plan.faults)
         outcome = await Run(site, plan._replace(faults=faults)).outcome()
     assert outcome.good, "\n".join([f"seed {plan.seed}", *complaints(outcome)])

@@ -67,6 +67,13 @@ def run(
 @click.option("--forwarders", default=2, show_default=True, type=click.IntRange(1))
 @click.option("--clients", default=60, show_default=True, type=click.IntRange(1))
 @click.option(
+    "--burst",
+    default=200,
+    show_default=True,
+    type=click.IntRange(1),
+    help="Messages per client in a burst.",
+)
+@click.option(
     "--json", "file", type=click.Path(path_type=Path), help="Write the results to this file."
 )
 def main(
@@ -78,6 +85,7 @@ def main(
     nodes: int,
     forwarders: int,
     clients: int,
+    burst: int,
     file: Path | None,
 ) -> None:
     """Inject random faults into a local cluster, and verify message delivery.
@@ -92,7 +100,7 @@ def main(
             raise click.ClickException(str(error)) from None
     seed = random.randrange(SEEDS) if seed is None else seed
     console.print(f"seed {seed}")
-    plan = Plan(seed, minutes * 60, every, clients, faults=only)
+    plan = Plan(seed, minutes * 60, every, clients, burst, only)
     with tempfile.TemporaryDirectory(prefix="faults-") as folder:
         place = DATABASES[database](Path(folder))
         outcome = run(place, Path(folder), plan, nodes, forwarders, console)

@@ -71,6 +71,14 @@ class Wire(Resource):
             _run(*self.inside, sys.executable, "-c", CONNECT, self.near, str(port))
 
 
+def private_network() -> Sequence[str]:
+    """The prefix that hides a command's wires from other programs; empty if it can have none."""
+    if os.geteuid() != 0 or not all(map(shutil.which, ("ip", "unshare"))):
+        return ()
+    prefix = ("unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
+    return prefix if subprocess.run((*prefix, "true"), capture_output=True).returncode == 0 else ()
+
+
 @functools.cache
 def namespace_problem() -> str | None:
     """Return the reason why network namespaces are unavailable, or None."""
