@@ -10,9 +10,9 @@ from collections.abc import AsyncIterator, Callable
 from pathlib import Path
 from typing import Any
 
-from tests.store.templates import copy_template
 from tests.support.client import DESK, identity_of, until
 from tests.support.memory_bus import MemoryBus, MemoryNetwork
+from tests.support.template_database import copy_template
 from zmqchat.chat.chat import Chat
 from zmqchat.chat.hub import Session
 from zmqchat.cluster.cluster import Cluster

@@ -1,7 +1,7 @@
 """`zmqchat user reset-factors`."""
 
-from tests.store.templates import copy_template
 from tests.store.test_factors import APP
+from tests.support.template_database import copy_template
 from zmqchat.cli.common import ERROR, SUCCESS
 from zmqchat.protocol.client_events import Role
 from zmqchat.store import accounts, factors

@@ -7,9 +7,9 @@ import random
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from tests.store.templates import copy_template
 from tests.support.client import DESK, until
 from tests.support.memory_bus import MemoryNetwork
+from tests.support.template_database import copy_template
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.cluster.members import Transition
 from zmqchat.cluster.online import OnlineChange, OnlineStatus

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from tests.store.stores import ReusedMysql, TempDatabase, TempMysql, TempSqlite
-from tests.store.templates import copy_template
 from tests.support.databases import Server
+from tests.support.template_database import copy_template
 
 
 @pytest.fixture(scope="session", params=["server", "sqlite"])

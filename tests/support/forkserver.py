@@ -12,11 +12,14 @@ from __future__ import annotations
 import atexit
 import ctypes
 import gc
+import hashlib
 import importlib
 import json
 import os
+import shutil
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -131,23 +134,40 @@ def _warm_up() -> None:
     """Do the imports and fill the caches that every node needs."""
     for module in MODULES:
         importlib.import_module(module)
-    from zmqchat.config.loading import default_config  # noqa: PLC0415 - only the server needs them
+    from zmqchat.config.printing import default_yaml  # noqa: PLC0415 - only the server needs them
     from zmqchat.i18n.catalogues import languages  # noqa: PLC0415
     from zmqchat.web import bundle, html_pages, static  # noqa: PLC0415
-    from zmqchat.web.server.compression import compress_bundle  # noqa: PLC0415
 
-    default_config("127.0.0.1:0", {})
-    for entry in ("customer.js", "desk.js", "framed.js", "sign-in.js"):
-        bundle.page_scripts(entry, static.version())
-        html_pages._templates.load(entry.replace(".js", ".html"))
+    default_yaml()  # reads the whole schema
+    for page in ("customer", "desk", "framed", "settings", "sign-in"):
+        bundle.page_scripts(f"{page}.js", static.version())
+        html_pages._templates.load(f"{page}.html")
     for catalogue in bundle.PAGE_CATALOGUES:
         languages(catalogue)
         bundle.catalogue_script("en", catalogue)
-    compress_bundle(bundle.page_scripts("desk.js", static.version()).main)
     gc.freeze()  # or each child's collector would copy all inherited memory pages
 
 
+def _share_compressed_files(folder: Path) -> None:
+    """Let all forks reuse each other's Brotli output, which takes up to a second per script."""
+    import brotli  # noqa: PLC0415
+
+    compress = brotli.compress
+
+    def compress_once(data: bytes, quality: int) -> bytes:
+        file = folder / f"{hashlib.sha256(data).hexdigest()}-{quality}"
+        if not file.exists():
+            with tempfile.NamedTemporaryFile(dir=folder, delete=False) as incomplete:
+                incomplete.write(compress(data, quality=quality))
+            Path(incomplete.name).replace(file)
+        return file.read_bytes()
+
+    brotli.compress = compress_once
+
+
 def _serve() -> None:
+    folder = Path(tempfile.mkdtemp(prefix="zmqchat-brotli-"))
+    _share_compressed_files(folder)
     _warm_up()
     for line in sys.stdin:
         request = Request(*json.loads(line))
@@ -165,6 +185,7 @@ def _serve() -> None:
         sys.stdout.flush()
         os.close(told)
         os.close(tells)
+    shutil.rmtree(folder)  # not in a context manager, which each fork would exit too
 
 
 def _run(request: Request) -> None:

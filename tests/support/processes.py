@@ -25,6 +25,7 @@ import yaml
 
 from tests.support.forkserver import Child, ForkServer
 from tests.support.resource import Resource
+from tests.support.template_database import copy_template
 
 # Timeout of every wait; generous, so that tests also pass on a slow machine.
 PATIENCE_S = float(os.environ.get("ZMQCHAT_PATIENCE_S", "120"))
@@ -218,7 +219,7 @@ class ClusterProcesses(Resource):
     ``settings`` are additional keys of nodes.yaml, and override `DEFAULTS`. ``own_config``
     builds each node's configuration from its name and the common one, ``own_argv`` its command.
     ``keys_file`` holds the mesh keys. A ``shared`` cluster serves several tests, which may
-    restart its processes.
+    restart its processes. Nodes of another version, by ``own_argv``, create their own database.
     """
 
     def __init__(
@@ -243,6 +244,7 @@ class ClusterProcesses(Resource):
         self._nodes = [f"n{i}" for i in range(1, nodes + 1)]
         self._own_config = own_config
         self._own_argv = own_argv or (lambda _, argv: argv)
+        self._use_template = own_argv is None and "database" not in settings
         self._shared = shared
         self._keys_file = keys_file
         mesh = {"topology": topology, **({"keys_file": str(keys_file)} if keys_file else {})}
@@ -329,6 +331,8 @@ class ClusterProcesses(Resource):
         try:
             self.start(*self.forwarders)
             self._write_config()
+            if self._use_template:
+                copy_template(self.database)
             self.start(*self.nodes)
             self.await_all_joined()
             yield

@@ -9,8 +9,8 @@ from typing import Any
 
 import msgspec
 
-from tests.store.templates import copy_template
 from tests.support.processes import NO_LIMITS
+from tests.support.template_database import copy_template
 from zmqchat.config import Auth, Config, Limits, Node
 from zmqchat.node import running
 from zmqchat.running_node import RunningNode
