@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import tracemalloc
+from pathlib import Path
 from typing import Any
 
 import pytest
 
-from tests.store.stores import TempDatabase, draft, opened, store_draft
+from tests.store.stores import TempDatabase, TempSqlite, draft, opened, store_draft
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store import paging, privacy, purge, search, search_candidates, search_index
 from zmqchat.store.database import Store
@@ -258,6 +259,23 @@ async def test_existing_messages_are_indexed_incrementally(
         await index(one)
         assert db.run("SELECT COUNT(*) FROM search_text") == [(101,)]
         assert await index(one) == 1
+
+
+async def test_indexer_keeps_its_sqlite_connection_until_an_error(tmp_path: Path) -> None:
+    used = []
+
+    def change() -> bool:
+        used.append(store._transactions.database.connection())
+        return 1 / (len(used) - 2) > 0
+
+    async with opened(TempSqlite(tmp_path)) as store:
+        write = store._indexer._writer.write
+        write(change)
+        with pytest.raises(ZeroDivisionError):
+            write(change)
+        write(change)
+    assert used[0] is used[1] is not used[2]
+    assert not (tmp_path / "chat.db-wal").exists()  # all connections are closed
 
 
 async def test_idle_indexer_writes_nothing(db: TempDatabase) -> None:

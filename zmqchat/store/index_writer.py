@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 import peewee
@@ -22,12 +22,15 @@ class IndexWriter:
     def __init__(self, transactions: Transactions) -> None:
         self._transactions = transactions
         self.held_s = 0.0  # total time spent inside write transactions
+        self._connection: contextlib.ExitStack | None = None  # SQLite's, used by the thread only
         # Threads inherit their creator's priority, so start the worker thread now.
         self._thread = ThreadPoolExecutor(1, "index")
         self._thread.submit(int).result()
 
     def close(self) -> None:
         """Wait for the current transaction to finish."""
+        with contextlib.suppress(RuntimeError):  # closed already
+            self._thread.submit(self._disconnect)
         self._thread.shutdown()
 
     def write(self, change: Callable[[], bool]) -> bool:
@@ -35,18 +38,27 @@ class IndexWriter:
         return self._thread.submit(self._write, change).result()
 
     def _write(self, change: Callable[[], bool]) -> bool:
-        with self._without_fsync(), self._transactions.write():
-            started = time.monotonic()
-            try:
-                return change()
-            finally:
-                self.held_s += time.monotonic() - started
+        try:
+            self._connect()
+            with self._transactions.write():
+                started = time.monotonic()
+                try:
+                    return change()
+                finally:
+                    self.held_s += time.monotonic() - started
+        except Exception:
+            self._disconnect()  # a file that was opened read-only may be writable next time
+            raise
 
-    @contextlib.contextmanager
-    def _without_fsync(self) -> Iterator[None]:
-        """Let SQLite commit without waiting for the disk: lost index entries are rebuilt."""
+    def _connect(self) -> None:
+        """Keep SQLite's connection open, because a new one has to parse the whole schema."""
         database = self._transactions.database
-        with database.connection_context():
-            if isinstance(database, peewee.SqliteDatabase):
-                database.pragma("synchronous", "NORMAL")
-            yield
+        if self._connection is None and isinstance(database, peewee.SqliteDatabase):
+            self._connection = contextlib.ExitStack()
+            self._connection.enter_context(database.connection_context())
+            database.pragma("synchronous", "NORMAL")  # no fsync: lost index entries are rebuilt
+
+    def _disconnect(self) -> None:
+        connection, self._connection = self._connection, None
+        if connection is not None:
+            connection.close()
