@@ -67,6 +67,18 @@ def test_customer_is_found_by_email_address(
     expect(desk.bubble("hello from Tomas")).to_be_visible()
 
 
+def test_message_is_found_by_a_name_and_a_word(windows, staff) -> None:
+    windows.peers.customer(staff.urls[0], "Anna Becker", "my tent leaks")
+    search = SearchBox(staff.desk(windows, staff.hire("Sina")).page)
+
+    def is_found() -> bool:
+        search.field.clear()
+        search.find("becker tent")
+        return search.hit("my tent leaks").count() == 1
+
+    wait_until(is_found, "the message is found", state=search.status.inner_text)
+
+
 def test_hit_on_an_old_message(windows: Windows, urls: list[str]) -> None:
     """History loads around it and onward to the newest, preserving the scroll position."""
     windows.peers.customer(urls[1], "Yara", "a needle in the hay", *numbers(350))
