@@ -273,7 +273,7 @@ def test_file_types_match_the_server(windows: Windows, urls: list[str]) -> None:
         const m = await import("/pages/compose/file-kinds.js");
         return Object.fromEntries(names.map((name) => {
             const type = m.getMediaType(new File(["x"], name));
-            return [name, [type, m.isPicture(type), m.acceptedFiles().includes(type)]];
+            return [name, [type, m.isPicture(type), m.getAcceptValue().includes(type)]];
         }));
     }"""
     assert page.evaluate(classify, list(expected)) == expected

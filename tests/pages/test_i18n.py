@@ -34,7 +34,7 @@ TECHNICAL = {
     "strong, button",
     "not all",
     "noopener noreferrer nofollow",
-    "<script async ${written}></script>",
+    "<script async ${attributeText}></script>",
 }
 # Character tables and styles.
 CODE = re.compile(r"^(?:\S=\S+ ?)+$|^:root\{")

@@ -43,7 +43,7 @@ COUNT_NOTICES = """() => {
 NOTES = 2  # per chime
 BURST_MS = 3000
 BACKGROUND_DELAY_MS = 200
-CLAIM_MS = 10_000
+LOCK_MS = 10_000
 
 
 def prepare(page: Page) -> None:
@@ -193,7 +193,7 @@ def test_only_one_tab_notifies(windows: Windows, urls: list[str]) -> None:
     desk = windows.peers.agent(urls[1])
     leave(first.page)
     hold_timers(first.page, BACKGROUND_DELAY_MS)
-    hold_timers(second.page, CLAIM_MS)
+    hold_timers(second.page, LOCK_MS)
     desk.say("you see this", to="Rahel")
     second.sees("you see this")
     first.sees("you see this")

@@ -111,13 +111,14 @@ def test_periods_and_their_comparison(windows: Windows, staff: Staff) -> None:
     page = windows.page(f"{staff.urls[0]}/sign-in")
     weeks, verdicts = page.evaluate(
         """async () => {
-            const { namedPeriod, previousPeriod } = await import("/pages/statistics/periods.js");
+            const { getNamedPeriod, getPreviousPeriod } =
+                await import("/pages/statistics/periods.js");
             const { describeTrend } = await import("/pages/statistics/verdict.js");
             const [sunday, tuesday] = [new Date(2027, 0, 3, 23), new Date(2027, 0, 5)];
             const week = (medianMs, good) => ({ medianMs, good, bad: 100 - good });
             return [
-                [namedPeriod("last-week", sunday),
-                 previousPeriod(namedPeriod("this-week", tuesday))],
+                [getNamedPeriod("last-week", sunday),
+                 getPreviousPeriod(getNamedPeriod("this-week", tuesday))],
                 [week(39e3, 90), week(51e3, 91), week(50e3, 80), week(70e3, 95)].map(
                     (last) => describeTrend(last, week(50e3, 90), true).join(" ")),
             ];

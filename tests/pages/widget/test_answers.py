@@ -16,7 +16,7 @@ from zmqchat.protocol.client_events import Role, Typing
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
-PHONE_CARD_MS = 10_000  # as in widget/answer-card.js
+PHONE_TIMEOUT_MS = 10_000  # as in widget/answer-card.js
 TYPING_EXPIRY_MS = 6000  # as in chat/typing.js
 CAPTURE_TIMER = """(delay) => {
     const start = setTimeout;
@@ -67,7 +67,7 @@ def test_answer_card_on_a_phone(windows, shop, agent):
     widget.is_new()
     widget.page.reload()
     widget.is_labelled("Open chat")
-    hold_timers(widget.page, PHONE_CARD_MS)
+    hold_timers(widget.page, PHONE_TIMEOUT_MS)
     agent.say("can we help?", to=widget.user)
     expect(widget.card.get_by_text("can we help?")).to_have_css("-webkit-line-clamp", "2")
     widget.card.tap()
@@ -75,7 +75,7 @@ def test_answer_card_on_a_phone(windows, shop, agent):
     expect(widget.card).to_be_hidden()
 
     widget.page.reload()
-    widget.page.evaluate(CAPTURE_TIMER, PHONE_CARD_MS)
+    widget.page.evaluate(CAPTURE_TIMER, PHONE_TIMEOUT_MS)
     agent.say("still there?", to=widget.user)
     expect(widget.card).to_contain_text("still there?")
     widget.page.evaluate("fireTimer()")

@@ -35,9 +35,9 @@ import { Intro } from "./customer/intro.js";
 import { loadProfile } from "./customer/agent-profiles.js";
 import { t, watchLanguage } from "./i18n.js";
 
-const DELETED_KEY = "zmqchat-gone"; // set to report a deleted conversation after a reload
+const ERASED_KEY = "zmqchat-gone"; // set to report a deleted conversation after a reload
 
-const makeDeletedNotice = () => ({
+const makeErasedNotice = () => ({
   ...greeting(),
   key: "gone",
   kind: /** @type {const} */ ("act"),
@@ -66,8 +66,8 @@ form.addEventListener("submit", async (event) => {
 });
 
 if (signIn instanceof VisitorSignIn) await signIn.restore();
-const current = signIn.current;
-if (current) await resumeChat(current);
+const returningUser = signIn.current;
+if (returningUser) await resumeChat(returningUser);
 else if (accounts && identityMode === "required") byId("elsewhere", HTMLElement).hidden = false;
 else if (accounts) await startAnonymously();
 else askForName();
@@ -112,7 +112,7 @@ async function resumeChat(person) {
   try {
     await signIn.renew();
   } catch (error) {
-    if (!(error instanceof Refused)) throw error; // the connection will report the refusal
+    if (!(error instanceof Refused)) throw error; // the connection reports this error later
   }
   startChat(signIn.current ?? person);
 }
@@ -149,8 +149,8 @@ function startChat({ user, displayName }, chosenName = "") {
     routing.updatePage();
     visit.report();
   };
-  const deletedNotices = tabStorage.get(DELETED_KEY) ? [makeDeletedNotice()] : [];
-  tabStorage.set(DELETED_KEY, "");
+  const erasedNotices = tabStorage.get(ERASED_KEY) ? [makeErasedNotice()] : [];
+  tabStorage.set(ERASED_KEY, "");
   const typingLine = new TypingLine(user);
   const unread = new UnreadCounter(desk);
   watchLanguage(showTitle);
@@ -201,7 +201,7 @@ function startChat({ user, displayName }, chosenName = "") {
         else chat.reopen(); // reloading reveals whether this customer was erased
       },
     },
-    extraRows: () => [greeting(), ...deletedNotices, ...availability.extraRows],
+    extraRows: () => [greeting(), ...erasedNotices, ...availability.extraRows],
     onRead: (_conversation, seq) => markRead(seq),
     beforeSend: (event) => routing.addRoute(event),
     onDisconnected: () => queue.show(null),
@@ -209,7 +209,7 @@ function startChat({ user, displayName }, chosenName = "") {
       // A site's user gets their conversation back once the site identifies them again.
       const isExpired = kind === "unknown" && cause !== "erased" && user.includes(SITE_SEPARATOR);
       if (isExpired && hostPage.user?.token) hostPage.onExpired();
-      else if (kind === "unknown") startOver(user, !(isExpired && hostPage.user));
+      else if (kind === "unknown") resetAndReload(user, !(isExpired && hostPage.user));
       else if (kind === "banned") showBlocked();
     },
   });
@@ -274,7 +274,7 @@ function startChat({ user, displayName }, chosenName = "") {
   byId("forget", HTMLButtonElement).addEventListener("click", async () => {
     if (!(await confirmForget(chat.hasUnsent))) return;
     connection.stop("left");
-    startOver(user, false);
+    resetAndReload(user, false);
   });
   chat.open(user);
   chat.composer.focus();
@@ -290,11 +290,11 @@ function confirmForget(hasUnsent) {
 /**
  * Remove the user's data from this browser and reload the page.
  * @param {string} user
- * @param {boolean} wasDeleted whether the conversation was deleted too
+ * @param {boolean} wasErased whether the conversation was deleted too
  */
-async function startOver(user, wasDeleted) {
+async function resetAndReload(user, wasErased) {
   await clearUserData(user);
-  if (wasDeleted) tabStorage.set(DELETED_KEY, "yes");
+  if (wasErased) tabStorage.set(ERASED_KEY, "yes");
   location.reload();
 }
 

@@ -7,7 +7,8 @@
  * @typedef {import("./customer/host.js").HostUser} HostUser
  */
 
-// None of these may import i18n.js: the saved language is in the host's storage.
+// These modules must not import i18n.js: it reads the saved language from the host's storage, which
+// is not available yet.
 import { hostPage } from "./customer/visit.js";
 import { byId, make, metaContent } from "./ui/dom.js";
 import { Host, isHosted } from "./customer/host.js";
@@ -16,10 +17,11 @@ import { languageSettings } from "./ui/language-choice.js";
 import { setFrameVisible } from "./ui/visibility.js";
 import { browserStorage, tabStorage } from "./ui/storage.js";
 
-const TOUCH = "(pointer: coarse)"; // an on-screen keyboard would cover the chat
-const FIELDS = ["text", "rating-line", "name", "reach-name", "reach-email"];
-// Escape closes these before the chat.
-const OVERLAYS = "dialog[open], [aria-expanded='true'], :focus-within > .reply-bar:not([hidden])";
+const TOUCH_QUERY = "(pointer: coarse)"; // matches devices with an on-screen keyboard
+const FIELD_IDS = ["text", "rating-line", "name", "reach-name", "reach-email"];
+// While one of these elements is open, Escape closes it instead of the chat.
+const OVERLAY_SELECTOR =
+  "dialog[open], [aria-expanded='true'], :focus-within > .reply-bar:not([hidden])";
 
 if (isHosted()) {
   await runHosted(await Host.connect());
@@ -31,9 +33,10 @@ if (isHosted()) {
 /** @param {Host} host */
 async function runHosted(host) {
   // The 0.1 widget, which browsers may have cached, sends neither "look" nor "hasFocus".
-  const { lang, kept, who, isOpen, hasFocus = true, look } = await host.start();
+  const start = await host.start();
+  const { lang, isOpen, hasFocus = true, kept: stored, who: hostUser, look: appearance } = start;
   if (!new URLSearchParams(location.search).has("lang")) languageSettings.requested.push(lang);
-  useHostStorage(host, kept);
+  useHostStorage(host, stored);
   const closeButton = addCloseButton(host);
   const { classList } = document.documentElement;
   classList.add("hosted");
@@ -48,19 +51,19 @@ async function runHosted(host) {
   });
   host.on("restore", () => setFrameVisible(true));
   host.on("close", () => setFrameVisible(false));
-  await applySiteSettings(look ?? {});
+  await applySiteSettings(appearance ?? {});
   host.post("filled");
   // Imported late, because these modules read storage when they load.
   const { accounts, api, desk, observers } = await import("./chat/session.js");
   const { HostEvents } = await import("./customer/host-events.js");
   const { hasSiteIdentity, identifyWithSite } = await import("./customer/site-identity.js");
-  hostPage.user = who;
+  hostPage.user = hostUser;
   hostPage.reportError = ({ code, message }) => {
     if (code === "unauthenticated") hostPage.onExpired();
     else host.post("error", { code, message });
   };
-  if (look) {
-    // The 0.1 widget would never reply.
+  if (appearance) {
+    // Only widgets that send "look" answer a "place" request; the 0.1 widget does not.
     /** @type {((page: import("./customer/visit.js").PageLocation) => void)[]} */
     const pending = [];
     host.on("place", (page) => pending.splice(0).forEach((resolve) => resolve(page)));
@@ -85,8 +88,8 @@ async function runHosted(host) {
     hostPage.user = user;
     hostPage.onChanged();
   });
-  if (who && !hasSiteIdentity()) await identify(who);
-  classList.toggle("vouched", Boolean(who?.token));
+  if (hostUser && !hasSiteIdentity()) await identify(hostUser);
+  classList.toggle("vouched", Boolean(hostUser?.token));
   observers.push(new HostEvents(host, api, desk));
   document.body.inert = isOpen && !shouldFocus; // do not steal the focus from the host page
   await import("./customer.js");
@@ -95,28 +98,29 @@ async function runHosted(host) {
 }
 
 /**
- * @param {import("./customer/appearance.js").Appearance} look the widget's appearance, which
+ * @param {import("./customer/appearance.js").Appearance} appearance the widget's appearance, which
  *   overrides the site's
  */
-async function applySiteSettings(look) {
+async function applySiteSettings(appearance) {
   const { applyAppearance } = await import("./customer/appearance.js");
   const { site } = await import("./customer/site-settings.js");
   Object.assign(site, JSON.parse(metaContent("zmqchat-site")));
-  // The widget sends `data-greeting`, which is for every language, as these two translations.
-  const { en, zh } = look.greeting ?? {};
-  if (en && en === zh) look.greeting = { [site.language]: en, ...look.greeting };
-  const overrides = Object.fromEntries(Object.entries(look).filter(([, value]) => value));
+  // `data-greeting` applies to every language, but the widget sends it as equal "en" and "zh"
+  // texts.
+  const { en, zh } = appearance.greeting ?? {};
+  if (en && en === zh) appearance.greeting = { [site.language]: en, ...appearance.greeting };
+  const overrides = Object.fromEntries(Object.entries(appearance).filter(([, value]) => value));
   applyAppearance({ ...JSON.parse(metaContent("zmqchat-look")), ...overrides });
 }
 
 /**
  * @param {Host} host
- * @param {import("./customer/host.js").StartMessage["kept"]} kept the host page's stored values
+ * @param {import("./customer/host.js").StartMessage["kept"]} storedValues from the host page
  */
-function useHostStorage(host, kept) {
+function useHostStorage(host, storedValues) {
   const areas = { browser: browserStorage, tab: tabStorage };
   for (const [area, storage] of Object.entries(areas)) {
-    const stored = kept[/** @type {keyof typeof areas} */ (area)];
+    const stored = storedValues[/** @type {keyof typeof areas} */ (area)];
     storage.delegateTo(stored, (key, text) => host.post("keep", { area, key, text }));
   }
   host.on("elsewhere", ({ key, text }) => {
@@ -138,7 +142,9 @@ function addCloseButton(host) {
   const isComposing = watchComposition(document.documentElement);
   /** @param {KeyboardEvent} event */
   const onEscape = (event) => {
-    if (event.key !== "Escape" || isComposing(event) || document.querySelector(OVERLAYS)) return;
+    if (event.key !== "Escape" || isComposing(event) || document.querySelector(OVERLAY_SELECTOR)) {
+      return;
+    }
     close();
   };
   addEventListener("keydown", onEscape, { capture: true }); // before an overlay closes
@@ -150,9 +156,9 @@ function addCloseButton(host) {
  * @param {boolean} isReply whether the customer tapped an answer, and so expects the keyboard
  */
 function focusInput(fallback, isReply = false) {
-  const fields = FIELDS.map((id) => byId(id, HTMLElement));
+  const fields = FIELD_IDS.map((id) => byId(id, HTMLElement));
   const field = fields.find((input) => input.getClientRects().length > 0);
-  const target = field && (isReply || !matchMedia(TOUCH).matches) ? field : fallback;
+  const target = field && (isReply || !matchMedia(TOUCH_QUERY).matches) ? field : fallback;
   // Hide the focus ring, which appears for programmatic focus in a new page even after a tap.
   target.classList.toggle("tapped", target === fallback);
   target.focus();

@@ -14,15 +14,21 @@
  */
 
 import { isRightToLeft } from "./ui/dom.js";
-import { browserTag, findLanguage, LANGUAGE_KEY, languageSettings, preferredTags } from "./ui/language-choice.js";
+import {
+  findBrowserTag,
+  findLanguage,
+  LANGUAGE_KEY,
+  languageSettings,
+  preferredTags,
+} from "./ui/language-choice.js";
 import { browserStorage } from "./ui/storage.js";
 
 const { offered, fallback, custom } = languageSettings;
 
 export const DEFAULT_LANGUAGE = "en";
 const NUMERIC_LOCALE = "en-GB"; // day/month/year and a 24-hour clock
-const RIGHT_TO_LEFT_LETTER = /[\u0590-\u08ff]/;
-const UNTRANSLATED_CLASS = "unfilled"; // hides the page until it is translated
+const RTL_LETTER = /[\u0590-\u08ff]/;
+const HIDDEN_CLASS = "unfilled"; // hides the page until it is translated
 
 /** @type {(() => void)[]} */
 const watchers = [];
@@ -60,7 +66,7 @@ export function currentLocale() {
  */
 export function t(key, values = {}) {
   const phrase = overrides[key] || phrases[key];
-  const form = typeof phrase === "string" ? phrase : pluralForm(phrase, values.count);
+  const form = typeof phrase === "string" ? phrase : getPlural(phrase, values.count);
   return form.replace(/\{(\w+)\}/g, (_match, name) => formatValue(values[name]));
 }
 
@@ -114,7 +120,7 @@ export function formatList(items, style = "narrow") {
   return hasLocaleData() ? new Intl.ListFormat(locale, { style }).format(items) : items.join(", ");
 }
 
-/** Chrome has none for Icelandic, Irish and Maltese, and would use English words. */
+/** Whether the browser has data for the locale. Chrome lacks Icelandic, Irish and Maltese. */
 function hasLocaleData() {
   return Intl.DateTimeFormat.supportedLocalesOf(locale).length > 0;
 }
@@ -154,7 +160,7 @@ async function loadLanguage(code) {
   phrases = Object.assign({}, ...catalogues.map((catalogue) => catalogue.phrases), custom[code]);
   language = code;
   const [, lang, dir] = offered[code];
-  locale = browserTag(code) ?? fallbackLocale(lang);
+  locale = findBrowserTag(code) ?? guessLocale(lang);
   pluralRules = new Intl.PluralRules(lang);
   numberFormat = new Intl.NumberFormat(locale, { useGrouping: false });
   Object.assign(document.documentElement, { lang, dir });
@@ -166,10 +172,10 @@ async function loadLanguage(code) {
  * would confuse most of those users.
  * @param {string} code
  */
-function fallbackLocale(code) {
-  const region = new Intl.DateTimeFormat(undefined, { hour: "numeric" });
-  const clock = region.resolvedOptions().hourCycle ?? "h23";
-  return code === DEFAULT_LANGUAGE ? `en-GB-u-hc-${clock}` : code;
+function guessLocale(code) {
+  const format = new Intl.DateTimeFormat(undefined, { hour: "numeric" });
+  const hourCycle = format.resolvedOptions().hourCycle ?? "h23";
+  return code === DEFAULT_LANGUAGE ? `en-GB-u-hc-${hourCycle}` : code;
 }
 
 /** Translate all marked elements of the document. */
@@ -183,7 +189,7 @@ function translateDocument() {
   for (const element of document.querySelectorAll("[data-i18n-placeholder]")) {
     element.setAttribute("placeholder", t(getKey(element, "data-i18n-placeholder")));
   }
-  document.documentElement.classList.remove(UNTRANSLATED_CLASS);
+  document.documentElement.classList.remove(HIDDEN_CLASS);
 }
 
 /**
@@ -198,7 +204,7 @@ function getKey(element, attribute) {
  * @param {Record<string, string>} phrase
  * @param {string | number} count
  */
-function pluralForm(phrase, count) {
+function getPlural(phrase, count) {
   return phrase[pluralRules.select(Number(count))] ?? phrase.other;
 }
 
@@ -208,11 +214,12 @@ function formatValue(value) {
 }
 
 /**
- * Keep a text in the other direction from reordering the sentence around it, as `<bdi>` does.
- * Numbers stay as they are: a visitor's default name has one, and names cannot hold these marks.
+ * Wrap a text in Unicode bidi isolates, like `<bdi>`, if its direction may differ from the page's.
+ * Numbers are not wrapped: a visitor's default name contains one, and names reject these
+ * characters.
  * @param {string} text
  */
 export function isolate(text) {
-  const mayBeMixed = (isRightToLeft() ? /\p{L}/u : RIGHT_TO_LEFT_LETTER).test(text);
-  return mayBeMixed ? `\u2068${text}\u2069` : text;
+  const isMixed = (isRightToLeft() ? /\p{L}/u : RTL_LETTER).test(text);
+  return isMixed ? `\u2068${text}\u2069` : text;
 }

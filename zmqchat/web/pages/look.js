@@ -29,7 +29,7 @@ updatePreview();
 
 /** Fill the form with the site's appearance from nodes.yaml. */
 function fillForm() {
-  for (const [name, value] of Object.entries({ ...DEFAULTS, ...siteAppearance() })) {
+  for (const [name, value] of Object.entries({ ...DEFAULTS, ...getSiteAppearance() })) {
     const field = form.elements.namedItem(name);
     if (field instanceof HTMLInputElement || field instanceof HTMLSelectElement) {
       field.value = value;
@@ -38,7 +38,7 @@ function fillForm() {
 }
 
 /** @returns {Record<string, string>} */
-function siteAppearance() {
+function getSiteAppearance() {
   const [option] = form.querySelector("select")?.selectedOptions ?? [];
   const { greeting = {}, ...appearance } = JSON.parse(option?.dataset["look"] ?? "{}");
   return { ...appearance, greeting: greeting[currentLanguage()] ?? "" };
@@ -47,7 +47,7 @@ function siteAppearance() {
 function updatePreview() {
   const formValues = [...new FormData(form)].map(([name, value]) => [name, `${value}`.trim()]);
   const { site, ...appearance } = Object.fromEntries(formValues);
-  setText(tag, scriptTag({ site, ...appearance }));
+  setText(tag, buildScriptTag({ site, ...appearance }));
   const focused = /** @type {HTMLElement} */ (document.activeElement);
   widget("boot", { ...appearance, site: "" });
   if (matchMedia("(min-width: 801px)").matches) widget("open"); // covers the form on phones
@@ -56,8 +56,8 @@ function updatePreview() {
 }
 
 /** @param {Record<string, string>} look values that match nodes.yaml are omitted */
-function scriptTag({ site, ...appearance }) {
-  const defaults = { ...DEFAULTS, ...siteAppearance() };
+function buildScriptTag({ site, ...appearance }) {
+  const defaults = { ...DEFAULTS, ...getSiteAppearance() };
   const custom = Object.entries(appearance).filter(
     ([name, value]) => value !== Reflect.get(defaults, name),
   );
@@ -65,10 +65,10 @@ function scriptTag({ site, ...appearance }) {
   const attributes = [["src", `${location.origin}/widget.js`]].concat(
     entries.map(([name, value]) => [`data-${name}`, value]),
   );
-  const written = attributes.map(([name, value]) => `${name}="${escapeAttribute(value)}"`).join(
-    "\n  ",
-  );
-  return `<script async ${written}></script>`;
+  const attributeText = attributes
+    .map(([name, value]) => `${name}="${escapeAttribute(value)}"`)
+    .join("\n  ");
+  return `<script async ${attributeText}></script>`;
 }
 
 /** @param {string} value an attribute value */

@@ -12,10 +12,10 @@ import { confirmDialog } from "./ui/confirm.js";
 import "./ui/theme.js";
 import { t } from "./i18n.js";
 
-const LINK = /^#(open|stop|stop-alerts)=(.+)$/;
+const LINK_PATTERN = /^#(open|stop|stop-alerts)=(.+)$/;
 const CHAT_PATH = "/";
 
-const [, linkType = "", token] = LINK.exec(location.hash) ?? [];
+const [, linkType = "", token] = LINK_PATTERN.exec(location.hash) ?? [];
 if (linkType === "open") showForm("open", openConversation);
 else if (linkType === "stop") showForm("stop", () => unsubscribe("stopped"));
 else if (linkType === "stop-alerts") showAlertsForm();

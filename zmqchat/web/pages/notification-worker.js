@@ -8,7 +8,7 @@
 const scope = /** @type {any} */ (self); // the type checker has no worker types here
 
 const DESK_PATH = /^\/desk(?:\/c\/[^/]+)?$/;
-const SAME_ALERT_MS = 30_000; // a replacement within this time makes no sound
+const RENOTIFY_AFTER_MS = 30_000; // a notification that is replaced sooner makes no sound
 
 scope.addEventListener("install", () => scope.skipWaiting());
 
@@ -39,7 +39,7 @@ function isDesk(url) {
 async function showPush({ title, body, tag, url, lang }) {
   // A hidden desk uses the same tag for its own notification, so only one of the two remains.
   const [previous] = await scope.registration.getNotifications({ tag });
-  const isRepeat = Date.now() - previous?.timestamp < SAME_ALERT_MS;
+  const isRepeat = Date.now() - previous?.timestamp < RENOTIFY_AFTER_MS;
   await scope.registration.showNotification(title, {
     body,
     lang,
@@ -63,14 +63,17 @@ async function focusPage({ tag, data }) {
 }
 
 /**
- * Report a new subscription. If this fails, the desk does it at its next start.
+ * Send a new subscription to the server. On failure, the desk sends it when it next loads.
  * @param {PushSubscription | null | undefined} replacement not every browser provides one
  */
 async function renewSubscription(replacement) {
-  const read = async (/** @type {string} */ path) => (await (await fetch(path)).json()).data;
-  const account = await read("/api/me");
+  const fetchData = async (/** @type {string} */ path) => (await (await fetch(path)).json()).data;
+  const account = await fetchData("/api/me");
   if (!account) return; // signed out
-  const options = { userVisibleOnly: true, applicationServerKey: (await read("/api/push/key")).key };
+  const options = {
+    userVisibleOnly: true,
+    applicationServerKey: (await fetchData("/api/push/key")).key,
+  };
   const subscription = replacement ?? (await scope.registration.pushManager.subscribe(options));
   await fetch("/api/push/subscribe", {
     method: "POST",
@@ -82,7 +85,7 @@ async function renewSubscription(replacement) {
 /** @param {Request} request */
 async function fetchDesk(request) {
   const response = await fetch(request).catch(() => Response.error());
-  // During an upgrade, older nodes do not know the addresses of conversations.
+  // During an upgrade, older nodes respond to conversation URLs with 404.
   if (response.status === 404 && isDesk(request.url)) return fetch("/desk");
   if (response.type !== "error" && response.status < 500) return response;
   return (await caches.match("/desk/offline")) ?? response; // saved by desk/offline-page.js

@@ -49,9 +49,13 @@ const PROBLEM_KEYS = Object.freeze({
   restore: "restore.held",
 });
 /** @type {Readonly<Record<string, Key>>} */
-const STATES = Object.freeze({ joining: "ops.joining", up: "ops.up", draining: "ops.draining" });
+const STATE_KEYS = Object.freeze({
+  joining: "ops.joining",
+  up: "ops.up",
+  draining: "ops.draining",
+});
 /** @type {Readonly<Record<string, Key>>} */
-const ROLES = Object.freeze({
+const ROLE_KEYS = Object.freeze({
   customer: "ops.customer",
   agent: "team.agent",
   admin: "team.admin",
@@ -64,7 +68,7 @@ const filter = byId("find", HTMLInputElement);
 const problems = new KeyedList(byId("troubles", HTMLElement), {
   getKey: (/** @type {ClusterProblem} */ { kind, subject }) => `${kind} ${subject}`,
   make: () => make("li"),
-  update: (row, trouble) => setText(row, t(PROBLEM_KEYS[trouble.kind], { ...trouble })),
+  update: (row, problem) => setText(row, t(PROBLEM_KEYS[problem.kind], { ...problem })),
 });
 const nodes = new KeyedList(byId("nodes", HTMLElement), {
   getKey: (/** @type {NodeReport} */ { name }) => name,
@@ -81,7 +85,7 @@ let status = null;
 /** @type {OpenSession[]} */
 let openSessions = [];
 /** @type {import("./net/cluster.js").QueueStats} */
-let waiting = { waiting: 0, longestMs: null };
+let queueStats = { waiting: 0, longestMs: null };
 
 const account = await requireSignIn();
 activateAppHeader(account);
@@ -93,7 +97,7 @@ else renderLocalized(() => setText(errorLabel, t("ops.admins_only")));
 
 async function start() {
   staySignedIn(account, credentials);
-  renderLocalized(show);
+  renderLocalized(render);
   filter.addEventListener("input", showSessions);
   for (let polls = 0; ; polls += 1) {
     if (!document.hidden) await refresh(polls % FULL_POLL_EVERY === 0);
@@ -112,10 +116,10 @@ async function refresh(isFullPoll) {
   try {
     status = await cluster.status();
     recordSamples(status);
-    show();
+    render();
     if (isFullPoll) {
-      [openSessions, waiting] = await Promise.all([cluster.sessions(), cluster.queueStats()]);
-      show();
+      [openSessions, queueStats] = await Promise.all([cluster.sessions(), cluster.queueStats()]);
+      render();
     }
     setText(errorLabel, "");
     byId("elsewhere", HTMLElement).hidden = true;
@@ -139,7 +143,7 @@ function showOtherNodes() {
   container.hidden = links.length === 0;
 }
 
-function show() {
+function render() {
   if (status === null) return;
   byId("ops", HTMLElement).hidden = false;
   const reports = status.nodes;
@@ -153,7 +157,7 @@ function show() {
     makeCard("ops.nodes", `${statuses.length}/${reports.length}`),
     makeCard("ops.customers", sum("customers")),
     makeCard("ops.agents", sum("agents")),
-    makeCard("numbers.waiting", String(waiting.waiting), longestWait()),
+    makeCard("numbers.waiting", String(queueStats.waiting), formatLongestWait()),
   );
   showCharts(reports);
   showTableHeaders();
@@ -171,9 +175,9 @@ function makeCard(name, value, detail = "") {
   return make("div", "", make("dt", "", t(name)), ...values);
 }
 
-function longestWait() {
-  if (waiting.longestMs === null) return "";
-  const minutes = Math.round(waiting.longestMs / 60_000);
+function formatLongestWait() {
+  if (queueStats.longestMs === null) return "";
+  const minutes = Math.round(queueStats.longestMs / 60_000);
   const inHours = t("ago.hours", { count: Math.round(minutes / 60) });
   const time = minutes < 120 ? t("ago.minutes", { count: minutes }) : inHours;
   return t("numbers.longest", { time });
@@ -210,17 +214,17 @@ function showTableHeaders() {
 
 /**
  * @param {string} name
- * @param {number} cells the number of cells between the name and the button
+ * @param {number} cellCount the number of cells between the name and the button
  * @param {() => void} onClick
  */
-function makeRow(name, cells, onClick) {
+function makeRow(name, cellCount, onClick) {
   const header = make("th", "", make("bdi", "", name));
   header.scope = "row";
   const button = make("button", "light");
   button.type = "button";
   button.addEventListener("click", onClick);
-  const between = Array.from({ length: cells }, () => make("td"));
-  return make("tr", "", header, ...between, make("td", "", button));
+  const dataCells = Array.from({ length: cellCount }, () => make("td"));
+  return make("tr", "", header, ...dataCells, make("td", "", button));
 }
 
 /**
@@ -247,7 +251,7 @@ function updateNode(row, { name, since, status }) {
     status === null
       ? [t("ops.is_silent"), "", started, "", "", "", "", "", ""]
       : [
-          t(STATES[status.state] ?? "ops.draining"),
+          t(STATE_KEYS[status.state] ?? "ops.draining"),
           status.version,
           started,
           String(status.customers),
@@ -264,10 +268,10 @@ function updateNode(row, { name, since, status }) {
 
 function showSessions() {
   const matches = matcher(filter.value);
-  const found = openSessions.filter(({ user }) => matches(user));
+  const matching = openSessions.filter(({ user }) => matches(user));
   /** @type {Map<string, number>} */
   const counts = new Map();
-  const rows = found.slice(0, MAX_SESSIONS).map((session) => {
+  const rows = matching.slice(0, MAX_SESSIONS).map((session) => {
     const identity = `${session.node} ${session.since} ${session.user}`;
     counts.set(identity, (counts.get(identity) ?? 0) + 1);
     return { ...session, key: `${identity} ${counts.get(identity)}` };
@@ -280,7 +284,7 @@ function showSessions() {
  * @param {OpenSession} session
  */
 function updateSession(row, { user, role, node, since, waitingBytes }) {
-  const texts = [t(ROLES[role]), node, relativeTime(new Date(since)), String(waitingBytes)];
+  const texts = [t(ROLE_KEYS[role]), node, relativeTime(new Date(since)), String(waitingBytes)];
   fillRow(row, texts, t("ops.kick"), `${t("ops.kick")}: ${user}`);
 }
 
@@ -301,11 +305,11 @@ async function drain(node) {
 
 /**
  * @param {string} question
- * @param {string} yes
+ * @param {string} confirmLabel
  * @param {() => Promise<string>} action returns the success message
  */
-async function confirmAndRun(question, yes, action) {
-  if (!(await confirmDialog(question, { yes, no: t("message.cancel") }))) return;
+async function confirmAndRun(question, confirmLabel, action) {
+  if (!(await confirmDialog(question, { yes: confirmLabel, no: t("message.cancel") }))) return;
   try {
     setText(resultLabel, await action());
     await refresh(true);

@@ -20,11 +20,11 @@ const { chooseLanguage, DEFAULT_LANGUAGE, t } = await import("./i18n.js");
 const { Thread } = await import("./chat/thread.js");
 const { applyAppearance } = await import("./customer/appearance.js");
 const { Availability } = await import("./customer/availability.js");
-const { contactQuestion } = await import("./customer/contact-form.js");
+const { getContactPrompt: contactQuestion } = await import("./customer/contact-form.js");
 const { Intro } = await import("./customer/intro.js");
 const { greeting, site } = await import("./customer/site-settings.js");
 
-const LOGO = /^(https?:\/\/[\w.:-]+|\/api\/pictures)\/\S+$/i;
+const LOGO_URL_PATTERN = /^(https?:\/\/[\w.:-]+|\/api\/pictures)\/\S+$/i;
 
 const noop = () => {};
 const card = /** @type {HTMLElement} */ (document.querySelector(".card"));
@@ -75,7 +75,7 @@ async function show({ values, open = true, language, away = false, contact = fal
   const extraRows = [greeting(), ...availability.extraRows];
   thread.show(
     extraRows.map((extra) => ({ kind: "extra", key: extra.key, extra })),
-    { hasOlder: false, loaded: true },
+    { hasOlder: false, isLoaded: true },
     0,
   );
 }
@@ -87,7 +87,7 @@ function showAppearance(values) {
   applyAppearance({
     colour,
     name: getValue("name"),
-    logo: LOGO.test(getValue("logo")) ? getValue("logo") : "",
+    logo: LOGO_URL_PATTERN.test(getValue("logo")) ? getValue("logo") : "",
     greeting: values["look.greeting"],
     theme: values["look.theme"] || "system",
   });

@@ -8,12 +8,12 @@ import { goToSignIn, setFirstPassword } from "./net/account.js";
 import { describeError } from "./net/failures.js";
 import { canResetPassword, changePassword, updateProfile, fetchProfile } from "./net/profile.js";
 import { Refused } from "./net/rest.js";
-import { ssoSettings } from "./net/sso.js";
+import { readSsoSettings } from "./net/sso.js";
 import { PreferencesCard } from "./settings/alert-preferences.js";
 import { account, credentials } from "./settings/api.js";
 import { DevicesCard } from "./settings/devices.js";
 import { FactorsCard } from "./settings/factors.js";
-import { ssoLinkCard } from "./settings/sso-link.js";
+import { makeSsoLinkCard } from "./settings/sso-link.js";
 import { activateAppHeader, showAccount } from "./ui/app-header.js";
 import { makeAvatar, updateAvatar } from "./ui/avatar.js";
 import { byId, make } from "./ui/dom.js";
@@ -21,7 +21,7 @@ import { uploadPicture } from "./ui/picture-upload.js";
 import { t, watchLanguage } from "./i18n.js";
 
 const cards = byId("cards", HTMLElement);
-const sso = ssoSettings();
+const sso = readSsoSettings();
 const avatar = makeAvatar();
 const alerts = new PreferencesCard();
 /** @type {import("./net/profile.js").Profile} */
@@ -41,19 +41,21 @@ try {
 
 function render() {
   const accountName = hint(`${t("sign_in.account")}: ${account.user}`);
-  const consent = account.auditor ? [] : [consentField()];
+  const consent = account.auditor ? [] : [makeConsentField()];
   cards.replaceChildren(
-    formCard(t("profile.about"), nameField(), pictureField(), ...consent, accountName),
-    ...(sso.isEnabled ? [ssoLinkCard()] : []),
+    formCard(t("profile.about"), makeNameField(), makePictureField(), ...consent, accountName),
+    ...(sso.isEnabled ? [makeSsoLinkCard()] : []),
     new DevicesCard().element,
     ...(account.auditor ? [] : [alerts.element]),
-    ...(account.sso || !sso.allowsPasswords ? [] : credentialCards()),
+    ...(account.sso || !sso.allowsPasswords ? [] : makeCredentialCards()),
   );
   showProfile();
 }
 
-function credentialCards() {
-  const password = account.hasPassword ? [emailCard(), passwordCard()] : [firstPasswordCard()];
+function makeCredentialCards() {
+  const password = account.hasPassword
+    ? [makeEmailCard(), makePasswordCard()]
+    : [makeFirstPasswordCard()];
   return [...password, new FactorsCard().element];
 }
 
@@ -69,14 +71,14 @@ async function update(changes) {
   showProfile();
 }
 
-function nameField() {
+function makeNameField() {
   const name = input({ value: profile.displayName, autocomplete: "name", maxLength: 64 });
   const field = new Field(t("first_password.display_name"), name);
   name.addEventListener("change", () => save(field, () => update({ displayName: name.value })));
   return field.element;
 }
 
-function pictureField() {
+function makePictureField() {
   const fileInput = input({ type: "file", accept: "image/*", hidden: true });
   const upload = button(t("profile.upload"), () => fileInput.click());
   const remove = button(t("profile.remove"), () => setPicture(null), "quiet");
@@ -97,7 +99,7 @@ function pictureField() {
   }
 }
 
-function consentField() {
+function makeConsentField() {
   const control = switchControl();
   const help = t(profile.showAgents ? "profile.public_hint" : "profile.public_off");
   const field = new Field(t("profile.public"), control.element, help);
@@ -109,44 +111,48 @@ function consentField() {
   return field.element;
 }
 
-function emailCard() {
+function makeEmailCard() {
   const email = input({ ...NO_AUTOCORRECT, inputMode: "email", autocomplete: "email" });
   email.value = profile.email;
   const help = [t("profile.email_hint"), hasMail ? "" : t("profile.no_mail")].join(" ");
   const field = new Field(t("profile.email"), email, help);
-  const current = passwordInput("current-password");
+  const current = makePasswordInput("current-password");
   const confirmation = new Field(t("profile.confirm"), current);
   const send = async () => {
     await update({ email: email.value, currentPassword: current.value });
     [email.value, current.value] = [profile.email, ""];
-    await alerts.checkMail();
+    await alerts.updateMailHint();
   };
-  const submit = () => save(field, send, { sign_in_failed: onWrongPassword(confirmation) });
+  const submit = () => save(field, send, { sign_in_failed: rejectPassword(confirmation) });
   const fields = [field, confirmation];
   return formCard(t("profile.recovery"), makeForm(fields, t("profile.save_email"), submit));
 }
 
-function passwordCard() {
-  const [current, password] = [passwordInput("current-password"), passwordInput("new-password")];
+function makePasswordCard() {
+  const [current, password] = [
+    makePasswordInput("current-password"),
+    makePasswordInput("new-password"),
+  ];
   const confirmation = new Field(t("profile.current_password"), current);
   const field = new Field(t("first_password.password"), password, t("profile.password_hint"));
   const send = async () => {
     await changePassword(account.user, current.value, password.value);
-    credentials.useCookie((await requireSignIn()).xsrf); // also passes it to other tabs
+    // Also shares the new token with other tabs.
+    credentials.useCookie((await requireSignIn()).xsrf);
     current.value = password.value = "";
   };
   const submit = () =>
     save(field, send, {
-      sign_in_failed: onWrongPassword(confirmation),
+      sign_in_failed: rejectPassword(confirmation),
       bad_argument: () => field.showError(t("first_password.bad")),
     });
   const fields = [confirmation, field];
   return formCard(t("sign_in.password"), makeForm(fields, t("profile.change_password"), submit));
 }
 
-/** For an agent who signed in with a link and skipped setting a password. */
-function firstPasswordCard() {
-  const password = passwordInput("new-password");
+/** Create the card for an agent who signed in with a link and skipped setting a password. */
+function makeFirstPasswordCard() {
+  const password = makePasswordInput("new-password");
   const field = new Field(t("first_password.password"), password);
   const send = async () => {
     await setFirstPassword(account, { password: password.value, displayName: profile.displayName });
@@ -161,12 +167,12 @@ function firstPasswordCard() {
 }
 
 /** @param {"current-password" | "new-password"} autocomplete */
-function passwordInput(autocomplete) {
+function makePasswordInput(autocomplete) {
   return input({ type: "password", autocomplete, required: true });
 }
 
 /** @param {Field} field */
-function onWrongPassword(field) {
+function rejectPassword(field) {
   return () => {
     field.showError(t("profile.wrong_password"));
     field.focus();
@@ -181,15 +187,15 @@ function onWrongPassword(field) {
  */
 function makeForm(fields, label, submit) {
   const user = input({ autocomplete: "username", value: account.user, hidden: true });
-  const send = make("button", "light", label);
+  const submitButton = make("button", "light", label);
   const controls = fields.map((item) => item.element);
-  const element = make("form", "form-stack", user, ...controls, row(send));
+  const element = make("form", "form-stack", user, ...controls, row(submitButton));
   element.addEventListener("submit", (event) => {
     event.preventDefault();
-    if (send.hasAttribute("aria-disabled")) return;
-    send.setAttribute("aria-disabled", "true");
+    if (submitButton.hasAttribute("aria-disabled")) return;
+    submitButton.setAttribute("aria-disabled", "true");
     for (const field of fields) field.clear();
-    submit().finally(() => send.removeAttribute("aria-disabled"));
+    submit().finally(() => submitButton.removeAttribute("aria-disabled"));
   });
   return element;
 }
@@ -198,9 +204,9 @@ function makeForm(fields, label, submit) {
  * Send a change and show the result next to its field.
  * @param {Field} field
  * @param {() => Promise<void>} send
- * @param {Record<string, () => void>} [onRefusal] handlers by error code
+ * @param {Record<string, () => void>} [errorHandlers] handlers by error code
  */
-async function save(field, send, onRefusal = {}) {
+async function save(field, send, errorHandlers = {}) {
   field.clear();
   try {
     await send();
@@ -208,7 +214,7 @@ async function save(field, send, onRefusal = {}) {
   } catch (error) {
     const code = error instanceof Refused ? error.code : "";
     if (code === "unauthenticated") goToSignIn();
-    else if (code in onRefusal) onRefusal[code]();
+    else if (code in errorHandlers) errorHandlers[code]();
     else field.showError(describeError(error));
   }
 }

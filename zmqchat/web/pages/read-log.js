@@ -6,7 +6,7 @@
 
 import { formatFullTime } from "./desk/relative-time.js";
 import { menuControl, switchControl } from "./forms/controls.js";
-import { button, formCard, hint, labelled, liveRegion, row } from "./forms/parts.js";
+import { button, formCard, hint, liveRegion, row, setAriaLabel } from "./forms/parts.js";
 import { StaffApi } from "./net/staff.js";
 import { account, attempt, credentials, request } from "./settings/api.js";
 import { getCard, loadCards } from "./settings/cards.js";
@@ -21,9 +21,9 @@ const PERIODS_DAYS = [7, 14, 30, 90, 180, 365, 730];
 
 const isAdmin = account.role === "admin";
 const staff = new StaffApi(credentials);
-const problem = byId("problem", HTMLElement);
+const errorLabel = byId("problem", HTMLElement);
 const content = byId("content", HTMLElement);
-const agentMenu = labelled(
+const agentMenu = setAriaLabel(
   make("select", "", new Option(t("reads.everyone"), "")),
   t("reads.person"),
 );
@@ -38,10 +38,10 @@ activateAppHeader(account);
 byId("settings-nav", HTMLElement).hidden = !isAdmin;
 watchLanguage(reloadPage);
 if (isAdmin || account.auditor) await start();
-else setText(problem, t("reads.forbidden"));
+else setText(errorLabel, t("reads.forbidden"));
 
 async function start() {
-  if (isAdmin && (await loadCards(problem))) content.append(settingsCard());
+  if (isAdmin && (await loadCards(errorLabel))) content.append(makeSettingsCard());
   const filter = row(agentMenu, button(t("reads.refresh"), load));
   content.append(
     formCard(t("reads.entries"), filter, status, list, moreButton),
@@ -53,11 +53,11 @@ async function start() {
     moreButton.hidden = true;
     load();
   });
-  if (await load()) await attempt(problem, loadContext);
+  if (await load()) await attempt(errorLabel, loadAgentsAndNodes);
 }
 
 /** Fill the filter menu, and warn about older nodes that do not write to the read log. */
-async function loadContext() {
+async function loadAgentsAndNodes() {
   const [colleagues, { oldNodes }] = await Promise.all([staff.list(), request("/api/setup")]);
   for (const { user, displayName, role } of colleagues) {
     if (role !== "bot") agentMenu.add(new Option(`${displayName} (${user})`, user));
@@ -66,7 +66,7 @@ async function loadContext() {
   if (nodes) content.prepend(make("p", "form-panel", t("reads.old_nodes", { nodes })));
 }
 
-function settingsCard() {
+function makeSettingsCard() {
   const card = getCard("read_log");
   const period = menuControl(PERIODS_DAYS, (days) => formatDuration(days, "day"));
   return formCard(
@@ -83,20 +83,20 @@ function settingsCard() {
   }
 }
 
-/** @param {number} [before] append the entries older than this ID; omit to reload the list */
-function load(before) {
-  const current = ++requestCount;
-  return attempt(problem, async () => {
+/** @param {number} [beforeId] append the entries older than this ID; omit to reload the list */
+function load(beforeId) {
+  const requestId = ++requestCount;
+  return attempt(errorLabel, async () => {
     const { data, hasMore, displayNames, enabled, days } = await staff.readLog(
       agentMenu.value,
-      before,
+      beforeId,
     );
-    if (current !== requestCount) return;
+    if (requestId !== requestCount) return;
     const names = new Map(Object.entries(displayNames));
     const rows = data.map((entry) => makeEntry(entry, names));
-    if (before === undefined) list.replaceChildren();
+    if (beforeId === undefined) list.replaceChildren();
     list.append(...rows);
-    if (before !== undefined) rows[0]?.focus();
+    if (beforeId !== undefined) rows[0]?.focus();
     oldestId = data[data.length - 1]?.id;
     moreButton.hidden = !hasMore;
     const state = t(enabled ? "reads.on" : "reads.off", { period: formatDuration(days, "day") });
@@ -109,7 +109,7 @@ function load(before) {
  * @param {ReadLogEntry} entry
  * @param {Map<string, string>} names the customers' display names
  */
-function makeEntry({ at, agent, displayName, kind, conversation, detail }, names) {
+function makeEntry({ at: timestamp, agent, displayName, kind, conversation, detail }, names) {
   const customer = names.get(conversation ?? "") ?? conversation ?? "";
   const values = { name: displayName, customer, detail: detail ?? "" };
   const action = {
@@ -120,6 +120,6 @@ function makeEntry({ at, agent, displayName, kind, conversation, detail }, names
   // Display names can change and are not unique, so the accounts are shown too.
   const accounts = make("span", "", isolate(agent), conversation ? ` → ${isolate(conversation)}` : "");
   accounts.dir = "ltr";
-  const text = make("div", "", action, hint(formatFullTime(new Date(at)), " · ", accounts));
+  const text = make("div", "", action, hint(formatFullTime(new Date(timestamp)), " · ", accounts));
   return Object.assign(make("li", "", text), { tabIndex: -1 });
 }

@@ -8,20 +8,20 @@
  */
 
 import { panel } from "./forms/parts.js";
-import { alertsPage } from "./settings/alerts.js";
+import { makeAlertsPage } from "./settings/alerts.js";
 import { account, credentials } from "./settings/api.js";
-import { assignmentPage } from "./settings/assignment.js";
+import { makeAssignmentPage } from "./settings/assignment.js";
 import { loadCards } from "./settings/cards.js";
-import { dataPage } from "./settings/data.js";
-import { deskPage } from "./settings/desk.js";
-import { hoursPage } from "./settings/hours.js";
-import { mailPage } from "./settings/mail.js";
+import { makeDataPage } from "./settings/data.js";
+import { makeDeskPage } from "./settings/desk.js";
+import { makeHoursPage } from "./settings/hours.js";
+import { makeMailPage } from "./settings/mail.js";
 import { hasUnsaved, navigate, reloadPage } from "./settings/setting.js";
-import { signInPage } from "./settings/sign-in.js";
-import { teamsPage } from "./settings/teams.js";
-import { textsPage } from "./settings/texts.js";
-import { webhooksPage } from "./settings/webhooks.js";
-import { websitePage } from "./settings/website.js";
+import { makeSignInPage } from "./settings/sign-in.js";
+import { makeTeamsPage } from "./settings/teams.js";
+import { makeTextsPage } from "./settings/texts.js";
+import { makeWebhooksPage } from "./settings/webhooks.js";
+import { makeWebsitePage } from "./settings/website.js";
 import { activateAppHeader } from "./ui/app-header.js";
 import { byId, make, setText } from "./ui/dom.js";
 import { SetupStatus } from "./ui/setup-status.js";
@@ -29,17 +29,17 @@ import { t, watchLanguage } from "./i18n.js";
 
 /** @type {Record<string, () => Page>} */
 const PAGES = {
-  website: websitePage,
-  texts: textsPage,
-  hours: hoursPage,
-  teams: teamsPage,
-  assignment: assignmentPage,
-  desk: deskPage,
-  alerts: alertsPage,
-  mail: mailPage,
-  webhooks: webhooksPage,
-  "sign-in": signInPage,
-  data: dataPage,
+  website: makeWebsitePage,
+  texts: makeTextsPage,
+  hours: makeHoursPage,
+  teams: makeTeamsPage,
+  assignment: makeAssignmentPage,
+  desk: makeDeskPage,
+  alerts: makeAlertsPage,
+  mail: makeMailPage,
+  webhooks: makeWebhooksPage,
+  "sign-in": makeSignInPage,
+  data: makeDataPage,
 };
 
 const menu = byId("settings-nav", HTMLElement);
@@ -51,7 +51,7 @@ if (await loadCards(byId("problem", HTMLElement))) {
   const name = location.pathname.split("/")[2];
   byId("frame", HTMLElement).classList.toggle("shows-menu", !name);
   showPage(name || "website");
-  new SetupStatus(credentials, upgradeNotice(name)).refresh();
+  new SetupStatus(credentials, makeUpgradeNotice(name)).refresh();
   document.addEventListener("click", saveBeforeLeaving);
 }
 
@@ -71,7 +71,7 @@ function showPage(name) {
  * Explain what is unavailable while nodes of the previous release are running.
  * @param {string} page
  */
-function upgradeNotice(page) {
+function makeUpgradeNotice(page) {
   const key = ["teams", "assignment"].includes(page) ? "access.old_nodes" : "pages.old_nodes";
   const text = make("p");
   const notice = panel(t("pages.upgrading"), text);
@@ -91,8 +91,8 @@ function upgradeNotice(page) {
 /** @param {MouseEvent} event */
 function saveBeforeLeaving(event) {
   const link = event.target instanceof Element ? event.target.closest("a") : null;
-  const opensTab = event.ctrlKey || event.metaKey || event.shiftKey;
-  if (link?.origin !== location.origin || opensTab || !hasUnsaved()) return;
+  const opensNewTab = event.ctrlKey || event.metaKey || event.shiftKey;
+  if (link?.origin !== location.origin || opensNewTab || !hasUnsaved()) return;
   event.preventDefault();
   navigate(link.href);
 }

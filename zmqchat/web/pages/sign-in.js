@@ -6,7 +6,7 @@
  */
 
 import { describeFactorError } from "./factors/dialogs.js";
-import { canSignInWithPasskey, secondStep, signInWithPasskey } from "./factors/sign-in.js";
+import { canSignInWithPasskey, runSecondStep, signInWithPasskey } from "./factors/sign-in.js";
 import { requestOwnNode, setFirstPassword, signIn } from "./net/account.js";
 import { byId } from "./ui/dom.js";
 import { describeError } from "./net/failures.js";
@@ -19,8 +19,8 @@ import {
 import { Refused, Unreachable } from "./net/rest.js";
 import {
   completeSso,
-  LINK_PROBLEM_KEY,
-  ssoSettings,
+  LINK_ERROR_KEY,
+  readSsoSettings,
   startSso,
   takeLinkingFlag,
   takeSsoResponse,
@@ -29,7 +29,7 @@ import { activatePreferencesMenu } from "./ui/preferences-menu.js";
 import { tabStorage } from "./ui/storage.js";
 import { currentLanguage, t, watchLanguage } from "./i18n.js";
 
-const LINK = /^#(link|reset)=(.+)$/;
+const LINK_PATTERN = /^#(link|reset)=(.+)$/;
 const DEFAULT_DESTINATION = "/desk";
 const SETUP_PATH = "/welcome";
 
@@ -40,8 +40,8 @@ const resetForm = byId("reset", HTMLFormElement);
 const nameField = byId("name", HTMLInputElement);
 const passwordField = byId("password", HTMLInputElement);
 const resetName = byId("reset-name", HTMLInputElement);
-const resetSent = byId("reset-sent", HTMLElement);
-const sso = ssoSettings();
+const resetStatus = byId("reset-sent", HTMLElement);
+const sso = readSsoSettings();
 const ssoResponse = takeSsoResponse();
 const isLinking = takeLinkingFlag();
 const query = new URLSearchParams(location.search);
@@ -52,7 +52,7 @@ onSubmit(requestForm, sendResetLink);
 byId("forgot", HTMLElement).addEventListener("click", () => attempt(signInForm, offerReset));
 byId("back", HTMLElement).addEventListener("click", () => showForm(signInForm));
 addEventListener("hashchange", () => {
-  if (LINK.test(location.hash)) location.reload(); // a link was pasted into this tab
+  if (LINK_PATTERN.test(location.hash)) location.reload(); // a link was pasted into this tab
 });
 if (query.has("disabled")) {
   showError(signInForm, t("status.closed", { reason: t("refused.disabled") }));
@@ -61,8 +61,8 @@ nameField.focus();
 if (sso.allowsPasswords) offerPasskey();
 if (sso.isEnabled) offerSso();
 if (ssoResponse) {
-  const account = completeSso(ssoResponse).catch(returnIfLinking);
-  await attempt(signInForm, () => proceed(account), describeSsoError);
+  const account = completeSso(ssoResponse).catch(redirectIfLinking);
+  await attempt(signInForm, () => completeSignIn(account), describeSsoError);
 }
 await followLink();
 
@@ -87,12 +87,13 @@ function offerSso() {
 }
 
 /**
- * Report a failed link in the profile: signing in from here could create a second account.
+ * If account linking failed, show the error on the profile page. Signing in from this page instead
+ * could create a second account.
  * @param {unknown} error
  */
-function returnIfLinking(error) {
+function redirectIfLinking(error) {
   if (!isLinking) throw error;
-  tabStorage.set(LINK_PROBLEM_KEY, describeError(error));
+  tabStorage.set(LINK_ERROR_KEY, describeError(error));
   return redirect("/profile");
 }
 
@@ -104,20 +105,20 @@ function describeSsoError(error) {
 
 /** Use the link token. Strip it from the URL so that it is not copied or left in the history. */
 async function followLink() {
-  const [, kind, token] = LINK.exec(location.hash) ?? [];
+  const [, kind, token] = LINK_PATTERN.exec(location.hash) ?? [];
   if (!token) return;
   history.replaceState(null, "", location.pathname + location.search);
   if (kind === "reset") {
     await attempt(signInForm, () => askForNewPassword(token), describeResetError);
   } else {
-    await attempt(signInForm, () => proceed(signIn({ link: token })), describeLinkError);
+    await attempt(signInForm, () => completeSignIn(signIn({ link: token })), describeLinkError);
   }
 }
 
 async function signInByPassword() {
   const name = nameField.value.normalize("NFC").trim();
   try {
-    await proceed(signIn({ name, password: passwordField.value }));
+    await completeSignIn(signIn({ name, password: passwordField.value }));
   } catch (error) {
     passwordField.focus();
     passwordField.select();
@@ -127,21 +128,23 @@ async function signInByPassword() {
 
 async function offerPasskey() {
   const button = byId("passkey", HTMLElement);
-  const use = () => signInWithPasskey().then(destinationFor).then(redirect);
+  const signInAndRedirect = () => signInWithPasskey().then(chooseDestination).then(redirect);
   button.addEventListener("click", () => {
-    attempt(signInForm, use, (error) => describeFactorError(error, "factor.wrong_passkey"));
+    attempt(signInForm, signInAndRedirect, (error) =>
+      describeFactorError(error, "factor.wrong_passkey"),
+    );
   });
   button.hidden = !(await canSignInWithPasskey());
 }
 
 /**
- * @param {Promise<Account>} firstStep
+ * @param {Promise<Account>} signInRequest
  * @param {import("./factors/dialogs.js").Send} [sendFactor]
  */
-async function proceed(firstStep, sendFactor) {
-  const account = await firstStep.catch((error) => secondStep(error, sendFactor));
+async function completeSignIn(signInRequest, sendFactor) {
+  const account = await signInRequest.catch((error) => runSecondStep(error, sendFactor));
   if (account === null) return showForm(signInForm);
-  const destination = await destinationFor(account);
+  const destination = await chooseDestination(account);
   if (account.hasPassword || account.sso || !sso.allowsPasswords) await redirect(destination);
   else askForFirstPassword(account, destination);
 }
@@ -175,7 +178,7 @@ function askForFirstPassword(account, destination) {
 async function offerReset() {
   if (await canResetPassword()) {
     resetName.value = nameField.value;
-    resetSent.textContent = "";
+    resetStatus.textContent = "";
     showForm(requestForm);
   } else {
     showError(signInForm, t("reset.unavailable"));
@@ -183,9 +186,9 @@ async function offerReset() {
 }
 
 async function sendResetLink() {
-  resetSent.textContent = "";
+  resetStatus.textContent = "";
   await requestResetLink(resetName.value, currentLanguage());
-  resetSent.textContent = t("reset.sent");
+  resetStatus.textContent = t("reset.sent");
 }
 
 /** @param {string} token */
@@ -194,7 +197,7 @@ async function askForNewPassword(token) {
   const password = byId("reset-password", HTMLInputElement);
   /** @param {object} [factor] */
   const reset = (factor) => resetPassword(token, password.value, factor);
-  onSubmit(resetForm, () => proceed(reset(), reset), describeResetError);
+  onSubmit(resetForm, () => completeSignIn(reset(), reset), describeResetError);
 }
 
 /** @param {HTMLFormElement} form */
@@ -299,7 +302,7 @@ function redirect(destination) {
  * installation, or the desk.
  * @param {Account} account
  */
-async function destinationFor({ role, sso: isLinked }) {
+async function chooseDestination({ role, sso: isLinked }) {
   if (!isLinked && !sso.allowsPasswords) return "/profile"; // to link the account
   const requested = query.get("next");
   if (requested !== null) return toSafeRedirect(requested);

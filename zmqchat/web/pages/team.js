@@ -9,7 +9,7 @@
 import { goToSignIn, hasLeadAccess } from "./net/account.js";
 import { requireSignIn, staySignedIn } from "./desk/agent.js";
 import { formatFullTime } from "./desk/relative-time.js";
-import { IS_LOCAL } from "./forms/local-address.js";
+import { IS_LOCALHOST } from "./forms/local-address.js";
 import { Credentials } from "./net/credentials.js";
 import { describeError } from "./net/failures.js";
 import { Refused, Unreachable } from "./net/rest.js";
@@ -34,17 +34,17 @@ const fields = {
   email: byId("email", HTMLInputElement),
   role: byId("role", HTMLSelectElement),
 };
-const save = byId("save", HTMLButtonElement);
-const rows = {
+const saveButton = byId("save", HTMLButtonElement);
+const rowOptions = {
   getKey: (/** @type {Colleague} */ { user }) => user,
   make: makeRow,
   update: updateRow,
 };
-const activeList = new KeyedList(byId("working", HTMLElement), rows);
-const disabled = new KeyedList(byId("disabled-list", HTMLElement), rows);
+const activeList = new KeyedList(byId("working", HTMLElement), rowOptions);
+const disabledList = new KeyedList(byId("disabled-list", HTMLElement), rowOptions);
 let rowCount = 0;
 /** @type {Colleague | null} the colleague being edited, null for an invitation */
-let edited = null;
+let editTarget = null;
 let suggestedAccount = "";
 
 const account = await requireSignIn();
@@ -64,7 +64,7 @@ async function start() {
   byId("cancel", HTMLButtonElement).addEventListener("click", () => dialog.close());
   byId("colleague-form", HTMLFormElement).addEventListener("submit", onSubmit);
   byId("copy", HTMLButtonElement).addEventListener("click", copyLink);
-  byId("link-local", HTMLElement).hidden = !IS_LOCAL;
+  byId("link-local", HTMLElement).hidden = !IS_LOCALHOST;
   fields.displayName.addEventListener("input", suggestAccount);
   byId("team", HTMLElement).classList.toggle("read-only", !isAdmin);
   byId("read-log", HTMLElement).hidden = !account.auditor;
@@ -92,11 +92,11 @@ async function poll() {
 }
 
 function render() {
-  const { colleagues, restricted } = roster;
+  const { colleagues, isRestricted: restricted } = roster;
   byId("restricted", HTMLElement).hidden = !restricted;
   const disabledMembers = colleagues.filter((member) => member.disabled);
   activeList.show(colleagues.filter((member) => !member.disabled));
-  disabled.show(disabledMembers);
+  disabledList.show(disabledMembers);
   byId("disabled", HTMLElement).hidden = disabledMembers.length === 0;
 }
 
@@ -105,7 +105,7 @@ function makeRow({ user }) {
   const name = make("bdi", "name");
   name.id = `name-${++rowCount}`; // account names may contain spaces
   const actions = make("div", "acts");
-  const add = (
+  const addButton = (
     /** @type {string} */ className,
     /** @type {(member: Colleague) => void} */ action,
   ) => {
@@ -115,10 +115,10 @@ function makeRow({ user }) {
     button.addEventListener("click", () => action(findColleague(user)));
     actions.append(button);
   };
-  add("edit", edit);
-  add("link", createLink);
-  add("reset", resetFactors);
-  add("switch", toggleDisabled);
+  addButton("edit", edit);
+  addButton("link", createLink);
+  addButton("reset", resetFactors);
+  addButton("switch", toggleDisabled);
   actions.append(Object.assign(make("a", "form-link"), { href: "/profile" }));
   const identity = make("div", "", make("p", "", name), make("p", "account"));
   identity.append(make("p", "memberships"));
@@ -134,31 +134,31 @@ function updateRow(row, colleague) {
   const { user, displayName, picture, role, hasPassword, hasSecondFactor, presence } = colleague;
   const isDisabled = colleague.disabled;
   const isOwn = user === account.user;
-  const part = (/** @type {string} */ name) => {
+  const findPart = (/** @type {string} */ name) => {
     return /** @type {HTMLElement} */ (row.querySelector(`.${name}`));
   };
   const states = { here: t("away.is_not"), away: t("away.is"), gone: t("team.gone") };
   const canSignIn = hasPassword || hasSecondFactor || colleague.sso;
   const isInvited = !canSignIn && role !== "bot" && presence === "gone";
   row.dataset.presence = presence;
-  updateAvatar(part("avatar"), { account: user, displayName, picture });
-  setText(part("name"), displayName);
-  setText(part("account"), isOwn ? t("team.own", { name: user }) : user);
-  setText(part("role"), t(colleague.auditor ? "roles.auditor" : `team.${role}`));
-  setText(part("memberships"), describeTeams(colleague));
-  const isHere = isOwn && presence === "gone"; // on this page, though not at the desk
-  setText(part("state"), isInvited ? t("team.invited") : states[presence]);
-  setText(part("edit"), t("message.edit"));
-  setText(part("link"), t("team.link"));
-  setText(part("reset"), t("factor.reset"));
-  setText(part("switch"), t(isDisabled ? "team.enable" : "team.disable"));
-  setText(part("form-link"), t("header.profile"));
-  part("form-link").hidden = !isOwn;
-  part("state").hidden = isDisabled || isHere;
-  part("edit").hidden = isDisabled || isOwn;
-  part("link").hidden = isDisabled || isOwn || role === "bot";
-  part("reset").hidden = isOwn || !hasSecondFactor;
-  part("switch").hidden = isOwn;
+  updateAvatar(findPart("avatar"), { account: user, displayName, picture });
+  setText(findPart("name"), displayName);
+  setText(findPart("account"), isOwn ? t("team.own", { name: user }) : user);
+  setText(findPart("role"), t(colleague.auditor ? "roles.auditor" : `team.${role}`));
+  setText(findPart("memberships"), describeTeams(colleague));
+  const isOnThisPageOnly = isOwn && presence === "gone"; // the viewer has no desk session
+  setText(findPart("state"), isInvited ? t("team.invited") : states[presence]);
+  setText(findPart("edit"), t("message.edit"));
+  setText(findPart("link"), t("team.link"));
+  setText(findPart("reset"), t("factor.reset"));
+  setText(findPart("switch"), t(isDisabled ? "team.enable" : "team.disable"));
+  setText(findPart("form-link"), t("header.profile"));
+  findPart("form-link").hidden = !isOwn;
+  findPart("state").hidden = isDisabled || isOnThisPageOnly;
+  findPart("edit").hidden = isDisabled || isOwn;
+  findPart("link").hidden = isDisabled || isOwn || role === "bot";
+  findPart("reset").hidden = isOwn || !hasSecondFactor;
+  findPart("switch").hidden = isOwn;
 }
 
 /** @param {Colleague} colleague */
@@ -173,11 +173,11 @@ function describeTeams({ user, role, auditor }) {
 }
 
 /**
- * Return a warning if only this colleague keeps a team's conversations restricted, or else "".
+ * Return a warning if this user is the last active member of a restricted team, or else "".
  * @param {string} user
  */
-function lastMemberWarning(user) {
-  const teams = formatList(roster.exposedWithout(user).map(({ name }) => name));
+function getLastMemberWarning(user) {
+  const teams = formatList(roster.teamsExposedByRemoving(user).map(({ name }) => name));
   return teams && t("members.last", { name: findColleague(user).displayName, teams });
 }
 
@@ -188,7 +188,7 @@ function findColleague(user) {
 
 /** @param {Colleague | null} colleague null for an invitation */
 function edit(colleague) {
-  edited = colleague;
+  editTarget = colleague;
   fields.user.value = colleague?.user ?? "";
   fields.displayName.value = colleague?.displayName ?? "";
   fields.email.value = colleague?.email ?? "";
@@ -198,27 +198,27 @@ function edit(colleague) {
   const isDeskAccount = fields.user.value === metaContent("zmqchat-desk");
   fields.role.disabled = isDeskAccount || colleague?.role === "bot";
   setText(byId("colleague-title", HTMLElement), colleague?.displayName ?? t("team.invite"));
-  setText(save, t(colleague ? "replies.save" : "team.make_link"));
+  setText(saveButton, t(colleague ? "replies.save" : "team.make_link"));
   setText(byId("colleague-problem", HTMLElement), "");
   dialog.showModal();
 }
 
 /** Suggest an unused account name based on the first name, unless the admin has typed one. */
 function suggestAccount() {
-  if (edited || !["", suggestedAccount].includes(fields.user.value)) return;
+  if (editTarget || !["", suggestedAccount].includes(fields.user.value)) return;
   const name = fields.displayName.value.toLowerCase().match(/[\p{L}\p{M}\d]+/u)?.[0] ?? "";
-  const taken = new Set(roster.colleagues.map(({ user }) => user.toLowerCase()));
+  const usedNames = new Set(roster.colleagues.map(({ user }) => user.toLowerCase()));
   suggestedAccount = name;
-  for (let number = 2; taken.has(suggestedAccount); number++) suggestedAccount = name + number;
+  for (let number = 2; usedNames.has(suggestedAccount); number++) suggestedAccount = name + number;
   fields.user.value = suggestedAccount;
 }
 
 /** @param {SubmitEvent} event */
 async function onSubmit(event) {
   event.preventDefault();
-  if (save.disabled) return; // Enter was pressed twice
+  if (saveButton.disabled) return; // Enter was pressed twice
   const auditor = fields.role.value === "auditor";
-  const warning = edited && auditor && lastMemberWarning(edited.user);
+  const warning = editTarget && auditor && getLastMemberWarning(editTarget.user);
   const answers = { yes: t("replies.save"), no: t("message.cancel") };
   if (warning && !(await confirmDialog(warning, answers))) return;
   const values = {
@@ -228,12 +228,12 @@ async function onSubmit(event) {
     role: auditor ? "agent" : fields.role.value,
     auditor,
   };
-  save.disabled = true;
+  saveButton.disabled = true;
   const link = await attempt(
-    () => (edited ? saveChanges(edited, values) : staff.invite(values)),
+    () => (editTarget ? saveChanges(editTarget, values) : staff.invite(values)),
     byId("colleague-problem", HTMLElement),
   );
-  save.disabled = false;
+  saveButton.disabled = false;
   if (link === undefined) return;
   dialog.close();
   await attempt(reload);
@@ -258,8 +258,8 @@ async function saveChanges({ user, displayName, email, role, auditor }, values) 
 async function createLink({ user, displayName, hasPassword, sso }) {
   const question = t("team.link_question", { name: displayName });
   const answers = { yes: t("team.make_link"), no: t("message.cancel") };
-  const unlink = t("sso.unlink_question", { name: displayName });
-  if (sso && !(await confirmDialog(unlink, answers))) return;
+  const unlinkQuestion = t("sso.unlink_question", { name: displayName });
+  if (sso && !(await confirmDialog(unlinkQuestion, answers))) return;
   if (hasPassword && !(await confirmDialog(question, answers))) return;
   const link = await attempt(() => staff.createLink(user));
   if (link === undefined) return;
@@ -275,13 +275,13 @@ async function resetFactors({ user, displayName: name }) {
     await staff.resetFactors(user);
     await reload();
     setText(resultLabel, t("factor.is_reset", { name }));
-    (activeList.child(user) ?? disabled.child(user))?.querySelector("button")?.focus();
+    (activeList.child(user) ?? disabledList.child(user))?.querySelector("button")?.focus();
   });
 }
 
 /** @param {Colleague} colleague */
 async function toggleDisabled({ user, displayName, disabled: isDisabled }) {
-  const effects = [t("team.disable_question", { name: displayName }), lastMemberWarning(user)];
+  const effects = [t("team.disable_question", { name: displayName }), getLastMemberWarning(user)];
   const question = effects.join("\n\n").trim();
   const answers = { yes: t("team.disable"), no: t("message.cancel") };
   if (!isDisabled && !(await confirmDialog(question, answers))) return;
@@ -291,7 +291,7 @@ async function toggleDisabled({ user, displayName, disabled: isDisabled }) {
     resultLabel,
     t(isDisabled ? "team.is_enabled" : "team.is_disabled", { name: displayName }),
   );
-  const row = (isDisabled ? activeList : disabled).child(user);
+  const row = (isDisabled ? activeList : disabledList).child(user);
   /** @type {HTMLElement | null | undefined} */ (row?.querySelector(".switch"))?.focus();
 }
 

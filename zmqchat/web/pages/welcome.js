@@ -12,15 +12,15 @@
 
 import { allowUnload } from "./compose/unload-guard.js";
 import { textControl } from "./forms/controls.js";
-import { IS_LOCAL } from "./forms/local-address.js";
+import { IS_LOCALHOST } from "./forms/local-address.js";
 import { copyButton, hint, link, liveRegion, row } from "./forms/parts.js";
 import { addressesControl, showLastSeen } from "./settings/addresses.js";
 import { attempt, poll, request } from "./settings/api.js";
 import { getCard, loadCards } from "./settings/cards.js";
 import { colourControl } from "./settings/colour.js";
-import { developerLink, embedCode, localAddressWarning } from "./settings/embed-code.js";
+import { makeDeveloperLink, makeEmbedCode, makeLocalhostWarning } from "./settings/embed-code.js";
 import { Preview } from "./settings/preview.js";
-import { quickHours } from "./settings/quick-hours.js";
+import { makeQuickHours } from "./settings/quick-hours.js";
 import { reloadPage, Setting } from "./settings/setting.js";
 import { currentSite } from "./settings/sites.js";
 import { byId, make, setText } from "./ui/dom.js";
@@ -28,38 +28,38 @@ import { activatePreferencesMenu } from "./ui/preferences-menu.js";
 import { t, watchLanguage } from "./i18n.js";
 
 const form = byId("step", HTMLFormElement);
-const problem = byId("problem", HTMLElement);
-const skip = byId("skip", HTMLElement);
-const back = byId("back", HTMLElement);
+const errorLabel = byId("problem", HTMLElement);
+const skipButton = byId("skip", HTMLElement);
+const backButton = byId("back", HTMLElement);
 
 activatePreferencesMenu();
 watchLanguage(reloadPage);
-if (await loadCards(problem)) start(currentSite());
+if (await loadCards(errorLabel)) start(currentSite());
 
 /** @param {Card} site */
 function start(site) {
   const steps = makeSteps(site);
-  const current = () => history.state?.step ?? 0;
+  const currentStep = () => history.state?.step ?? 0;
   const advance = () => {
-    history.pushState({ step: current() + 1 }, "");
-    show(steps, current());
+    history.pushState({ step: currentStep() + 1 }, "");
+    show(steps, currentStep());
   };
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
-    const index = current();
-    if (!(await steps[index][1].save()) || index !== current()) return;
+    const index = currentStep();
+    if (!(await steps[index][1].save()) || index !== currentStep()) return;
     if (index < steps.length - 1) return advance();
     allowUnload();
     location.assign("/desk");
   });
-  skip.addEventListener("click", () => {
-    steps[current()][1].revert?.();
+  skipButton.addEventListener("click", () => {
+    steps[currentStep()][1].revert?.();
     advance();
   });
-  back.addEventListener("click", () => history.back());
-  addEventListener("popstate", () => show(steps, current()));
+  backButton.addEventListener("click", () => history.back());
+  addEventListener("popstate", () => show(steps, currentStep()));
   byId("welcome", HTMLElement).append(new Preview(site).frame);
-  show(steps, current());
+  show(steps, currentStep());
 }
 
 /**
@@ -82,9 +82,9 @@ function makeSteps(site) {
   return [
     [t("welcome.name"), name],
     [t("welcome.address"), address],
-    [t("welcome.hours"), quickHours(getCard("support"))],
+    [t("welcome.hours"), makeQuickHours(getCard("support"))],
     [t("welcome.colour"), colour],
-    [t(IS_LOCAL ? "welcome.ready_locally" : "welcome.ready"), lastStep(site)],
+    [t(IS_LOCALHOST ? "welcome.ready_locally" : "welcome.ready"), makeLastStep(site)],
   ];
 }
 
@@ -106,8 +106,8 @@ function show(steps, index) {
     textContent: t(isLast ? "welcome.inbox" : "welcome.next"),
     className: isLast ? "light" : "",
   });
-  skip.hidden = isLast;
-  back.hidden = index === 0;
+  skipButton.hidden = isLast;
+  backButton.hidden = index === 0;
   form.hidden = false;
   (element.querySelector("input") ?? heading).focus();
 }
@@ -116,8 +116,8 @@ function show(steps, index) {
  * @param {Card} site
  * @returns {StepControl}
  */
-function lastStep(site) {
-  const code = embedCode(site);
+function makeLastStep(site) {
+  const code = makeEmbedCode(site);
   const status = liveRegion("state-line");
   const addressLink = link(t("welcome.no_address"), "/settings/website");
   site.watch(() => {
@@ -127,12 +127,12 @@ function lastStep(site) {
   poll(`/api/sites/${site.item}/status`, ({ sightings }) => {
     showLastSeen(status, sightings[0], t("welcome.waiting"));
   });
-  const actions = row(copyButton(t("code.copy"), code, ""), developerLink(code));
-  const parts = [...localAddressWarning(), make("p", "", t("code.hint")), code, actions];
+  const actions = row(copyButton(t("code.copy"), code, ""), makeDeveloperLink(code));
+  const parts = [...makeLocalhostWarning(), make("p", "", t("code.hint")), code, actions];
   const { server, sender } = getCard("mail").values;
   const footnote = hint(t("welcome.later"), " ", server && sender ? "" : t("welcome.no_mail"));
   return {
     element: make("div", "form-stack", ...parts, addressLink, status, footnote),
-    save: () => attempt(problem, () => request("/api/setup/finish", {})),
+    save: () => attempt(errorLabel, () => request("/api/setup/finish", {})),
   };
 }

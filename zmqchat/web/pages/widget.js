@@ -10,67 +10,68 @@
   const script = /** @type {HTMLScriptElement} */ (document.currentScript);
   const { boot, ...args } = script.dataset;
   const page = /** @type {any} */ (window);
-  const RUNNING = "zmqchat:running"; // keeps a second script tag from starting another chat
-  if (page[RUNNING]) return page[RUNNING](boot, args);
+  const RUNNING_KEY = "zmqchat:running"; // keeps a second script tag from starting another chat
+  if (page[RUNNING_KEY]) return page[RUNNING_KEY](boot, args);
   const ORIGIN = new URL(script.src).origin;
   const NODES = ["{{nodes}}"]; // filled in by the server
   const ORIGINS = [...new Set([ORIGIN, ...NODES.map((url) => new URL(url, ORIGIN).origin)])];
   const PREFIX = `zmqchat:${ORIGIN}/`; // storage key prefix
-  const IDENTITY = "zmqchat-identity"; // storage key of the frame's identity
-  const USER = "person"; // storage key of the site's user id; unset for anonymous visitors
-  const OPEN = "open"; // storage key; set while the chat is open in this tab
-  const LANGUAGE = "zmqchat-language"; // storage key of the visitor's own choice
+  const IDENTITY_KEY = "zmqchat-identity"; // storage key of the frame's identity
+  const USER_KEY = "person"; // storage key of the site's user id; unset for anonymous visitors
+  const OPEN_KEY = "open"; // storage key; set while the chat is open in this tab
+  const LANGUAGE_KEY = "zmqchat-language"; // storage key of the visitor's own choice
   const POLL_MS = 3000; // polling interval for URL and title changes
   /** @type {Record<string, any>} */
   const LOOKS = {}; // appearance by site, filled in by the server
 
-  const browser = new HostStorage(() => localStorage, PREFIX);
-  const tab = new HostStorage(() => sessionStorage, PREFIX);
+  const localData = new HostStorage(() => localStorage, PREFIX);
+  const tabData = new HostStorage(() => sessionStorage, PREFIX);
   /** @type {Record<string, any>} */
   const settings = { site: "", lang: "" };
   /** @type {Record<string, any[]>} */
   const listeners = {};
   /** @type {any} */
-  let who = null; // the user passed to `identify`
-  /** @type {any} */
-  let former = null; // the previous user, if another tab signed them out
+  let hostUser = null; // the user passed to `identify`
+  /** @type {any} signed out by another tab; restored if the same user signs in again */
+  let formerUser = null;
   /** @type {HTMLIFrameElement | null} */
   let frame = null;
   /** @type {any} */
-  let opener; // the previously focused element
+  let lastFocused; // the previously focused element
   /** @type {AnswerCard | undefined} */
   let card; // loaded with the first answer
   /** @type {import("./customer/answer-preview.js").Answer | null} */
   let preview = null;
-  let ready = false; // whether the frame has responded
+  let isReady = false; // whether the frame has responded
   let isBlank = false; // whether the frame is still blank
   let isOpen = false;
   let unread = 0;
-  let tries = 0;
-  let node = 0; // selects the frame's origin from ORIGINS
+  let attempts = 0;
+  let nodeIndex = 0; // selects the frame's origin from ORIGINS
   let error = ""; // error code if the chat is unavailable
   let timer = 0;
-  let place = ""; // the URL and title last reported to the frame
+  let lastLocation = ""; // the URL and title last reported to the frame
   /** @type {any} */
   let phrases = "{{texts}}"; // filled in by the server
-  let lookQuery = ""; // of the latest request for the appearance and texts
+  let lastQuery = ""; // query string of the latest request for the appearance and texts
 
-  const back = new BackButton(() => methods.close());
+  const backButton = new BackButton(() => methods.close());
   const view = createView({
     toggle: () => methods.toggle(),
     close: () => methods.close(),
     retry() {
-      if (frame) node += 1; // the current node has not responded
-      tries = 0;
-      closer.focus();
+      if (frame) nodeIndex += 1; // the current node has not responded
+      attempts = 0;
+      closeButton.focus();
       unload();
       load();
     },
   });
-  const { root, panel, launcher, closer } = view;
+  const { root, panel, launcher, closeButton } = view;
 
-  const look = () => mergeLook(LOOKS[settings.site], settings);
-  const languages = () => [browser.all()[LANGUAGE], settings.lang, document.documentElement.lang];
+  const getAppearance = () => mergeAppearance(LOOKS[settings.site], settings);
+  const savedLanguage = () => localData.all()[LANGUAGE_KEY];
+  const languages = () => [savedLanguage(), settings.lang, document.documentElement.lang];
   const siteQuery = () => new URLSearchParams({ site: settings.site, lang: languages().join() });
 
   /** @param {Record<string, any>} args from the script tag or a `boot` call */
@@ -81,17 +82,17 @@
   }
 
   function render() {
-    view.update(look(), phrases, { isOpen, isLoaded: ready && !isBlank, unread, error });
-    loadLook();
+    view.update(getAppearance(), phrases, { isOpen, isLoaded: isReady && !isBlank, unread, error });
+    loadAppearance();
   }
 
   /** Load the appearance and texts, unless the site and languages are unchanged. */
-  function loadLook() {
+  function loadAppearance() {
     const query = `${siteQuery()}&host=${location.origin}&browser=${navigator.languages}`;
-    if (query === lookQuery || !root.isConnected) return;
-    lookQuery = query;
+    if (query === lastQuery || !root.isConnected) return;
+    lastQuery = query;
     loadScript(script, `/widget-look.js?${query}`, (tag) => {
-      if (query !== lookQuery) return;
+      if (query !== lastQuery) return;
       phrases = tag.texts || phrases;
       Object.assign(LOOKS, tag.looks);
       configure({});
@@ -113,7 +114,7 @@
     if (card) return card.show(answer);
     if (!answer) return;
     loadScript(script, "/widget-card.js", (tag) => {
-      card = card || new tag.AnswerCard(launcher, browser, () => open(true));
+      card = card || new tag.AnswerCard(launcher, localData, () => open(true));
       setAnswer(preview);
     });
   }
@@ -126,27 +127,28 @@
   }
 
   /** Whether the stored data belongs to an anonymous visitor or the current user. */
-  function isOurs() {
-    const userId = browser.all()[USER];
-    return !userId || (who && who.id === userId);
+  function ownsStorage() {
+    const userId = localData.all()[USER_KEY];
+    return !userId || (hostUser && hostUser.id === userId);
   }
 
-  const origin = () => ORIGINS[node % ORIGINS.length];
+  const origin = () => ORIGINS[nodeIndex % ORIGINS.length];
   const hasFocus = () => document.activeElement === root;
 
   /** Load the frame if the chat is open or a known user may have unread messages. */
   function load() {
-    const isKnown = (who && who.token) || (browser.all()[IDENTITY] && isOurs());
+    const isKnown =
+      (hostUser && hostUser.token) || (localData.all()[IDENTITY_KEY] && ownsStorage());
     if (frame || !root.isConnected || !(isOpen || isKnown)) return;
     if (location.protocol === "file:") return fail("file", "a page from a file has no origin");
-    if (!isOurs()) reset(); // the previous user left without `shutdown`
+    if (!ownsStorage()) reset(); // the previous user left without `shutdown`
     frame = make("iframe");
     const query = siteQuery();
     if (location.origin !== origin()) query.set("host", location.origin);
     frame.src = `${origin()}/chat?${query}#widget`;
-    frame.onload = greet;
+    frame.onload = sendHello;
     panel.prepend(frame);
-    later(6000, retry);
+    schedule(6000, retry);
     render();
   }
 
@@ -154,7 +156,7 @@
     clearTimeout(timer);
     if (frame) frame.remove();
     frame = null;
-    ready = false;
+    isReady = false;
     error = "";
     setUnread(0);
     setAnswer(null);
@@ -162,31 +164,32 @@
 
   function reset() {
     unload();
-    browser.clear();
-    tab.clear();
+    localData.clear();
+    tabData.clear();
     rememberOpen();
   }
 
-  const rememberOpen = () => tab.put(OPEN, isOpen && !isPhone() ? "yes" : "");
+  const rememberOpen = () => tabData.put(OPEN_KEY, isOpen && !isPhone() ? "yes" : "");
 
   /** @param {boolean} isReply whether to focus the message field even on a touch screen */
   function open(isReply) {
     if (!root.isConnected || isOpen) return;
-    opener = document.activeElement;
-    if (isPhone()) back.enter();
+    lastFocused = document.activeElement;
+    if (isPhone()) backButton.enter();
     show();
-    if (frame && ready) frame.focus();
-    else closer.focus();
+    if (frame && isReady) frame.focus();
+    else closeButton.focus();
     post("open", { isReply });
-    // Report this only on opening: the host's error handler could end the chat in the other tab.
-    if (former) emit("error", { code: "unauthenticated", message: "another tab ended it" });
-    former = null;
+    // Emit this error only on opening: the host's handler could end the chat in the other tab.
+    if (formerUser) emit("error", { code: "unauthenticated", message: "another tab ended it" });
+    formerUser = null;
   }
 
-  /** Reopen the chat if it was open on the previous page. A user's chat waits for `identify`. */
+  /** Reopen the chat if it was open on the previous page. Signed-in users need `identify` first. */
   function restore() {
-    if (!root.isConnected || isOpen || !tab.all()[OPEN] || isPhone() || !isOurs()) return;
-    opener = launcher;
+    const wasOpen = tabData.all()[OPEN_KEY];
+    if (!root.isConnected || isOpen || !wasOpen || isPhone() || !ownsStorage()) return;
+    lastFocused = launcher;
     root.toggleAttribute("restored", true);
     show();
     post("restore");
@@ -195,7 +198,7 @@
   function show() {
     isOpen = true;
     error = "";
-    tries = 0;
+    attempts = 0;
     rememberOpen();
     setAnswer(null);
     render();
@@ -203,17 +206,17 @@
     load();
   }
 
-  function greet() {
-    ready = false;
+  function sendHello() {
+    isReady = false;
     post("hello");
-    later(5000, retry);
+    schedule(5000, retry);
   }
 
   function retry() {
     fail("unreachable", `no answer from ${origin()}; does your policy allow frames of it?`);
-    node += 1;
-    tries += 1;
-    if (tries < 5) later(1000 * (2 ** tries - 2), load); // the first retry is immediate
+    nodeIndex += 1;
+    attempts += 1;
+    if (attempts < 5) schedule(1000 * (2 ** attempts - 2), load); // the first retry is immediate
   }
 
   /** @param {string} code @param {string} message */
@@ -225,14 +228,14 @@
   }
 
   /** @param {number} delay @param {() => void} action */
-  function later(delay, action) {
+  function schedule(delay, action) {
     clearTimeout(timer);
     timer = setTimeout(action, delay);
   }
 
   /** @param {string} type @param {object} [fields] */
   function post(type, fields) {
-    const target = frame && (ready || type === "hello") && frame.contentWindow;
+    const target = frame && (isReady || type === "hello") && frame.contentWindow;
     if (target) target.postMessage({ zmqchat: 1, type, ...fields }, origin());
   }
 
@@ -242,16 +245,17 @@
       isBlank = data.isBlank;
       clearTimeout(timer);
       if (isOpen && hasFocus() && frame) frame.focus();
-      ready = true;
-      tries = 0;
+      isReady = true;
+      attempts = 0;
       error = "";
       render();
       setUnread(0);
       setAnswer(null);
-      const kept = { browser: browser.all(), tab: tab.all() };
+      const storedValues = { browser: localData.all(), tab: tabData.all() };
       // Only the frames of 0.2 read `lang`.
       const [, lang] = /,(en|zh)/.exec(`,${languages()},${navigator.languages}`) || [];
-      post("start", { lang, look: look(), kept, who, isOpen, hasFocus: hasFocus() });
+      const state = { isOpen, hasFocus: hasFocus() };
+      post("start", { lang, look: getAppearance(), kept: storedValues, who: hostUser, ...state });
     },
     filled() {
       isBlank = false;
@@ -260,12 +264,12 @@
     not_listed({ isFinal }) {
       unload();
       // Older nodes know only the sites in nodes.yaml: try the others.
-      if (!isFinal && ++node % ORIGINS.length) load();
+      if (!isFinal && ++nodeIndex % ORIGINS.length) load();
       else fail("not_listed", `no site "${settings.site}" lists ${location.origin}`);
     },
     keep({ area, key, text }) {
-      (area === "tab" ? tab : browser).put(key, text);
-      if (key === LANGUAGE) loadLook();
+      (area === "tab" ? tabData : localData).put(key, text);
+      if (key === LANGUAGE_KEY) loadAppearance();
     },
     unread: ({ count }) => setUnread(count),
     answer: ({ answer }) => setAnswer(isOpen ? null : answer),
@@ -285,11 +289,11 @@
 
   // Another tab of this site stored a value or changed the user.
   addEventListener("storage", ({ key, newValue }) => {
-    if (key === null || key === PREFIX + USER) {
-      if (who && who.id === newValue) return;
-      former = who || former;
-      who = null;
-      if (former && former.id === newValue) [who, former] = [former, null]; // signed in again
+    if (key === null || key === PREFIX + USER_KEY) {
+      if (hostUser && hostUser.id === newValue) return;
+      formerUser = hostUser || formerUser;
+      hostUser = null;
+      if (formerUser && formerUser.id === newValue) [hostUser, formerUser] = [formerUser, null];
       methods.close();
       unload();
     } else if (key.startsWith(PREFIX)) {
@@ -297,18 +301,18 @@
     }
   });
 
-  // A page from the back/forward cache has missed the changes on later pages.
+  // A page restored from the back/forward cache may have an outdated open state.
   addEventListener("pageshow", ({ persisted }) => {
     if (!persisted || isPhone()) return;
-    if (tab.all()[OPEN]) restore();
+    if (tabData.all()[OPEN_KEY]) restore();
     else methods.close();
   });
 
   /** Detect client-side navigation, which fires no event. */
   function checkPage() {
-    const now = `${location.href} ${document.title}`;
-    if (!ready || now === place) return;
-    place = now;
+    const current = `${location.href} ${document.title}`;
+    if (!isReady || current === lastLocation) return;
+    lastLocation = current;
     post("moved");
   }
 
@@ -317,7 +321,7 @@
   /** @type {Record<string, (...args: any[]) => void>} */
   const methods = {
     boot(args) {
-      lookQuery = "";
+      lastQuery = "";
       configure(args);
       if (!root.hasAttribute("restored")) methods.close(); // a page may boot twice as it loads
       unload();
@@ -329,12 +333,12 @@
     },
 
     identify(user) {
-      former = null;
-      who = toUser(user || {});
-      const { [USER]: userId = "", [IDENTITY]: identity } = browser.all();
-      if (who.id !== userId && (userId || identity)) reset();
-      browser.put(USER, who.id);
-      post("identify", { who });
+      formerUser = null;
+      hostUser = toUser(user || {});
+      const { [USER_KEY]: userId = "", [IDENTITY_KEY]: identity } = localData.all();
+      if (hostUser.id !== userId && (userId || identity)) reset();
+      localData.put(USER_KEY, hostUser.id);
+      post("identify", { who: hostUser });
       restore();
       load();
     },
@@ -347,9 +351,9 @@
       isOpen = false;
       rememberOpen();
       root.removeAttribute("restored");
-      back.leave();
+      backButton.leave();
       render();
-      if (hadFocus) for (const el of [launcher, opener]) el.focus();
+      if (hadFocus) for (const el of [launcher, lastFocused]) el.focus();
       post("close");
       emit("close");
     },
@@ -359,7 +363,7 @@
     shutdown() {
       methods.close();
       reset();
-      who = former = null;
+      hostUser = formerUser = null;
       root.remove();
     },
 
@@ -385,7 +389,7 @@
   }
 
   /** Client-side navigation can run the script tag again, even after `shutdown`. */
-  page[RUNNING] = (/** @type {string | undefined} */ mode, /** @type {object} */ args) => {
+  page[RUNNING_KEY] = (/** @type {string | undefined} */ mode, /** @type {object} */ args) => {
     if (mode !== "manual" && document.body && !root.isConnected) methods.boot(args);
   };
   configure(args);

@@ -40,8 +40,8 @@ export function storedAttachment({ conversation, file }, source) {
  */
 export function unsentAttachment({ clientId, file, state }, source) {
   if (file === null) return null;
-  const { file: bytes, fraction } = source.unsent(clientId);
-  const load = bytes && (() => Promise.resolve(bytes));
+  const { file: blob, fraction } = source.unsent(clientId);
+  const load = blob && (() => Promise.resolve(blob));
   return { file, load, fraction: state === "uploading" ? fraction : null };
 }
 

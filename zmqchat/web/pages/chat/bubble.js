@@ -21,8 +21,8 @@
  * @property {string} author the author's display name
  * @property {string} account the author's account
  * @property {string | null} picture URL of the agent's picture, known only at the desk
- * @property {boolean} byDesk
- * @property {boolean} own whether it was written on this side of the conversation
+ * @property {boolean} isFromDesk
+ * @property {boolean} isOwn whether it was written on this side of the conversation
  * @property {string} text "" for a file without a caption
  * @property {import("./attachment.js").Attachment | null} attachment
  * @property {import("./quote.js").Quote | null} quote
@@ -32,10 +32,11 @@
  * @property {number} seq 0 until the message is stored
  * @property {Date} date when the message was stored or, if unsent, written
  * @property {DeliveryState | "stored"} state
- * @property {boolean} read whether this side wrote it and the other side has read it
- * @property {string} note delivery status text
+ * @property {boolean} isRead whether the viewer's side sent the message and the other side has read
+ *   it
+ * @property {string} status delivery status text
  * @property {string} clientId "" once the message is stored
- * @property {number | null} after seq of the message to show this unsent message after; null to
+ * @property {number | null} afterSeq seq of the message to show this unsent message after; null to
  *   show it last
  */
 
@@ -48,7 +49,7 @@ import {
 } from "./attachment.js";
 import { isMostlyRightToLeft, make, setText } from "../ui/dom.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
-import { describeRefusal } from "../net/failures.js";
+import { describeErrorCode } from "../net/failures.js";
 import { linkify } from "./links.js";
 import { authorName, getQuote, makeQuote, updateQuote } from "./quote.js";
 import { UPLOAD_LOST } from "../compose/unsent.js";
@@ -61,7 +62,7 @@ const STATUS_TEXTS = Object.freeze({
   sending: () => t("message.sending"),
   unanswered: () => t("message.unanswered"),
   refused: ({ refusal, refusalText }) =>
-    t("message.refused", { reason: describeRefusal(refusal, refusalText) }),
+    t("message.refused", { reason: describeErrorCode(refusal, refusalText) }),
   lost: () => t("message.lost"),
 });
 
@@ -96,8 +97,8 @@ export function storedEntry(message, view) {
     author: authorName(message, view),
     account: message.sender,
     picture: names.agentPicture(message.agent),
-    byDesk: message.sender === desk,
-    own: message.sender === side,
+    isFromDesk: message.sender === desk,
+    isOwn: message.sender === side,
     text: withdrawn ? t("message.withdrawn") : getCaption(message),
     attachment: storedAttachment(message, files),
     quote: withdrawn ? null : getQuote(message.replyTo, view),
@@ -107,10 +108,10 @@ export function storedEntry(message, view) {
     seq: message.seq,
     date: new Date(message.createTime),
     state: "stored",
-    read: message.sender === side && message.seq <= otherRead,
-    note: "",
+    isRead: message.sender === side && message.seq <= otherRead,
+    status: "",
     clientId: "",
-    after: null,
+    afterSeq: null,
   };
 }
 
@@ -121,14 +122,14 @@ export function storedEntry(message, view) {
  */
 export function unsentEntry(unsent, view) {
   const { desk, agent, names, files } = view;
-  const state = deliveryState(unsent);
+  const state = getState(unsent);
   return {
     key: unsent.clientId,
     author: agent ?? t("message.you"),
     account: unsent.sender,
     picture: names.agentPicture(agent),
-    byDesk: unsent.sender === desk,
-    own: true,
+    isFromDesk: unsent.sender === desk,
+    isOwn: true,
     text: unsent.msg,
     attachment: unsentAttachment(unsent, files),
     quote: getQuote(unsent.replyTo, view),
@@ -138,10 +139,10 @@ export function unsentEntry(unsent, view) {
     seq: 0,
     date: new Date(unsent.writtenAt),
     state,
-    read: false,
-    note: STATUS_TEXTS[state](unsent),
+    isRead: false,
+    status: STATUS_TEXTS[state](unsent),
     clientId: unsent.clientId,
-    after: unsent.after ?? null,
+    afterSeq: unsent.after ?? null,
   };
 }
 
@@ -149,9 +150,9 @@ export function unsentEntry(unsent, view) {
  * @param {Unsent} unsent
  * @returns {DeliveryState}
  */
-function deliveryState({ state, overdue, refusal }) {
+function getState({ state, isOverdue, refusal }) {
   if (state === "refused") return refusal === UPLOAD_LOST ? "lost" : "refused";
-  return overdue ? "unanswered" : state;
+  return isOverdue ? "unanswered" : state;
 }
 
 /**
@@ -159,11 +160,11 @@ function deliveryState({ state, overdue, refusal }) {
  * @param {Entry[]} entries in order; changed in place
  */
 export function addReceipts(entries) {
-  const own = entries.filter((entry) => entry.own && entry.seq > 0).reverse();
-  const newest = own[0];
-  const newestRead = own.find(({ read }) => read);
-  if (newest) newest.note = t("message.sent");
-  if (newestRead) newestRead.note = t("message.read");
+  const isOwn = entries.filter((entry) => entry.isOwn && entry.seq > 0).reverse();
+  const newest = isOwn[0];
+  const newestRead = isOwn.find(({ isRead }) => isRead);
+  if (newest) newest.status = t("message.sent");
+  if (newestRead) newestRead.status = t("message.read");
 }
 
 /** @param {Entry} entry */
@@ -183,7 +184,7 @@ const MAX_CHARS = 4000;
  * @returns {HTMLElement[]} the text, plus an expand button if it is collapsed
  */
 function makeText(text) {
-  const end = findCollapseOffset(text);
+  const end = findVisibleEnd(text);
   const paragraph = make("p", "text", ...formatText(text.slice(0, end)));
   if (end === text.length) return [paragraph];
   const moreButton = makeActionButton("more");
@@ -209,7 +210,7 @@ function formatText(text) {
  * @param {string} text
  * @returns {number} the end of the initially visible part
  */
-function findCollapseOffset(text) {
+function findVisibleEnd(text) {
   let end = 0;
   for (let lines = 0; lines < MAX_LINES && end < text.length; lines += 1) {
     end = text.indexOf("\n", end) + 1 || text.length;
@@ -224,10 +225,10 @@ function findCollapseOffset(text) {
  * Bring a bubble up to date.
  * @param {HTMLElement} bubble
  * @param {Entry} entry
- * @param {boolean} continued whether it is grouped with the previous message
+ * @param {boolean} isGrouped whether it is grouped with the previous message
  */
-export function updateBubble(bubble, entry, continued) {
-  const key = renderKey(entry, continued);
+export function updateBubble(bubble, entry, isGrouped) {
+  const key = renderKey(entry, isGrouped);
   if (renderKeys.get(bubble) === key && entry.attachment === null) return;
   renderKeys.set(bubble, key);
   if (entry.version > 0) showEdit(bubble, entry);
@@ -235,25 +236,26 @@ export function updateBubble(bubble, entry, continued) {
   bubble.dataset.seq = String(entry.seq);
   bubble.dataset.state = entry.state;
   bubble.dataset.clientId = entry.clientId;
-  bubble.dataset.read = String(entry.read);
-  bubble.classList.toggle("own", entry.own);
-  bubble.classList.toggle("continued", continued);
+  bubble.dataset.read = String(entry.isRead);
+  bubble.classList.toggle("own", entry.isOwn);
+  bubble.classList.toggle("continued", isGrouped);
   const { account, author: displayName, picture } = entry;
-  const person = entry.byDesk && !picture ? null : { account, displayName, picture };
+  const person = entry.isFromDesk && !picture ? null : { account, displayName, picture };
   updateAvatar(findPart(bubble, ".avatar"), person);
   const author = findPart(bubble, ".author");
   setText(author, entry.author);
-  if (entry.byDesk || !entry.own) author.title = entry.account; // not a customer's own account
+  // Hide a customer's own account name.
+  if (entry.isFromDesk || !entry.isOwn) author.title = entry.account;
   if (entry.seq > 0) showTime(bubble, entry.date);
   const moreButton = /** @type {HTMLElement | null} */ (bubble.querySelector("[data-action=more]"));
   if (moreButton) setText(moreButton, t("message.more"));
-  const failed = ["unanswered", "refused", "lost"].includes(entry.state);
-  const note = findPart(bubble, ".note");
+  const hasFailed = ["unanswered", "refused", "lost"].includes(entry.state);
+  const status = findPart(bubble, ".note");
   // Only failures are worth interrupting a screen reader.
-  if (failed) note.setAttribute("role", "alert");
-  else note.removeAttribute("role");
-  setText(note, entry.note);
-  showActions(findPart(bubble, ".foot"), footerActions(entry));
+  if (hasFailed) status.setAttribute("role", "alert");
+  else status.removeAttribute("role");
+  setText(status, entry.status);
+  showActions(findPart(bubble, ".foot"), getActions(entry));
   if (entry.attachment) updateAttachment(findPart(bubble, ".attachment"), entry.attachment);
 }
 
@@ -288,7 +290,7 @@ function showQuote(paragraph, { quote, text }) {
 }
 
 /** @param {Entry} entry */
-function footerActions({ hasHistory, withdrawn, state }) {
+function getActions({ hasHistory, withdrawn, state }) {
   if (hasHistory) return [withdrawn ? "original" : "edited"];
   return ACTIONS_BY_STATE[state] ?? [];
 }
@@ -303,13 +305,13 @@ const renderKeys = new WeakMap();
 /**
  * Serialize the mutable values that affect a bubble, except its attachment.
  * @param {Entry} entry
- * @param {boolean} continued
+ * @param {boolean} isGrouped
  */
-function renderKey(entry, continued) {
-  const { account, author, byDesk, clientId, date, note, own, read, seq, state } = entry;
-  const values = [byDesk, own, read, continued, seq, date.getTime(), entry.picture, entry.version];
+function renderKey(entry, isGrouped) {
+  const { account, author, isFromDesk, clientId, date, status, isOwn, isRead, seq, state } = entry;
+  const values = [isFromDesk, isOwn, isRead, isGrouped, seq, +date, entry.picture, entry.version];
   if (entry.quote) values.push(...Object.values(entry.quote));
-  return [currentLanguage(), state, clientId, account, author, note, ...values].join("\n");
+  return [currentLanguage(), state, clientId, account, author, status, ...values].join("\n");
 }
 
 /**

@@ -17,7 +17,7 @@ import { addReceipts, storedEntry, unsentEntry } from "./bubble.js";
 import { Composer } from "../compose/composer.js";
 import { watchMidnight } from "./days.js";
 import { byId, coalesce } from "../ui/dom.js";
-import { describeRefusal } from "../net/failures.js";
+import { describeErrorCode } from "../net/failures.js";
 import { OpenConversation } from "./open-conversation.js";
 import { Outgoing } from "../compose/outgoing.js";
 import { scrollToRow, scrollToUnread } from "./positioning.js";
@@ -36,7 +36,7 @@ export class Chat {
   /** @type {ReplyBar} */
   replyBar = new ReplyBar(this);
   #conversationOptions;
-  #onProblem;
+  #onError;
   /** @type {ReadReporter} */
   #readReporter;
   #extraRows;
@@ -50,7 +50,7 @@ export class Chat {
   /** @type {OpenConversation | null} */
   #current = null;
   #hasReplied = false; // whether the user has written since opening the conversation
-  #targetRow = ""; // key of the extra row to scroll to once it is loaded
+  #targetRowKey = ""; // key of the extra row to scroll to once it is loaded
   #scheduleRender = coalesce(() => this.#renderNow());
 
   /**
@@ -62,14 +62,14 @@ export class Chat {
    * @param {DisplayNames} options.names
    * @param {Api} options.api
    * @param {(event: object) => boolean} options.send
-   * @param {(refused: Refused, conversation: string) => void} options.onRefused loading history
+   * @param {(error: Refused, conversation: string) => void} options.onRefused loading history
    *   failed
-   * @param {(text: string) => void} options.onProblem
+   * @param {(text: string) => void} options.onError
    * @param {(conversation: string, seq: number) => void} [options.onRead] a read mark was sent
    * @param {() => import("./timeline.js").ExtraRow[]} [options.extraRows] extra rows for the thread
    */
   constructor(options) {
-    const { user, agent, side, desk, names, api, send, onRefused, onProblem } = options;
+    const { user, agent, side, desk, names, api, send, onRefused, onError } = options;
     const files = {
       stored: api.downloadFile.bind(api),
       unsent: (/** @type {string} */ clientId) => this.#outgoing.getUpload(clientId),
@@ -81,28 +81,30 @@ export class Chat {
       send,
       onPage: (/** @type {Message[]} */ messages) => this.#onPage(messages),
       onChanged: this.#scheduleRender,
-      onRefused: (/** @type {Refused} */ refused, /** @type {string} */ conversation) => {
+      onRefused: (/** @type {Refused} */ error, /** @type {string} */ conversation) => {
         this.#stopSeeking(); // older messages are unavailable
-        onRefused(refused, conversation);
+        onRefused(error, conversation);
       },
       onUnreachable: () => {
         this.#stopSeeking();
-        onProblem(t("chat.older_failed"));
+        onError(t("chat.older_failed"));
       },
     };
-    this.#onProblem = onProblem;
+    this.#onError = onError;
     this.#extraRows = options.extraRows ?? (() => []);
     this.#outgoing = new Outgoing({
       user,
       api,
       send,
       onChanged: this.#scheduleRender,
-      onDraft: (conversation, before, after) => {
-        if (conversation === this.name && this.composer.text === before) this.composer.text = after;
+      onDraft: (conversation, oldText, newText) => {
+        if (conversation === this.name && this.composer.text === oldText) {
+          this.composer.text = newText;
+        }
       },
     });
-    const byDesk = side === desk;
-    this.#watermarks = new Watermarks({ api, desk, byDesk, onChanged: this.#scheduleRender });
+    const isDeskSide = side === desk;
+    this.#watermarks = new Watermarks({ api, desk, isDeskSide, onChanged: this.#scheduleRender });
     this.#attachments = new AttachmentPreview({
       zone: byId("chat", HTMLElement),
       onChanged: () => this.composer.filesChanged(),
@@ -118,8 +120,8 @@ export class Chat {
       files: () => this.#attachments.files,
       form: byId("composer", HTMLFormElement),
       field: byId("text", HTMLTextAreaElement),
-      remaining: byId("text-left", HTMLElement),
-      problem: byId("text-problem", HTMLElement),
+      byteCounter: byId("text-left", HTMLElement),
+      errorLabel: byId("text-problem", HTMLElement),
       onSend: (text, files) => this.#sendMessage(text, files),
       onDraft: (text) => this.#saveDraft(text),
     });
@@ -129,8 +131,8 @@ export class Chat {
     this.#readReporter = new ReadReporter({
       send,
       isAgent: agent !== null,
-      position: () => this.#readPosition(),
-      isAtEnd: () => this.#thread.atEnd,
+      position: () => this.#getReadPosition(),
+      isAtEnd: () => this.#thread.isAtEnd,
       onSent: options.onRead,
     });
   }
@@ -167,12 +169,12 @@ export class Chat {
   /**
    * Show another conversation.
    * @param {string} name
-   * @param {number} [from] seq of the message to start at instead of the newest
+   * @param {number} [startSeq] seq of the message to start at instead of the newest
    */
-  open(name, from = 0) {
+  open(name, startSeq = 0) {
     this.close();
-    this.#current = new OpenConversation(name, this.#conversationOptions, from);
-    if (from) this.#thread.seek(from);
+    this.#current = new OpenConversation(name, this.#conversationOptions, startSeq);
+    if (startSeq) this.#thread.seek(startSeq);
     this.#attachments.open(name);
     this.composer.text = this.#outgoing.getDraft(name);
     this.#watermarks.open(name);
@@ -182,20 +184,20 @@ export class Chat {
   /** @param {number} seq a message in the open conversation to scroll to */
   goTo(seq) {
     if (this.#current === null) return;
-    const { name, loaded, oldest, upTo } = this.#current.state;
-    if (!loaded || seq < oldest || seq > upTo) return this.open(name, seq);
+    const { name, isLoaded, oldest, upTo } = this.#current.state;
+    if (!isLoaded || seq < oldest || seq > upTo) return this.open(name, seq);
     this.#thread.seek(seq);
     this.#scheduleRender();
   }
 
   /** @param {string} key an extra row to scroll to; older messages are loaded as needed */
   goToRow(key) {
-    this.#targetRow = key;
+    this.#targetRowKey = key;
     this.#scheduleRender();
   }
 
   #stopSeeking() {
-    this.#targetRow = "";
+    this.#targetRowKey = "";
     this.#thread.initPosition();
   }
 
@@ -205,7 +207,7 @@ export class Chat {
     this.#current = null;
     this.#readReporter.reset();
     this.#hasReplied = false;
-    this.#targetRow = "";
+    this.#targetRowKey = "";
     this.#thread.clear();
     this.#attachments.open(null);
     this.composer.text = "";
@@ -275,7 +277,7 @@ export class Chat {
   /** @param {Failure} failure */
   onError(failure) {
     if (this.#outgoing.handleError(failure)) return;
-    this.#onProblem(describeRefusal(failure.code, failure.msg));
+    this.#onError(describeErrorCode(failure.code, failure.msg));
   }
 
   /** @param {Message[]} messages a history page, already merged */
@@ -340,11 +342,11 @@ export class Chat {
   #renderNow() {
     this.replyBar.render();
     if (this.#current === null) return;
-    const { name, messages, loaded, hasOlder, newest } = this.#current.state;
+    const { name, messages, isLoaded, hasOlder, newest } = this.#current.state;
     const view = { ...this.view, otherRead: this.#watermarks.otherRead };
     const stored = messages.map((message) => storedEntry(message, view));
     addReceipts(stored);
-    if (loaded) this.#outgoing.pinStuck(name, newest);
+    if (isLoaded) this.#outgoing.pinStuck(name, newest);
     const [oldest] = hasOlder ? stored : [];
     const unsent = this.#outgoing
       .messagesIn(name)
@@ -352,19 +354,19 @@ export class Chat {
       .map((item) => unsentEntry(item, view));
     const { unread } = this.#watermarks;
     scrollToUnread(this.#thread, this.#current, unread, stored);
-    const extraRows = loaded ? this.#extraRows() : [];
+    const extraRows = isLoaded ? this.#extraRows() : [];
     const inRange = extraRows.filter(({ date }) => !oldest || date >= oldest.date);
-    const target = extraRows.find(({ key }) => key === this.#targetRow);
-    if (target && scrollToRow(this.#thread, this.#current, target)) this.#targetRow = "";
+    const target = extraRows.find(({ key }) => key === this.#targetRowKey);
+    if (target && scrollToRow(this.#thread, this.#current, target)) this.#targetRowKey = "";
     const rows = buildRows(interleave(stored, unsent), this.#hasReplied ? null : unread, inRange);
-    this.#thread.show(rows, this.#current.state, unread?.after ?? Infinity);
+    this.#thread.show(rows, this.#current.state, unread?.afterSeq ?? Infinity);
     this.#readReporter.report();
   }
 
   /** Return the newest message that can be marked as read, or null while loading. */
-  #readPosition() {
-    const { name, loaded, upTo } = this.#current?.state ?? {};
-    if (!name || !loaded || !upTo) return null;
+  #getReadPosition() {
+    const { name, isLoaded, upTo } = this.#current?.state ?? {};
+    if (!name || !isLoaded || !upTo) return null;
     // Otherwise opening a conversation would mark all of it as read.
     if (this.#watermarks.unread === null || !this.#thread.isPositioned) return null;
     return { conversation: name, seq: upTo };

@@ -1,8 +1,8 @@
 /**
  * The loaded messages of one conversation, merged by seq.
  *
- * No network or DOM access. Invariant: once `loaded`, no message is missing between the oldest one
- * and `upTo`. `incomplete` means that later messages arrived after a gap.
+ * No network or DOM access. Once `isLoaded` is true, no message is missing between the oldest one
+ * and `upTo`.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  */
@@ -10,7 +10,7 @@
 export class Conversation {
   name;
   upTo = 0;
-  loaded = false; // whether a page of history was merged
+  isLoaded = false; // whether a page of history was merged
   hasOlder = false;
   /** @type {Map<number, Message>} */
   #bySeq = new Map();
@@ -56,9 +56,12 @@ export class Conversation {
     this.#advance();
   }
 
-  /** Mark for reloading. The current messages stay until the newest page replaces them. */
+  /**
+   * Mark the conversation for reloading. The current messages stay until the newest page replaces
+   * them.
+   */
   invalidate() {
-    this.loaded = false;
+    this.isLoaded = false;
     this.upTo = 0;
     this.#updates.clear();
   }
@@ -71,7 +74,7 @@ export class Conversation {
    */
   addNewest(page, hasOlder, knownSeq) {
     this.hasOlder = hasOlder;
-    this.loaded = true;
+    this.isLoaded = true;
     const oldest = page[0]?.seq ?? knownSeq + 1;
     for (const seq of this.#bySeq.keys()) if (seq < oldest) this.#bySeq.delete(seq);
     this.#insert(page);
@@ -101,7 +104,7 @@ export class Conversation {
   }
 
   /** Whether a message arrived after a gap. */
-  get incomplete() {
+  get hasGap() {
     return this.newest > this.upTo;
   }
 
@@ -137,7 +140,7 @@ export class Conversation {
   }
 
   #advance() {
-    if (!this.loaded) return; // the starting point is unknown until a page is loaded
+    if (!this.isLoaded) return; // the starting point is unknown until a page is loaded
     while (this.#bySeq.has(this.upTo + 1)) this.upTo += 1;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The dialogs for editing and withdrawing a message. They leave the composer's draft alone, and
- * stay open until the request has succeeded, so that nothing typed is lost.
+ * The dialogs for editing and withdrawing a message. They do not change the composer's draft, and
+ * stay open until the request succeeds, so that no input is lost.
  *
  * @typedef {object} EditHandlers
  * @property {(change: {act: string, msg?: string}) => Promise<void>} submit throws if it fails
@@ -66,10 +66,14 @@ export function openWithdrawDialog({ file }, { submit, onClose }) {
  */
 function openDialog({ title, content, action, run, onClose }) {
   const [cancel, confirm] = [make("button", "light", t("message.cancel")), make("button", "", action)];
-  const problem = make("p", "problem");
-  problem.setAttribute("role", "alert");
+  const errorLabel = make("p", "problem");
+  errorLabel.setAttribute("role", "alert");
   const dialog = make("dialog", "edit-dialog", make("h2", "", title), ...content);
-  dialog.append(make("p", "edit-hint", t("edit.hint")), problem, make("div", "answers", cancel, confirm));
+  dialog.append(
+    make("p", "edit-hint", t("edit.hint")),
+    errorLabel,
+    make("div", "answers", cancel, confirm),
+  );
   dialog.setAttribute("aria-label", title);
   cancel.addEventListener("click", () => dialog.close());
   confirm.addEventListener("click", async () => {
@@ -79,7 +83,7 @@ function openDialog({ title, content, action, run, onClose }) {
       await run();
       dialog.close();
     } catch (error) {
-      setText(problem, t("edit.failed", { reason: describeError(error) }));
+      setText(errorLabel, t("edit.failed", { reason: describeError(error) }));
     } finally {
       confirm.ariaBusy = "false";
     }

@@ -15,7 +15,7 @@ export class History {
   #conversation;
   #onPage;
   #startSeq;
-  #closed = false;
+  #isClosed = false;
   #newerLoad = new CoalescedLoad(() => this.#loadToEnd());
   #isLoadingOlder = false;
   #pendingReloads = 0;
@@ -35,7 +35,7 @@ export class History {
 
   /** Stop loading because the conversation is no longer shown. */
   close() {
-    this.#closed = true;
+    this.#isClosed = true;
     this.#newerLoad.stop();
   }
 
@@ -55,13 +55,13 @@ export class History {
   /** Load the page before the oldest message. */
   async loadOlder() {
     const conversation = this.#conversation;
-    const { oldest, loaded } = conversation;
-    if (this.#isLoadingOlder || !loaded || !conversation.hasOlder) return;
+    const { oldest, isLoaded } = conversation;
+    if (this.#isLoadingOlder || !isLoaded || !conversation.hasOlder) return;
     this.#isLoadingOlder = true;
     try {
       const page = await this.#api.history(conversation.name, { before: oldest });
       // If the newest page was reloaded in the meantime, merging this page would leave a gap.
-      if (this.#closed || conversation.oldest !== oldest) return;
+      if (this.#isClosed || conversation.oldest !== oldest) return;
       conversation.addOlder(page.messages, page.hasMore);
       this.#onPage(page.messages);
     } finally {
@@ -72,26 +72,27 @@ export class History {
   /** @param {number} seq a single message to load; it may have been purged */
   async loadOne(seq) {
     const { messages } = await this.#api.history(this.#conversation.name, { before: seq + 1 }, 1);
-    if (this.#closed) return;
+    if (this.#isClosed) return;
     for (const message of messages) this.#conversation.update(message);
     this.#onPage(messages);
   }
 
   async #loadToEnd() {
-    const { loaded, oldest } = this.#conversation;
-    const reloads = this.#pendingReloads; // later ones need another load
+    const { isLoaded, oldest } = this.#conversation;
+    const reloads = this.#pendingReloads; // reloads requested after this point need another load
     const startSeq = this.#startSeq;
     this.#startSeq = 0;
-    if (startSeq && !loaded) await this.#loadAround(startSeq);
+    if (startSeq && !isLoaded) await this.#loadAround(startSeq);
     /** @type {number | null} */
-    let after = this.#conversation.upTo;
-    if (loaded && oldest > 0 && reloads > 0) after = Math.min(after, oldest - 1);
-    while (!this.#closed && after !== null) after = await this.#loadPage(after);
+    let afterSeq = this.#conversation.upTo;
+    if (isLoaded && oldest > 0 && reloads > 0) afterSeq = Math.min(afterSeq, oldest - 1);
+    while (!this.#isClosed && afterSeq !== null) afterSeq = await this.#loadPage(afterSeq);
     this.#pendingReloads -= reloads;
   }
 
   /**
-   * Load both directions together; otherwise the target would briefly look like the newest message.
+   * Load the pages before and after a message together. Otherwise that message would briefly appear
+   * to be the newest.
    * @param {number} seq
    */
   async #loadAround(seq) {
@@ -101,24 +102,24 @@ export class History {
       this.#api.history(name, { before: seq + 1 }),
       this.#api.history(name, { after: seq }),
     ]);
-    if (this.#closed) return;
+    if (this.#isClosed) return;
     conversation.addNewest(older.messages, older.hasMore, 0);
     conversation.addMissed(newer.messages, newer.hasMore, newest);
     this.#onPage([...older.messages, ...newer.messages]);
   }
 
   /**
-   * @param {number} after ignored if the newest page has yet to be loaded
+   * @param {number} afterSeq ignored if the newest page has yet to be loaded
    * @returns {Promise<number | null>} the seq to continue after, or null at the end
    */
-  async #loadPage(after) {
+  async #loadPage(afterSeq) {
     const conversation = this.#conversation;
-    const { loaded, newest } = conversation;
-    const page = await this.#api.history(conversation.name, loaded ? { after } : {});
-    if (this.#closed) return null;
-    if (loaded) conversation.addMissed(page.messages, page.hasMore, newest);
+    const { isLoaded, newest } = conversation;
+    const page = await this.#api.history(conversation.name, isLoaded ? { after: afterSeq } : {});
+    if (this.#isClosed) return null;
+    if (isLoaded) conversation.addMissed(page.messages, page.hasMore, newest);
     else conversation.addNewest(page.messages, page.hasMore, newest);
     this.#onPage(page.messages);
-    return loaded && page.hasMore ? page.messages[page.messages.length - 1].seq : null;
+    return isLoaded && page.hasMore ? page.messages[page.messages.length - 1].seq : null;
   }
 }

@@ -51,16 +51,16 @@ export function linkify(text) {
  */
 function trimPunctuation(address) {
   /** @type {Record<string, number>} number of unmatched closing brackets */
-  const excess = {
+  const unmatched = {
     ")": countChar(address, ")") - countChar(address, "("),
     "]": countChar(address, "]") - countChar(address, "["),
   };
   let end = address.length;
   for (; end > 0; end -= 1) {
     const last = address[end - 1];
-    if (last in excess) {
-      if (excess[last] <= 0) break;
-      excess[last] -= 1;
+    if (last in unmatched) {
+      if (unmatched[last] <= 0) break;
+      unmatched[last] -= 1;
     } else if (!PUNCTUATION.test(last)) {
       break;
     }
@@ -97,7 +97,7 @@ function parseUrl(address) {
 function makeLink(address, url) {
   const anchor = make("a", "", address);
   anchor.href = url.href;
-  if (url.host.includes("xn--")) anchor.title = url.host; // expose look-alike letters
+  if (url.host.includes("xn--")) anchor.title = url.host; // the Punycode reveals homographs
   anchor.target = "_blank";
   anchor.rel = "noopener noreferrer nofollow";
   anchor.dir = "ltr";

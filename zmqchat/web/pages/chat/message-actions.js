@@ -27,7 +27,8 @@ export function activateMessageActions(chat, focusField = () => byId("text", HTM
       chat.replyBar.set(seq);
       focusField();
     };
-    return [{ name: "reply", label: t("message.reply"), run: reply }, ...editActions(chat, message)];
+    const replyAction = { name: "reply", label: t("message.reply"), run: reply };
+    return [replyAction, ...getEditActions(chat, message)];
   });
   log.addEventListener("click", ({ target }) => {
     const quote = /** @type {Element} */ (target).closest(".quote");
@@ -39,9 +40,9 @@ export function activateMessageActions(chat, focusField = () => byId("text", HTM
     original.addEventListener("blur", () => original.removeAttribute("aria-current"), { once: true });
   });
   editOnArrowUp(chat);
-  const describe = () => log.setAttribute("aria-description", t("message.keys"));
-  describe();
-  watchLanguage(describe);
+  const updateHint = () => log.setAttribute("aria-description", t("message.keys"));
+  updateHint();
+  watchLanguage(updateHint);
 }
 
 /**
@@ -57,7 +58,7 @@ function editOnArrowUp(chat) {
     const last = chat.messages.filter((message) => isAuthor(message, chat.view)).at(-1);
     if (field.value !== "" || chat.unsent.length > 0 || !last || last.withdrawn) return;
     event.preventDefault();
-    const [edit] = editActions(chat, last);
+    const [edit] = getEditActions(chat, last);
     edit?.run();
   });
 }
@@ -67,7 +68,7 @@ function editOnArrowUp(chat) {
  * @param {Message} message
  * @returns {import("./message-toolbar.js").MessageAction[]}
  */
-function editActions(chat, message) {
+function getEditActions(chat, message) {
   const isRecent = serverNow() - Date.parse(message.createTime) < EDIT_WINDOW_MS;
   if (!isRecent || !isAuthor(message, chat.view)) return [];
   /** @type {import("./edit-dialogs.js").EditHandlers} */

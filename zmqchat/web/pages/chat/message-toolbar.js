@@ -7,7 +7,7 @@
 
 import { icon, make } from "../ui/dom.js";
 
-const STORED = ".message[data-state=stored]";
+const STORED_SELECTOR = ".message[data-state=stored]";
 const LONG_TOUCH_MS = 500;
 const GAP_PX = 4;
 
@@ -23,7 +23,7 @@ export class MessageToolbar {
   constructor(log, getActions) {
     this.#log = log;
     this.#getActions = getActions;
-    this.#element.setAttribute("aria-live", "off"); // the log announces additions
+    this.#element.setAttribute("aria-live", "off"); // the parent log is a live region
     log.addEventListener("pointermove", ({ pointerType, buttons, target }) => {
       if (pointerType !== "touch" && buttons === 0 && !this.#hasFocus) this.#show(target);
     });
@@ -55,7 +55,7 @@ export class MessageToolbar {
     this.#element.replaceChildren(...actions.map((action) => this.#makeButton(action)));
     bubble.classList.add("has-toolbar");
     bubble.append(this.#element);
-    this.#place(bubble);
+    this.#position(bubble);
   }
 
   #hide() {
@@ -81,19 +81,19 @@ export class MessageToolbar {
   }
 
   /**
-   * Place the toolbar on the side with more room, or above a message that leaves too little.
+   * Place the toolbar on the side with more room, or above the message if neither side has enough.
    * @param {HTMLElement} bubble
    */
-  #place(bubble) {
+  #position(bubble) {
     const content = bubble.querySelector(".attachment, .text") ?? bubble;
     const [box, origin, log] = [content, bubble, this.#log].map((e) => e.getBoundingClientRect());
     const { offsetWidth: width, offsetHeight: height, style } = this.#element;
     const start = log.left + this.#log.clientLeft;
     const end = start + this.#log.clientWidth;
     const isLeft = box.left - start > end - box.right;
-    const beside = isLeft ? box.left - GAP_PX - width : box.right + GAP_PX;
-    const left = Math.max(start + GAP_PX, Math.min(beside, end - GAP_PX - width));
-    const top = Math.max(log.top, left === beside ? box.top : box.top - height + GAP_PX);
+    const sideX = isLeft ? box.left - GAP_PX - width : box.right + GAP_PX;
+    const left = Math.max(start + GAP_PX, Math.min(sideX, end - GAP_PX - width));
+    const top = Math.max(log.top, left === sideX ? box.top : box.top - height + GAP_PX);
     style.left = `${left - origin.left}px`;
     style.top = `${top - origin.top}px`;
   }
@@ -105,7 +105,7 @@ export class MessageToolbar {
   #onKey(event) {
     const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
     if (!step || event.shiftKey || event.altKey || event.ctrlKey || event.metaKey) return;
-    const bubbles = /** @type {HTMLElement[]} */ ([...this.#log.querySelectorAll(STORED)]);
+    const bubbles = /** @type {HTMLElement[]} */ ([...this.#log.querySelectorAll(STORED_SELECTOR)]);
     const current = closestBubble(event.target);
     const bottom = this.#log.scrollTop + this.#log.clientHeight;
     const next = current
@@ -129,7 +129,7 @@ export function focusBubble(bubble) {
  * @returns {HTMLElement | null}
  */
 export function closestBubble(target) {
-  return target instanceof Element ? target.closest(STORED) : null;
+  return target instanceof Element ? target.closest(STORED_SELECTOR) : null;
 }
 
 /**

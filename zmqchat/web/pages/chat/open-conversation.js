@@ -35,11 +35,11 @@ export class OpenConversation {
    * @param {(refused: Refused, conversation: string) => void} options.onRefused loading history
    *   failed
    * @param {() => void} options.onUnreachable no node could be reached for older messages
-   * @param {number} [from] seq of the message to start at instead of the newest
+   * @param {number} [startSeq] seq of the message to start at instead of the newest
    */
-  constructor(name, { api, send, onPage, onChanged, onRefused, onUnreachable }, from = 0) {
+  constructor(name, { api, send, onPage, onChanged, onRefused, onUnreachable }, startSeq = 0) {
     this.#conversation = new Conversation(name);
-    this.#history = new History(api, this.#conversation, onPage, from);
+    this.#history = new History(api, this.#conversation, onPage, startSeq);
     this.#pendingResume = new PendingResume(send, () => this.#reload());
     this.#onChanged = onChanged;
     this.#onRefused = onRefused;
@@ -63,9 +63,9 @@ export class OpenConversation {
   }
 
   connected() {
-    const { name, loaded, upTo } = this.#conversation;
+    const { name, isLoaded, upTo } = this.#conversation;
     const resume = { key: KEY.RESUME, data: { conversation: name, after: upTo } };
-    if (!loaded || !this.#pendingResume.send(resume)) this.#reload();
+    if (!isLoaded || !this.#pendingResume.send(resume)) this.#reload();
   }
 
   disconnected() {
@@ -81,10 +81,10 @@ export class OpenConversation {
   onResumed({ conversation, upTo, complete }) {
     if (!this.#pendingResume.isPending || conversation !== this.name) return;
     this.#pendingResume.stop();
-    this.#requestedQuotes.clear(); // retry those that failed while offline
+    this.#requestedQuotes.clear(); // retry quotes that failed to load while offline
     if (complete) this.#conversation.markResumed(upTo);
     else this.#conversation.invalidate();
-    if (!complete || this.#conversation.incomplete) this.#loadNewer();
+    if (!complete || this.#conversation.hasGap) this.#loadNewer();
     this.#onChanged();
   }
 
@@ -92,8 +92,8 @@ export class OpenConversation {
   merge(message) {
     if (message.conversation !== this.name) return;
     this.#conversation.add(message);
-    const { loaded, incomplete } = this.#conversation;
-    if (loaded && incomplete && !this.#pendingResume.isPending) this.#loadNewer();
+    const { isLoaded, hasGap } = this.#conversation;
+    if (isLoaded && hasGap && !this.#pendingResume.isPending) this.#loadNewer();
     this.#onChanged();
   }
 
@@ -126,7 +126,7 @@ export class OpenConversation {
     this.#reportErrors(this.#history.loadNewer());
   }
 
-  /** Catch up without RESUME, which would have replayed the missed edits. */
+  /** Reload the loaded messages too: without RESUME, missed edits are not replayed. */
   #reload() {
     this.#reportErrors(this.#history.reload());
   }

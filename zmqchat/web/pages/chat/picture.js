@@ -13,7 +13,7 @@ import { t } from "../i18n.js";
 const PRELOAD_MARGIN = "600px";
 
 /** @type {WeakMap<Element, (isNear: boolean) => void>} */
-const callbacks = new WeakMap();
+const handlers = new WeakMap();
 /** @type {IntersectionObserver | null} */
 let observer = null;
 
@@ -132,11 +132,11 @@ function watchProximity(element, onChange) {
     root: document.getElementById("log"),
     rootMargin: PRELOAD_MARGIN,
   });
-  callbacks.set(element, onChange);
+  handlers.set(element, onChange);
   observer.observe(element);
 }
 
 /** @param {IntersectionObserverEntry[]} entries includes removed elements */
 function onIntersection(entries) {
-  for (const { target, isIntersecting } of entries) callbacks.get(target)?.(isIntersecting);
+  for (const { target, isIntersecting } of entries) handlers.get(target)?.(isIntersecting);
 }

@@ -1,6 +1,6 @@
 /**
- * Scrolls a thread to a place that may be older than the loaded messages. Each call loads at most
- * one more page, so call again on the next render.
+ * Scrolls a thread to a message or row that may not be loaded yet. Each call loads at most one
+ * older page, so the caller must repeat the call on the next render.
  *
  * @typedef {import("./thread.js").Thread} Thread
  * @typedef {import("./open-conversation.js").OpenConversation} OpenConversation
@@ -8,7 +8,7 @@
 
 import { findFirstUnread } from "./timeline.js";
 
-const MAX_UNREAD_TO_LOAD = 500; // loading more to reach the first unread would take too long
+const MAX_UNREAD = 500; // with more unread messages, open at the end instead
 
 /**
  * @param {Thread} thread
@@ -17,11 +17,11 @@ const MAX_UNREAD_TO_LOAD = 500; // loading more to reach the first unread would 
  * @param {import("./bubble.js").Entry[]} stored
  */
 export function scrollToUnread(thread, conversation, unread, stored) {
-  const { loaded, hasOlder, oldest } = conversation.state;
-  if (!loaded || unread === null || thread.isPositioned) return;
-  const isLoaded = !hasOlder || oldest <= unread.after + 1;
-  const isNear = unread.after > 0 && unread.upTo - unread.after <= MAX_UNREAD_TO_LOAD;
-  if (isLoaded) thread.initPosition(findFirstUnread(unread, stored)?.seq);
+  const { isLoaded, hasOlder, oldest } = conversation.state;
+  if (!isLoaded || unread === null || thread.isPositioned) return;
+  const isInRange = !hasOlder || oldest <= unread.afterSeq + 1;
+  const isNear = unread.afterSeq > 0 && unread.upTo - unread.afterSeq <= MAX_UNREAD;
+  if (isInRange) thread.initPosition(findFirstUnread(unread, stored)?.seq);
   else if (isNear) conversation.loadOlder();
   else thread.initPosition();
 }

@@ -1,5 +1,5 @@
 /**
- * The excerpt of a message that another one replies to.
+ * Renders the quoted start that a reply shows of the original message.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  * @typedef {Omit<import("./bubble.js").View, "otherRead">} QuoteView
@@ -56,8 +56,7 @@ export function isAuthor({ agent, sender }, view) {
 
 /** @param {"button" | "span"} tag */
 export function makeQuote(tag) {
-  const element = make(tag, "quote", make("strong"), make("bdi"));
-  return element;
+  return make(tag, "quote", make("strong"), make("bdi"));
 }
 
 /**

@@ -1,4 +1,4 @@
-/** Shows above the message field which message the draft replies to. */
+/** The bar above the message field that quotes the message being replied to. */
 
 import { byId, icon, make } from "../ui/dom.js";
 import { t } from "../i18n.js";

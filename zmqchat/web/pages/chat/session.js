@@ -50,8 +50,8 @@ export const observers = [];
  *   conversation was erased
  * @property {(conversation: string) => void} [onNotFound] called when the agent has no access to
  *   the conversation
- * @property {(event: {key?: number, data?: object}) => object | null} [beforeSend] returns the event
- *   that the chat sends instead, or null to send nothing
+ * @property {(event: {key?: number, data?: object}) => object | null} [beforeSend] transforms an
+ *   outgoing event; returning null drops the event
  * @property {(conversation: string, seq: number) => void} [onRead]
  * @property {() => import("./timeline.js").ExtraRow[]} [extraRows]
  * @property {() => void} [onDisconnected]
@@ -68,7 +68,7 @@ export function startSession(user, options = {}) {
   const status = new StatusLine({
     line: byId("status", HTMLElement),
     reconnect: byId("reconnect", HTMLButtonElement),
-    problem: byId("problem", HTMLElement),
+    errorLabel: byId("problem", HTMLElement),
     showsNode: Boolean(options.agent),
     onReconnect: () => connection.start(),
     onSignIn: options.onSignIn,
@@ -84,25 +84,27 @@ export function startSession(user, options = {}) {
     },
     onState: (state) => {
       status.show(state);
-      showConnectionToast(state.name, status.text);
+      showStateToast(state.name, status.text);
       for (const observer of observers) observer.onState?.(state);
       if (state.name === "online") return;
       chat.disconnected();
       options.onDisconnected?.();
-      if (state.name === "closed") options.onEnded?.(CLOSE_KINDS[state.cause] ?? "", state.cause);
+      if (state.name === "closed") {
+        options.onEnded?.(CLOSE_KINDS[state.cause] ?? "other", state.cause);
+      }
     },
   });
   /**
-   * @param {Refused} refused
+   * @param {Refused} error
    * @param {string} [conversation] the conversation that was requested
    */
-  const onRefused = (refused, conversation) => {
-    const onErased = refused.code === "erased" && conversation !== undefined && options.onErased;
-    const onNotFound = refused.code === "not_found" && conversation && options.onNotFound;
+  const onRefused = (error, conversation) => {
+    const onErased = error.code === "erased" && conversation !== undefined && options.onErased;
+    const onNotFound = error.code === "not_found" && conversation && options.onNotFound;
     if (onErased) onErased(conversation);
     else if (onNotFound) onNotFound(conversation);
-    else if (CLOSE_KINDS[refused.code]) connection.stop(refused.code, refused.message);
-    else status.showError(describeError(refused));
+    else if (CLOSE_KINDS[error.code]) connection.stop(error.code, error.message);
+    else status.showError(describeError(error));
   };
   const chat = new Chat({
     user,
@@ -116,7 +118,7 @@ export function startSession(user, options = {}) {
       return outgoing !== null && connection.send(outgoing);
     },
     onRefused,
-    onProblem: status.showError.bind(status),
+    onError: status.showError.bind(status),
     onRead: options.onRead,
     extraRows: options.extraRows,
   });
@@ -157,7 +159,7 @@ let wasLost = false;
  * @param {import("../net/connection.js").State["name"]} name
  * @param {string} text
  */
-function showConnectionToast(name, text) {
+function showStateToast(name, text) {
   const isOnline = name === "online";
   if (isOnline && wasLost) showToast(text, "good");
   else if (name === "closed") showToast(text, "bad");

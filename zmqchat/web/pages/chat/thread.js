@@ -65,8 +65,10 @@ export class Thread {
     this.#listenForActions(actions);
   }
 
-  /** Whether the thread is scrolled to the end and visible (on phones, the lists may hide it). */
-  get atEnd() {
+  /**
+   * Whether the thread is scrolled to the end and visible (on phones, another pane may hide it).
+   */
+  get isAtEnd() {
     return this.#isFollowing && this.#targetKey === "" && this.#log.clientHeight > 0;
   }
 
@@ -77,22 +79,22 @@ export class Thread {
 
   /**
    * @param {Row[]} rows
-   * @param {{hasOlder: boolean, loaded: boolean}} conversation
+   * @param {{hasOlder: boolean, isLoaded: boolean}} conversation
    * @param {number} readUpTo seq up to which the user has already read
    */
-  show(rows, { hasOlder, loaded }, readUpTo) {
-    const anchor = this.#isFollowing ? null : this.#firstVisible();
+  show(rows, { hasOlder, isLoaded }, readUpTo) {
+    const anchor = this.#isFollowing ? null : this.#findFirstVisible();
     const top = anchor?.offsetTop ?? 0;
     setText(this.#loadOlderButton, t("chat.older"));
     setText(this.#emptyNotice, t("chat.empty"));
     this.#toggleOlderButton(hasOlder);
-    this.#emptyNotice.hidden = !loaded || rows.length > 0;
+    this.#emptyNotice.hidden = !isLoaded || rows.length > 0;
     this.#rows.show(rows);
     if (anchor === null) this.scrollToEnd();
     else this.#keepPosition(anchor, top);
     this.#scrollToTarget();
     this.#findUnseen(rows, readUpTo);
-    this.#log.setAttribute("aria-busy", String(!loaded));
+    this.#log.setAttribute("aria-busy", String(!isLoaded));
   }
 
   /**
@@ -130,21 +132,21 @@ export class Thread {
 
   /**
    * Choose the initial scroll position.
-   * @param {number} [firstNew] seq of the first unread message; omit to keep the position
+   * @param {number} [firstUnread] seq of the first unread message; omit to keep the position
    */
-  initPosition(firstNew) {
+  initPosition(firstUnread) {
     this.#isPositioned = true;
-    if (firstNew === undefined) return;
-    this.#targetKey = String(firstNew);
+    if (firstUnread === undefined) return;
+    this.#targetKey = String(firstUnread);
     this.#isSearchResult = false;
     this.#isFollowing = false;
-    this.#seenSeq = firstNew - 1;
+    this.#seenSeq = firstUnread - 1;
   }
 
   scrollToEnd() {
     this.#log.scrollTop = this.#log.scrollHeight;
     this.#isFollowing = true;
-    this.#showUnseen();
+    this.#updateUnseenCount();
   }
 
   /** Scroll to the target if it is rendered and the thread is visible. */
@@ -153,8 +155,8 @@ export class Thread {
     if (bubble === undefined || this.#log.clientHeight === 0) return;
     const middle = (this.#log.clientHeight - bubble.offsetHeight) / 2;
     // Room for the unread divider.
-    const above = this.#isSearchResult ? Math.max(0, middle) : NEAR_PX;
-    this.#log.scrollTop = bubble.offsetTop - above;
+    const margin = this.#isSearchResult ? Math.max(0, middle) : NEAR_PX;
+    this.#log.scrollTop = bubble.offsetTop - margin;
     this.#targetKey = "";
     this.#isFollowing = this.#isNearEnd();
     if (!this.#isSearchResult) return;
@@ -165,7 +167,7 @@ export class Thread {
   #onResize() {
     this.#height = this.#log.clientHeight;
     this.#scrollToTarget(); // on a phone, the thread may have been hidden until now
-    if (!this.#isFollowing) return this.#showUnseen();
+    if (!this.#isFollowing) return this.#updateUnseenCount();
     this.scrollToEnd();
     this.#onRead();
   }
@@ -177,14 +179,14 @@ export class Thread {
   #findUnseen(rows, readUpTo) {
     const entries = rows.flatMap((row) => (row.kind === "message" ? [row.entry] : []));
     this.#newestSeq = entries.reduce((newest, { seq }) => Math.max(newest, seq), 0);
-    const seen = Math.max(this.#seenSeq, readUpTo);
-    this.#unseen = entries.filter(({ seq, own }) => seq > seen && !own);
-    this.#showUnseen();
+    const seenSeq = Math.max(this.#seenSeq, readUpTo);
+    this.#unseen = entries.filter(({ seq, isOwn }) => seq > seenSeq && !isOwn);
+    this.#updateUnseenCount();
   }
 
   /** Show the number of unseen messages below the viewport. */
-  #showUnseen() {
-    if (this.atEnd) this.#seenSeq = this.#newestSeq;
+  #updateUnseenCount() {
+    if (this.isAtEnd) this.#seenSeq = this.#newestSeq;
     const { scrollTop, clientHeight } = this.#log;
     const isSeen = (/** @type {Entry} */ { key, seq }) =>
       seq <= this.#seenSeq || (this.#rows.child(key)?.offsetTop ?? 0) < scrollTop + clientHeight;
@@ -216,7 +218,7 @@ export class Thread {
     if (this.#log.clientHeight !== this.#height) return; // caused by a resize; see `#onResize`
     const wasFollowing = this.#isFollowing;
     this.#isFollowing = this.#isNearEnd();
-    this.#showUnseen();
+    this.#updateUnseenCount();
     if (this.#isFollowing) {
       if (!wasFollowing) this.#onRead();
       return;
@@ -239,13 +241,13 @@ export class Thread {
 
   /** @param {boolean} hasOlder */
   #toggleOlderButton(hasOlder) {
-    const focused = document.activeElement === this.#loadOlderButton;
+    const hasFocus = document.activeElement === this.#loadOlderButton;
     this.#loadOlderButton.hidden = !hasOlder;
-    if (focused && !hasOlder) this.#log.focus({ preventScroll: true });
+    if (hasFocus && !hasOlder) this.#log.focus({ preventScroll: true });
   }
 
   /** @returns {HTMLElement | null} */
-  #firstVisible() {
+  #findFirstVisible() {
     const top = this.#log.scrollTop;
     // Skip day headings, which move when older messages are prepended.
     for (const child of this.#list.querySelectorAll(".message")) {
@@ -261,7 +263,8 @@ export class Thread {
       const clicked = /** @type {HTMLElement} */ (event.target);
       const bubble = clicked.closest("li");
       actions[clicked.dataset.action ?? ""]?.(bubble?.dataset.clientId ?? "");
-      if (clicked.dataset.action === "more") this.#onScroll(); // expanding moved the end down
+      // Expanding changed the scroll height.
+      if (clicked.dataset.action === "more") this.#onScroll();
     });
   }
 }
@@ -279,7 +282,7 @@ function makeRow(row) {
  * @param {Row} row
  */
 function updateRow(item, row) {
-  if (row.kind === "message") updateBubble(item, row.entry, row.continued);
+  if (row.kind === "message") updateBubble(item, row.entry, row.isGrouped);
   else if (row.kind === "extra") showExtraRow(item, row.extra);
   else if (row.kind === "day") showDay(/** @type {HTMLTimeElement} */ (item.firstChild), row.date);
   else setText(item, t("chat.new"));

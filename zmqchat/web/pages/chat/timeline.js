@@ -7,7 +7,7 @@
  * @typedef {{kind: "day", key: string, date: Date}
  *   | {kind: "new", key: string}
  *   | {kind: "extra", key: string, extra: ExtraRow}
- *   | {kind: "message", key: string, entry: Entry, continued: boolean}} Row
+ *   | {kind: "message", key: string, entry: Entry, isGrouped: boolean}} Row
  *
  * @typedef {object} ExtraRow A row that is not a message, such as a note or the greeting.
  * @property {string} key
@@ -22,8 +22,8 @@ import { toDateKey } from "./days.js";
 const GROUP_WINDOW_MS = 5 * 60_000;
 
 /**
- * Interleave unsent and stored messages. A stuck message stays where it was written, so that it
- * does not hide later ones.
+ * Interleave unsent and stored messages. A message that cannot be sent keeps its original position,
+ * so that newer messages appear below it.
  * @param {Entry[]} stored stored messages, sorted by seq
  * @param {Entry[]} unsent in the order they were written
  * @returns {Entry[]}
@@ -32,8 +32,8 @@ export function interleave(stored, unsent) {
   const entries = [];
   let next = 0; // index into `stored`
   for (const entry of unsent) {
-    const after = entry.after ?? Infinity;
-    while (next < stored.length && stored[next].seq <= after) entries.push(stored[next++]);
+    const afterSeq = entry.afterSeq ?? Infinity;
+    while (next < stored.length && stored[next].seq <= afterSeq) entries.push(stored[next++]);
     // This device's clock may be ahead of the database clock.
     const latest = stored[next]?.date ?? entry.date;
     entries.push(latest < entry.date ? { ...entry, date: latest } : entry);
@@ -51,9 +51,9 @@ export function buildRows(entries, unread, extraRows = []) {
   /** @type {Row[]} */
   const rows = [];
   /** @type {Entry | null} */
-  let last = null;
+  let previous = null;
   let day = "";
-  const isAllNew = !unread?.after; // no divider if everything is unread
+  const isAllNew = !unread?.afterSeq; // no divider if everything is unread
   const firstNew = isAllNew ? null : findFirstUnread(unread, entries);
   let next = 0; // index into `extraRows`
   const beginDay = (/** @type {Date} */ date) => {
@@ -67,16 +67,17 @@ export function buildRows(entries, unread, extraRows = []) {
       const extra = extraRows[next];
       if (extra.kind !== "greeting") beginDay(extra.date); // the greeting has no date
       rows.push({ kind: "extra", key: extra.key, extra });
-      last = null;
+      previous = null;
     }
   };
   for (const entry of entries) {
     addExtraRowsUntil(entry.date.getTime());
     const isNewDay = entry.seq > 0 && beginDay(entry.date);
     if (entry === firstNew) rows.push({ kind: "new", key: "new" });
-    const continued = !isNewDay && entry !== firstNew && last !== null && isSameGroup(last, entry);
-    rows.push({ kind: "message", key: entry.key, entry, continued });
-    last = entry;
+    const isGrouped =
+      !isNewDay && entry !== firstNew && previous !== null && isSameGroup(previous, entry);
+    rows.push({ kind: "message", key: entry.key, entry, isGrouped });
+    previous = entry;
   }
   addExtraRowsUntil(Infinity);
   return rows;
@@ -87,13 +88,14 @@ export function buildRows(entries, unread, extraRows = []) {
  * @param {Entry[]} entries
  * @returns {Entry | undefined} the first message that this side has not read
  */
-export function findFirstUnread({ after, upTo }, entries) {
-  return entries.find(({ seq, own }) => seq > after && seq <= upTo && !own);
+export function findFirstUnread({ afterSeq, upTo }, entries) {
+  return entries.find(({ seq, isOwn }) => seq > afterSeq && seq <= upTo && !isOwn);
 }
 
 /**
- * @param {ExtraRow} row a topic's divider has the same time as its first message
- * @param {number} time of a message
+ * Whether a row belongs before a message. A topic divider has the same time as its first message.
+ * @param {ExtraRow} row
+ * @param {number} time the message's timestamp
  */
 function precedes({ kind, date }, time) {
   return kind === "topic" ? date.getTime() <= time : date.getTime() < time;

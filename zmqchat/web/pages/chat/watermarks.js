@@ -1,5 +1,6 @@
 /**
- * Read marks of both sides of the open conversation. They only increase, so late and duplicate
+ * Read marks of both sides of the open conversation. Read marks only increase, so late and
+ * duplicate
  * events are harmless.
  *
  * The unread range is fixed when the conversation is opened and does not change as messages are
@@ -8,35 +9,35 @@
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").ReadMark} ReadMark
  *
- * @typedef {{after: number, upTo: number}} UnreadRange A range of seqs; empty if `upTo` <= `after`.
+ * @typedef {{afterSeq: number, upTo: number}} UnreadRange A range of seqs, possibly empty.
  */
 
 import { CoalescedLoad } from "../net/coalesced-load.js";
 import { Refused } from "../net/rest.js";
 
 export class Watermarks {
-  /** @type {UnreadRange | null} unread when the conversation was opened; null until loaded */
+  /** @type {UnreadRange | null} the unread range at the time of opening; null until loaded */
   unread = null;
   #api;
   #desk;
   #isDeskSide;
   #onChanged;
   #conversation = "";
-  #customerRead = 0;
-  #deskRead = 0;
+  #customerReadSeq = 0;
+  #deskReadSeq = 0;
   #loader = new CoalescedLoad(() => this.#load());
 
   /**
    * @param {object} options
    * @param {Api} options.api
    * @param {string} options.desk the desk's account
-   * @param {boolean} options.byDesk whether this side is the desk
+   * @param {boolean} options.isDeskSide whether this side is the desk
    * @param {() => void} options.onChanged
    */
-  constructor({ api, desk, byDesk, onChanged }) {
+  constructor({ api, desk, isDeskSide, onChanged }) {
     this.#api = api;
     this.#desk = desk;
-    this.#isDeskSide = byDesk;
+    this.#isDeskSide = isDeskSide;
     this.#onChanged = onChanged;
   }
 
@@ -44,8 +45,8 @@ export class Watermarks {
   open(conversation) {
     this.unread = null;
     this.#conversation = conversation;
-    this.#customerRead = 0;
-    this.#deskRead = 0;
+    this.#customerReadSeq = 0;
+    this.#deskReadSeq = 0;
     this.refresh();
   }
 
@@ -56,7 +57,7 @@ export class Watermarks {
 
   /** How far the other side has read. */
   get otherRead() {
-    return this.#isDeskSide ? this.#customerRead : this.#deskRead;
+    return this.#isDeskSide ? this.#customerReadSeq : this.#deskReadSeq;
   }
 
   /** @param {ReadMark} mark */
@@ -71,7 +72,7 @@ export class Watermarks {
     const readState = await this.#fetchReadState(conversation);
     if (conversation !== this.#conversation) return; // another conversation was opened meanwhile
     const { lastSeq, customerReadSeq, deskReadSeq } = readState;
-    this.unread ??= { after: this.#isDeskSide ? deskReadSeq : customerReadSeq, upTo: lastSeq };
+    this.unread ??= { afterSeq: this.#isDeskSide ? deskReadSeq : customerReadSeq, upTo: lastSeq };
     this.#advance(customerReadSeq, deskReadSeq);
   }
 
@@ -91,8 +92,8 @@ export class Watermarks {
    * @param {number} deskRead
    */
   #advance(customerRead, deskRead) {
-    this.#customerRead = Math.max(this.#customerRead, customerRead);
-    this.#deskRead = Math.max(this.#deskRead, deskRead);
+    this.#customerReadSeq = Math.max(this.#customerReadSeq, customerRead);
+    this.#deskReadSeq = Math.max(this.#deskReadSeq, deskRead);
     this.#onChanged();
   }
 }

@@ -87,13 +87,13 @@ export class AttachmentPreview {
   add(files) {
     if (this.#conversation === null || files.length === 0) return;
     if (this.#button.disabled) return setText(this.#errorLabel, t("files.not_in_notes"));
-    const problems = files.map(validateFile);
-    const valid = files.filter((_file, index) => problems[index] === null);
+    const errors = files.map(validateFile);
+    const valid = files.filter((_file, index) => errors[index] === null);
     const selected = [...this.#current, ...valid.map((file) => this.#toSelected(file))];
-    if (selected.length > MAX_FILES) problems.push(t("files.too_many", { most: MAX_FILES }));
+    if (selected.length > MAX_FILES) errors.push(t("files.too_many", { most: MAX_FILES }));
     for (const { url } of selected.slice(MAX_FILES)) URL.revokeObjectURL(url);
     this.#selected.set(this.#conversation, selected.slice(0, MAX_FILES));
-    this.#errorLabel.textContent = problems.filter(Boolean).join(" ");
+    this.#errorLabel.textContent = errors.filter(Boolean).join(" ");
     this.#onSelectionChange();
   }
 

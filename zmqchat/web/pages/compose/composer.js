@@ -6,7 +6,7 @@
  */
 
 import { setText } from "../ui/dom.js";
-import { hasTouchKeyboard, isSendKey, enterAction, watchEnter } from "../ui/enter-key.js";
+import { getEnterAction, hasTouchKeyboard, isSendKey, watchEnter } from "../ui/enter-key.js";
 import { watchComposition } from "../ui/ime.js";
 import { MAX_MESSAGE_BYTES, byteLength } from "./limits.js";
 import { toWellFormed } from "../net/protocol.js";
@@ -15,7 +15,7 @@ import { t, watchLanguage } from "../i18n.js";
 const NEAR_LIMIT = 0.9; // show the remaining bytes above this fraction of the limit
 
 export class Composer {
-  /** Lets the desk veto sending, and follow changes of the text and the files. */
+  /** Lets the desk page block sending, and observe changes to the text and the files. */
   hooks = { maySend: () => true, onChanged: () => {} };
   #form;
   #field;
@@ -31,19 +31,19 @@ export class Composer {
    * @param {object} options
    * @param {HTMLFormElement} options.form
    * @param {HTMLTextAreaElement} options.field
-   * @param {HTMLElement} options.remaining shows the remaining bytes
-   * @param {HTMLElement} options.problem shows an error if the text is too long
+   * @param {HTMLElement} options.byteCounter shows the remaining bytes
+   * @param {HTMLElement} options.errorLabel shows an error if the text is too long
    * @param {() => File[]} options.files returns the files to attach
    * @param {(text: string, files: File[]) => boolean} options.onSend returns whether the message
    *   was queued and displayed
    * @param {(text: string) => void} options.onDraft called when the text changes
    */
-  constructor({ form, field, remaining, problem, files, onSend, onDraft }) {
+  constructor({ form, field, byteCounter, errorLabel, files, onSend, onDraft }) {
     this.#form = form;
     this.#field = field;
     this.#button = /** @type {HTMLButtonElement} */ (form.querySelector("[type=submit]"));
-    this.#byteCounter = remaining;
-    this.#errorLabel = problem;
+    this.#byteCounter = byteCounter;
+    this.#errorLabel = errorLabel;
     this.#getFiles = files;
     this.#onSend = onSend;
     this.#onDraft = onDraft;
@@ -135,10 +135,10 @@ export class Composer {
     this.#resize();
     const remaining = MAX_MESSAGE_BYTES - byteLength(this.text.trimEnd());
     const isNear = remaining < (1 - NEAR_LIMIT) * MAX_MESSAGE_BYTES;
-    setText(this.#byteCounter, isNear ? remainingText(remaining) : "");
+    setText(this.#byteCounter, isNear ? formatCount(remaining) : "");
     // The error text is constant, so that it is announced once rather than on every keystroke.
-    const problem = remaining < 0 ? t("composer.too_long", { most: MAX_MESSAGE_BYTES }) : "";
-    setText(this.#errorLabel, problem);
+    const error = remaining < 0 ? t("composer.too_long", { most: MAX_MESSAGE_BYTES }) : "";
+    setText(this.#errorLabel, error);
   }
 
   /** @returns {boolean} whether the message was queued */
@@ -152,12 +152,12 @@ export class Composer {
 
   /** Label the Enter key of on-screen keyboards. */
   #updateEnterKeyHint() {
-    this.#field.enterKeyHint = enterAction() === "send" ? "send" : "enter";
+    this.#field.enterKeyHint = getEnterAction() === "send" ? "send" : "enter";
   }
 }
 
 /** @param {number} remaining bytes; negative if over the limit */
-function remainingText(remaining) {
+function formatCount(remaining) {
   if (remaining < 0) return t("composer.too_many", { count: -remaining });
   return t("composer.left", { count: remaining });
 }

@@ -36,14 +36,14 @@ export class Drafts {
 
   /**
    * Watch for drafts changed by other tabs. Drafts with unsaved changes in this tab are ignored.
-   * @param {(conversation: string, before: string, after: string) => void} onChange called with the
-   *   old and new text; the new text is "" once the draft is sent
+   * @param {(conversation: string, oldText: string, newText: string) => void} onChange `newText` is
+   *   "" once the draft is sent
    */
   watch(onChange) {
     addEventListener("storage", ({ key, oldValue, newValue }) => {
       if (!key?.startsWith(this.#prefix) || pending.has(key)) return;
-      const [before, after] = [oldValue, newValue].map((text) => parse(text ?? "") ?? EMPTY);
-      onChange(key.slice(this.#prefix.length), before.text, after.sentAs ? "" : after.text);
+      const [previous, current] = [oldValue, newValue].map((text) => parse(text ?? "") ?? EMPTY);
+      onChange(key.slice(this.#prefix.length), previous.text, current.sentAs ? "" : current.text);
     });
   }
 

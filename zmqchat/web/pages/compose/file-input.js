@@ -2,7 +2,7 @@
  * Receives files from the file picker, the clipboard, and drag and drop.
  */
 
-import { acceptedFiles } from "./file-kinds.js";
+import { getAcceptValue } from "./file-kinds.js";
 
 /**
  * @param {object} options
@@ -14,7 +14,7 @@ import { acceptedFiles } from "./file-kinds.js";
  * @returns {(onChosen: () => void) => void} opens the picker; `onChosen` is called before `onFiles`
  */
 export function watchFiles({ zone, hint, button, picker, onFiles }) {
-  picker.accept = acceptedFiles();
+  picker.accept = getAcceptValue();
   let pendingCallback = () => {};
   /** @param {() => void} [onChosen] */
   const openPicker = (onChosen = () => {}) => {
@@ -28,7 +28,7 @@ export function watchFiles({ zone, hint, button, picker, onFiles }) {
     picker.value = ""; // allow selecting the same file again
   });
   zone.addEventListener("paste", (event) => {
-    const files = pastedFiles(event.clipboardData);
+    const files = getPastedFiles(event.clipboardData);
     if (files.length === 0) return;
     event.preventDefault();
     onFiles(files);
@@ -43,7 +43,7 @@ export function watchFiles({ zone, hint, button, picker, onFiles }) {
  * @param {DataTransfer | null} clipboard
  * @returns {File[]} empty if the text should be pasted
  */
-function pastedFiles(clipboard) {
+function getPastedFiles(clipboard) {
   const files = [...(clipboard?.files ?? [])];
   const text = clipboard?.getData("text/plain").trim() ?? "";
   const names = text.split(/\r?\n/).map((line) => line.split(/[\\/]/).pop());
@@ -61,9 +61,9 @@ function watchDrops(zone, hint, onFiles) {
   addEventListener("dragover", (event) => {
     if (!hasFiles(event)) return;
     event.preventDefault();
-    const inside = isInside(zone, event);
-    hint.hidden = !inside;
-    if (event.dataTransfer) event.dataTransfer.dropEffect = inside ? "copy" : "none";
+    const isOver = isInside(zone, event);
+    hint.hidden = !isOver;
+    if (event.dataTransfer) event.dataTransfer.dropEffect = isOver ? "copy" : "none";
   });
   addEventListener("dragleave", ({ relatedTarget }) => {
     if (relatedTarget === null) hint.hidden = true; // the drag left the window

@@ -19,7 +19,7 @@ const OPEN_DOCUMENT = "application/vnd.oasis.opendocument";
 const SNIFFED_TYPES = /^($|application\/octet-stream$|image\/(?!svg))/;
 
 /** @type {Readonly<Record<string, string>>} fallback media types by file extension */
-const TYPE_BY_EXTENSION = Object.freeze({
+const MEDIA_TYPES = Object.freeze({
   png: "image/png",
   jpg: "image/jpeg",
   jpeg: "image/jpeg",
@@ -63,10 +63,10 @@ export function isPicture(type) {
  * Return the file picker's `accept` value. HEIC is omitted in Safari, which then converts such
  * pictures to the more widely supported JPEG.
  */
-export function acceptedFiles() {
+export function getAcceptValue() {
   const isSafari = "GestureEvent" in window;
   const types = FILE_TYPES.filter((type) => type !== HEIC || !isSafari);
-  const extensions = Object.entries(TYPE_BY_EXTENSION).filter(([, type]) => types.includes(type));
+  const extensions = Object.entries(MEDIA_TYPES).filter(([, type]) => types.includes(type));
   return [...types, ...extensions.map(([extension]) => `.${extension}`)].join(",");
 }
 
@@ -78,7 +78,7 @@ export function acceptedFiles() {
 export function getMediaType(file) {
   if (FILE_TYPES.includes(file.type)) return file.type;
   const extension = file.name.split(".").pop() ?? "";
-  return TYPE_BY_EXTENSION[extension.toLowerCase()] ?? file.type;
+  return MEDIA_TYPES[extension.toLowerCase()] ?? file.type;
 }
 
 /**

@@ -82,12 +82,12 @@ export class Outgoing {
   }
 
   /**
-   * Pin stuck messages to their current position in the thread.
+   * Fix the position of overdue, uploading and rejected messages in the thread.
    * @param {string} conversation
-   * @param {number} newest the conversation's newest seq
+   * @param {number} newestSeq the conversation's newest seq
    */
-  pinStuck(conversation, newest) {
-    this.#unsent.pinStuck(conversation, newest);
+  pinStuck(conversation, newestSeq) {
+    this.#unsent.pinStuck(conversation, newestSeq);
   }
 
   /**

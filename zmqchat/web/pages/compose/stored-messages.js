@@ -4,7 +4,7 @@
  * Each message has a separate key, so tabs cannot overwrite each other. A message whose file is
  * still uploading is stored per tab, because no other tab has the file.
  *
- * @typedef {object} SavedMessage
+ * @typedef {object} SavedMessage The storage format; older releases read the same property names.
  * @property {string} clientId
  * @property {string} conversation
  * @property {string} sender
@@ -14,8 +14,8 @@
  * @property {number} [replyTo] seq of the quoted message
  * @property {number} writtenAt milliseconds since 1970
  * @property {number | null} [after] seq of the preceding message; null to show this message last
- * @property {string} refusal code of the ERROR that permanently rejected the message, or ""
- * @property {string} refusalText text of that ERROR
+ * @property {string} refusal the error code if a node permanently rejected the message, or ""
+ * @property {string} refusalText the error text that came with `refusal`
  */
 
 import { browserStorage, tabStorage } from "../ui/storage.js";

@@ -15,7 +15,7 @@
  *
  * @typedef {object} Delivery
  * @property {"uploading" | "waiting" | "sending" | "refused"} state
- * @property {boolean} overdue whether the message has waited long enough to warn the user
+ * @property {boolean} isOverdue whether the message has waited long enough to warn the user
  * @property {number} failures consecutive failures on this connection
  * @property {number | undefined} ackTimer
  * @property {number | undefined} overdueTimer
@@ -31,7 +31,7 @@ import { StoredMessages } from "./stored-messages.js";
 const ACK_TIMEOUT_MS = 10_000;
 const OVERDUE_MS = 10_000;
 
-/** Refusal code for a message whose file was lost in a reload. */
+/** Error code for a message whose file was lost in a reload. */
 export const UPLOAD_LOST = "upload_lost";
 
 /** @type {Readonly<Record<string, number>>} minimum retry delay by error code */
@@ -84,7 +84,7 @@ export class UnsentMessages {
     this.#restore(); // pick up messages left by closed tabs
     for (const timer of this.#retryTimers.values()) clearTimeout(timer);
     this.#retryTimers.clear();
-    for (const unsent of this.#inOrder()) {
+    for (const unsent of this.#getSorted()) {
       unsent.failures = 0;
       if (canSend(unsent)) this.#trySend(unsent);
     }
@@ -100,7 +100,8 @@ export class UnsentMessages {
   /**
    * Remove a message that was stored or discarded.
    * @param {string} clientId
-   * @param {number} [seq] the stored message's seq; messages written later stay below it
+   * @param {number} [seq] the stored message's seq; unsent messages written later are moved after
+   *   this seq
    * @returns {Unsent | undefined} undefined if the client id is unknown
    */
   remove(clientId, seq = 0) {
@@ -115,14 +116,14 @@ export class UnsentMessages {
   }
 
   /**
-   * Pin stuck messages to their current position, so that later messages appear below them.
+   * Fix the position of overdue, uploading and rejected messages, so that newer ones appear below.
    * @param {string} conversation
-   * @param {number} newest the conversation's newest seq
+   * @param {number} newestSeq the conversation's newest seq
    */
-  pinStuck(conversation, newest) {
+  pinStuck(conversation, newestSeq) {
     for (const unsent of this.messagesIn(conversation)) {
-      const isStuck = unsent.overdue || !canSend(unsent);
-      if (isStuck && typeof unsent.after !== "number") this.#pin(unsent, newest);
+      const isStuck = unsent.isOverdue || !canSend(unsent);
+      if (isStuck && typeof unsent.after !== "number") this.#pin(unsent, newestSeq);
     }
   }
 
@@ -214,19 +215,19 @@ export class UnsentMessages {
    * @returns {Unsent[]} in the order they were written
    */
   messagesIn(conversation) {
-    return this.#inOrder().filter((unsent) => unsent.conversation === conversation);
+    return this.#getSorted().filter((unsent) => unsent.conversation === conversation);
   }
 
   /**
    * @param {Unsent} unsent
-   * @param {number} after
+   * @param {number} afterSeq
    */
-  #pin(unsent, after) {
-    unsent.after = after;
+  #pin(unsent, afterSeq) {
+    unsent.after = afterSeq;
     this.#storage.put(unsent);
   }
 
-  #inOrder() {
+  #getSorted() {
     return [...this.#byClientId.values()].sort((left, right) => left.writtenAt - right.writtenAt);
   }
 
@@ -243,16 +244,16 @@ export class UnsentMessages {
    * Schedule a retry of all waiting messages in the conversation. Retrying only this message could
    * overtake earlier messages.
    * @param {Unsent} unsent
-   * @param {number} pauseMs minimum delay
+   * @param {number} delayMs minimum delay
    */
-  #retryLater(unsent, pauseMs) {
+  #retryLater(unsent, delayMs) {
     this.#setState(unsent, "waiting");
     unsent.failures += 1;
     const { conversation, failures } = unsent;
     if (this.#retryTimers.has(conversation)) return;
     const timer = setTimeout(
       () => this.#sendWaiting(conversation),
-      pauseMs + retryDelayMs(failures),
+      delayMs + retryDelayMs(failures),
     );
     this.#retryTimers.set(conversation, timer);
   }
@@ -285,7 +286,7 @@ export class UnsentMessages {
     /** @type {Delivery} */
     const delivery = {
       state: saved.refusal ? "refused" : "waiting",
-      overdue: false,
+      isOverdue: false,
       failures: 0,
       ackTimer: undefined,
       overdueTimer: undefined,
@@ -313,9 +314,9 @@ export class UnsentMessages {
   #trySend(unsent) {
     const { msg, sender, receiver, clientId, file, replyTo } = unsent;
     const data = { msg, sender, receiver, clientId, replyTo, ...(file && { file: file.id }) };
-    const sent = this.#send({ key: KEY.MESSAGE, data });
-    this.#setState(unsent, sent ? "sending" : "waiting");
-    if (sent) unsent.ackTimer = setTimeout(() => this.#retryLater(unsent, 0), ACK_TIMEOUT_MS);
+    const isSent = this.#send({ key: KEY.MESSAGE, data });
+    this.#setState(unsent, isSent ? "sending" : "waiting");
+    if (isSent) unsent.ackTimer = setTimeout(() => this.#retryLater(unsent, 0), ACK_TIMEOUT_MS);
   }
 
   /**
@@ -333,19 +334,19 @@ export class UnsentMessages {
    * @param {Unsent} unsent
    */
   #startOverdueTimer(unsent) {
-    if (unsent.overdue || unsent.overdueTimer !== undefined) return;
+    if (unsent.isOverdue || unsent.overdueTimer !== undefined) return;
     unsent.overdueTimer = setTimeout(() => this.#setOverdue(unsent, true), OVERDUE_MS);
   }
 
   /**
    * @param {Unsent} unsent
-   * @param {boolean} overdue
+   * @param {boolean} isOverdue
    */
-  #setOverdue(unsent, overdue) {
+  #setOverdue(unsent, isOverdue) {
     clearTimeout(unsent.overdueTimer);
     unsent.overdueTimer = undefined;
-    if (unsent.overdue === overdue) return;
-    unsent.overdue = overdue;
+    if (unsent.isOverdue === isOverdue) return;
+    unsent.isOverdue = isOverdue;
     this.#onChanged();
   }
 }

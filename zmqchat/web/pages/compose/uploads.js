@@ -25,7 +25,7 @@ export class Uploads {
   #uploads = new Map();
   /** @type {{clientId: string, controller: AbortController} | null} the active upload */
   #current = null;
-  #failures = 0; // consecutive failures
+  #failureCount = 0; // consecutive failures
   /** @type {number | undefined} retry timer */
   #timer;
 
@@ -119,7 +119,7 @@ export class Uploads {
       upload.payload = await downscaleToFit(upload.payload);
       if (controller.signal.aborted) return;
       const file = await this.#upload(upload.payload, { onProgress, signal: controller.signal });
-      this.#failures = 0;
+      this.#failureCount = 0;
       upload.isDone = true;
       if (!controller.signal.aborted) this.#listener.onDone(clientId, file);
     } catch (error) {
@@ -137,9 +137,9 @@ export class Uploads {
    */
   #handleError(clientId, upload, error) {
     if (error instanceof Unreachable) {
-      this.#failures += 1;
-      const pauseMs = error instanceof RateLimited ? error.retryAfterS * 1000 : 0;
-      this.#timer = setTimeout(() => this.retryNow(), pauseMs + retryDelayMs(this.#failures));
+      this.#failureCount += 1;
+      const delayMs = error instanceof RateLimited ? error.retryAfterS * 1000 : 0;
+      this.#timer = setTimeout(() => this.retryNow(), delayMs + retryDelayMs(this.#failureCount));
       this.#listener.onFailed(clientId);
     } else if (error instanceof Refused) {
       upload.isDone = true;

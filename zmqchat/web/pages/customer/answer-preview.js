@@ -77,7 +77,7 @@ async function toAnswer({ conversation, seq, agent, msg }) {
 }
 
 /**
- * Decode an uploaded picture here, because the host page's policy may forbid loading it.
+ * Decode an uploaded picture here, because the host's Content-Security-Policy may block its URL.
  * @param {string} url
  */
 async function loadPicture(url) {

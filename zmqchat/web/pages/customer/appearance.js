@@ -29,11 +29,10 @@ const rules = new Map();
 
 /** @param {Appearance} appearance replaces the previous one */
 export function applyAppearance({ colour, name, logo, greeting, theme }) {
-  const colours = (/** @type {Rgb} */ surface) => (colour
-    ? palette(parseHex(colour), surface)
-    : "");
-  setRule("tokens", `${logo ? `--logo:${cssUrl(logo)};` : ""}${colours(BACKGROUNDS.light)}`);
-  setRule("dark", colours(BACKGROUNDS.dark));
+  const declarationsFor = (/** @type {Rgb} */ background) =>
+    colour ? palette(parseHex(colour), background) : "";
+  setRule("tokens", (logo ? `--logo:${cssUrl(logo)};` : "") + declarationsFor(BACKGROUNDS.light));
+  setRule("dark", declarationsFor(BACKGROUNDS.dark));
   if (theme) setDefaultTheme(theme);
   Object.assign(site, { name, logo, greeting });
   overridePhrases({ "service.name": name });
@@ -95,22 +94,22 @@ export function palette(colour, background) {
  * @returns {Rgb} the closest colour that is readable on all backgrounds
  */
 function ensureContrast(colour, backgrounds) {
-  const end = contrast(backgrounds[0], BLACK) > contrast(backgrounds[0], WHITE) ? BLACK : WHITE;
-  const minimum = end === WHITE ? MIN_DARK_CONTRAST : MIN_CONTRAST;
-  for (let part = 0; part < 1; part += 0.05) {
-    const candidate = mix(colour, end, part);
+  const target = contrast(backgrounds[0], BLACK) > contrast(backgrounds[0], WHITE) ? BLACK : WHITE;
+  const minimum = target === WHITE ? MIN_DARK_CONTRAST : MIN_CONTRAST;
+  for (let weight = 0; weight < 1; weight += 0.05) {
+    const candidate = mix(colour, target, weight);
     if (backgrounds.every((rgb) => contrast(candidate, rgb) >= minimum)) return candidate;
   }
-  return end;
+  return target;
 }
 
 /**
  * @param {Rgb} left
  * @param {Rgb} right
- * @param {number} part weight of `right`, from 0 to 1
+ * @param {number} weight weight of `right`, from 0 to 1
  */
-function mix(left, right, part) {
-  return left.map((value, index) => Math.round(value + (right[index] - value) * part));
+function mix(left, right, weight) {
+  return left.map((value, index) => Math.round(value + (right[index] - value) * weight));
 }
 
 /**
@@ -125,8 +124,8 @@ export function contrast(left, right) {
 /** @param {Rgb} colour */
 function luminance(colour) {
   const [red, green, blue] = colour.map((value) => {
-    const part = value / 255;
-    return part <= 0.04045 ? part / 12.92 : ((part + 0.055) / 1.055) ** 2.4;
+    const channel = value / 255;
+    return channel <= 0.04045 ? channel / 12.92 : ((channel + 0.055) / 1.055) ** 2.4;
   });
   return 0.2126 * red + 0.7152 * green + 0.0722 * blue;
 }

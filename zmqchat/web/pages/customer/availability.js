@@ -9,7 +9,7 @@ import { toDateKey } from "../chat/days.js";
 import { dateFormatter, t, watchLanguage } from "../i18n.js";
 import { site, siteText } from "./site-settings.js";
 
-const OPENINGS_PATTERN = /name="zmqchat-openings" content="(.*?)"/;
+const PERIODS_PATTERN = /name="zmqchat-openings" content="(.*?)"/;
 const SIX_DAYS_MS = 6 * 24 * 3600 * 1000; // within this span, a weekday is unambiguous
 
 const RECHECK_MS = 30_000; // the text depends on the current time
@@ -21,11 +21,11 @@ const formatDate = dateFormatter({ day: "numeric", month: "long" });
 export class Availability {
   #statusLine = byId("availability", HTMLElement);
   /** @type {[number, number][]} start and end of each opening period, in order */
-  #openings = JSON.parse(metaContent("zmqchat-openings"));
+  #openPeriods = JSON.parse(metaContent("zmqchat-openings"));
   /** @type {boolean | null} null until a node reports it */
   #isAvailable = null;
   #changedAt = new Date(); // when the availability last changed
-  #isOutdated = false; // whether the opening hours may have changed
+  #areHoursStale = false; // whether the opening hours may have changed
   /** @type {Date | null} time of the customer's last unanswered message */
   #lastMessageAt = null;
   #onChanged;
@@ -40,12 +40,12 @@ export class Availability {
 
   /** After a reconnect, the node may have restarted with different opening hours. */
   connected() {
-    this.#isOutdated = this.#isAvailable !== null;
+    this.#areHoursStale = this.#isAvailable !== null;
   }
 
   /** @param {boolean} isAvailable whether an agent is available */
   update(isAvailable) {
-    if (!isAvailable && this.#isOutdated) this.#reloadOpenings();
+    if (!isAvailable && this.#areHoursStale) this.#reloadOpeningHours();
     if (isAvailable === this.#isAvailable) return;
     this.#isAvailable = isAvailable;
     this.#changedAt = new Date();
@@ -70,34 +70,34 @@ export class Availability {
     if (this.#isAvailable !== false) return [];
     /** @type {ExtraRow[]} */
     const extraRows = [];
-    const away = siteText(site.awayMessage);
-    if (away) {
+    const awayMessage = siteText(site.awayMessage);
+    if (awayMessage) {
       extraRows.push({
         key: "away",
         kind: "greeting",
         title: "",
-        text: away,
+        text: awayMessage,
         date: this.#changedAt,
       });
     }
     if (this.#lastMessageAt !== null) {
-      const text = t("here.promise", { back: nextOpeningText(this.#openings) });
+      const text = t("here.promise", { back: describeNextOpening(this.#openPeriods) });
       extraRows.push({ key: "promise", kind: "act", title: "", text, date: this.#lastMessageAt });
     }
     return extraRows;
   }
 
   /** Fetch the page again to get the current opening hours. */
-  async #reloadOpenings() {
-    this.#isOutdated = false;
+  async #reloadOpeningHours() {
+    this.#areHoursStale = false;
     try {
       const page = await (await fetch(location.href)).text();
-      this.#openings = JSON.parse(
-        OPENINGS_PATTERN.exec(page)?.[1] ?? JSON.stringify(this.#openings),
+      this.#openPeriods = JSON.parse(
+        PERIODS_PATTERN.exec(page)?.[1] ?? JSON.stringify(this.#openPeriods),
       );
     } catch (error) {
       if (!(error instanceof TypeError)) throw error;
-      this.#isOutdated = true; // no node responded
+      this.#areHoursStale = true; // no node responded
     }
     this.#render();
   }
@@ -105,16 +105,16 @@ export class Availability {
   #render() {
     if (this.#isAvailable === null) return;
     this.#statusLine.dataset.here = String(this.#isAvailable);
-    const text = this.#isAvailable ? t("here.now") : nextOpeningText(this.#openings);
+    const text = this.#isAvailable ? t("here.now") : describeNextOpening(this.#openPeriods);
     if (text === this.#statusLine.textContent) return;
     setText(this.#statusLine, text);
     this.#onChanged();
   }
 }
 
-/** @param {[number, number][]} openings */
-export function nextOpeningText(openings, now = Date.now()) {
-  const next = openings.find(([, end]) => end > now)?.[0];
+/** @param {[number, number][]} openPeriods */
+export function describeNextOpening(openPeriods, now = Date.now()) {
+  const next = openPeriods.find(([, end]) => end > now)?.[0];
   if (next === undefined || next <= now) return t("here.soon");
   const date = new Date(next);
   const time = formatTime(date);

@@ -1,7 +1,7 @@
 /**
  * Asks for the customer's name after their first message, and for an e-mail address if no agent is
  * available. Both can be changed later in the settings. A site can ask before the first message,
- * turn the question off, or require an answer: the form then replaces the message field.
+ * turn the question off, or require an answer. A required form replaces the message field.
  */
 
 import { byId, setText } from "../ui/dom.js";
@@ -10,13 +10,13 @@ import { browserStorage } from "../ui/storage.js";
 import { t, watchLanguage } from "../i18n.js";
 import { site, siteText } from "./site-settings.js";
 
-const STATE_KEY = "zmqchat-asked"; // storage key; holds "" or one of the next four values
+const STATE_KEY = "zmqchat-asked"; // storage key; holds "" or one of the four states below
 const OPEN = "open"; // the form is showing
 const ASKED_NAME = "name"; // submitted or dismissed
 const ASKED_EMAIL = "email"; // submitted or dismissed while no agent was available
 const COMPLETED = "completed"; // a required question was answered
-const EXPANDED = "opened"; // CSS class; without it, small screens show a single line
-const TOUCH = "(pointer: coarse)"; // an on-screen keyboard would cover the conversation
+const EXPANDED_CLASS = "opened"; // without this class, small screens show a single line
+const TOUCH_QUERY = "(pointer: coarse)"; // matches devices with an on-screen keyboard
 
 /** Reset the form's state for the next user of this browser. */
 export function resetContactForm() {
@@ -24,10 +24,10 @@ export function resetContactForm() {
 }
 
 /** @param {boolean} isAway whether no agent is available */
-export function contactQuestion(isAway) {
-  const optional = isAway ? "reach.away" : "reach.here";
+export function getContactPrompt(isAway) {
+  const optionalKey = isAway ? "reach.away" : "reach.here";
   const { ask, question } = site.contact;
-  return siteText(question) || t(ask === "required" ? "reach.required" : optional);
+  return siteText(question) || t(ask === "required" ? "reach.required" : optionalKey);
 }
 
 export class ContactForm {
@@ -41,7 +41,7 @@ export class ContactForm {
   #hasName; // whether the customer or the site has already given a name
   #isRequired = site.contact.ask === "required";
   #isAway = false;
-  #openedByUser = false; // opened from the settings
+  #isOpenedByUser = false; // opened from the settings
   #savedEmail = "";
 
   /**
@@ -99,7 +99,7 @@ export class ContactForm {
 
   /** Show the form even if it was already answered. */
   open() {
-    this.#openedByUser = true;
+    this.#isOpenedByUser = true;
     this.#name.value ||= this.#currentName();
     this.#render();
     this.#expand();
@@ -117,27 +117,27 @@ export class ContactForm {
     const isDue = site.contact.when === "before" || browserStorage.get(STATE_KEY) === OPEN;
     const shouldAsk = isDue && !this.#isAnswered;
     if (this.#form.classList.toggle("required", shouldAsk && this.#isRequired)) {
-      this.#form.classList.add(EXPANDED);
+      this.#form.classList.add(EXPANDED_CLASS);
     }
-    // The widget collapses only the default question: a site's own is meant to be read.
+    // The widget collapses only the default prompt; a site's custom prompt is always shown in full.
     const isDefault = site.contact.when !== "before" && !siteText(site.contact.question);
     this.#form.classList.toggle("brief", isDefault);
-    this.#form.hidden = !(this.#openedByUser || shouldAsk);
-    setText(byId("reach-words", HTMLElement), contactQuestion(this.#isAway));
+    this.#form.hidden = !(this.#isOpenedByUser || shouldAsk);
+    setText(byId("reach-words", HTMLElement), getContactPrompt(this.#isAway));
   }
 
   #expand() {
-    this.#form.classList.add(EXPANDED);
+    this.#form.classList.add(EXPANDED_CLASS);
     (this.#canRename ? this.#name : this.#email).focus();
   }
 
   #close() {
-    this.#form.classList.remove(EXPANDED);
+    this.#form.classList.remove(EXPANDED_CLASS);
     if (!this.#isRequired) browserStorage.set(STATE_KEY, this.#isAway ? ASKED_EMAIL : ASKED_NAME);
     else if (this.#savedEmail) browserStorage.set(STATE_KEY, COMPLETED);
-    this.#openedByUser = false;
+    this.#isOpenedByUser = false;
     this.#render();
-    if (!matchMedia(TOUCH).matches) byId("text", HTMLTextAreaElement).focus();
+    if (!matchMedia(TOUCH_QUERY).matches) byId("text", HTMLTextAreaElement).focus();
   }
 
   async #submit() {

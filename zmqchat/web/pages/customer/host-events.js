@@ -26,20 +26,20 @@ export class HostEvents {
   #connectedAt = 0; // when the connection opened
   #newestSeq = 0; // seq of the newest message handled
   #reportedCount = 0;
-  #caughtUp = Promise.resolve();
+  #catchUpPromise = Promise.resolve();
   /** @type {Record<number, (data: any) => void>} */
   #handlers = {
     [KEY.WELCOME]: ({ user, time }) => {
       this.#user = user;
       this.#connectedAt = time;
-      this.#caughtUp = this.#catchUp();
+      this.#catchUpPromise = this.#catchUp();
     },
     [KEY.MESSAGE]: (message) => {
       this.#add([message]);
       this.#reportMessage(message);
     },
     [KEY.EDIT]: async (message) => {
-      await this.#caughtUp; // RESUME replays old edits, which look unread without the read mark
+      await this.#catchUpPromise; // without the read mark, replayed edits would look unread
       this.#add([message]);
     },
     [KEY.READ]: ({ reader, seq }) => {

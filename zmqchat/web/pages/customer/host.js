@@ -8,7 +8,7 @@
  * @typedef {object} StartMessage
  * @property {string} lang for widgets up to 0.2; newer ones put their languages in the URL
  * @property {{browser: Record<string, string>, tab: Record<string, string>}} kept the stored data
- * @property {HostUser | null} who the user passed to `identify`
+ * @property {HostUser | null} who the user that the host passed to `identify`
  * @property {boolean} isOpen whether the frame is shown
  * @property {boolean} [hasFocus] whether the chat has keyboard focus
  * @property {import("./appearance.js").Appearance} [look] the widget's appearance
@@ -39,11 +39,11 @@ export class Host {
 
   /** @returns {Promise<Host>} resolves when an allowed host sends "hello" */
   static connect() {
-    const allowed = [location.origin, ...metaContent("zmqchat-hosts").split(" ")];
+    const allowedOrigins = [location.origin, ...metaContent("zmqchat-hosts").split(" ")];
     return new Promise((resolve) => {
       /** @param {MessageEvent} event */
       const onHello = ({ source, origin, data }) => {
-        const isHost = source === parent && allowed.includes(origin);
+        const isHost = source === parent && allowedOrigins.includes(origin);
         if (!isHost || data?.zmqchat !== PROTOCOL_VERSION || data.type !== "hello") return;
         removeEventListener("message", onHello);
         resolve(new Host(origin));
@@ -55,14 +55,17 @@ export class Host {
   /** @param {string} origin */
   constructor(origin) {
     this.#origin = origin;
-    addEventListener("message", ({ source, origin: from, data }) => {
-      if (source !== parent || from !== origin || data?.zmqchat !== PROTOCOL_VERSION) return;
-      if (Object.prototype.hasOwnProperty.call(this.#handlers, data.type)) this.#handlers[data.type](data);
+    addEventListener("message", ({ source, origin: sender, data }) => {
+      if (source !== parent || sender !== origin || data?.zmqchat !== PROTOCOL_VERSION) return;
+      if (Object.prototype.hasOwnProperty.call(this.#handlers, data.type)) {
+        this.#handlers[data.type](data);
+      }
     });
   }
 
   /**
-   * Notify the host that this page has loaded. It stays blank until it sends "filled".
+   * Notify the host that this page has loaded. The host shows a placeholder until this page sends
+   * "filled".
    * @returns {Promise<StartMessage>} the host's reply, which precedes all its other messages
    */
   start() {

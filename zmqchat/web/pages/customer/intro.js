@@ -1,6 +1,6 @@
 /**
- * The start of a conversation: some of the agents above the greeting, and questions to tap below
- * it. The style sheet shows both only while there are no messages.
+ * Renders the start of a conversation: agent avatars above the greeting, and suggested questions
+ * below it. The style sheet hides both once there are messages.
  */
 
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
@@ -23,7 +23,7 @@ export class Intro {
   /** @param {(question: string) => void} onQuestion */
   constructor(onQuestion) {
     this.#onQuestion = onQuestion;
-    const agents = make("div", "agents", ...featuredAgents.map(makeFace), this.#caption);
+    const agents = make("div", "agents", ...featuredAgents.map(makeAgentAvatar), this.#caption);
     const log = byId("log", HTMLElement);
     if (featuredAgents.length > 0) log.prepend(agents);
     log.append(this.#questions);
@@ -52,7 +52,7 @@ export class Intro {
 }
 
 /** @param {import("../ui/display-names.js").PublicProfile} profile */
-export function makeFace({ firstName, picture }) {
+export function makeAgentAvatar({ firstName, picture }) {
   const avatar = makeAvatar();
   updateAvatar(avatar, { account: firstName, displayName: firstName, picture });
   return avatar;

@@ -5,16 +5,16 @@ import { t, watchLanguage } from "../i18n.js";
 
 export class QueuePosition {
   /** @type {number | null} */
-  #ahead = null;
+  #aheadCount = null;
 
   constructor() {
-    watchLanguage(() => this.show(this.#ahead));
+    watchLanguage(() => this.show(this.#aheadCount));
   }
 
-  /** @param {number | null} ahead null if the customer is not in the queue */
-  show(ahead) {
-    this.#ahead = ahead;
-    const text = ahead ? t("queue.ahead", { count: ahead }) : t("queue.next");
-    setText(byId("queue", HTMLElement), ahead === null ? "" : text);
+  /** @param {number | null} aheadCount null if the customer is not in the queue */
+  show(aheadCount) {
+    this.#aheadCount = aheadCount;
+    const text = aheadCount ? t("queue.ahead", { count: aheadCount }) : t("queue.next");
+    setText(byId("queue", HTMLElement), aheadCount === null ? "" : text);
   }
 }

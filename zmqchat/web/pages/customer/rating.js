@@ -20,7 +20,7 @@ export class RatingForm {
   #form = byId("rating", HTMLFormElement);
   #input = byId("rating-line", HTMLInputElement);
   #comment = byId("rating-comment", HTMLElement);
-  #thumbs = {
+  #buttons = {
     good: byId("rating-good", HTMLButtonElement),
     bad: byId("rating-bad", HTMLButtonElement),
   };
@@ -30,15 +30,15 @@ export class RatingForm {
   #savedComment = ""; // the comment stored on the node
   #isCommenting = false; // whether the comment field is open and not yet submitted
   #pendingRating = ""; // the chosen rating, until a node confirms it
-  #wasShown = false; // the form was shown on this page, so it also shows the result
+  #wasShown = false; // once shown, the form stays visible to display the result
   #needsResend = false; // whether the rating may have been lost with a connection
 
   /** @param {(event: object) => boolean} send */
   constructor(send) {
     this.#send = send;
-    for (const [rating, thumb] of Object.entries(this.#thumbs)) {
-      thumb.addEventListener("click", () => {
-        // An edited comment is sent now.
+    for (const [rating, button] of Object.entries(this.#buttons)) {
+      button.addEventListener("click", () => {
+        // If the comment was edited, this click submits it and closes the comment field.
         this.#isCommenting = this.#input.value === this.#savedComment;
         this.#sendRating(rating);
       });
@@ -96,8 +96,8 @@ export class RatingForm {
   }
 
   #render() {
-    for (const [rating, thumb] of Object.entries(this.#thumbs)) {
-      thumb.setAttribute("aria-pressed", String(rating === this.#rating));
+    for (const [rating, button] of Object.entries(this.#buttons)) {
+      button.setAttribute("aria-pressed", String(rating === this.#rating));
     }
     setText(byId("rating-words", HTMLElement), t(this.#statusKey));
     this.#input.placeholder = t(this.#rating === "bad" ? "rating.line_bad" : "rating.line");
@@ -113,17 +113,19 @@ export class RatingForm {
   }
 
   /**
-   * The comment replaces the composer at the same height, so that the thumbs do not move.
+   * Show or hide the comment field. It takes the composer's height, so that the buttons do not
+   * move.
    * @param {boolean} isShown
    */
   #toggleComment(isShown) {
     const hadFocus = this.#comment.contains(document.activeElement);
-    const openedByThumb = isShown && this.#comment.hidden && this.#form.contains(document.activeElement);
+    const isOpenedByClick =
+      isShown && this.#comment.hidden && this.#form.contains(document.activeElement);
     const { height } = byId("composer", HTMLElement).getBoundingClientRect();
     if (height > 0) this.#comment.style.setProperty("--composer-height", `${height}px`);
     this.#comment.hidden = !isShown;
     this.#form.classList.toggle("commenting", isShown);
-    if (openedByThumb && !hasTouchKeyboard()) this.#input.focus();
+    if (isOpenedByClick && !hasTouchKeyboard()) this.#input.focus();
     if (hadFocus && !isShown) byId(hasTouchKeyboard() ? "log" : "text", HTMLElement).focus();
   }
 }

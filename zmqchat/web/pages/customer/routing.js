@@ -1,6 +1,6 @@
 /**
- * Asks "What is it about?", and adds the answer, site, page and language to the first message. The
- * node uses them to choose the conversation's team.
+ * Lets the customer choose a topic, and adds the topic, site, page and language to the first
+ * message. The node uses these values to route the conversation to a team.
  *
  * @typedef {object} Topic A team that customers can choose.
  * @property {string} id
@@ -17,20 +17,22 @@ import { watchLanguage } from "../i18n.js";
 import { siteText } from "./site-settings.js";
 import { describeVisit, hostPage } from "./visit.js";
 
-const CHOICE = "zmqchat-topic"; // stored because an unsent first message survives a reload
+const CHOICE_KEY = "zmqchat-topic"; // stored because an unsent first message survives a reload
 
 export class Routing {
   /** @type {{topics: Topic[], usesPages: boolean} | null} null if there is nothing to route */
   #settings = JSON.parse(metaContent("zmqchat-routing"));
   #fieldset = byId("topics", HTMLElement);
   #page = { title: "", address: "" };
-  #choice = tabStorage.get(CHOICE);
+  #selectedTeam = tabStorage.get(CHOICE_KEY);
   #readState;
 
   /** @param {() => Promise<{lastSeq: number}>} readState loads the conversation's state */
   constructor(readState) {
     this.#readState = readState;
-    this.#fieldset.append(...(this.#settings?.topics ?? []).map((topic) => this.#option(topic)));
+    this.#fieldset.append(
+      ...(this.#settings?.topics ?? []).map((topic) => this.#makeOption(topic)),
+    );
     this.updatePage();
   }
 
@@ -38,7 +40,7 @@ export class Routing {
     if (this.#settings?.usesPages) this.#page = await hostPage.location();
   }
 
-  /** Show the question if there is a choice, and the conversation does not exist yet. */
+  /** Show the topics if there are at least two and the conversation has no messages yet. */
   async connected() {
     if ((this.#settings?.topics.length ?? 0) < 2) return;
     try {
@@ -55,25 +57,30 @@ export class Routing {
     if (this.#settings === null) return;
     this.#settings = null;
     this.#fieldset.hidden = true;
-    tabStorage.set(CHOICE, "");
+    tabStorage.set(CHOICE_KEY, "");
   }
 
   /** @param {{key?: number, data?: object}} event an outgoing event */
   addRoute(event) {
     if (this.#settings === null || event.key !== KEY.MESSAGE) return event;
-    // A team may speak a language that the chat lacks.
+    // Use the preferred language even if the chat has no translation for it: a team may speak it.
     const { site, address, language, chatLanguage } = describeVisit(this.#page, preferredTags()[0]);
-    const route = { site, page: address, language: chatLanguage ?? language, team: this.#choice };
+    const route = {
+      site,
+      page: address,
+      language: chatLanguage ?? language,
+      team: this.#selectedTeam,
+    };
     return { ...event, data: { ...event.data, route } };
   }
 
   /** @param {Topic} topic */
-  #option({ id, name, label }) {
+  #makeOption({ id, name, label }) {
     const input = make("input");
-    Object.assign(input, { type: "radio", name: "topic", checked: id === this.#choice });
+    Object.assign(input, { type: "radio", name: "topic", checked: id === this.#selectedTeam });
     input.addEventListener("change", () => {
-      this.#choice = id;
-      tabStorage.set(CHOICE, id);
+      this.#selectedTeam = id;
+      tabStorage.set(CHOICE_KEY, id);
     });
     const text = make("bdi");
     const translate = () => setText(text, siteText(label) || name);

@@ -3,7 +3,7 @@
 import { TypingTracker } from "../chat/typing.js";
 import { byId } from "../ui/dom.js";
 import { t, watchLanguage } from "../i18n.js";
-import { makeFace } from "./intro.js";
+import { makeAgentAvatar } from "./intro.js";
 
 export class TypingLine {
   #user;
@@ -41,6 +41,6 @@ export class TypingLine {
     this.#text = text;
     const line = byId("typing", HTMLElement);
     line.textContent = text;
-    if (text && profile?.picture) line.prepend(makeFace(profile));
+    if (text && profile?.picture) line.prepend(makeAgentAvatar(profile));
   }
 }

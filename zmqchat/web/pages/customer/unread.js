@@ -7,9 +7,9 @@ export class UnreadCounter {
   #desk;
   #readUpTo = 0;
   /** @type {Set<number>} seqs of the desk's messages above the mark */
-  #seqs = new Set();
-  /** @type {Set<number>} a withdrawal may arrive before its message */
-  #withdrawn = new Set();
+  #unreadSeqs = new Set();
+  /** @type {Set<number>} remembered because a withdrawal may arrive before its message */
+  #withdrawnSeqs = new Set();
 
   /** @param {string} desk the desk's account */
   constructor(desk) {
@@ -17,7 +17,7 @@ export class UnreadCounter {
   }
 
   get count() {
-    return this.#seqs.size;
+    return this.#unreadSeqs.size;
   }
 
   get readUpTo() {
@@ -26,14 +26,16 @@ export class UnreadCounter {
 
   /** @param {import("../net/protocol.js").Message} message */
   add({ sender, seq, withdrawn }) {
-    if (withdrawn) this.#withdrawn.add(seq);
-    if (this.#withdrawn.has(seq)) this.#seqs.delete(seq);
-    else if (sender === this.#desk && seq > this.#readUpTo) this.#seqs.add(seq);
+    if (withdrawn) this.#withdrawnSeqs.add(seq);
+    if (this.#withdrawnSeqs.has(seq)) this.#unreadSeqs.delete(seq);
+    else if (sender === this.#desk && seq > this.#readUpTo) this.#unreadSeqs.add(seq);
   }
 
   /** @param {number} seq the customer's read mark, from any tab */
   markRead(seq) {
     this.#readUpTo = Math.max(this.#readUpTo, seq);
-    for (const unread of this.#seqs) if (unread <= this.#readUpTo) this.#seqs.delete(unread);
+    for (const unread of this.#unreadSeqs) {
+      if (unread <= this.#readUpTo) this.#unreadSeqs.delete(unread);
+    }
   }
 }

@@ -17,7 +17,7 @@ import { Refused, Unreachable } from "../net/rest.js";
 const MAX_FIELD_LENGTH = 64; // in characters
 const MAX_TITLE_LENGTH = 200;
 const MAX_URL_LENGTH = 1000;
-const LANGUAGE_DELAY_MS = 1000; // arrow keys in the menu select every language on the way
+const LANGUAGE_DELAY_MS = 1000; // debounces arrow key presses in the language menu
 
 /** State and hooks of the host page. The defaults apply without a host. */
 export const hostPage = {
@@ -48,7 +48,7 @@ const BROWSERS = Object.freeze([
 ]);
 
 /** @type {readonly [RegExp, string][]} */
-const SYSTEMS = Object.freeze([
+const OPERATING_SYSTEMS = Object.freeze([
   [/iPhone/, "iPhone"],
   [/iPad/, "iPad"],
   [/Android/, "Android"],
@@ -88,7 +88,7 @@ export class VisitReporter {
   async report() {
     const visit = this.#isEnabled ? describeVisit(await hostPage.location()) : undefined;
     const { user } = hostPage;
-    const details = user === this.#lastUser ? {} : userDetails(user);
+    const details = user === this.#lastUser ? {} : getUserDetails(user);
     const text = JSON.stringify({ visit, ...details });
     if (text === this.#lastSent) return;
     [this.#lastSent, this.#lastUser] = [text, user];
@@ -105,7 +105,7 @@ export class VisitReporter {
 }
 
 /** @param {HostUser | null} user */
-function userDetails(user) {
+function getUserDetails(user) {
   if (user === null) return {};
   const { email = "", fields = {}, token } = user;
   return { said: { email, fields }, token: token || undefined }; // `said`: unverified details
@@ -113,7 +113,7 @@ function userDetails(user) {
 
 /**
  * @param {PageLocation} page
- * @param {string} [tag] by default the one that selected the chat's language
+ * @param {string} [tag] a language tag; defaults to the tag that selected the chat's language
  */
 export function describeVisit({ title, address }, tag = preferredTags().find(findLanguage)) {
   return {
@@ -124,7 +124,7 @@ export function describeVisit({ title, address }, tag = preferredTags().find(fin
     chatLanguage: tag === navigator.language ? undefined : tag?.slice(0, MAX_FIELD_LENGTH),
     timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone ?? "",
     browser: matchUserAgent(BROWSERS),
-    system: matchUserAgent(SYSTEMS),
+    system: matchUserAgent(OPERATING_SYSTEMS),
   };
 }
 

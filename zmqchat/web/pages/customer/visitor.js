@@ -17,7 +17,7 @@ import { metaContent } from "../ui/dom.js";
 import { browserStorage } from "../ui/storage.js";
 
 const IDENTITY_KEY = "zmqchat-identity";
-const DROPPED_KEY = "zmqchat-identity-dropped"; // prevents restoring the identity from the cookie
+const SIGNED_OUT_KEY = "zmqchat-identity-dropped"; // if set, the cookie is not restored
 const FRAMED_PATH = "/chat"; // only on this page is the `site` parameter validated
 const RENEW_AFTER_MS = 30 * 24 * 3600 * 1000;
 
@@ -55,7 +55,9 @@ export class VisitorSignIn {
     if (this.#identity) {
       if (!hasCookie) this.#requestCookie("keep");
     } else if (hasCookie) {
-      const identity = await this.#requestCookie(browserStorage.get(DROPPED_KEY) ? "drop" : "use");
+      const identity = await this.#requestCookie(
+        browserStorage.get(SIGNED_OUT_KEY) ? "drop" : "use",
+      );
       if (identity) this.#store(identity);
     }
   }
@@ -107,7 +109,7 @@ export class VisitorSignIn {
     this.#credentials.setBearerToken("");
     browserStorage.set(IDENTITY_KEY, "");
     if (browserStorage.isDelegated) return;
-    browserStorage.set(DROPPED_KEY, "yes");
+    browserStorage.set(SIGNED_OUT_KEY, "yes");
     await this.#requestCookie("drop");
   }
 
@@ -136,7 +138,7 @@ export class VisitorSignIn {
 
   /** @param {Identity} identity */
   #store(identity) {
-    browserStorage.set(DROPPED_KEY, "");
+    browserStorage.set(SIGNED_OUT_KEY, "");
     this.#identity = storeIdentity(identity);
     this.#credentials.setBearerToken(identity.token);
     return this.#identity;

@@ -27,8 +27,10 @@ import { createPasskey, getPasskey, SUPPORTS_PASSKEYS } from "./passkeys.js";
 export function askForFactor({ challenge, passkey, hasTotp }, send) {
   const dialog = new FactorDialog(t("factor.title"));
   if (passkey && SUPPORTS_PASSKEYS) {
-    const use = async () => send({ challenge, passkey: await getPasskey(passkey) });
-    dialog.add(button(t("factor.use_passkey"), () => dialog.run(use, "factor.wrong_passkey")));
+    const usePasskey = async () => send({ challenge, passkey: await getPasskey(passkey) });
+    dialog.add(
+      button(t("factor.use_passkey"), () => dialog.run(usePasskey, "factor.wrong_passkey")),
+    );
   } else if (!hasTotp) {
     dialog.add(hint(t("factor.passkey_elsewhere")));
   }
@@ -46,8 +48,10 @@ export async function addFactor({ challenge, passkey, setup }, send, intro) {
   const dialog = new FactorDialog(t("factor.add"));
   dialog.add(hint(intro), make("h3", "", t("factor.passkey")));
   if (passkey && SUPPORTS_PASSKEYS) {
-    const add = async () => send({ challenge, passkey: await createPasskey(passkey) });
-    dialog.add(button(t("factor.add_passkey"), () => dialog.run(add, "factor.wrong_passkey")));
+    const addPasskey = async () => send({ challenge, passkey: await createPasskey(passkey) });
+    dialog.add(
+      button(t("factor.add_passkey"), () => dialog.run(addPasskey, "factor.wrong_passkey")),
+    );
   } else {
     dialog.add(hint(t(passkey ? "factor.needs_https" : "factor.needs_extra")));
   }
@@ -84,34 +88,34 @@ export function showRecoveryCodes(codes) {
     if (copyText(list)) copy.textContent = t("look.copied");
   });
   dialog.add(hint(t("factor.codes_hint")), list);
-  const done = make("button", "", t("factor.codes_saved"));
-  return dialog.show(copy, button(t("factor.download"), download), done);
+  const doneButton = make("button", "", t("factor.codes_saved"));
+  return dialog.show(copy, button(t("factor.download"), download), doneButton);
 }
 
 /**
  * @param {unknown} error
- * @param {Key} rejected the text for a wrong code, passkey or password
+ * @param {Key} rejectionKey the text for a wrong code, passkey or password
  */
-export function describeFactorError(error, rejected) {
+export function describeFactorError(error, rejectionKey) {
   if (error instanceof DOMException) {
     return t(error.name === "InvalidStateError" ? "factor.duplicate" : "factor.no_passkey");
   }
   const code = error instanceof Refused ? error.code : "";
   if (code === "unauthenticated") return t("factor.expired");
-  return code === "sign_in_failed" ? t(rejected) : describeError(error);
+  return code === "sign_in_failed" ? t(rejectionKey) : describeError(error);
 }
 
 class FactorDialog {
   #form = Object.assign(make("form"), { method: "dialog" });
   #element = make("dialog", "factor-dialog", this.#form);
-  #problem = make("p", "problem");
+  #errorLabel = make("p", "problem");
   /** @type {Promise<unknown> | null} */
-  #running = null;
+  #pendingRequest = null;
 
   /** @param {string} title */
   constructor(title) {
     this.#element.setAttribute("aria-label", title);
-    this.#problem.setAttribute("role", "alert");
+    this.#errorLabel.setAttribute("role", "alert");
     this.add(make("h2", "", title));
   }
 
@@ -133,12 +137,12 @@ class FactorDialog {
 
   /**
    * @param {() => Promise<unknown>} submit
-   * @param {Key} rejected
+   * @param {Key} rejectionKey
    */
-  ask(submit, rejected) {
+  ask(submit, rejectionKey) {
     this.#form.addEventListener("submit", async (event) => {
       event.preventDefault();
-      await this.run(submit, rejected);
+      await this.run(submit, rejectionKey);
       this.#form.querySelector("input")?.select();
     });
     const cancel = button(t("message.cancel"), () => this.#element.close());
@@ -150,29 +154,29 @@ class FactorDialog {
    * @returns {Promise<any>}
    */
   async show(...buttons) {
-    this.add(this.#problem, make("div", "answers", ...buttons));
+    this.add(this.#errorLabel, make("div", "answers", ...buttons));
     document.body.append(this.#element);
     this.#element.showModal();
     await new Promise((resolve) => this.#element.addEventListener("close", resolve));
     this.#element.remove();
-    return this.#running?.catch(() => null) ?? null; // cancelling cannot undo a sent request
+    return this.#pendingRequest?.catch(() => null) ?? null; // cancelling cannot undo a sent request
   }
 
   /**
    * Close the dialog if the action succeeds, or else show its error.
    * @param {() => Promise<unknown>} action
-   * @param {Key} rejected
+   * @param {Key} rejectionKey
    */
-  async run(action, rejected) {
-    if (this.#running) return;
-    this.#problem.textContent = "";
+  async run(action, rejectionKey) {
+    if (this.#pendingRequest) return;
+    this.#errorLabel.textContent = "";
     try {
-      await (this.#running = action());
+      await (this.#pendingRequest = action());
       this.#element.close();
     } catch (error) {
-      this.#running = null;
-      this.#problem.textContent = describeFactorError(error, rejected);
-      this.#problem.scrollIntoView({ block: "nearest" });
+      this.#pendingRequest = null;
+      this.#errorLabel.textContent = describeFactorError(error, rejectionKey);
+      this.#errorLabel.scrollIntoView({ block: "nearest" });
     }
   }
 }

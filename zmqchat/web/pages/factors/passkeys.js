@@ -1,6 +1,6 @@
 /**
- * Converts between the server's JSON and WebAuthn's binary values, which only recent browsers can
- * do themselves.
+ * Converts between the server's JSON and WebAuthn's binary values. Only recent browsers have
+ * built-in functions for this.
  */
 
 const IP_ADDRESS = /^([\d.]+|\[.*\])$/;

@@ -11,12 +11,12 @@ import { addFactor, askForFactor } from "./dialogs.js";
 import { getPasskey, SUPPORTS_PASSKEYS } from "./passkeys.js";
 
 /**
- * Finish a sign-in that was refused for lack of a second factor.
+ * Finish a sign-in that requires a second factor.
  * @param {unknown} error any other error is rethrown
  * @param {import("./dialogs.js").Send} [send] submits an existing factor
  * @returns {Promise<Account | null>} null if the user cancels
  */
-export async function secondStep(error, send = (body) => post("second-factor", body)) {
+export async function runSecondStep(error, send = (body) => post("second-factor", body)) {
   if (!(error instanceof Refused && error.data?.challenge)) throw error;
   if (!error.data.setup) return askForFactor(error.data, send);
   const added = await addFactor(error.data, (body) => post("enrol", body), t("factor.required"));

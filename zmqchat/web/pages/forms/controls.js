@@ -71,9 +71,9 @@ function checkboxControl(element) {
  * @returns {Control}
  */
 export function chipControl(iconName, text) {
-  const box = input({ type: "checkbox" });
-  const chip = make("label", "chip", box, icon(iconName), make("span", "", text));
-  return { ...checkboxControl(box), element: make("div", "", chip) };
+  const choiceInput = input({ type: "checkbox" });
+  const chip = make("label", "chip", choiceInput, icon(iconName), make("span", "", text));
+  return { ...checkboxControl(choiceInput), element: make("div", "", chip) };
 }
 
 /**
@@ -105,7 +105,7 @@ export function menuControl(choices, describe) {
  * @returns {Control}
  */
 export function segmentedControl(options) {
-  const group = optionGroup("radio", "form-segments", options);
+  const group = makeOptionGroup("radio", "form-segments", options);
   return {
     element: group.element,
     get: () => group.get()[0] ?? null,
@@ -119,7 +119,7 @@ export function segmentedControl(options) {
  * @returns {Control} a control whose value lists the checked options
  */
 export function checklistControl(options) {
-  return optionGroup("checkbox", "form-checklist", options);
+  return makeOptionGroup("checkbox", "form-checklist", options);
 }
 
 /**
@@ -128,17 +128,17 @@ export function checklistControl(options) {
  * @param {Options} options
  * @returns {Required<Control>}
  */
-function optionGroup(type, className, options) {
+function makeOptionGroup(type, className, options) {
   const element = make("div", className);
-  const boxes = options.map(([, label]) => {
-    const box = input({ type, name: ensureId(element) });
-    element.append(make("label", "choice", box, make("span", "", label)));
-    return box;
+  const inputs = options.map(([, label]) => {
+    const choiceInput = input({ type, name: ensureId(element) });
+    element.append(make("label", "choice", choiceInput, make("span", "", label)));
+    return choiceInput;
   });
   return {
     element,
-    get: () => options.filter((_, index) => boxes[index].checked).map(([value]) => value),
-    set: (values) => options.forEach(([value], at) => (boxes[at].checked = values.includes(value))),
+    get: () => options.filter((_, index) => inputs[index].checked).map(([value]) => value),
+    set: (values) => options.forEach(([value], i) => (inputs[i].checked = values.includes(value))),
     describe: (values) =>
       options.flatMap(([value, label]) => (values.includes(value) ? [label] : [])).join(", "),
   };

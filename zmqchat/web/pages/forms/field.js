@@ -4,8 +4,8 @@ import { make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { hint, ensureId, liveRegion } from "./parts.js";
 
-const SAVED_MS = 3000;
-const INPUTS = "input,select,textarea";
+const SAVED_NOTICE_MS = 3000;
+const INPUT_SELECTOR = "input,select,textarea";
 
 export class Field {
   #control;
@@ -21,7 +21,7 @@ export class Field {
    */
   constructor(text, control, help = "") {
     this.#control = control;
-    const label = make(control.matches(INPUTS) ? "label" : "span", "field-label", text);
+    const label = make(control.matches(INPUT_SELECTOR) ? "label" : "span", "field-label", text);
     if (label instanceof HTMLLabelElement) {
       label.htmlFor = ensureId(control);
     } else {
@@ -39,7 +39,7 @@ export class Field {
 
   showSaved() {
     this.#show("saved", t("form.saved"));
-    this.#timer = setTimeout(() => this.clear(), SAVED_MS);
+    this.#timer = setTimeout(() => this.clear(), SAVED_NOTICE_MS);
   }
 
   /** @param {...(string | Node)} message why the value is invalid */
@@ -58,14 +58,14 @@ export class Field {
    */
   lock(reason) {
     this.#show("locked", reason);
-    for (const element of this.element.querySelectorAll(`${INPUTS},button`)) {
+    for (const element of this.element.querySelectorAll(`${INPUT_SELECTOR},button`)) {
       const isText = element.matches("textarea,input:not([type])");
       element.toggleAttribute(isText ? "readonly" : "disabled", true);
     }
   }
 
   focus() {
-    /** @type {HTMLElement | null} */ (this.element.querySelector(INPUTS))?.focus();
+    /** @type {HTMLElement | null} */ (this.element.querySelector(INPUT_SELECTOR))?.focus();
   }
 
   /**

@@ -4,7 +4,7 @@ import { copyText } from "../ui/clipboard.js";
 import { icon, make } from "../ui/dom.js";
 import { t } from "../i18n.js";
 
-const COPIED_MS = 3000;
+const COPIED_NOTICE_MS = 3000;
 
 let lastId = 0;
 
@@ -22,7 +22,7 @@ export function ensureId(element) {
  * @param {T} element
  * @param {string} label
  */
-export function labelled(element, label) {
+export function setAriaLabel(element, label) {
   element.setAttribute("aria-label", label);
   return element;
 }
@@ -108,7 +108,7 @@ export function button(label, action, style = "light") {
  * @param {() => unknown} action
  */
 export function iconButton(name, label, action) {
-  return labelled(Object.assign(button(icon(name), action, "quiet"), { title: label }), label);
+  return setAriaLabel(Object.assign(button(icon(name), action, "quiet"), { title: label }), label);
 }
 
 /** @param {string} text */
@@ -132,6 +132,6 @@ export function copyButton(label, source, style = "light") {
     const isCopied = copyText(source);
     if (!isCopied) source.scrollIntoView({ block: "center" });
     text.textContent = t(isCopied ? "form.copied" : "form.copy_manually");
-    setTimeout(() => (text.textContent = label), COPIED_MS);
+    setTimeout(() => (text.textContent = label), COPIED_NOTICE_MS);
   }
 }

@@ -68,12 +68,12 @@ export async function postSignedIn(path, body) {
  * Redirect to the sign-in page, which later redirects back. Replaces the history entry, so that
  * Back cannot reveal this page.
  * @param {boolean} [isDisabled] whether the account is disabled
- * @param {string} [path] where to return; by default without the open conversation, since a
- *   colleague may sign in next
+ * @param {string} [path] the page to return to. The default omits the open conversation, because a
+ *   different agent may sign in next.
  */
 export function goToSignIn(isDisabled = false, path = location.pathname.split("/c/")[0]) {
   const next = `?next=${encodeURIComponent(path)}`;
-  // The desk has further history entries, through which a browser could restore it from its cache.
+  // The browser could still restore the desk from its back/forward cache, so reload in that case.
   addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
   location.replace(`${SIGN_IN_PATH}${next}${isDisabled ? "&disabled" : ""}`);
 }

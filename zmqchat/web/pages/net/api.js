@@ -34,7 +34,7 @@ const SEARCH_PAGE_SIZE = 30;
 const SEARCH_TIMEOUT_MS = 15_000; // a node runs searches one at a time
 
 export class Api {
-  #repliesArePartial = false; // an older node lists only English and Chinese
+  #hasPartialReplies = false; // an older node lists only English and Chinese
   #nodes;
   #credentials;
 
@@ -88,12 +88,12 @@ export class Api {
 
   /**
    * Set, read or delete the identity cookie at the node that served the page.
-   * @param {"keep" | "use" | "drop"} act
+   * @param {"keep" | "use" | "drop"} action
    * @returns {Promise<Identity | null>} the identity, if the action is `use`
    */
-  async visitorCookie(act) {
+  async visitorCookie(action) {
     const headers = this.#credentials.authFor(location.origin)?.headers ?? {};
-    const request = { path: "/api/visitor-cookie", body: { act } };
+    const request = { path: "/api/visitor-cookie", body: { act: action } };
     return (await sendRequest(location.origin, request, { credentials: "same-origin", headers })).data;
   }
 
@@ -216,7 +216,7 @@ export class Api {
   async replies() {
     /** @type {{name: string, en: string, zh: string, texts?: Reply["texts"]}[]} */
     const rows = (await this.#request({ path: "/api/replies" })).data;
-    this.#repliesArePartial = rows.some(({ texts }) => !texts);
+    this.#hasPartialReplies = rows.some(({ texts }) => !texts);
     return rows.map(({ name, en, zh, texts }) => {
       return { name, texts: texts ?? { ...(en && { en }), ...(zh && { zh }) } };
     });
@@ -231,8 +231,8 @@ export class Api {
     const hasOthers = Object.keys(others).length > 0;
     const outdated = new Refused("the node is outdated", "reply_languages");
     // `texts` replaces all languages, including those that an older node did not list.
-    if (hasOthers && this.#repliesArePartial) throw outdated;
-    const texts = this.#repliesArePartial ? undefined : reply.texts;
+    if (hasOthers && this.#hasPartialReplies) throw outdated;
+    const texts = this.#hasPartialReplies ? undefined : reply.texts;
     // An older node would drop the other languages; `en: null` makes it reject the request.
     const body = { ...reply, en: hasOthers ? null : en, zh, texts };
     try {
@@ -279,7 +279,7 @@ export class Api {
     await this.#request({ path: "/api/team", body: { away } });
   }
 
-  /** @returns {Promise<boolean>} whether the agent is now away; not if they use another page */
+  /** @returns {Promise<boolean>} whether the agent is now away; false if active in another tab */
   async reportIdle() {
     return (await this.#request({ path: "/api/team", body: { away: true, idle: true } })).data.away;
   }
@@ -331,7 +331,7 @@ export class Api {
     return { hits: [...(result.named ?? []), ...data], customers, notes, hasMoreNotes, displayNames, next, complete };
   }
 
-  /** @param {RestRequest} request for modules that define their own operations */
+  /** @param {RestRequest} request a request that has no dedicated method */
   request(request) {
     return this.#request(request);
   }
@@ -358,7 +358,7 @@ export class Api {
    */
   async #withFailover(authFor, attempt, signal) {
     /** @type {Error} */
-    let failure = new Unreachable("no node is reachable");
+    let lastError = new Unreachable("no node is reachable");
     for (const node of this.#nodes.inOrder()) {
       const auth = authFor(node);
       if (auth === null) continue;
@@ -368,11 +368,11 @@ export class Api {
         const affectsAllNodes = error instanceof RateLimited || error instanceof QueryTimeout;
         if (affectsAllNodes || signal?.aborted) throw error;
         if (error instanceof Unreachable) this.#nodes.markFailed(node);
-        else if (this.#canUseCookie(node, error)) failure = /** @type {Error} */ (error);
+        else if (this.#canUseCookie(node, error)) lastError = /** @type {Error} */ (error);
         else throw error;
       }
     }
-    throw failure;
+    throw lastError;
   }
 
   /**
@@ -380,8 +380,8 @@ export class Api {
    * @param {unknown} error
    */
   #canUseCookie(node, error) {
-    const refused = error instanceof Refused && error.code === "unauthenticated";
-    return refused && this.#credentials.fallBackToCookie(node);
+    const isRejected = error instanceof Refused && error.code === "unauthenticated";
+    return isRejected && this.#credentials.fallBackToCookie(node);
   }
 }
 

@@ -27,7 +27,8 @@
  * @typedef {"database" | "silent" | "refused" | "forwarder" | "unheard" | "twice" | "certificate" | "clock" | "receiver"
  *   | "busy" | "commits" | "deliveries" | "version" | "config"
  *   | "outdated" | "restore" | "visibility"} ProblemKind
- *   "unheard" means that the node is not receiving heartbeats from a peer.
+ *   The server defines these values. "silent": a node does not respond. "unheard": a node receives
+ *   no heartbeats from a peer. "twice": two instances ran under one node name.
  *
  * @typedef {object} ClusterProblem
  * @property {ProblemKind} kind

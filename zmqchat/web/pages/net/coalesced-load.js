@@ -12,9 +12,9 @@ const SLOW_RETRY_MS = 20_000; // back off while the database is overloaded
 
 export class CoalescedLoad {
   #load;
-  #running = false;
-  #requested = false;
-  #stopped = false;
+  #isRunning = false;
+  #isRequested = false;
+  #isStopped = false;
 
   /** @param {() => Promise<void>} load */
   constructor(load) {
@@ -27,30 +27,30 @@ export class CoalescedLoad {
    *   that started the load
    */
   async request() {
-    this.#requested = true;
-    if (this.#running) return;
-    this.#running = true;
+    this.#isRequested = true;
+    if (this.#isRunning) return;
+    this.#isRunning = true;
     try {
-      while (this.#requested && !this.#stopped) await this.#loadOnce();
+      while (this.#isRequested && !this.#isStopped) await this.#loadOnce();
     } finally {
-      this.#running = false;
+      this.#isRunning = false;
     }
   }
 
   /** Prevent further loads and retries. */
   stop() {
-    this.#stopped = true;
+    this.#isStopped = true;
   }
 
   async #loadOnce() {
-    this.#requested = false;
+    this.#isRequested = false;
     try {
       await this.#load();
     } catch (error) {
       if (!(error instanceof Unreachable)) throw error;
-      this.#requested = true;
-      const pauseMs = error instanceof QueryTimeout ? SLOW_RETRY_MS : RETRY_MS;
-      await new Promise((resolve) => setTimeout(resolve, pauseMs));
+      this.#isRequested = true;
+      const delayMs = error instanceof QueryTimeout ? SLOW_RETRY_MS : RETRY_MS;
+      await new Promise((resolve) => setTimeout(resolve, delayMs));
     }
   }
 }

@@ -3,7 +3,8 @@
  *
  * Handles WELCOME, DRAIN and PING. Every event except DRAIN and PING is passed to `onEvent`.
  *
- * There is at most one socket and one timer: each step replaces the previous timer. The `continue`
+ * There is at most one socket and one timer: scheduling an action cancels the previous one. The
+ * `continue`
  * token from WELCOME, held in memory only, lets a node distinguish a reconnect from a login
  * elsewhere.
  *
@@ -44,12 +45,12 @@ export class Connection {
   /** @type {number | undefined} */
   #timer;
   #attempt = 0; // the current attempt; responses to older attempts are ignored
-  #failures = 0;
-  #rejectedTickets = 0;
+  #failureCount = 0;
+  #rejectedTicketCount = 0;
   #onlineSince = 0;
   #isAwaitingPong = false;
   #pingIntervalMs = 0;
-  #draining = false; // received DRAIN and waiting to reconnect
+  #isDraining = false; // received DRAIN and waiting to reconnect
   /** @type {string | null} */
   #continueToken = null; // proves that the next connection continues the same login
 
@@ -71,8 +72,8 @@ export class Connection {
 
   /** Connect, and stay connected until `stop` or a terminal close code. */
   start() {
-    this.#failures = 0;
-    this.#rejectedTickets = 0;
+    this.#failureCount = 0;
+    this.#rejectedTicketCount = 0;
     this.#connect();
   }
 
@@ -89,7 +90,7 @@ export class Connection {
 
   /** Reconnect immediately, or ping if online. Call when the page or the network wakes up. */
   checkNow() {
-    if (this.#state.name === "waiting" || this.#draining) this.#connect();
+    if (this.#state.name === "waiting" || this.#isDraining) this.#connect();
     else if (this.#state.name === "online" && !this.#isAwaitingPong) this.#ping();
   }
 
@@ -138,7 +139,7 @@ export class Connection {
 
   /** @param {import("./protocol.js").Welcome} welcome */
   #onWelcome(welcome) {
-    this.#rejectedTickets = 0;
+    this.#rejectedTicketCount = 0;
     this.#nodes.promote(welcome.nodes);
     this.#continueToken = welcome.continue;
     this.#onlineSince = Date.now();
@@ -155,7 +156,7 @@ export class Connection {
     if (this.#socket) this.#nodes.markFailed(httpOrigin(this.#socket.url));
     this.#nodes.promote([url]);
     this.#isAwaitingPong = false;
-    this.#draining = true;
+    this.#isDraining = true;
     this.#schedule(() => this.#connect(), afterMs);
   }
 
@@ -190,16 +191,16 @@ export class Connection {
    */
   #mayTryNewTicket(code) {
     if (code !== SIGN_IN_AGAIN || this.#state.name === "online") return false;
-    this.#rejectedTickets += 1;
-    return this.#rejectedTickets <= MAX_TICKET_RETRIES;
+    this.#rejectedTicketCount += 1;
+    return this.#rejectedTicketCount <= MAX_TICKET_RETRIES;
   }
 
   #retry() {
     const wasStable = this.#state.name === "online" && Date.now() - this.#onlineSince >= STABLE_MS;
-    if (wasStable) this.#failures = 0;
+    if (wasStable) this.#failureCount = 0;
     this.#disconnect();
-    const delayMs = retryDelayMs(this.#failures);
-    this.#failures += 1;
+    const delayMs = retryDelayMs(this.#failureCount);
+    this.#failureCount += 1;
     this.#setState({ name: "waiting", delayMs });
     this.#schedule(() => this.#connect(), delayMs);
   }
@@ -207,7 +208,7 @@ export class Connection {
   /** Drop the socket and the timer, and ignore any pending address lookup. */
   #disconnect() {
     this.#attempt += 1;
-    this.#draining = false;
+    this.#isDraining = false;
     this.#isAwaitingPong = false;
     clearTimeout(this.#timer);
     if (!this.#socket) return;
@@ -218,12 +219,12 @@ export class Connection {
   }
 
   /**
-   * @param {() => void} step
+   * @param {() => void} action
    * @param {number} delayMs
    */
-  #schedule(step, delayMs) {
+  #schedule(action, delayMs) {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(step, delayMs);
+    this.#timer = setTimeout(action, delayMs);
   }
 
   /** @param {State} state */

@@ -16,9 +16,9 @@ export function describeError(error) {
     const count = Math.ceil(error.retryAfterS);
     return count > 0 ? t("failed.limited", { count }) : t("failed.limited_a_while");
   }
-  if (error instanceof QueryTimeout) return describeRefusal("query_timeout", error.message);
+  if (error instanceof QueryTimeout) return describeErrorCode("query_timeout", error.message);
   if (error instanceof Unreachable) return t("failed.unreachable");
-  if (error instanceof Refused) return describeRefusal(error.code, error.message);
+  if (error instanceof Refused) return describeErrorCode(error.code, error.message);
   throw error;
 }
 
@@ -26,7 +26,7 @@ export function describeError(error) {
  * @param {string} code
  * @param {string} text the server's error text
  */
-export function describeRefusal(code, text) {
+export function describeErrorCode(code, text) {
   const message = translateIfKnown(`refused.${code}`);
   if (code !== BAD_ARGUMENT || message === null) return message ?? text;
   const field = /(\w+): expected/.exec(text)?.[1]; // the first invalid field

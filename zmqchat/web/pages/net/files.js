@@ -32,7 +32,7 @@ export function upload(node, auth, payload, { onProgress, signal }) {
   return new Promise((resolve, reject) => {
     const request = new XMLHttpRequest();
     const fail = () => reject(new Unreachable(`${node}: upload failed`));
-    const stallTimer = watchdog(STALLED_MS, () => request.abort());
+    const stallTimer = startTimer(STALLED_MS, () => request.abort());
     request.upload.addEventListener("progress", ({ loaded, total }) => {
       stallTimer.reset();
       onProgress(total > 0 ? loaded / total : 0);
@@ -65,7 +65,7 @@ export async function download(node, auth, path) {
   const url = new URL(path, node);
   const { credentials, headers } = auth;
   const controller = new AbortController();
-  const timeout = watchdog(HEADERS_TIMEOUT_MS, () => controller.abort());
+  const timeout = startTimer(HEADERS_TIMEOUT_MS, () => controller.abort());
   try {
     const response = await fetch(url, { credentials, headers, signal: controller.signal });
     timeout.reset(BODY_TIMEOUT_MS);
@@ -124,7 +124,7 @@ function parseHeaders(request) {
  * @param {number} delayMs
  * @param {() => void} action
  */
-function watchdog(delayMs, action) {
+function startTimer(delayMs, action) {
   let timer = setTimeout(action, delayMs);
   return {
     stop: () => clearTimeout(timer),

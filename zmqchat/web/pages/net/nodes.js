@@ -10,7 +10,7 @@ export class NodeList {
 
   /** @param {string[]} urls the page's own node first */
   constructor(urls) {
-    this.#origins = unique(urls);
+    this.#origins = toOrigins(urls);
   }
 
   /**
@@ -18,7 +18,7 @@ export class NodeList {
    * @param {string[]} urls the connected node first
    */
   promote(urls) {
-    this.#origins = unique([...urls, ...this.#origins]);
+    this.#origins = toOrigins([...urls, ...this.#origins]);
   }
 
   /** @param {string} origin a node that did not respond */
@@ -33,6 +33,6 @@ export class NodeList {
 }
 
 /** @param {string[]} urls */
-function unique(urls) {
+function toOrigins(urls) {
   return [...new Set(urls.map((url) => new URL(url).origin))];
 }

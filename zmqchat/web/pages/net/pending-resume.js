@@ -33,9 +33,9 @@ export class PendingResume {
    */
   send(event) {
     this.stop();
-    const sent = this.#send(event);
-    if (sent) this.#startTimer();
-    return sent;
+    const isSent = this.#send(event);
+    if (isSent) this.#startTimer();
+    return isSent;
   }
 
   /** Restart the timeout after receiving part of the reply. */

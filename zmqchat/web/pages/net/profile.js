@@ -25,7 +25,7 @@ const RESET_PATH = "/api/password-reset";
 
 /** @returns {Promise<Profile>} */
 export function fetchProfile() {
-  return call(PROFILE_PATH);
+  return fetchData(PROFILE_PATH);
 }
 
 /**
@@ -34,7 +34,7 @@ export function fetchProfile() {
  * @returns {Promise<Profile>}
  */
 export function updateProfile(user, changes) {
-  return postAs(user, PROFILE_PATH, changes);
+  return postAsUser(user, PROFILE_PATH, changes);
 }
 
 /**
@@ -43,12 +43,12 @@ export function updateProfile(user, changes) {
  * @param {string} password
  */
 export async function changePassword(user, currentPassword, password) {
-  await postAs(user, `${PROFILE_PATH}/password`, { currentPassword, password });
+  await postAsUser(user, `${PROFILE_PATH}/password`, { currentPassword, password });
 }
 
 /** @returns {Promise<boolean>} */
 export async function canResetPassword() {
-  return (await call(RESET_PATH)).available;
+  return (await fetchData(RESET_PATH)).available;
 }
 
 /**
@@ -56,7 +56,7 @@ export async function canResetPassword() {
  * @param {string} language the language to send the e-mail in
  */
 export async function requestResetLink(name, language) {
-  await call(RESET_PATH, { name, language });
+  await fetchData(RESET_PATH, { name, language });
 }
 
 /**
@@ -64,7 +64,7 @@ export async function requestResetLink(name, language) {
  * @returns {Promise<string>} the account that the link is for
  */
 export async function checkResetLink(token) {
-  return (await call(`${RESET_PATH}/check`, { token })).user;
+  return (await fetchData(`${RESET_PATH}/check`, { token })).user;
 }
 
 /**
@@ -75,7 +75,7 @@ export async function checkResetLink(token) {
  * @returns {Promise<import("./protocol.js").Account>}
  */
 export function resetPassword(token, password, factor) {
-  return call(`${RESET_PATH}/complete`, { token, password, factor });
+  return fetchData(`${RESET_PATH}/complete`, { token, password, factor });
 }
 
 /**
@@ -83,10 +83,10 @@ export function resetPassword(token, password, factor) {
  * @param {string} path
  * @param {object} body
  */
-async function postAs(user, path, body) {
+async function postAsUser(user, path, body) {
   const account = await currentAccount(); // another tab may have replaced the cookie
   if (account.user !== user) throw new Refused("signed in as another user", "unauthenticated");
-  return call(path, body, { "X-XSRF-Token": account.xsrf });
+  return fetchData(path, body, { "X-XSRF-Token": account.xsrf });
 }
 
 /**
@@ -94,6 +94,6 @@ async function postAs(user, path, body) {
  * @param {object} [body]
  * @param {Record<string, string>} [headers]
  */
-async function call(path, body, headers) {
+async function fetchData(path, body, headers) {
   return (await requestOwnNode({ path, body, timeoutMs: SIGN_IN_TIMEOUT_MS }, headers)).data;
 }

@@ -125,7 +125,7 @@
  * @property {string} time ISO 8601
  * @property {boolean} read
  *
- * @typedef {object} MentionReport Which accounts the mentions in a note have reached.
+ * @typedef {object} MentionReport The result of resolving a note's mentions.
  * @property {string[]} notified
  * @property {string[]} noAccess
  * @property {{name: string, candidates: string[]}[]} unresolved
@@ -144,8 +144,8 @@
  * @property {string} name
  * @property {number} conversations
  * @property {number} answers
- * @property {number} prompt answers within two minutes
- * @property {number} late longer waits
+ * @property {number} prompt number of answers sent within two minutes
+ * @property {number} late number of answers that took longer
  * @property {number | null} medianMs
  * @property {number} good
  * @property {number} bad
@@ -320,7 +320,8 @@ export const SIGN_IN_AGAIN = 4500;
  * next.
  * @type {Readonly<Record<string, CloseKind>>}
  *
- * @typedef {"" | "elsewhere" | "signed-out" | "unknown" | "banned"} CloseKind
+ * @typedef {"elsewhere" | "signed-out" | "unknown" | "banned" | "other"} CloseKind
+ *   "elsewhere": a newer login replaced this one. "unknown": the node does not know the account.
  */
 export const CLOSE_KINDS = Object.freeze({
   signed_out: "signed-out",

@@ -1,8 +1,8 @@
 /**
  * Turns web push on and off for this browser and the signed-in agent.
  *
- * @typedef {"insecure" | "needs_install" | "unsupported" | "blocked"} PushObstacle
- * @typedef {PushObstacle | "on" | "off"} PushState
+ * @typedef {"insecure" | "needs_install" | "unsupported" | "blocked"} PushBlocker
+ * @typedef {PushBlocker | "on" | "off"} PushState
  */
 
 import { currentLanguage } from "../i18n.js";
@@ -10,13 +10,13 @@ import { findWorker, ignoreBrowserRefusal, startWorker } from "../ui/service-wor
 import { browserStorage } from "../ui/storage.js";
 import { currentAccount, postSignedIn, requestOwnNode } from "./account.js";
 
-// The browser's subscription outlives a sign-in, and a colleague must not inherit it.
-const OWNER = "zmqchat-push-owner";
+// The browser's subscription outlives a sign-in, and the next user must not inherit it.
+const OWNER_KEY = "zmqchat-push-owner";
 const SERVER_KEY = "zmqchat-push-key";
 
 /** @returns {Promise<PushState>} */
-export async function state() {
-  return findObstacle() ?? ((await isWanted()) && (await findSubscription()) ? "on" : "off");
+export async function getPushState() {
+  return findBlocker() ?? ((await isOptedIn()) && (await findSubscription()) ? "on" : "off");
 }
 
 /**
@@ -24,13 +24,13 @@ export async function state() {
  * @returns {Promise<PushState | "failed">} "failed" if the browser could not subscribe
  */
 export async function enable() {
-  const isGranted = !findObstacle() && (await Notification.requestPermission()) === "granted";
-  return isGranted ? subscribe() : state();
+  const isGranted = !findBlocker() && (await Notification.requestPermission()) === "granted";
+  return isGranted ? subscribe() : getPushState();
 }
 
 export async function disable() {
   await postSignedIn("/api/push/unsubscribe", {});
-  browserStorage.set(OWNER, "");
+  browserStorage.set(OWNER_KEY, "");
   await unsubscribeBrowser();
 }
 
@@ -40,15 +40,15 @@ export async function disable() {
  * @returns {Promise<PushState | "failed">}
  */
 export async function refresh() {
-  const obstacle = findObstacle();
-  if (obstacle) return obstacle;
-  if (await isWanted()) return subscribe();
-  await unsubscribeBrowser(); // or the worker would renew a colleague's subscription
+  const reason = findBlocker();
+  if (reason) return reason;
+  if (await isOptedIn()) return subscribe();
+  await unsubscribeBrowser(); // otherwise the worker would renew another user's subscription
   return "off";
 }
 
-/** @returns {PushObstacle | null} */
-function findObstacle() {
+/** @returns {PushBlocker | null} */
+function findBlocker() {
   if (!isSecureContext) return "insecure";
   if ("PushManager" in window && "Notification" in window && navigator.serviceWorker) {
     return Notification.permission === "denied" ? "blocked" : null;
@@ -57,8 +57,8 @@ function findObstacle() {
   return isIosTab ? "needs_install" : "unsupported";
 }
 
-async function isWanted() {
-  const owner = browserStorage.get(OWNER);
+async function isOptedIn() {
+  const owner = browserStorage.get(OWNER_KEY);
   if (owner === "" || Notification.permission !== "granted") return false;
   return owner === (await currentAccount()).user;
 }
@@ -77,7 +77,7 @@ async function subscribe() {
   const subscription = await subscribeBrowser(key).catch(ignoreBrowserRefusal);
   if (!subscription) return "failed";
   const body = { ...subscription.toJSON(), language: currentLanguage() };
-  browserStorage.set(OWNER, await postSignedIn("/api/push/subscribe", body));
+  browserStorage.set(OWNER_KEY, await postSignedIn("/api/push/subscribe", body));
   return "on";
 }
 

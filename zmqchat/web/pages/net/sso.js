@@ -5,11 +5,11 @@ import { tabStorage } from "../ui/storage.js";
 
 const DESTINATION_KEY = "zmqchat-sso-next";
 const LINKING_KEY = "zmqchat-sso-linking";
-export const LINK_PROBLEM_KEY = "zmqchat-sso-link-problem"; // for the profile to show
+export const LINK_ERROR_KEY = "zmqchat-sso-link-problem"; // read by the profile page
 const TIMEOUT_MS = 45_000; // the node waits for the provider
 
 /** Read the settings from sso-config.html. */
-export function ssoSettings() {
+export function readSsoSettings() {
   const meta = /** @type {HTMLMetaElement} */ (document.querySelector("[name=zmqchat-sso]"));
   return {
     isEnabled: meta.content === "yes",

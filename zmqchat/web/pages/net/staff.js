@@ -42,7 +42,7 @@
 
 import { sendRequest, NO_AUTH } from "./rest.js";
 
-const ACCOUNTS = "/api/team/accounts";
+const ACCOUNTS_PATH = "/api/team/accounts";
 const LOG_PAGE_SIZE = 30;
 
 export class StaffApi {
@@ -55,7 +55,7 @@ export class StaffApi {
 
   /** @returns {Promise<Colleague[]>} sorted by display name */
   list() {
-    return this.#request({ path: ACCOUNTS });
+    return this.#request({ path: ACCOUNTS_PATH });
   }
 
   /**
@@ -63,7 +63,7 @@ export class StaffApi {
    * @returns {Promise<SignInLink>}
    */
   invite(colleague) {
-    return this.#request({ path: ACCOUNTS, body: colleague });
+    return this.#request({ path: ACCOUNTS_PATH, body: colleague });
   }
 
   /**
@@ -126,5 +126,5 @@ export class StaffApi {
 
 /** @param {string} user */
 function accountPath(user) {
-  return `${ACCOUNTS}/${encodeURIComponent(user)}`;
+  return `${ACCOUNTS_PATH}/${encodeURIComponent(user)}`;
 }

@@ -19,9 +19,9 @@ const STATUS_TEXTS = {
   closed: ({ cause, text }) => t("status.closed", { reason: describeClose(cause, text) }),
 };
 
-/** @type {Readonly<Record<CloseKind, Key | null>>} labels of the reconnect button */
+/** @type {Readonly<Record<CloseKind, Key | null>>} the reconnect button's label; null hides it */
 const RECONNECT_LABELS = Object.freeze({
-  "": "status.again",
+  other: "status.again",
   elsewhere: "status.use_here",
   "signed-out": "status.again",
   unknown: "status.again",
@@ -48,19 +48,19 @@ export class StatusLine {
    * @param {object} options
    * @param {HTMLElement} options.line shows the connection status
    * @param {HTMLButtonElement} options.reconnect reconnects after a permanent disconnect
-   * @param {HTMLElement} options.problem shows errors
+   * @param {HTMLElement} options.errorLabel shows errors
    * @param {boolean} options.showsNode whether a tooltip names the connected node
    * @param {() => void} options.onReconnect
    * @param {() => void} [options.onSignIn] only on pages with sign-in
    */
-  constructor({ line, reconnect, problem, showsNode, onReconnect, onSignIn }) {
+  constructor({ line, reconnect, errorLabel, showsNode, onReconnect, onSignIn }) {
     this.#line = line;
     this.#reconnectButton = reconnect;
-    this.#errorLabel = problem;
+    this.#errorLabel = errorLabel;
     this.#showsNode = showsNode;
     this.#labels = { ...RECONNECT_LABELS, ...(onSignIn ? SIGN_IN_LABELS : {}) };
     reconnect.addEventListener("click", () => {
-      if (onSignIn && (this.#closeKind ?? "") in SIGN_IN_LABELS) onSignIn();
+      if (onSignIn && (this.#closeKind ?? "other") in SIGN_IN_LABELS) onSignIn();
       else onReconnect();
     });
     watchLanguage(() => this.#render());
@@ -87,13 +87,13 @@ export class StatusLine {
 
   /** @returns {CloseKind | null} null unless the connection is closed permanently */
   get #closeKind() {
-    return this.#state.name === "closed" ? (CLOSE_KINDS[this.#state.cause] ?? "") : null;
+    return this.#state.name === "closed" ? (CLOSE_KINDS[this.#state.cause] ?? "other") : null;
   }
 
   #render() {
-    const reconnect = this.#closeKind === null ? null : this.#labels[this.#closeKind];
-    this.#reconnectButton.hidden = reconnect === null;
-    setText(this.#reconnectButton, reconnect === null ? "" : t(reconnect));
+    const label = this.#closeKind === null ? null : this.#labels[this.#closeKind];
+    this.#reconnectButton.hidden = label === null;
+    setText(this.#reconnectButton, label === null ? "" : t(label));
     setText(this.#line, this.text);
     if (!this.#showsNode) return;
     this.#line.title = this.#state.name === "online" ? t("status.node", this.#state) : "";

@@ -6,7 +6,7 @@
  * @typedef {import("../i18n.js").Key} Key
  */
 
-import { lineChart, networkGraph } from "../ui/charts.js";
+import { drawLineChart, drawNetworkGraph } from "../ui/charts.js";
 import { byId, make } from "../ui/dom.js";
 import { t } from "../i18n.js";
 
@@ -22,13 +22,13 @@ const charts = [
 /** @param {ClusterStatus} status */
 export function recordSamples({ nodes: reports }) {
   const statuses = reports.flatMap((node) => (node.status === null ? [] : [node.status]));
-  const newest = [
+  const latest = [
     statuses.reduce((sum, status) => sum + status.messagesPerSecond, 0),
     Math.max(0, ...statuses.map((status) => status.deliveryP95 ?? 0)),
     Math.max(0, ...statuses.map((status) => status.loopLag)),
   ];
   for (const [index, { values }] of charts.entries()) {
-    values.push(newest[index]);
+    values.push(latest[index]);
     if (values.length > MAX_SAMPLES) values.shift();
   }
 }
@@ -41,31 +41,33 @@ export function showCharts(reports) {
 
 /** @param {typeof charts[number]} chart */
 function makeChart({ name, values, format }) {
-  const newest = format(values[values.length - 1] ?? 0);
-  const plot = make("div", "line", lineChart(values, MAX_SAMPLES));
+  const latest = format(values[values.length - 1] ?? 0);
+  const plot = make("div", "line", drawLineChart(values, MAX_SAMPLES));
   plot.setAttribute("aria-hidden", "true");
-  return make("div", "chart", make("p", "", t(name), make("strong", "", newest)), plot);
+  return make("div", "chart", make("p", "", t(name), make("strong", "", latest)), plot);
 }
 
 /** @param {NodeReport[]} reports */
 function showTopology(reports) {
   const forwarders = new Map();
-  const lines = [];
+  const edges = [];
   for (const { name, status } of reports) {
     for (const [forwarder, isUp] of Object.entries(status?.forwarders ?? {})) {
       forwarders.set(forwarder, forwarders.get(forwarder) || isUp);
-      lines.push({ from: name, to: forwarder, isHealthy: isUp });
+      edges.push({ from: name, to: forwarder, isHealthy: isUp });
     }
   }
   for (const { name, status } of reports) {
     for (const [other, peerState] of Object.entries(status?.hears ?? {})) {
       const isHealthy = peerState === "alive";
-      if (forwarders.size === 0 || !isHealthy) lines.push({ from: name, to: other, isHealthy });
+      if (forwarders.size === 0 || !isHealthy) edges.push({ from: name, to: other, isHealthy });
     }
   }
-  const outer = reports.map(({ name, status }) => ({ name, isHealthy: status !== null }));
-  const inner = [...forwarders].map(([name, isHealthy]) => ({ name, isHealthy }));
-  byId("map", HTMLElement).replaceChildren(networkGraph(outer, inner, lines));
+  const nodeVertices = reports.map(({ name, status }) => ({ name, isHealthy: status !== null }));
+  const forwarderVertices = [...forwarders].map(([name, isHealthy]) => ({ name, isHealthy }));
+  byId("map", HTMLElement).replaceChildren(
+    drawNetworkGraph(nodeVertices, forwarderVertices, edges),
+  );
 }
 
 /** @param {number} seconds */

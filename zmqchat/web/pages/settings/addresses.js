@@ -1,23 +1,23 @@
 /**
  * The addresses of a site, each with the time when the chat was last seen there.
  *
- * @typedef {{origin: string, seenAt: string}} Sighting
+ * @typedef {{origin: string, seenAt: string}} LastSeen
  */
 
 import { input, notifyChange, NO_AUTOCORRECT } from "../forms/controls.js";
-import { button, iconButton, labelled, row } from "../forms/parts.js";
+import { button, iconButton, row, setAriaLabel } from "../forms/parts.js";
 import { icon, make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
-import { timeAgo } from "./formats.js";
+import { formatTimeAgo } from "./formats.js";
 
 /**
  * @param {HTMLElement} line
- * @param {Sighting | undefined} sighting
+ * @param {LastSeen | undefined} lastSeen
  * @param {string} fallback
  */
-export function showLastSeen(line, sighting, fallback) {
-  line.dataset["tone"] = sighting ? "good" : "";
-  setText(line, sighting ? t("website.seen", { time: timeAgo(sighting.seenAt) }) : fallback);
+export function showLastSeen(line, lastSeen, fallback) {
+  line.dataset["tone"] = lastSeen ? "good" : "";
+  setText(line, lastSeen ? t("website.seen", { time: formatTimeAgo(lastSeen.seenAt) }) : fallback);
 }
 
 /**
@@ -30,48 +30,56 @@ export function correctAddresses(addresses) {
 
 export function addressesControl() {
   const list = make("div", "addresses");
-  const add = button(t("website.add_address"), () => addRow().focus(), "quiet");
-  add.prepend(icon("add"));
-  const element = make("div", "", list, row(add));
+  const addButton = button(t("website.add_address"), () => addRow().focus(), "quiet");
+  addButton.prepend(icon("add"));
+  const element = make("div", "", list, row(addButton));
   const getInputs = () => [...list.querySelectorAll("input")];
-  const get = () => getInputs().map((box) => box.value.trim()).filter(Boolean);
-  return { element, get, set, showLastSeens };
+  const get = () => getInputs().map((urlInput) => urlInput.value.trim()).filter(Boolean);
+  return { element, get, set, showStatuses };
 
   function addRow() {
-    const box = input({ ...NO_AUTOCORRECT, inputMode: "url", placeholder: "www.shop.example" });
+    const urlInput = input({
+      ...NO_AUTOCORRECT,
+      inputMode: "url",
+      placeholder: "www.shop.example",
+    });
     const remove = iconButton("remove", t("website.remove_address"), () => {
       entry.remove();
-      add.focus();
+      addButton.focus();
       notifyChange(element);
     });
-    const controls = row(labelled(box, t("website.address")), remove);
+    const controls = row(setAriaLabel(urlInput, t("website.address")), remove);
     const entry = make("div", "", controls, make("p", "state-line"));
     list.append(entry);
-    return box;
+    return urlInput;
   }
 
   /** @param {string[]} origins */
   function set(origins) {
-    // Reuse the rows: a save often completes while the user is already in the next one.
-    const filled = getInputs().filter((box) => box.value.trim());
+    // Reuse the rows: a save often completes while the user is already typing in the next row.
+    const filledInputs = getInputs().filter((urlInput) => urlInput.value.trim());
     for (const origin of origins) {
-      const box = filled.shift() ?? getInputs().find(({ value }) => !value) ?? addRow();
-      if (box.value !== origin) box.value = origin;
+      const urlInput = filledInputs.shift() ?? getInputs().find(({ value }) => !value) ?? addRow();
+      if (urlInput.value !== origin) urlInput.value = origin;
     }
-    for (const box of filled) box.closest(".addresses>*")?.remove();
+    for (const urlInput of filledInputs) urlInput.closest(".addresses>*")?.remove();
     if (getInputs().length === 0) addRow();
   }
 
   /**
    * @param {string[]} origins the stored origins
-   * @param {Sighting[]} sightings
+   * @param {LastSeen[]} lastSeenList
    */
-  function showLastSeens(origins, sightings) {
+  function showStatuses(origins, lastSeenList) {
     const lines = list.querySelectorAll("p");
     getInputs().forEach(({ value }, index) => {
-      const sighting = sightings.find(({ origin }) => origin === value);
-      const unsaved = origins.length === 0 ? t("website.no_address") : "";
-      showLastSeen(lines[index], sighting, origins.includes(value) ? t("website.unseen") : unsaved);
+      const lastSeen = lastSeenList.find(({ origin }) => origin === value);
+      const emptyHint = origins.length === 0 ? t("website.no_address") : "";
+      showLastSeen(
+        lines[index],
+        lastSeen,
+        origins.includes(value) ? t("website.unseen") : emptyHint,
+      );
     });
   }
 }

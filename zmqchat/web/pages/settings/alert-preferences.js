@@ -28,28 +28,32 @@ const DEFAULT_QUIET_HOURS = Object.freeze({
 });
 
 export class PreferencesCard {
-  #problem = liveRegion("problem", "alert");
-  #mailNote = make("span");
+  #errorLabel = liveRegion("problem", "alert");
+  #mailHint = make("span");
   #onChange;
 
   /** @param {() => unknown} [onChange] */
   constructor(onChange) {
     this.#onChange = onChange;
-    this.element = formCard(t("my_alerts.title"), this.#problem);
+    this.element = formCard(t("my_alerts.title"), this.#errorLabel);
     this.#load();
   }
 
-  /** Explain how often e-mails arrive, or why they would not. */
-  async checkMail() {
+  /** Show the e-mail rate limit, or the reason why e-mails cannot be sent. */
+  async updateMailHint() {
     const [{ email }, { hasMailServer }] = await Promise.all([fetchProfile(), request(PATH)]);
     const note = email ? t("alerts.mail_limit") : link(t("my_alerts.no_address"), "/profile");
-    this.#mailNote.replaceChildren(hasMailServer ? note : t("alerts.no_mail"));
+    this.#mailHint.replaceChildren(hasMailServer ? note : t("alerts.no_mail"));
   }
 
   async #load() {
-    const isLoaded = await attempt(this.#problem, async () => {
-      const [stored] = await Promise.all([request(PATH), this.checkMail()]);
-      const fields = [this.#pauseField(stored), this.#quietField(stored), this.#emailField(stored)];
+    const isLoaded = await attempt(this.#errorLabel, async () => {
+      const [stored] = await Promise.all([request(PATH), this.updateMailHint()]);
+      const fields = [
+        this.#makePauseField(stored),
+        this.#makeQuietHoursField(stored),
+        this.#makeEmailField(stored),
+      ];
       this.element.append(...fields);
       if (stored.singleSession) this.element.append(hint(t("my_alerts.single_session")));
     });
@@ -57,18 +61,24 @@ export class PreferencesCard {
   }
 
   /** @param {Preferences} stored */
-  #pauseField({ pausedUntil }) {
-    const current = Object.assign(new Option(), { disabled: true, hidden: true });
+  #makePauseField({ pausedUntil }) {
+    const statusOption = Object.assign(new Option(), { disabled: true, hidden: true });
     const choices = PAUSES_S.map((seconds) => {
       return new Option(t("my_alerts.pause_for", { time: formatSeconds(seconds) }), `${seconds}`);
     });
-    const menu = make("select", "", current, new Option(t("my_alerts.not_paused"), ""), ...choices);
+    const menu = make(
+      "select",
+      "",
+      statusOption,
+      new Option(t("my_alerts.not_paused"), ""),
+      ...choices,
+    );
     const field = new Field(t("my_alerts.pause"), menu);
     const show = () => {
-      if (document.activeElement === menu) return; // arrow keys must be able to pass each option
+      if (document.activeElement === menu) return; // do not interfere with keyboard navigation
       const end = pausedUntil ?? 0;
       const isPaused = end > Date.now();
-      setText(current, isPaused ? t("my_alerts.paused", { time: formatUpcoming(end) }) : "");
+      setText(statusOption, isPaused ? t("my_alerts.paused", { time: formatUpcoming(end) }) : "");
       menu.selectedIndex = isPaused ? 0 : 1;
     };
     menu.addEventListener("change", async () => {
@@ -81,36 +91,36 @@ export class PreferencesCard {
   }
 
   /** @param {Preferences} stored */
-  #quietField({ quietHours }) {
+  #makeQuietHoursField({ quietHours }) {
     const hours = quietHours ?? DEFAULT_QUIET_HOURS;
     let { timeZone } = hours;
     const [start, end] = [hours.start, hours.end].map((value) => input({ type: "time", value }));
-    const [enabled, zone] = [switchControl(), hint()];
-    const field = new Field(t("my_alerts.quiet"), enabled.element);
+    const [toggle, zone] = [switchControl(), hint()];
+    const field = new Field(t("my_alerts.quiet"), toggle.element);
     const times = [new Field(t("my_alerts.from"), start), new Field(t("my_alerts.until"), end)];
     const details = make("div", "", row(...times.map(({ element }) => element)), zone);
     const show = () => {
-      details.hidden = !enabled.get();
+      details.hidden = !toggle.get();
       if (details.hidden) timeZone = DEFAULT_QUIET_HOURS.timeZone;
       setText(zone, t("my_alerts.zone", { zone: timeZone.replaceAll("_", " ") }));
     };
     field.element.append(details);
     field.element.addEventListener("change", () => {
       show();
-      const period = enabled.get() ? { start: start.value, end: end.value, timeZone } : null;
+      const period = toggle.get() ? { start: start.value, end: end.value, timeZone } : null;
       const isValid = !period || (period.start && period.end && period.start !== period.end);
       if (isValid) this.#save(field, { quietHours: period });
       else enqueue(async () => field.showError(t("my_alerts.bad_times"))); // after earlier saves
     });
-    enabled.set(quietHours !== null);
+    toggle.set(quietHours !== null);
     show();
     return field.element;
   }
 
   /** @param {Preferences} stored */
-  #emailField({ email }) {
+  #makeEmailField({ email }) {
     const control = switchControl();
-    const field = new Field(t("my_alerts.email"), control.element, this.#mailNote);
+    const field = new Field(t("my_alerts.email"), control.element, this.#mailHint);
     control.set(email);
     control.element.addEventListener("change", () => this.#save(field, { email: control.get() }));
     return field.element;

@@ -9,7 +9,7 @@ import { formCard, hint, link } from "../forms/parts.js";
 import { make } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { getCards } from "./cards.js";
-import { channelChips } from "./channels.js";
+import { makeChannelChips } from "./channels.js";
 import { formatSeconds } from "./formats.js";
 import { canSendMail } from "./mail.js";
 import { settingField } from "./setting.js";
@@ -17,12 +17,12 @@ import { settingField } from "./setting.js";
 const DELAYS_S = [0, 30, 60, 120, 180, 300, 600, 900, 1800, 3600];
 
 /** @param {Card} alerts */
-export function stepsCard(alerts) {
+export function makeStepsCard(alerts) {
   const [assignee, onDuty, team] = [t("alerts.assignee"), t("alerts.on_duty"), t("alerts.team")];
   const steps = [
-    [make("b", "", t("alerts.at_once")), agentStep(alerts, "assignee", assignee)],
-    [delayField(alerts, "on_duty", onDuty), agentStep(alerts, "on_duty", onDuty)],
-    [delayField(alerts, "team", team), teamStep(alerts, team)],
+    [make("b", "", t("alerts.at_once")), makeAgentStep(alerts, "assignee", assignee)],
+    [makeDelayField(alerts, "on_duty", onDuty), makeAgentStep(alerts, "on_duty", onDuty)],
+    [makeDelayField(alerts, "team", team), makeTeamStep(alerts, team)],
     [make("b", "", t("alerts.answered")), make("div", "", hint(t("alerts.end")))],
   ];
   const list = make("ol", "alert-steps", ...steps.map((parts) => make("li", "", ...parts)));
@@ -35,11 +35,11 @@ export function stepsCard(alerts) {
  * @param {string} step
  * @param {string} recipients
  */
-function delayField(alerts, step, recipients) {
+function makeDelayField(alerts, step, recipients) {
   const menu = menuControl(DELAYS_S, (seconds) =>
     seconds ? t("alerts.after", { time: formatSeconds(seconds, "short") }) : t("alerts.at_once"),
   );
-  return unlabelledField(alerts, `${step}.after_s`, t("alerts.delay", { recipients }), menu);
+  return makeCompactField(alerts, `${step}.after_s`, t("alerts.delay", { recipients }), menu);
 }
 
 /**
@@ -47,10 +47,10 @@ function delayField(alerts, step, recipients) {
  * @param {string} step
  * @param {string} recipients
  */
-function agentStep(alerts, step, recipients) {
+function makeAgentStep(alerts, step, recipients) {
   const chips = [
-    unlabelledField(alerts, `${step}.push`, recipients, chipControl("phone", t("alerts.push"))),
-    unlabelledField(alerts, `${step}.email`, recipients, chipControl("mail", t("pages.mail"))),
+    makeCompactField(alerts, `${step}.push`, recipients, chipControl("phone", t("alerts.push"))),
+    makeCompactField(alerts, `${step}.email`, recipients, chipControl("mail", t("pages.mail"))),
   ];
   const help = step === "on_duty" ? hint(t("alerts.on_duty_hint")) : "";
   return make("div", "", make("h3", "", recipients), help, make("div", "chips", ...chips));
@@ -60,11 +60,11 @@ function agentStep(alerts, step, recipients) {
  * @param {Card} alerts
  * @param {string} recipients
  */
-function teamStep(alerts, recipients) {
+function makeTeamStep(alerts, recipients) {
   const address = textControl({ ...NO_AUTOCORRECT, inputMode: "email" });
   const help = getCards("team").length > 0 ? link(t("alerts.per_team"), "/settings/teams") : "";
   const field = settingField(alerts, "team.email", t("alerts.team_email"), address, { help });
-  const channels = make("div", "chips", channelChips());
+  const channels = make("div", "chips", makeChannelChips());
   return make("div", "", make("h3", "", recipients), hint(t("alerts.team_hint")), field, channels);
 }
 
@@ -72,7 +72,7 @@ function teamStep(alerts, recipients) {
  * Create a field whose label is only for screen readers.
  * @param {Parameters<typeof settingField>} parameters
  */
-function unlabelledField(...parameters) {
+function makeCompactField(...parameters) {
   const field = settingField(...parameters);
   field.querySelector(".field-label")?.classList.add("unseen");
   return field;

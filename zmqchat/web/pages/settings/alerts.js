@@ -9,27 +9,27 @@ import { formCard, hint, link } from "../forms/parts.js";
 import { make, setText } from "../ui/dom.js";
 import { languages, t } from "../i18n.js";
 import { PreferencesCard } from "./alert-preferences.js";
-import { stepsCard } from "./alert-steps.js";
+import { makeStepsCard } from "./alert-steps.js";
 import { getCard, getCards } from "./cards.js";
 import { DevicesCard } from "./devices.js";
-import { dutyCard } from "./duty.js";
+import { makeDutyCard } from "./duty.js";
 import { settingField } from "./setting.js";
 import { hasHours } from "./week.js";
 
-export function alertsPage() {
+export function makeAlertsPage() {
   const alerts = getCard("alerts");
-  const { element: duty, reload } = dutyCard(alerts);
-  const personal = [new DevicesCard(reload).element, new PreferencesCard(reload).element];
+  const { element: duty, reload } = makeDutyCard(alerts);
+  const personalCards = [new DevicesCard(reload).element, new PreferencesCard(reload).element];
   return {
-    cards: [duty, stepsCard(alerts), closedCard(alerts), detailsCard(alerts)],
-    aside: make("div", "form-stack", sampleCard(alerts), ...personal),
+    cards: [duty, makeStepsCard(alerts), makeAfterHoursCard(alerts), makeDetailsCard(alerts)],
+    aside: make("div", "form-stack", makeSampleCard(alerts), ...personalCards),
   };
 }
 
 /** @param {Card} alerts */
-function closedCard(alerts) {
-  const closes = [getCard("support"), ...getCards("site")].some(hasHours);
-  const help = closes ? "" : link(t("alerts.no_hours"), "/settings/hours");
+function makeAfterHoursCard(alerts) {
+  const hasOpeningHours = [getCard("support"), ...getCards("site")].some(hasHours);
+  const help = hasOpeningHours ? "" : link(t("alerts.no_hours"), "/settings/hours");
   return formCard(
     t("alerts.closed"),
     settingField(alerts, "morning_email", t("alerts.morning"), switchControl(), { help }),
@@ -37,7 +37,7 @@ function closedCard(alerts) {
 }
 
 /** @param {Card} alerts */
-function detailsCard(alerts) {
+function makeDetailsCard(alerts) {
   const url = textControl({ ...NO_AUTOCORRECT, inputMode: "url" });
   const names = languages();
   const language = menuControl(Object.keys(names), (code) => names[code] ?? code);
@@ -49,7 +49,7 @@ function detailsCard(alerts) {
 }
 
 /** @param {Card} alerts */
-function sampleCard(alerts) {
+function makeSampleCard(alerts) {
   const [title, body] = [make("strong"), make("p")];
   alerts.watch(() => {
     const showsContent = alerts.values["show_content"];

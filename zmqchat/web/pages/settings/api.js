@@ -32,7 +32,7 @@ export async function request(path, body, timeoutMs = TIMEOUT_MS) {
 }
 
 /**
- * Run a write after all earlier ones, so that responses cannot overtake each other.
+ * Run a write after all earlier ones, so that responses arrive in order.
  * @template T
  * @param {() => Promise<T>} write
  */
@@ -44,17 +44,17 @@ export function enqueue(write) {
 
 /**
  * Run an action and show its REST error, if any.
- * @param {HTMLElement} problem
+ * @param {HTMLElement} errorLabel
  * @param {() => Promise<unknown>} action
  * @returns {Promise<boolean>} whether it succeeded
  */
-export async function attempt(problem, action) {
+export async function attempt(errorLabel, action) {
   try {
     await action();
-    setText(problem, "");
+    setText(errorLabel, "");
     return true;
   } catch (error) {
-    setText(problem, describeError(error));
+    setText(errorLabel, describeError(error));
     return false;
   }
 }

@@ -19,7 +19,7 @@ export class Card {
   /** @type {Values} */
   values = {};
   /** @type {Values} unsaved input, for the preview */
-  typed = {};
+  unsavedValues = {};
   /** @type {string[]} paths that are set in nodes.yaml */
   locked = [];
   inFile = false;
@@ -84,12 +84,12 @@ export class Card {
 
 /**
  * Load all cards, retrying until the node responds.
- * @param {HTMLElement} problem
+ * @param {HTMLElement} errorLabel
  * @returns {Promise<boolean>} false if the user is not an admin
  */
-export async function loadCards(problem) {
+export async function loadCards(errorLabel) {
   if (account.role !== "admin") {
-    setText(problem, t("pages.admins_only"));
+    setText(errorLabel, t("pages.admins_only"));
     return false;
   }
   const load = async () => {
@@ -97,7 +97,7 @@ export async function loadCards(problem) {
     const data = await request("/api/settings");
     cards = data.cards.map((card) => new Card(card));
   };
-  while (!(await attempt(problem, load))) {
+  while (!(await attempt(errorLabel, load))) {
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
   }
   return true;

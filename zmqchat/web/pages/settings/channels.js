@@ -2,28 +2,28 @@
 
 import { checklistControl, input, NO_AUTOCORRECT, textControl } from "../forms/controls.js";
 import { Field } from "../forms/field.js";
-import { button, hint, iconButton, labelled, liveRegion, row } from "../forms/parts.js";
+import { button, hint, iconButton, liveRegion, row, setAriaLabel } from "../forms/parts.js";
 import { confirmDialog } from "../ui/confirm.js";
 import { icon, make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { attempt, enqueue, request, TEST_TIMEOUT_MS } from "./api.js";
 import { addCard, Card, getCards } from "./cards.js";
-import { deliveryResult, describeProblem } from "./problems.js";
+import { describeProblem, makeDeliveryResult } from "./problems.js";
 import { teamOptions } from "./teams.js";
 
-export function channelChips() {
-  const problem = liveRegion("problem", "alert");
-  const add = button(icon("add"), create, "quiet");
-  add.append(t("channels.add"));
-  const chips = getCards("channel").map((card) => channelChip(card, problem, add));
-  return make("div", "channel-chips", ...chips, add, problem);
+export function makeChannelChips() {
+  const errorLabel = liveRegion("problem", "alert");
+  const addButton = button(icon("add"), create, "quiet");
+  addButton.append(t("channels.add"));
+  const chips = getCards("channel").map((card) => makeChannelChip(card, errorLabel, addButton));
+  return make("div", "channel-chips", ...chips, addButton, errorLabel);
 
   async function create() {
     const values = { name: null, teams: [] };
     const card = new Card({ section: "channel", item: Date.now().toString(36), values });
     await new ChannelDialog(card).show();
     if (card.version === 0 || card.isDeleted) return;
-    add.before(channelChip(card, problem, add));
+    addButton.before(makeChannelChip(card, errorLabel, addButton));
     addCard(card);
   }
 }
@@ -34,17 +34,17 @@ function channelName(card) {
 }
 
 /** @param {Card} card */
-function hasAddress(card) {
+function hasUrl(card) {
   return ["stored", "file"].includes(card.secret);
 }
 
 /**
  * @param {Card} card
- * @param {HTMLElement} problem
+ * @param {HTMLElement} errorLabel
  * @param {HTMLElement} nextFocus receives the focus when the channel is deleted
  */
-function channelChip(card, problem, nextFocus) {
-  const box = input({ type: "checkbox", disabled: card.locked.includes("enabled") });
+function makeChannelChip(card, errorLabel, nextFocus) {
+  const checkbox = input({ type: "checkbox", disabled: card.locked.includes("enabled") });
   const text = make("span");
   const edit = iconButton("settings", "", async () => {
     await new ChannelDialog(card).show();
@@ -52,19 +52,19 @@ function channelChip(card, problem, nextFocus) {
     element.remove();
     nextFocus.focus();
   });
-  const chip = make("label", "chip", box, icon("channel"), text);
+  const chip = make("label", "chip", checkbox, icon("channel"), text);
   const element = make("div", "channel-chip", chip, edit);
-  box.addEventListener("change", async () => {
-    const enabled = box.checked;
-    if (!(await attempt(problem, () => enqueue(() => card.save({ enabled }))))) card.update();
+  checkbox.addEventListener("change", async () => {
+    const enabled = checkbox.checked;
+    if (!(await attempt(errorLabel, () => enqueue(() => card.save({ enabled }))))) card.update();
   });
   card.watch(() => {
     const name = channelName(card);
-    box.checked = card.values["enabled"];
+    checkbox.checked = card.values["enabled"];
     const label = name.replace(/^#(?=.)/, ""); // the icon is a "#" already
-    setText(text, hasAddress(card) ? label : t("channels.no_address", { name: label }));
+    setText(text, hasUrl(card) ? label : t("channels.no_address", { name: label }));
     edit.title = t("channels.edit", { name });
-    labelled(edit, edit.title);
+    setAriaLabel(edit, edit.title);
   });
   return element;
 }
@@ -76,7 +76,7 @@ class ChannelDialog {
   #url = input({ ...NO_AUTOCORRECT, inputMode: "url" });
   #urlField = new Field(t("channels.url"), this.#url, t("channels.url_hint"));
   #signingSecret = input(NO_AUTOCORRECT);
-  #problem = liveRegion("problem", "alert");
+  #errorLabel = liveRegion("problem", "alert");
   #result = liveRegion();
 
   /** @param {Card} card */
@@ -92,14 +92,14 @@ class ChannelDialog {
       name: channelName(card),
     });
     const content = make("div", "form-stack", make("h2", "", title));
-    content.append(this.#field("name", t("channels.name")), this.#urlField.element);
+    content.append(this.#makeField("name", t("channels.name")), this.#urlField.element);
     if (card.inFile) this.#urlField.lock(t("form.locked"));
     else content.append(secret.element);
     if (teams.length > 0) {
-      content.append(this.#field("teams", t("webhooks.teams"), t("channels.teams_hint")));
+      content.append(this.#makeField("teams", t("webhooks.teams"), t("channels.teams_hint")));
     }
-    content.append(this.#problem, this.#result, this.#actions());
-    labelled(this.#dialog, title).append(content);
+    content.append(this.#errorLabel, this.#result, this.#makeActions());
+    setAriaLabel(this.#dialog, title).append(content);
     if (card.secret === "stored") this.#url.placeholder = t("channels.url_stored");
   }
 
@@ -116,17 +116,17 @@ class ChannelDialog {
    * @param {string} label
    * @param {string} [help]
    */
-  #field(path, label, help) {
+  #makeField(path, label, help) {
     const field = new Field(label, this.#controls[path].element, help);
     this.#controls[path].set(this.#card.values[path]);
     if (this.#card.locked.includes(path)) field.lock(t("form.locked"));
     return field.element;
   }
 
-  #actions() {
+  #makeActions() {
     const close = () => this.#dialog.close();
     const save = button(t("channels.save"), async () => (await this.#save()) && close(), "");
-    const test = async () => (await this.#save()) && attempt(this.#problem, () => this.#test());
+    const test = async () => (await this.#save()) && attempt(this.#errorLabel, () => this.#test());
     const actions = row(save, button(t("channels.test"), test));
     actions.append(button(t("channels.close"), close, "quiet"));
     if (this.#card.version > 0 && !this.#card.inFile) {
@@ -140,20 +140,20 @@ class ChannelDialog {
 
   /** @returns {Promise<boolean>} whether everything is stored */
   #save() {
-    // Send only the edited values, so that another admin's changes to the others remain.
-    const edited = Object.entries(this.#controls)
+    // Send only the edited values, to preserve another admin's changes to the other values.
+    const changes = Object.entries(this.#controls)
       .map(([path, control]) => [path, control.get()])
       .filter(([path]) => !this.#card.locked.includes(path))
       .filter(([path, value]) => JSON.stringify(value) !== JSON.stringify(this.#card.values[path]));
-    const saveValues = () => this.#card.save(Object.fromEntries(edited));
+    const saveValues = () => this.#card.save(Object.fromEntries(changes));
     this.#result.replaceChildren();
-    return enqueue(async () => (await this.#saveSecret()) && attempt(this.#problem, saveValues));
+    return enqueue(async () => (await this.#saveSecret()) && attempt(this.#errorLabel, saveValues));
   }
 
   async #saveSecret() {
     const secret = `${this.#url.value}\n${this.#signingSecret.value}`.trim();
     try {
-      if (secret || !hasAddress(this.#card)) await this.#card.setSecret(secret);
+      if (secret || !hasUrl(this.#card)) await this.#card.setSecret(secret);
     } catch (error) {
       this.#urlField.showError(describeProblem(error));
       this.#urlField.focus();
@@ -164,16 +164,16 @@ class ChannelDialog {
   }
 
   async #test() {
-    const sending = hint(t("test.sending"));
-    this.#result.replaceChildren(sending);
+    const progressHint = hint(t("test.sending"));
+    this.#result.replaceChildren(progressHint);
     const response = request(`/api/channels/${this.#card.item}/test`, {}, TEST_TIMEOUT_MS);
-    this.#result.append(deliveryResult(await response.finally(() => sending.remove())));
+    this.#result.append(makeDeliveryResult(await response.finally(() => progressHint.remove())));
   }
 
   async #delete() {
     const question = t("channels.delete_question", { name: channelName(this.#card) });
     if (!(await confirmDialog(question, { yes: t("form.delete"), no: t("form.cancel") }))) return;
     const remove = () => enqueue(() => this.#card.delete());
-    if (await attempt(this.#problem, remove)) this.#dialog.close();
+    if (await attempt(this.#errorLabel, remove)) this.#dialog.close();
   }
 }

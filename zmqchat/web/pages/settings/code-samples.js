@@ -6,7 +6,7 @@ export const IDENTIFY_CALL = `zmqchat("identify", { id: "42", name: "Zoé", toke
  * @param {string} origin
  * @param {string} site
  */
-export function widgetTag(origin, site) {
+export function buildWidgetTag(origin, site) {
   return `<script async\n  src="${origin}/widget.js"\n  data-site="${site}"></script>`;
 }
 
@@ -14,7 +14,7 @@ export function widgetTag(origin, site) {
  * @param {string} site
  * @returns {Record<string, string>} code that signs an identity token, by programming language
  */
-export function tokenSamples(site) {
+export function buildTokenSamples(site) {
   return {
     PHP: `function chat_token(string $id, string $name): string
 {

@@ -11,7 +11,8 @@ import { formatDuration } from "./formats.js";
 import { settingField } from "./setting.js";
 
 const YEAR_DAYS = 365;
-const PERIODS = [null, ...[10, 6, 3, 2, 1].map((years) => years * YEAR_DAYS), 180, 90, 30, 7];
+const RETENTION_YEARS = [10, 6, 3, 2, 1];
+const RETENTION_DAYS = [null, ...RETENTION_YEARS.map((years) => years * YEAR_DAYS), 180, 90, 30, 7];
 /** @type {[mediaType: RegExp, label: import("../i18n.js").Key][]} */
 const FILE_KINDS = [
   [/^image/, "file_kind.picture"],
@@ -24,13 +25,13 @@ const FILE_KINDS = [
   [/presentation/, "file_kind.slides"],
 ];
 
-export function dataPage() {
+export function makeDataPage() {
   const retention = formCard(
     t("data.retention"),
     hint(t("data.retention_hint")),
-    periodField("conversations", t("data.conversations")),
-    periodField("files", t("data.files")),
-    periodField("audit", t("data.audit")),
+    makeRetentionField("conversations", t("data.conversations")),
+    makeRetentionField("files", t("data.files")),
+    makeRetentionField("audit", t("data.audit")),
   );
   const types = checklistControl(
     Object.entries(FILE_TYPES).map(([type, format]) => {
@@ -54,8 +55,8 @@ export function dataPage() {
  * @param {"conversations" | "files" | "audit"} kind
  * @param {string} label
  */
-function periodField(kind, label) {
-  const menu = menuControl(PERIODS, (days) => {
+function makeRetentionField(kind, label) {
+  const menu = menuControl(RETENTION_DAYS, (days) => {
     return kind === "files" && days === null ? t("data.with_conversation") : describePeriod(days);
   });
   return settingField(getCard("retention"), `${kind}_days`, label, menu, { confirm });

@@ -14,7 +14,7 @@ export function daysOffControl() {
   /** @type {string[]} */
   let dates = [];
   const list = make("ul", "entries");
-  const form = rangeForm((added) => change([...dates, ...added]));
+  const form = makeRangeForm((added) => applyChange([...dates, ...added]));
   const element = make("div", "", list, form);
   return {
     element,
@@ -30,7 +30,7 @@ export function daysOffControl() {
   }
 
   /** @param {string[]} value */
-  function change(value) {
+  function applyChange(value) {
     form.querySelector("button")?.focus();
     set(value);
     notifyChange(element);
@@ -39,13 +39,13 @@ export function daysOffControl() {
   /** @param {string[]} range */
   function makeEntry(range) {
     const days = formatRange(range);
-    const remove = () => change(dates.filter((date) => !range.includes(date)));
+    const remove = () => applyChange(dates.filter((date) => !range.includes(date)));
     return make("li", "", days, iconButton("remove", t("days_off.remove", { days }), remove));
   }
 }
 
-/** @param {(dates: string[]) => void} add */
-function rangeForm(add) {
+/** @param {(dates: string[]) => void} onAdd */
+function makeRangeForm(onAdd) {
   const first = input({ type: "date", required: true, max: "9999-12-31" });
   const last = input({ type: "date", max: first.max });
   const lastField = new Field(t("days_off.last"), last);
@@ -61,7 +61,7 @@ function rangeForm(add) {
     const length = (Date.parse(last.value || first.value) - start) / DAY_MS + 1;
     if (length < 1 || length > MAX_DAYS) return lastField.showError(t("days_off.bad_range"));
     const days = Array.from({ length }, (_, index) => new Date(start + index * DAY_MS));
-    add(days.map((day) => day.toISOString().split("T")[0]));
+    onAdd(days.map((day) => day.toISOString().split("T")[0]));
     form.reset();
   });
   return form;

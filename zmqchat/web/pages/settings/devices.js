@@ -20,17 +20,17 @@ import {
   liveRegion,
   row,
 } from "../forms/parts.js";
-import { disable, enable, state } from "../net/push.js";
+import { disable, enable, getPushState } from "../net/push.js";
 import { confirmDialog } from "../ui/confirm.js";
 import { icon, make, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
 import { t, translateIfKnown } from "../i18n.js";
 import { account, attempt, poll, request, TEST_TIMEOUT_MS } from "./api.js";
-import { timeAgo } from "./formats.js";
+import { formatTimeAgo } from "./formats.js";
 
-const DEVICES = "/api/me/devices";
+const DEVICES_PATH = "/api/me/devices";
 /** @type {Record<string, import("../i18n.js").Key | undefined>} why push is unavailable */
-const OBSTACLES = {
+const BLOCKER_TEXTS = {
   insecure: "devices.needs_https",
   needs_install: "devices.needs_install",
   unsupported: "devices.unsupported",
@@ -39,9 +39,9 @@ const OBSTACLES = {
 
 export class DevicesCard {
   #list = make("ul", "devices");
-  #obstacle = liveRegion("form-hint");
+  #blockerHint = liveRegion("form-hint");
   #result = liveRegion();
-  #problem = liveRegion("problem", "alert");
+  #errorLabel = liveRegion("problem", "alert");
   #pushState = "";
   #reload;
   #onChange;
@@ -56,26 +56,38 @@ export class DevicesCard {
       make: (device) => this.#makeRow(device),
       update: (element, device) => this.#updateRow(element, device),
     });
-    this.#reload = poll(DEVICES, async (devices) => {
-      this.#pushState = await state();
-      const obstacle = OBSTACLES[this.#pushState];
-      setText(this.#obstacle, obstacle ? t(obstacle) : "");
+    this.#reload = poll(DEVICES_PATH, async (devices) => {
+      this.#pushState = await getPushState();
+      const blockerKey = BLOCKER_TEXTS[this.#pushState];
+      setText(this.#blockerHint, blockerKey ? t(blockerKey) : "");
       rows.show(devices);
     });
-    const help = account.auditor ? [] : [this.#obstacle, phoneHint()];
-    this.element = formCard(t("devices.title"), this.#list, this.#result, this.#problem, ...help);
+    const help = account.auditor ? [] : [this.#blockerHint, makePhoneHint()];
+    this.element = formCard(
+      t("devices.title"),
+      this.#list,
+      this.#result,
+      this.#errorLabel,
+      ...help,
+    );
   }
 
   /** @param {Device} device */
   #makeRow(device) {
     const name = make("div", "device-name", deviceName(device), hint());
-    const test = button(t("devices.test"), () => this.#run(() => this.#test(device)), "quiet");
-    const change = device.current
-      ? button("", () => this.#run(() => (test.hidden ? this.#enable() : disable())))
+    const testButton = button(
+      t("devices.test"),
+      () => this.#run(() => this.#test(device)),
+      "quiet",
+    );
+    const actionButton = device.current
+      ? button("", () => this.#run(() => (testButton.hidden ? this.#enable() : disable())))
       : iconButton("remove", t("devices.remove"), () => this.#run(() => this.#remove(device)));
-    for (const action of [test, change]) action.setAttribute("aria-describedby", ensureId(name));
+    for (const action of [testButton, actionButton]) {
+      action.setAttribute("aria-describedby", ensureId(name));
+    }
     const kind = /iPhone|iPad|Android/.test(device.label) ? "phone" : "computer";
-    return make("li", "form-row", icon(kind), name, row(test, change));
+    return make("li", "form-row", icon(kind), name, row(testButton, actionButton));
   }
 
   /**
@@ -83,27 +95,27 @@ export class DevicesCard {
    * @param {Device} device
    */
   #updateRow(element, { current, installed, push, usedAt }) {
-    const [[details], [test, change]] = [
+    const [[details], [testButton, actionButton]] = [
       element.querySelectorAll("p"),
       element.querySelectorAll("button"),
     ];
     const isOn = push && (!current || this.#pushState === "on");
-    const facts = [
-      current ? t("devices.current") : t("devices.used", { time: timeAgo(usedAt) }),
+    const labels = [
+      current ? t("devices.current") : t("devices.used", { time: formatTimeAgo(usedAt) }),
       ...(installed ? [t("devices.installed")] : []),
       t(isOn ? "devices.on" : "devices.off"),
     ];
-    setText(details, facts.join(" · "));
-    test.hidden = !isOn;
+    setText(details, labels.join(" · "));
+    testButton.hidden = !isOn;
     if (!current) return;
-    setText(change, t(isOn ? "devices.turn_off" : "devices.turn_on"));
-    change.hidden = account.auditor || this.#pushState in OBSTACLES;
+    setText(actionButton, t(isOn ? "devices.turn_off" : "devices.turn_on"));
+    actionButton.hidden = account.auditor || this.#pushState in BLOCKER_TEXTS;
   }
 
   /** @param {() => Promise<unknown>} action */
   async #run(action) {
     setText(this.#result, "");
-    await attempt(this.#problem, action);
+    await attempt(this.#errorLabel, action);
     await this.#reload();
     if (document.activeElement === document.body) this.#list.focus(); // the button is gone
     this.#onChange?.();
@@ -117,7 +129,7 @@ export class DevicesCard {
 
   /** @param {Device} device */
   async #test({ id }) {
-    const result = await request(`${DEVICES}/${id}/test`, {}, TEST_TIMEOUT_MS);
+    const result = await request(`${DEVICES_PATH}/${id}/test`, {}, TEST_TIMEOUT_MS);
     const failure =
       translateIfKnown(`invalid.${result.reason}`) ??
       t("devices.test_failed", { reason: result.status || result.response });
@@ -128,7 +140,9 @@ export class DevicesCard {
   async #remove(device) {
     const question = t("devices.remove_question", { name: deviceName(device) });
     const answers = { yes: t("devices.remove"), no: t("form.cancel") };
-    if (await confirmDialog(question, answers)) await request(`${DEVICES}/${device.id}/remove`, {});
+    if (await confirmDialog(question, answers)) {
+      await request(`${DEVICES_PATH}/${device.id}/remove`, {});
+    }
   }
 }
 
@@ -137,7 +151,7 @@ function deviceName({ label }) {
   return label || t("devices.unknown");
 }
 
-function phoneHint() {
+function makePhoneHint() {
   const address =
     location.protocol === "https:" ? `${location.origin}/desk` : t("devices.public_address");
   const canSignIn = account.hasPassword || account.sso;

@@ -24,15 +24,15 @@ import { canSendMail } from "./mail.js";
 const MAX_NAMES = 5;
 
 /** @param {Card} alerts */
-export function dutyCard(alerts) {
-  const [line, warning] = [liveRegion("state-line"), liveRegion("state-line")];
+export function makeDutyCard(alerts) {
+  const [statusLine, warning] = [liveRegion("state-line"), liveRegion("state-line")];
   warning.dataset["tone"] = "bad";
   /** @type {Duty | undefined} */
   let duty;
   const show = () => {
     if (duty === undefined) return;
-    line.dataset["tone"] = duty.agents.some((agent) => agent.onDuty) ? "good" : "";
-    setText(line, [describeDuty(duty), ...describePauses(duty.agents)].join(" "));
+    statusLine.dataset["tone"] = duty.agents.some((agent) => agent.onDuty) ? "good" : "";
+    setText(statusLine, [describeDuty(duty), ...describePauses(duty.agents)].join(" "));
     const problems = [...describeFailures(duty), describeUnreachable(duty.agents, alerts)];
     setText(warning, problems.join(" ").trim());
   };
@@ -41,7 +41,7 @@ export function dutyCard(alerts) {
     duty = data;
     show();
   });
-  return { element: make("div", "form-card", line, warning), reload };
+  return { element: make("div", "form-card", statusLine, warning), reload };
 }
 
 /** @param {Duty} duty */
@@ -76,16 +76,18 @@ function describePauses(agents) {
 function describeUnreachable(agents, { values }) {
   const sendsPush = values["assignee.push"] || values["on_duty.push"];
   const sendsMail = canSendMail() && (values["assignee.email"] || values["on_duty.email"]);
-  const missed = agents.filter(
+  const unreachable = agents.filter(
     ({ hasPush, hasEmail }) => !(sendsPush && hasPush) && !(sendsMail && hasEmail),
   );
-  if (missed.length === 0) return "";
-  if (missed.length === agents.length && !reachesTeam(values)) return t("duty.all_unreachable");
-  return t("duty.unreachable", { names: listNames(missed) });
+  if (unreachable.length === 0) return "";
+  if (unreachable.length === agents.length && !canReachTeam(values)) {
+    return t("duty.all_unreachable");
+  }
+  return t("duty.unreachable", { names: listNames(unreachable) });
 }
 
 /** @param {Card["values"]} values */
-function reachesTeam(values) {
+function canReachTeam(values) {
   const hasAddress = values["team.email"] || getCards("team").some((team) => team.values["email"]);
   const hasChannel = getCards("channel").some(
     (card) => card.values["enabled"] && !card.isDeleted && ["stored", "file"].includes(card.secret),

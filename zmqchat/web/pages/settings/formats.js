@@ -10,7 +10,7 @@ const UNITS_MS = [
 ];
 
 /** @param {number | string} time milliseconds since 1970, or ISO 8601 */
-export function timeAgo(time) {
+export function formatTimeAgo(time) {
   const elapsedMs = Date.now() - new Date(time).getTime();
   const match = UNITS_MS.find(([, ms]) => elapsedMs >= ms);
   if (match === undefined) return t("form.just_now");
@@ -58,7 +58,7 @@ export function dayName(index, weekday = "long") {
  * @param {string} name
  * @param {number} maxLength
  */
-export function slug(name, maxLength) {
+export function slugify(name, maxLength) {
   const letters = name.normalize("NFKD").replace(/[\p{M}'’]/gu, "").toLowerCase();
   return letters.match(/[a-z0-9]+/g)?.join("-").slice(0, maxLength);
 }

@@ -5,7 +5,7 @@
  * @typedef {{openings: [number, number][], agentAvailable: boolean}} Status
  */
 
-import { nextOpeningText } from "../customer/availability.js";
+import { describeNextOpening } from "../customer/availability.js";
 import { menuControl } from "../forms/controls.js";
 import { button, formCard, hint, link, liveRegion, row } from "../forms/parts.js";
 import { make, setText } from "../ui/dom.js";
@@ -15,7 +15,7 @@ import { getCard, getCards } from "./cards.js";
 import { daysOffControl } from "./days-off.js";
 import { dayName } from "./formats.js";
 import { Setting, settingField } from "./setting.js";
-import { requestedSite, siteMenu } from "./sites.js";
+import { makeSiteMenu, requestedSite } from "./sites.js";
 import {
   BROWSER_ZONE,
   dayControl,
@@ -28,37 +28,37 @@ import {
   ZONE_KEY,
 } from "./week.js";
 
-const FORECAST_LENGTH = 3;
+const MAX_UPCOMING = 3;
 
 const formatDayAndTime = dateFormatter({ weekday: "long", hour: "numeric", minute: "2-digit" });
 
-export function hoursPage() {
+export function makeHoursPage() {
   const [defaults, sites] = [getCard("support"), getCards("site")];
   const choices = sites.length > 1 || sites.some(hasHours) ? [defaults, ...sites] : [defaults];
-  const inUse = (sites.every(hasHours) && sites[0]) || defaults;
-  const card = choices.find(({ item }) => item === requestedSite()) ?? inUse;
-  const { summary, forecast } = statusCards(card);
+  const effectiveCard = (sites.every(hasHours) && sites[0]) || defaults;
+  const card = choices.find(({ item }) => item === requestedSite()) ?? effectiveCard;
+  const { summary, schedule } = makeStatusCards(card);
   const daysOff = settingField(card, "hours.closed", t("days_off.label"), daysOffControl());
-  const cards = [summary, weekCard(card), formCard(t("days_off.title"), daysOff)];
-  return { cards: [...siteMenu(card, choices), ...cards], aside: forecast };
+  const cards = [summary, makeWeekCard(card), formCard(t("days_off.title"), daysOff)];
+  return { cards: [...makeSiteMenu(card, choices), ...cards], aside: schedule };
 }
 
 /** @param {Card} card */
-function statusCards(card) {
+function makeStatusCards(card) {
   const line = liveRegion("state-line");
   const list = make("ul", "entries");
   const reload = poll(`/api/sites/${card.item}/status`, (/** @type {Status} */ status) => {
-    const { openings, agentAvailable } = status;
-    const isOpen = openings.some(([start, end]) => start <= Date.now() && Date.now() < end);
-    const text = agentAvailable ? t("here.now") : nextOpeningText(openings);
+    const { openings: openPeriods, agentAvailable } = status;
+    const isOpen = openPeriods.some(([start, end]) => start <= Date.now() && Date.now() < end);
+    const text = agentAvailable ? t("here.now") : describeNextOpening(openPeriods);
     const isSet = hasHours(card) || hasHours(getCard("support"));
     line.dataset["tone"] = isOpen ? "good" : "";
-    setText(line, t(isSet ? summaryKey(isOpen, agentAvailable) : "hours.unset", { text }));
-    const upcoming = openings.slice(0, FORECAST_LENGTH).map(([, end]) => {
+    setText(line, t(isSet ? getSummaryKey(isOpen, agentAvailable) : "hours.unset", { text }));
+    const upcoming = openPeriods.slice(0, MAX_UPCOMING).map(([, end]) => {
       const when = t("hours.starting", { time: formatDayAndTime(new Date(end)) });
-      return forecastEntry(when, nextOpeningText(openings, end));
+      return makeScheduleEntry(when, describeNextOpening(openPeriods, end));
     });
-    list.replaceChildren(forecastEntry(t("hours.now"), text), ...upcoming);
+    list.replaceChildren(makeScheduleEntry(t("hours.now"), text), ...upcoming);
   });
   let { version } = card;
   card.watch(() => {
@@ -68,7 +68,7 @@ function statusCards(card) {
   const notes = hint(t("hours.rule"), " ", link(t("hours.wording"), "/settings/texts"));
   return {
     summary: make("div", "form-card", line),
-    forecast: formCard(t("hours.forecast"), list, notes),
+    schedule: formCard(t("hours.forecast"), list, notes),
   };
 }
 
@@ -76,7 +76,7 @@ function statusCards(card) {
  * @param {boolean} isOpen
  * @param {boolean} isStaffed
  */
-function summaryKey(isOpen, isStaffed) {
+function getSummaryKey(isOpen, isStaffed) {
   if (isOpen) return isStaffed ? "hours.is_open" : "hours.is_unstaffed";
   return isStaffed ? "hours.is_overtime" : "hours.is_closed";
 }
@@ -85,12 +85,12 @@ function summaryKey(isOpen, isStaffed) {
  * @param {string} when
  * @param {string} text
  */
-function forecastEntry(when, text) {
+function makeScheduleEntry(when, text) {
   return make("li", "", make("div", "", hint(when), text));
 }
 
 /** @param {Card} card */
-function weekCard(card) {
+function makeWeekCard(card) {
   const days = DAYS.map((day, index) => {
     const control = dayControl(dayName(index), inheritedHours(card, day));
     return new Setting(card, day, dayName(index), control, { implied: () => initialZone(card) });
@@ -105,33 +105,39 @@ function weekCard(card) {
   monday.element.append(copyRow);
   monday.element.addEventListener("input", () => (copyRow.hidden = editable.length === 0));
   const week = make("div", "week", ...days.map((day) => day.element));
-  const notes = card.section === "site" ? [defaultHoursNote(card)] : [];
-  return formCard(t("hours.week"), ...notes, week, hint(t("hours.break_hint")), zoneField(card));
+  const notes = card.section === "site" ? [makeDefaultHoursNote(card)] : [];
+  return formCard(
+    t("hours.week"),
+    ...notes,
+    week,
+    hint(t("hours.break_hint")),
+    makeTimeZoneField(card),
+  );
 }
 
 /** @param {Card} card */
-function zoneField(card) {
+function makeTimeZoneField(card) {
   const timeZones = /** @type {any} */ (Intl).supportedValuesOf?.("timeZone") ?? [];
   const menu = menuControl([...new Set([BROWSER_ZONE, "UTC", ...timeZones])], (name) => {
     const zone = name.replaceAll("_", " ");
     return name === BROWSER_ZONE ? t("hours.own_zone", { zone }) : zone;
   });
   const field = settingField(card, ZONE_KEY, t("hours.zone"), menu);
-  card.watch(() => (field.hidden = !hasHours(card))); // the first hours set the zone
+  card.watch(() => (field.hidden = !hasHours(card))); // saving hours sets the time zone
   return field;
 }
 
 /** @param {Card} site */
-function defaultHoursNote(site) {
-  const problem = liveRegion("problem", "alert");
+function makeDefaultHoursNote(site) {
+  const errorLabel = liveRegion("problem", "alert");
   const changes = Object.fromEntries([WEEKDAYS_KEY, ...DAYS].map((path) => [path, null]));
   const reset = button(t("hours.use_common"), async () => {
-    if (await attempt(problem, () => enqueue(() => site.save(changes)))) location.reload();
+    if (await attempt(errorLabel, () => enqueue(() => site.save(changes)))) location.reload();
   });
   const note = hint(t("hours.uses_common"));
   site.watch(() => {
     note.hidden = hasHours(site);
     reset.hidden = !hasHours(site) || DAYS.some((day) => site.locked.includes(day));
   });
-  return row(note, reset, problem);
+  return row(note, reset, errorLabel);
 }

@@ -5,7 +5,7 @@
  */
 
 import { input, menuControl } from "../forms/controls.js";
-import { formCard, hint, iconButton, labelled, liveRegion, row } from "../forms/parts.js";
+import { formCard, hint, iconButton, liveRegion, row, setAriaLabel } from "../forms/parts.js";
 import { confirmDialog } from "../ui/confirm.js";
 import { make, setText } from "../ui/dom.js";
 import { MAX_LABEL_CHARS, labelChip } from "../ui/label-chip.js";
@@ -23,27 +23,38 @@ const COLOURS = Object.freeze([
   "label_settings.blue",
 ]);
 
-export function labelsCard() {
+export function makeLabelsCard() {
   const list = make("div", "form-stack");
-  const problem = liveRegion("field-problem", "alert");
-  const name = input({ maxLength: MAX_LABEL_CHARS, required: true });
-  const form = make("form", "form-row", name, make("button", "light", t("label_settings.add")));
+  const errorLabel = liveRegion("field-problem", "alert");
+  const nameInput = input({ maxLength: MAX_LABEL_CHARS, required: true });
+  const form = make(
+    "form",
+    "form-row",
+    nameInput,
+    make("button", "light", t("label_settings.add")),
+  );
   const load = async () => {
     /** @type {Label[]} */
     const labels = await request(PATH);
-    list.replaceChildren(...labels.map((label) => makeRow(label, () => name.focus())));
+    list.replaceChildren(...labels.map((label) => makeRow(label, () => nameInput.focus())));
   };
-  labelled(name, (name.placeholder = t("label_settings.new")));
+  setAriaLabel(nameInput, (nameInput.placeholder = t("label_settings.new")));
   form.addEventListener("submit", (event) => {
     event.preventDefault();
-    const { value } = name;
-    attempt(problem, async () => {
+    const { value } = nameInput;
+    attempt(errorLabel, async () => {
       await enqueue(() => request(PATH, { name: value }).then(load));
-      if (name.value === value) name.value = "";
+      if (nameInput.value === value) nameInput.value = "";
     });
   });
-  attempt(problem, () => enqueue(load));
-  return formCard(t("label_settings.title"), hint(t("label_settings.hint")), list, form, problem);
+  attempt(errorLabel, () => enqueue(load));
+  return formCard(
+    t("label_settings.title"),
+    hint(t("label_settings.hint")),
+    list,
+    form,
+    errorLabel,
+  );
 }
 
 /**
@@ -52,30 +63,33 @@ export function labelsCard() {
  */
 function makeRow(label, onDeleted) {
   const path = `${PATH}/${label.id}`;
-  const [status, problem] = [liveRegion("form-hint"), liveRegion("field-problem", "alert")];
+  const [status, errorLabel] = [liveRegion("form-hint"), liveRegion("field-problem", "alert")];
   const dot = labelChip({ colour: label.colour });
-  const name = input({ value: label.name, maxLength: MAX_LABEL_CHARS });
-  const colour = menuControl(COLOURS.map((_, at) => at + 1), (number) => t(COLOURS[number - 1]));
+  const nameInput = input({ value: label.name, maxLength: MAX_LABEL_CHARS });
+  const colour = menuControl(
+    COLOURS.map((_, index) => index + 1),
+    (number) => t(COLOURS[number - 1]),
+  );
   const controls = row(
     dot,
-    labelled(name, t("label_settings.name")),
-    labelled(colour.element, t("label_settings.colour")),
+    setAriaLabel(nameInput, t("label_settings.name")),
+    setAriaLabel(colour.element, t("label_settings.colour")),
     iconButton("remove", t("form.delete"), remove),
   );
-  const element = labelled(make("div", "", controls, status, problem), label.name);
+  const element = setAriaLabel(make("div", "", controls, status, errorLabel), label.name);
   element.setAttribute("role", "group");
   colour.set(label.colour);
-  name.addEventListener("change", () => save({ name: name.value }));
+  nameInput.addEventListener("change", () => save({ name: nameInput.value }));
   colour.element.addEventListener("change", () => save({ colour: colour.get() }));
   return element;
 
   /** @param {Partial<Label>} change */
   function save(change) {
     setText(status, "");
-    attempt(problem, async () => {
+    attempt(errorLabel, async () => {
       label = await enqueue(() => request(path, change));
       dot.dataset["color"] = String(label.colour);
-      labelled(element, label.name);
+      setAriaLabel(element, label.name);
       setText(status, t("form.saved"));
     });
   }
@@ -83,7 +97,7 @@ function makeRow(label, onDeleted) {
   async function remove() {
     const answers = { yes: t("form.delete"), no: t("form.cancel") };
     if (!(await confirmDialog(t("label_settings.delete", { name: label.name }), answers))) return;
-    if (!(await attempt(problem, () => enqueue(() => request(`${path}/delete`, {}))))) return;
+    if (!(await attempt(errorLabel, () => enqueue(() => request(`${path}/delete`, {}))))) return;
     element.remove();
     onDeleted();
   }

@@ -1,7 +1,7 @@
 /** A logo control that accepts an uploaded picture or an image URL. */
 
 import { input, notifyChange, NO_AUTOCORRECT } from "../forms/controls.js";
-import { button, labelled, liveRegion, row } from "../forms/parts.js";
+import { button, liveRegion, row, setAriaLabel } from "../forms/parts.js";
 import { make, setText } from "../ui/dom.js";
 import { uploadPicture } from "../ui/picture-upload.js";
 import { t } from "../i18n.js";
@@ -13,21 +13,28 @@ const UPLOAD_PREFIX = "/api/pictures/";
 export function logoControl() {
   let uploadedPath = "";
   const picture = Object.assign(make("img", "logo-sample"), { alt: "" });
-  const file = input({ type: "file", accept: "image/*" });
+  const fileInput = input({ type: "file", accept: "image/*" });
   const address = input({ ...NO_AUTOCORRECT, inputMode: "url", placeholder: t("logo.address") });
-  const upload = button("", () => file.click());
-  const remove = button(t("logo.remove"), () => choose(null), "quiet");
-  const problem = liveRegion("problem", "alert");
-  const controls = row(picture, upload, remove, labelled(address, t("logo.address")));
-  const element = make("div", "", controls, problem);
+  const uploadButton = button("", () => fileInput.click());
+  const removeButton = button(t("logo.remove"), () => applyChange(null), "quiet");
+  const errorLabel = liveRegion("problem", "alert");
+  const controls = row(
+    picture,
+    uploadButton,
+    removeButton,
+    setAriaLabel(address, t("logo.address")),
+  );
+  const element = make("div", "", controls, errorLabel);
   picture.addEventListener("error", () => {
     picture.hidden = true;
-    setText(problem, t("logo.broken"));
+    setText(errorLabel, t("logo.broken"));
   });
-  file.addEventListener("change", async () => {
-    const [chosen] = file.files ?? [];
-    if (chosen) await attempt(problem, async () => choose(await uploadPicture(chosen)));
-    file.value = "";
+  fileInput.addEventListener("change", async () => {
+    const [selectedFile] = fileInput.files ?? [];
+    if (selectedFile) {
+      await attempt(errorLabel, async () => applyChange(await uploadPicture(selectedFile)));
+    }
+    fileInput.value = "";
   });
   return {
     element,
@@ -40,16 +47,16 @@ export function logoControl() {
   function set(value) {
     uploadedPath = value?.startsWith(UPLOAD_PREFIX) ? value : "";
     address.value = uploadedPath ? "" : (value ?? "");
-    picture.hidden = remove.hidden = !value;
+    picture.hidden = removeButton.hidden = !value;
     if (value) picture.src = value;
-    setText(upload, t(value ? "logo.replace" : "logo.upload"));
-    setText(problem, "");
+    setText(uploadButton, t(value ? "logo.replace" : "logo.upload"));
+    setText(errorLabel, "");
   }
 
   /** @param {string | null} value */
-  function choose(value) {
+  function applyChange(value) {
     set(value);
-    upload.focus();
+    uploadButton.focus();
     notifyChange(element);
   }
 }

@@ -19,8 +19,8 @@ import { request, TEST_TIMEOUT_MS } from "./api.js";
 import { getCard } from "./cards.js";
 import { colourControl } from "./colour.js";
 import { formatSeconds } from "./formats.js";
-import { passwordField } from "./password-field.js";
-import { deliveryResult, describeProblem } from "./problems.js";
+import { makePasswordField } from "./password-field.js";
+import { describeProblem, makeDeliveryResult } from "./problems.js";
 import { saveAll, settingField } from "./setting.js";
 
 const DEFAULT_PORT = 587;
@@ -28,9 +28,12 @@ const DELAYS_S = [60, 300, 600, 1800, 3600];
 /** @type {Record<string, string>} */
 const SECURITY_BY_PORT = { 465: "tls", 587: "starttls" };
 
-export function mailPage() {
+export function makeMailPage() {
   const card = getCard("mail");
-  return { cards: [statusCard(card), serverCard(card), senderCard(card)], aside: testCard() };
+  return {
+    cards: [makeStatusCard(card), makeServerCard(card), makeSenderCard(card)],
+    aside: makeTestCard(),
+  };
 }
 
 export function canSendMail() {
@@ -40,19 +43,19 @@ export function canSendMail() {
 }
 
 /** @param {Card} card */
-function statusCard(card) {
-  const line = liveRegion("state-line");
+function makeStatusCard(card) {
+  const statusLine = liveRegion("state-line");
   card.watch(() => {
     const { server, sender } = card.values;
     const state = canSendMail() ? "email.on" : "email.no_password";
-    line.dataset["tone"] = canSendMail() ? "good" : "";
-    setText(line, t(server && sender ? state : "email.off"));
+    statusLine.dataset["tone"] = canSendMail() ? "good" : "";
+    setText(statusLine, t(server && sender ? state : "email.off"));
   });
-  return make("div", "form-card", line);
+  return make("div", "form-card", statusLine);
 }
 
 /** @param {Card} card */
-function serverCard(card) {
+function makeServerCard(card) {
   const server = textControl({ ...NO_AUTOCORRECT, placeholder: "smtp.shop.example:587" });
   const security = segmentedControl([
     ["starttls", "STARTTLS"],
@@ -72,12 +75,12 @@ function serverCard(card) {
       help: t("email.security_hint"),
     }),
     settingField(card, "user", t("email.user"), textControl(NO_AUTOCORRECT)),
-    passwordField(card, "server", t("email.password"), t("email.password_hint")),
+    makePasswordField(card, "server", t("email.password"), t("email.password_hint")),
   );
 }
 
 /** @param {Card} card */
-function senderCard(card) {
+function makeSenderCard(card) {
   const sender = textControl({
     ...NO_AUTOCORRECT,
     inputMode: "email",
@@ -101,20 +104,27 @@ function senderCard(card) {
   );
 }
 
-function testCard() {
-  const to = input({ type: "email", autocomplete: "email", required: true });
+function makeTestCard() {
+  const recipient = input({ type: "email", autocomplete: "email", required: true });
   const result = liveRegion();
-  const send = button(t("email.send_test"), async () => {
-    if (!to.reportValidity()) return;
+  const sendButton = button(t("email.send_test"), async () => {
+    if (!recipient.reportValidity()) return;
     if (!(await saveAll())) return setText(result, t("test.unsaved"));
     result.replaceChildren(hint(t("test.sending")));
-    const body = { to: to.value, language: currentLanguage() };
+    const body = { to: recipient.value, language: currentLanguage() };
     try {
-      result.replaceChildren(deliveryResult(await request("/api/mail/test", body, TEST_TIMEOUT_MS)));
+      result.replaceChildren(
+        makeDeliveryResult(await request("/api/mail/test", body, TEST_TIMEOUT_MS)),
+      );
     } catch (error) {
       result.replaceChildren(make("p", "problem", describeProblem(error)));
     }
   });
-  to.addEventListener("keydown", ({ key }) => key === "Enter" && send.click());
-  return formCard(t("email.test"), new Field(t("email.to"), to).element, row(send), result);
+  recipient.addEventListener("keydown", ({ key }) => key === "Enter" && sendButton.click());
+  return formCard(
+    t("email.test"),
+    new Field(t("email.to"), recipient).element,
+    row(sendButton),
+    result,
+  );
 }

@@ -16,31 +16,33 @@ import { saveAll } from "./setting.js";
  * @param {string} label
  * @param {string} help
  */
-export function passwordField(card, serverKey, label, help) {
-  const box = input({ type: "password", autocomplete: "new-password" });
-  const field = new Field(label, box, help);
+export function makePasswordField(card, serverKey, label, help) {
+  const passwordInput = input({ type: "password", autocomplete: "new-password" });
+  const field = new Field(label, passwordInput, help);
   if (card.secret === "file") field.lock(t("form.locked"));
-  card.watch(() => (box.placeholder = card.secret === "stored" ? t("email.password_stored") : ""));
-  guardUnload(() => box.value !== "");
-  box.addEventListener("change", () => save(box.value));
-  let postponed = ""; // a password that was rejected because there is no server yet
+  card.watch(
+    () => (passwordInput.placeholder = card.secret === "stored" ? t("email.password_stored") : ""),
+  );
+  guardUnload(() => passwordInput.value !== "");
+  passwordInput.addEventListener("change", () => save(passwordInput.value));
+  let pendingPassword = ""; // a password that was rejected because there is no server yet
   card.watch(() => {
-    if (!postponed || !card.values[serverKey]) return;
-    save(postponed);
-    postponed = "";
+    if (!pendingPassword || !card.values[serverKey]) return;
+    save(pendingPassword);
+    pendingPassword = "";
   });
   return field.element;
 
   /** @param {string} password */
   async function save(password) {
     await enqueue(async () => {
-      if (!password || password !== box.value) return;
+      if (!password || password !== passwordInput.value) return;
       try {
         await card.setSecret(password);
-        if (password === box.value) box.value = "";
+        if (password === passwordInput.value) passwordInput.value = "";
         field.showSaved();
       } catch (error) {
-        if (!card.values[serverKey]) postponed = password;
+        if (!card.values[serverKey]) pendingPassword = password;
         if (!(error instanceof Unreachable)) return field.showError(describeProblem(error));
         field.showPending(t("form.offline"));
         // Save the server first, because changing it deletes the password.

@@ -1,7 +1,7 @@
-/** The real chat in a frame, updated as the admin types. */
+/** A live preview of the chat in an iframe, updated as the admin types. */
 
 import { segmentedControl } from "../forms/controls.js";
-import { button, labelled, row } from "../forms/parts.js";
+import { button, row, setAriaLabel } from "../forms/parts.js";
 import { make } from "../ui/dom.js";
 import { t } from "../i18n.js";
 
@@ -25,7 +25,7 @@ export class Preview {
   /** @param {{open?: boolean, language?: string, away?: boolean, contact?: boolean}} [view] */
   show(view) {
     Object.assign(this.#view, view);
-    const values = { ...this.#site.values, ...this.#site.typed };
+    const values = { ...this.#site.values, ...this.#site.unsavedValues };
     const message = { type: "zmqchat-preview", language: values["language"], ...this.#view, values };
     this.frame.contentWindow?.postMessage(message, location.origin);
   }
@@ -38,8 +38,8 @@ export class Preview {
     ]);
     state.set(true);
     state.element.addEventListener("change", () => this.show({ open: state.get() }));
-    const head = row(make("h2", "", t("preview.title")), state.element);
-    const aside = labelled(make("section", "preview", head, this.frame), t("preview.title"));
+    const header = row(make("h2", "", t("preview.title")), state.element);
+    const aside = setAriaLabel(make("section", "preview", header, this.frame), t("preview.title"));
     const switchView = () => {
       const isShown = aside.parentElement?.classList.toggle("shows-preview");
       toggle.textContent = t(isShown ? "preview.edit" : "preview.title");

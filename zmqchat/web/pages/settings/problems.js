@@ -5,7 +5,7 @@ import { describeError } from "../net/failures.js";
 import { Refused } from "../net/rest.js";
 import { make } from "../ui/dom.js";
 import { currentLanguage, DEFAULT_LANGUAGE, t, translateIfKnown } from "../i18n.js";
-import { timeAgo } from "./formats.js";
+import { formatTimeAgo } from "./formats.js";
 import { DAYS } from "./week.js";
 
 /** @param {unknown} error a REST error; anything else is rethrown */
@@ -22,16 +22,16 @@ export function describeProblem(error) {
 
 /**
  * @param {{changedBy: string | null, changedAt: number | null}} change
- * @param {string} before
- * @param {string} theirs
+ * @param {string} originalValue
+ * @param {string} currentValue
  * @param {Node[]} choices
  */
-export function conflictPanel({ changedBy, changedAt }, before, theirs, choices) {
+export function makeConflictPanel({ changedBy, changedAt }, originalValue, currentValue, choices) {
   const name = changedBy || t("conflict.another_admin");
   const values = make("dl");
-  values.append(make("dt", "", t("conflict.before")), make("dd", "", before));
-  values.append(make("dt", "", t("conflict.theirs")), make("dd", "", theirs));
-  const title = t("conflict.title", { name, time: timeAgo(changedAt ?? Date.now()) });
+  values.append(make("dt", "", t("conflict.before")), make("dd", "", originalValue));
+  values.append(make("dt", "", t("conflict.theirs")), make("dd", "", currentValue));
+  const title = t("conflict.title", { name, time: formatTimeAgo(changedAt ?? Date.now()) });
   return panel(title, values, row(...choices));
 }
 
@@ -40,7 +40,7 @@ export function conflictPanel({ changedBy, changedAt }, before, theirs, choices)
  * @param {{ok: boolean, status?: number | null, response: string, reason?: string | null}} result
  * @param {string} [title]
  */
-export function deliveryResult({ ok, status, response, reason }, title) {
+export function makeDeliveryResult({ ok, status, response, reason }, title) {
   const explanation = translateIfKnown(`invalid.${reason}`);
   const text = title ?? explanation ?? t(ok ? "test.accepted" : "test.failed");
   const line = make("p", "state-line", text);

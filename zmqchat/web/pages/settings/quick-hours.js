@@ -21,7 +21,7 @@ import {
 } from "./week.js";
 
 /** @param {import("./cards.js").Card} card */
-export function quickHours(card) {
+export function makeQuickHours(card) {
   const getHours = (/** @type {string} */ day) => card.values[day] || inheritedHours(card, day);
   const openDays = DAYS.filter((day) => getHours(day) !== CLOSED);
   const days = checklistControl(DAYS.map((day, index) => [day, dayName(index, "short")]));

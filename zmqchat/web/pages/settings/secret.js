@@ -6,7 +6,7 @@ import { make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { attempt, enqueue } from "./api.js";
 
-const STATES = /** @type {const} */ ({
+const STATE_KEYS = /** @type {const} */ ({
   none: "secret.none",
   stored: "secret.stored",
   file: "secret.file",
@@ -14,27 +14,30 @@ const STATES = /** @type {const} */ ({
 });
 
 /** @param {import("./cards.js").Card} card */
-export function secretSection(card) {
+export function makeSecretSection(card) {
   const state = hint();
   const output = make("div");
-  const problem = liveRegion("problem", "alert");
-  const action = button("", create);
+  const errorLabel = liveRegion("problem", "alert");
+  const createButton = button("", create);
   let isPending = false;
   card.watch(() => {
-    setText(state, t(STATES[card.secret]));
-    setText(action, t(card.secret === "none" ? "secret.create" : "secret.replace"));
-    action.hidden = card.secret === "file";
+    setText(state, t(STATE_KEYS[card.secret]));
+    setText(createButton, t(card.secret === "none" ? "secret.create" : "secret.replace"));
+    createButton.hidden = card.secret === "file";
   });
-  return { element: make("div", "form-stack", output, row(action, state), problem), create };
+  return {
+    element: make("div", "form-stack", output, row(createButton, state), errorLabel),
+    create,
+  };
 
   async function create() {
-    if (isPending) return; // a double click would conflict with itself
-    const seen = card.secret;
+    if (isPending) return; // a second request would cause a conflict
+    const expectedState = card.secret;
     const answers = { yes: t("secret.replace"), no: t("form.cancel") };
-    if (seen === "stored" && !(await confirmDialog(t("secret.question"), answers))) return;
+    if (expectedState === "stored" && !(await confirmDialog(t("secret.question"), answers))) return;
     isPending = true;
-    await attempt(problem, async () => {
-      const code = codeBlock(await enqueue(() => card.setSecret(undefined, seen)));
+    await attempt(errorLabel, async () => {
+      const code = codeBlock(await enqueue(() => card.setSecret(undefined, expectedState)));
       const copy = copyButton(t("secret.copy"), code);
       output.replaceChildren(panel(t("secret.once"), code, row(copy)));
       copy.focus();

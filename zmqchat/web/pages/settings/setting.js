@@ -1,5 +1,5 @@
 /**
- * A field bound to one value of a card. It saves when the user leaves it, retries while offline,
+ * A field bound to one value of a card. The field saves on blur, retries while offline,
  * and stores unsaved input in the tab so that it survives a reload.
  *
  * @typedef {import("./cards.js").Card} Card
@@ -21,7 +21,7 @@ import { Refused, Unreachable } from "../net/rest.js";
 import { tabStorage } from "../ui/storage.js";
 import { t } from "../i18n.js";
 import { account, enqueue, RETRY_MS } from "./api.js";
-import { conflictPanel, describeProblem } from "./problems.js";
+import { describeProblem, makeConflictPanel } from "./problems.js";
 
 /** @type {Set<Setting>} */
 const unsaved = new Set();
@@ -39,7 +39,7 @@ export function saveAll() {
 }
 
 /**
- * Save all fields, then leave. If any stays unsaved, the browser asks for confirmation.
+ * Save all fields, then navigate. If a save fails, the browser asks for confirmation.
  * @param {string} url
  */
 export async function navigate(url) {
@@ -66,8 +66,8 @@ export class Setting {
   #field;
   #draftKey;
   /** @type {unknown} the stored value that the user's edit is based on */
-  #base;
-  #isRejected = false; // leaving the field does not send the same input again
+  #baseValue;
+  #isRejected = false; // prevents resending rejected input on blur
   /** @type {number | undefined} */
   #retryTimer;
 
@@ -93,7 +93,7 @@ export class Setting {
       return;
     }
     card.watch(() => this.#onCardChange());
-    this.#listen(control.element);
+    this.#addListeners(control.element);
     this.#restoreDraft();
   }
 
@@ -121,14 +121,14 @@ export class Setting {
   revert() {
     if (!unsaved.delete(this)) return;
     tabStorage.set(this.#draftKey, "");
-    delete this.#card.typed[this.#path];
+    delete this.#card.unsavedValues[this.#path];
     this.#showStored();
     this.#field.clear();
     this.#card.update();
   }
 
   /** @param {HTMLElement} element */
-  #listen(element) {
+  #addListeners(element) {
     element.addEventListener("input", () => this.#onInput());
     if (this.#options.isManual) return;
     element.addEventListener("change", () => this.save());
@@ -145,29 +145,29 @@ export class Setting {
   #restoreDraft() {
     const draft = JSON.parse(tabStorage.get(this.#draftKey) || "null");
     if (draft === null) return;
-    this.#base = draft.base;
+    this.#baseValue = draft.base;
     this.setValue(draft.value);
   }
 
   #showStored() {
-    this.#base = this.#card.values[this.#path];
-    this.#control.set(this.#base);
+    this.#baseValue = this.#card.values[this.#path];
+    this.#control.set(this.#baseValue);
   }
 
   #onCardChange() {
     if (this.#card.isDeleted) return this.revert();
-    if (unsaved.has(this) || isEqual(this.#base, this.#card.values[this.#path])) return;
+    if (unsaved.has(this) || isEqual(this.#baseValue, this.#card.values[this.#path])) return;
     this.#showStored();
   }
 
   #onInput() {
     const value = this.#control.get();
-    clearTimeout(this.#retryTimer); // do not publish half a sentence
+    clearTimeout(this.#retryTimer); // a pending retry would save incomplete input
     unsaved.add(this);
     this.#isRejected = false;
     this.#field.clear();
-    tabStorage.set(this.#draftKey, JSON.stringify({ value, base: this.#base }));
-    this.#card.typed[this.#path] = value;
+    tabStorage.set(this.#draftKey, JSON.stringify({ value, base: this.#baseValue }));
+    this.#card.unsavedValues[this.#path] = value;
     this.#card.update();
   }
 
@@ -177,12 +177,12 @@ export class Setting {
     if (confirm && !(await confirm(value))) return this.revert();
     const isOutdated = () => !isEqual(value, this.#control.get());
     try {
-      await this.#card.save({ ...implied?.(value), [path]: value }, { [path]: this.#base });
+      await this.#card.save({ ...implied?.(value), [path]: value }, { [path]: this.#baseValue });
     } catch (error) {
-      if (error instanceof Refused && isOutdated()) return; // the newer input has its own save
+      if (error instanceof Refused && isOutdated()) return; // the newer input is saved separately
       throw error;
     }
-    this.#base = this.#card.values[path];
+    this.#baseValue = this.#card.values[path];
     if (unsaved.has(this) && isOutdated()) return this.#onInput();
     this.revert();
     this.#field.showSaved();
@@ -213,14 +213,14 @@ export class Setting {
   /** @param {{values: Values, changedBy: string | null, changedAt: number | null}} card */
   #showConflict(card) {
     this.#card.update(card);
-    const theirs = card.values[this.#path];
+    const storedValue = card.values[this.#path];
     const overwrite = () => {
-      this.#base = theirs;
+      this.#baseValue = storedValue;
       this.#onInput();
       this.save();
     };
     this.#field.showPending(
-      conflictPanel(card, this.#describe(this.#base), this.#describe(theirs), [
+      makeConflictPanel(card, this.#describe(this.#baseValue), this.#describe(storedValue), [
         this.#makeButton(t("conflict.use_theirs"), () => this.revert(), "light"),
         this.#makeButton(t("conflict.save_mine"), overwrite, "light"),
       ]),
@@ -228,7 +228,7 @@ export class Setting {
   }
 
   /**
-   * Create a button that returns the focus to the field, since it disappears when used.
+   * Create a button that returns the focus to the field, because the button is removed on click.
    * @param {string} label
    * @param {() => void} action
    * @param {"light" | "quiet"} style

@@ -1,7 +1,8 @@
 /**
- * Interprets opening times as they appear on a shop door, where "2-6" is the afternoon.
+ * Parses informal opening times, such as "2-6" for 14:00 to 18:00.
  *
- * Only the form guesses, because it shows the result. The server receives 24-hour times, so
+ * Ambiguous times are resolved only in this form, where the user sees the result. The server
+ * receives 24-hour times, so
  * nodes.yaml, imports and the API keep their literal meaning.
  *
  * @typedef {[start: number, end: number]} Period Minutes since midnight; may end the next day.
@@ -10,8 +11,8 @@
 
 import { currentLocale } from "../i18n.js";
 
-export const RANGE = /\s*(?:[-–—]|to|until)\s*/i;
-const TIME = /^(\d\d?)(?:[:.h]?([0-5]\d)|h)?\s*(?:([ap])\.?(?:m\.?)?)?$/;
+export const RANGE_SEPARATOR = /\s*(?:[-–—]|to|until)\s*/i;
+const TIME_PATTERN = /^(\d\d?)(?:[:.h]?([0-5]\d)|h)?\s*(?:([ap])\.?(?:m\.?)?)?$/;
 const HOUR = 60;
 const NOON = 12 * HOUR;
 const DAY = 24 * HOUR;
@@ -64,8 +65,8 @@ export function formatTime(minutes) {
  * Return the two times of a stored period for display. Incomplete input stays as typed.
  * @param {string} text
  */
-export function displayTimes(text) {
-  const texts = text.trim().split(RANGE);
+export function toDisplayTimes(text) {
+  const texts = text.trim().split(RANGE_SEPARATOR);
   const times = texts.flatMap((part) => parseTime(part) ?? []);
   return times.length === 2 ? times.map(({ minutes }) => formatTime(minutes)) : texts;
 }
@@ -82,11 +83,11 @@ function format24Hour(minutes) {
  * @returns {Period | null}
  */
 function parsePeriod(text, earliest) {
-  const [from, to, ...extra] = text.normalize("NFKC").trim().split(RANGE).map(parseTime);
+  const [from, to, ...extra] = text.normalize("NFKC").trim().split(RANGE_SEPARATOR).map(parseTime);
   if (!from || !to || extra.length > 0 || from.minutes === DAY) return null;
   if (from.is24Hour && from.minutes > NOON && to.is24Hour) to.isAmbiguous = false; // 20:00-10:00
   const start = from.minutes + (startsAfterNoon(from, to, earliest) ? NOON : 0);
-  const end = endAfter(start, to);
+  const end = resolveEnd(start, to);
   return end - start === DAY && start > 0 ? null : [start, end];
 }
 
@@ -97,7 +98,7 @@ function parsePeriod(text, earliest) {
  */
 function startsAfterNoon(from, to, earliest) {
   const start = from.minutes + NOON;
-  const end = endAfter(start, to);
+  const end = resolveEnd(start, to);
   if (!from.isAmbiguous || start >= DAY || end - start >= NOON) return false;
   if (earliest && earliest[0] <= NOON) return from.minutes < earliest[0]; // 11-2, 6-10
   if (to.isAmbiguous) return from.minutes < 6 * HOUR && end < DAY; // 2-6, but not 5-12
@@ -105,11 +106,11 @@ function startsAfterNoon(from, to, earliest) {
 }
 
 /**
- * Return the first time after `start` that `to` can mean.
+ * Return the earliest interpretation of `to` that is later than `start`.
  * @param {number} start
  * @param {Time} to
  */
-function endAfter(start, { minutes, isAmbiguous }) {
+function resolveEnd(start, { minutes, isAmbiguous }) {
   let end = minutes;
   while (end <= start) end += isAmbiguous ? NOON : DAY;
   return end;
@@ -120,7 +121,7 @@ function endAfter(start, { minutes, isAmbiguous }) {
  * @returns {Time | null}
  */
 function parseTime(text) {
-  const [, digits, minute, meridiem] = TIME.exec(text.toLowerCase()) ?? [];
+  const [, digits, minute, meridiem] = TIME_PATTERN.exec(text.toLowerCase()) ?? [];
   const hour = Number(digits);
   if (!digits || (meridiem && (hour < 1 || hour > 12))) return null;
   const minutes =

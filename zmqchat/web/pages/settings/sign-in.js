@@ -21,27 +21,27 @@ import { make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { attempt, request, TEST_TIMEOUT_MS } from "./api.js";
 import { getCard, getCards } from "./cards.js";
-import { passwordField } from "./password-field.js";
-import { deliveryResult } from "./problems.js";
+import { makePasswordField } from "./password-field.js";
+import { makeDeliveryResult } from "./problems.js";
 import { saveAll, settingField } from "./setting.js";
 
-export function signInPage() {
+export function makeSignInPage() {
   const card = getCard("sso");
   return {
-    cards: [providerCard(card), groupsCard(card), factorCard()],
-    aside: make("div", "form-stack", addressesCard(), testCard(card)),
+    cards: [makeProviderCard(card), makeGroupsCard(card), makeFactorCard()],
+    aside: make("div", "form-stack", makeUrlsCard(), makeTestCard(card)),
   };
 }
 
 /** @param {Card} card */
-function providerCard(card) {
+function makeProviderCard(card) {
   const issuer = textControl({ ...NO_AUTOCORRECT, inputMode: "url" });
   return formCard(
     t("sso.title"),
     hint(t("sso.intro")),
     settingField(card, "issuer", t("sso.issuer"), issuer),
     settingField(card, "client_id", t("sso.client_id"), textControl(NO_AUTOCORRECT)),
-    passwordField(card, "issuer", t("sso.secret"), t("sso.secret_hint")),
+    makePasswordField(card, "issuer", t("sso.secret"), t("sso.secret_hint")),
     settingField(card, "enabled", t("sso.enabled"), switchControl(), {
       help: link(t("sso.enabled_hint"), "/profile"),
       confirm: confirmSwitchingOff(t("sso.disable_question")),
@@ -71,7 +71,7 @@ function confirmSwitchingOff(question) {
 }
 
 /** @param {Card} card */
-function groupsCard(card) {
+function makeGroupsCard(card) {
   const teams = getCards("team").map((team) => {
     const label = t("sso.team_groups", { name: team.values["name"] });
     return settingField(team, "sso_groups", label, groupsControl());
@@ -102,7 +102,7 @@ function groupsControl() {
   };
 }
 
-function factorCard() {
+function makeFactorCard() {
   const roles = checklistControl([
     ["admin", t("team.admin")],
     ["agent", t("team.agent")],
@@ -110,9 +110,11 @@ function factorCard() {
   ]);
   const card = getCard("auth");
   const help = t("factor.roles_hint");
-  /** @param {string[]} chosen */
-  const confirm = async (chosen) => {
-    if (chosen.every((role) => card.values["require_second_factor"].includes(role))) return true;
+  /** @param {string[]} selectedRoles */
+  const confirm = async (selectedRoles) => {
+    if (selectedRoles.every((role) => card.values["require_second_factor"].includes(role))) {
+      return true;
+    }
     const question = `${t("factor.require_question")} ${t("sign_in.sessions_end")}`;
     return confirmDialog(question, { yes: t("factor.require"), no: t("form.cancel") });
   };
@@ -122,7 +124,7 @@ function factorCard() {
   );
 }
 
-function addressesCard() {
+function makeUrlsCard() {
   const redirect = codeBlock(`${location.origin}/sign-in`);
   const logout = codeBlock(`${location.origin}/api/sso/logout`);
   return formCard(
@@ -135,20 +137,20 @@ function addressesCard() {
 }
 
 /** @param {Card} card */
-function testCard(card) {
+function makeTestCard(card) {
   const result = liveRegion("form-stack");
-  const failure = liveRegion("problem", "alert");
-  card.watch(() => result.replaceChildren()); // it describes the previous settings
+  const errorLabel = liveRegion("problem", "alert");
+  card.watch(() => result.replaceChildren()); // the result applies to the previous settings
   const test = async () => {
     if (!(await saveAll())) return setText(result, t("test.unsaved"));
     result.replaceChildren();
     const { problem, groups, hasRefreshToken } = await request("/api/sso/test", {}, TEST_TIMEOUT_MS);
     const title = t(problem ? "sso.test_failed" : "sso.test_passed");
-    result.append(deliveryResult({ ok: !problem, response: problem ?? "" }, title));
+    result.append(makeDeliveryResult({ ok: !problem, response: problem ?? "" }, title));
     if (!groups) return;
     result.append(hint(t("sso.own_groups", { groups: groups.join(", ") || t("form.empty") })));
     if (!hasRefreshToken) result.append(make("p", "problem", t("sso.no_refresh")));
   };
-  const start = button(t("sso.test"), () => attempt(failure, test));
-  return formCard(t("sso.connection"), row(start), result, failure);
+  const testButton = button(t("sso.test"), () => attempt(errorLabel, test));
+  return formCard(t("sso.connection"), row(testButton), result, errorLabel);
 }

@@ -9,14 +9,14 @@ import { tabStorage } from "../ui/storage.js";
 import { currentLanguage, t } from "../i18n.js";
 import { attempt } from "./api.js";
 import { Card, getCards } from "./cards.js";
-import { slug } from "./formats.js";
+import { slugify } from "./formats.js";
 import { describeProblem } from "./problems.js";
 import { navigate } from "./setting.js";
 
 const STORAGE_KEY = "zmqchat-settings-site";
-const FIRST_SITE = "shop";
+const DEFAULT_SITE_ID = "shop";
 const MAX_ID_CHARS = 30;
-/** Default values for a new site. The first one is created when it is first edited. */
+/** Default values for a new site. The first site is stored only once it is edited. */
 const DEFAULTS = Object.freeze({
   origins: [],
   chat_language: null,
@@ -58,10 +58,10 @@ export function requestedSite() {
 
 export function currentSite() {
   const sites = getCards("site");
-  const name = requestedSite() ?? (tabStorage.get(STORAGE_KEY) || FIRST_SITE);
+  const name = requestedSite() ?? (tabStorage.get(STORAGE_KEY) || DEFAULT_SITE_ID);
   tabStorage.set(STORAGE_KEY, name);
   const site = sites.find(({ item }) => item === name) ?? sites[0];
-  return site ?? new NewSite(FIRST_SITE);
+  return site ?? new NewSite(DEFAULT_SITE_ID);
 }
 
 /** @param {Card} card */
@@ -74,7 +74,7 @@ export function siteName({ section, values, item }) {
  * @param {Card[]} choices
  * @returns {Node[]} a menu, if there is a choice
  */
-export function siteMenu(current, choices = getCards("site")) {
+export function makeSiteMenu(current, choices = getCards("site")) {
   if (choices.length < 2) return [];
   const menu = menuControl(choices, siteName);
   menu.set(current);
@@ -86,14 +86,18 @@ export function siteMenu(current, choices = getCards("site")) {
 }
 
 /** @param {Card} site */
-export function sitesCard(site) {
+export function makeSitesCard(site) {
   const name = input();
   const field = new Field(t("sites.name"), name);
-  const problem = liveRegion("problem", "alert");
-  const remove = button(t("sites.delete"), () => attempt(problem, () => deleteSite(site)), "quiet");
+  const errorLabel = liveRegion("problem", "alert");
+  const remove = button(
+    t("sites.delete"),
+    () => attempt(errorLabel, () => deleteSite(site)),
+    "quiet",
+  );
   remove.hidden = site.inFile;
   const actions = row(make("button", "light", t("sites.add")), remove);
-  const form = make("form", "form-stack", field.element, actions, problem);
+  const form = make("form", "form-stack", field.element, actions, errorLabel);
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
     if (!name.value.trim()) return field.showError(t("sites.no_name"));
@@ -120,9 +124,9 @@ async function deleteSite(site) {
 
 /** @param {string} name as the user typed it */
 function generateSiteId(name) {
-  const stem = slug(name, MAX_ID_CHARS) ?? FIRST_SITE;
-  const taken = [FIRST_SITE, ...getCards("site").map(({ item }) => item)];
-  let id = stem;
-  for (let number = 2; taken.includes(id); number++) id = `${stem}-${number}`;
+  const baseId = slugify(name, MAX_ID_CHARS) ?? DEFAULT_SITE_ID;
+  const usedIds = [DEFAULT_SITE_ID, ...getCards("site").map(({ item }) => item)];
+  let id = baseId;
+  for (let number = 2; usedIds.includes(id); number++) id = `${baseId}-${number}`;
   return id;
 }

@@ -13,37 +13,37 @@ import { currentLanguage, t } from "../i18n.js";
 import { attempt, enqueue } from "./api.js";
 import { getCard, getCards } from "./cards.js";
 import { navigate, settingField } from "./setting.js";
-import { rulesCard } from "./team-rules.js";
+import { makeRulesCard } from "./team-rules.js";
 import { usedLanguages } from "./texts.js";
 import { translationsControl } from "./translations.js";
 
-const OVERVIEW = "/settings/teams";
+const OVERVIEW_PATH = "/settings/teams";
 
 /**
  * @param {Card} team
  * @param {import("../team/roster.js").Roster} roster
  */
-export function teamCards(team, roster) {
+export function makeTeamCards(team, roster) {
   const title = make("h2");
   const name = settingField(team, "name", t("website.name"), textControl());
   const members = new MemberEditor(roster, team.item, true);
-  const problem = liveRegion("problem", "alert");
-  const remove = button(t("routing.delete"), () => attempt(problem, () => deleteTeam(team)));
+  const errorLabel = liveRegion("problem", "alert");
+  const remove = button(t("routing.delete"), () => attempt(errorLabel, () => deleteTeam(team)));
   remove.hidden = team.inFile;
   team.watch(() => setText(title, team.values["name"]));
   roster.watch(() => members.show());
   return [
-    row(link(t("routing.back"), OVERVIEW)),
+    row(link(t("routing.back"), OVERVIEW_PATH)),
     make("section", "form-card", title, name, members.element),
-    rulesCard(team),
-    choiceCard(team),
-    alertsCard(team),
-    row(remove, problem),
+    makeRulesCard(team),
+    makeCustomerChoiceCard(team),
+    makeAlertsCard(team),
+    row(remove, errorLabel),
   ];
 }
 
 /** @param {Card} team */
-function choiceCard(team) {
+function makeCustomerChoiceCard(team) {
   const { name, label, languages } = team.values;
   const siteLanguages = getCards("site").flatMap(usedLanguages);
   const tags = [...siteLanguages, currentLanguage(), ...languages, ...Object.keys(label)];
@@ -52,13 +52,13 @@ function choiceCard(team) {
     help: t("routing.label_hint"),
   });
   team.watch(() => (field.hidden = !team.values["offered"]));
-  const offered = settingField(team, "offered", t("routing.offered"), switchControl());
+  const offeredField = settingField(team, "offered", t("routing.offered"), switchControl());
   const notes = getCard("routing").values["ask_customer"] ? [] : [hint(t("routing.not_asked"))];
-  return formCard(t("routing.choice"), ...notes, offered, field);
+  return formCard(t("routing.choice"), ...notes, offeredField, field);
 }
 
 /** @param {Card} team */
-function alertsCard(team) {
+function makeAlertsCard(team) {
   const address = textControl({ ...NO_AUTOCORRECT, inputMode: "email" });
   const help = t("alerts.team_email_hint");
   const field = settingField(team, "email", t("alerts.team_email"), address, { help });
@@ -70,5 +70,5 @@ async function deleteTeam(team) {
   const question = t("routing.delete_question", { name: team.values["name"] });
   if (!(await confirmDialog(question, { yes: t("form.delete"), no: t("form.cancel") }))) return;
   await enqueue(() => team.delete());
-  await navigate(OVERVIEW);
+  await navigate(OVERVIEW_PATH);
 }

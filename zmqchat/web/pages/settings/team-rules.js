@@ -6,7 +6,15 @@
  */
 
 import { checklistControl, menuControl, notifyChange, NO_AUTOCORRECT } from "../forms/controls.js";
-import { button, formCard, hint, iconButton, labelled, liveRegion, row } from "../forms/parts.js";
+import {
+  button,
+  formCard,
+  hint,
+  iconButton,
+  liveRegion,
+  row,
+  setAriaLabel,
+} from "../forms/parts.js";
 import { make, setText } from "../ui/dom.js";
 import { knownLanguages, languageName } from "../ui/languages.js";
 import { t } from "../i18n.js";
@@ -15,12 +23,12 @@ import { settingField } from "./setting.js";
 import { siteName } from "./sites.js";
 
 /** @param {Card} team */
-export function rulesCard(team) {
+export function makeRulesCard(team) {
   const summary = liveRegion();
   team.watch(() => setText(summary, describeRules(team)));
   // Deleted sites stay listed, so that a rule that refers to one can be removed.
   const ids = [...new Set([...getCards("site").map(({ item }) => item), ...team.values["sites"]])];
-  const checklist = checklistControl(ids.map((id) => [id, siteLabel(id)]));
+  const checklist = checklistControl(ids.map((id) => [id, getSiteLabel(id)]));
   const sites = settingField(team, "sites", t("rules.sites"), checklist);
   sites.hidden = ids.length < 2 && team.values["sites"].length === 0;
   return formCard(
@@ -38,7 +46,7 @@ export function rulesCard(team) {
 export function describeRules({ values }) {
   /** @type {[import("../i18n.js").Key, string[]][]} */
   const rules = [
-    ["rules.site_is", values["sites"].map(siteLabel)],
+    ["rules.site_is", values["sites"].map(getSiteLabel)],
     ["rules.page_is", values["pages"]],
     ["rules.language_is", values["languages"].map(languageName)],
   ];
@@ -50,7 +58,7 @@ export function describeRules({ values }) {
 }
 
 /** @param {string} id */
-function siteLabel(id) {
+function getSiteLabel(id) {
   const site = getCards("site").find(({ item }) => item === id);
   return site ? siteName(site) : t("routing.deleted", { id });
 }
@@ -71,11 +79,12 @@ function languagesControl() {
   let selected = [];
   const tags = knownLanguages().map(({ tag }) => tag.toLowerCase());
   const menu = menuControl(["", ...tags], (tag) => (tag ? languageName(tag) : t("texts.choose")));
-  const add = button(t("rules.add_language"), () => change([...selected, menu.get()]));
+  const add = button(t("rules.add_language"), () => applyChange([...selected, menu.get()]));
   const list = make("ul", "members");
-  const element = make("div", "", list, row(labelled(menu.element, t("texts.choose")), add));
+  const element = make("div", "", list, row(setAriaLabel(menu.element, t("texts.choose")), add));
   for (const type of ["input", "change"]) {
-    menu.element.addEventListener(type, (event) => event.stopPropagation()); // not added yet
+    // The value is unchanged.
+    menu.element.addEventListener(type, (event) => event.stopPropagation());
   }
   return { element, set, get: () => selected, describe: (all) => all.map(languageName).join(", ") };
 
@@ -88,13 +97,13 @@ function languagesControl() {
   /** @param {string} tag */
   function makeEntry(tag) {
     const name = languageName(tag);
-    const remove = () => change(selected.filter((other) => other !== tag));
+    const remove = () => applyChange(selected.filter((other) => other !== tag));
     const label = t("members.remove", { name });
     return make("li", "", make("bdi", "", name), iconButton("remove", label, remove));
   }
 
   /** @param {string[]} value */
-  function change(value) {
+  function applyChange(value) {
     set([...new Set(value)].filter(Boolean));
     menu.set("");
     menu.element.focus();

@@ -2,33 +2,33 @@
 
 import { input, menuControl, segmentedControl, switchControl } from "../forms/controls.js";
 import { Field } from "../forms/field.js";
-import { button, formCard, hint, labelled, link, liveRegion, row } from "../forms/parts.js";
+import { button, formCard, hint, link, liveRegion, row, setAriaLabel } from "../forms/parts.js";
 import { StaffApi } from "../net/staff.js";
 import { Roster } from "../team/roster.js";
 import { make, setText } from "../ui/dom.js";
 import { formatList, t } from "../i18n.js";
 import { attempt, credentials, repeatWhileVisible } from "./api.js";
 import { Card, getCard, getCards } from "./cards.js";
-import { slug } from "./formats.js";
+import { slugify } from "./formats.js";
 import { describeProblem } from "./problems.js";
 import { navigate, settingField } from "./setting.js";
-import { teamCards } from "./team-details.js";
+import { makeTeamCards } from "./team-details.js";
 import { describeRules } from "./team-rules.js";
 
 const MAX_SLUG_CHARS = 24;
 
-export function teamsPage() {
+export function makeTeamsPage() {
   const teams = getCards("team");
   const roster = new Roster(new StaffApi(credentials));
-  const problem = liveRegion("problem", "alert");
-  repeatWhileVisible(() => attempt(problem, () => roster.load()));
-  const requested = new URLSearchParams(location.search).get("team");
-  const team = teams.find(({ item }) => item === requested);
-  if (team) return { cards: [problem, ...teamCards(team, roster)] };
-  const list = make("ul", "entries", ...teams.map((card) => teamEntry(card, roster)));
-  const overview = formCard(t("routing.teams"), hint(t("routing.intro")), list, newTeamField());
-  const options = teams.length > 0 ? [routingCard(teams), visibilityCard()] : [];
-  return { cards: [problem, overview, ...options] };
+  const errorLabel = liveRegion("problem", "alert");
+  repeatWhileVisible(() => attempt(errorLabel, () => roster.load()));
+  const requestedId = new URLSearchParams(location.search).get("team");
+  const team = teams.find(({ item }) => item === requestedId);
+  if (team) return { cards: [errorLabel, ...makeTeamCards(team, roster)] };
+  const list = make("ul", "entries", ...teams.map((card) => makeTeamEntry(card, roster)));
+  const overview = formCard(t("routing.teams"), hint(t("routing.intro")), list, makeNewTeamField());
+  const options = teams.length > 0 ? [makeRoutingCard(teams), makeVisibilityCard()] : [];
+  return { cards: [errorLabel, overview, ...options] };
 }
 
 /** @param {string} id */
@@ -38,7 +38,8 @@ export function teamName(id) {
 }
 
 /**
- * List the options of a team filter. Deleted teams stay, because an empty filter matches everything.
+ * List the options of a team filter. Deleted teams stay listed: removing them could leave the
+ * filter empty, which matches every team.
  * @param {string[]} selected
  * @returns {import("../forms/controls.js").Options}
  */
@@ -51,7 +52,7 @@ export function teamOptions(selected) {
  * @param {Card} team
  * @param {Roster} roster
  */
-function teamEntry(team, roster) {
+function makeTeamEntry(team, roster) {
   const members = hint();
   roster.watch(() => {
     const names = roster
@@ -63,12 +64,12 @@ function teamEntry(team, roster) {
   return make("li", "", make("div", "", name, members, hint(describeRules(team))));
 }
 
-function newTeamField() {
-  const box = labelled(input(), t("routing.new_name"));
+function makeNewTeamField() {
+  const nameInput = setAriaLabel(input(), t("routing.new_name"));
   const add = button(t("routing.create"), create, "");
-  const field = new Field(t("routing.new_name"), row(box, add));
-  box.addEventListener("input", () => field.clear());
-  box.addEventListener("keydown", ({ key, isComposing }) => {
+  const field = new Field(t("routing.new_name"), row(nameInput, add));
+  nameInput.addEventListener("input", () => field.clear());
+  nameInput.addEventListener("keydown", ({ key, isComposing }) => {
     if (key === "Enter" && !isComposing) add.click();
   });
   // A reused ID would inherit the conversations and webhook filters of a deleted team.
@@ -77,11 +78,11 @@ function newTeamField() {
   return field.element;
 
   async function create() {
-    const name = box.value.trim();
-    const taken = getCards("team").map(({ values }) => values["name"].toLowerCase());
+    const name = nameInput.value.trim();
+    const usedNames = getCards("team").map(({ values }) => values["name"].toLowerCase());
     if (!name) return field.showError(t("sites.no_name"));
-    if (taken.includes(name.toLowerCase())) return field.showError(t("invalid.duplicate"));
-    const item = [slug(name, MAX_SLUG_CHARS) ?? "team", suffix].join("-");
+    if (usedNames.includes(name.toLowerCase())) return field.showError(t("invalid.duplicate"));
+    const item = [slugify(name, MAX_SLUG_CHARS) ?? "team", suffix].join("-");
     try {
       await new Card({ section: "team", item }).save({ name });
       suffix = makeSuffix(); // the Back button can restore this page without reloading it
@@ -93,7 +94,7 @@ function newTeamField() {
 }
 
 /** @param {Card[]} teams */
-function routingCard(teams) {
+function makeRoutingCard(teams) {
   const routing = getCard("routing");
   const ids = teams.map(({ item }) => item);
   const fallback = menuControl([null, ...ids], (id) => (id ? teamName(id) : t("routing.no_team")));
@@ -107,7 +108,7 @@ function routingCard(teams) {
   );
 }
 
-function visibilityCard() {
+function makeVisibilityCard() {
   const routing = getCard("routing");
   const choice = segmentedControl([
     ["all", t("access.all")],

@@ -8,7 +8,7 @@
 import { editReplies } from "../desk/reply-editor.js";
 import { menuControl, segmentedControl } from "../forms/controls.js";
 import { Field } from "../forms/field.js";
-import { button, formCard, hint, labelled, liveRegion, row } from "../forms/parts.js";
+import { button, formCard, hint, liveRegion, row, setAriaLabel } from "../forms/parts.js";
 import { Api } from "../net/api.js";
 import { NodeList } from "../net/nodes.js";
 import { make, metaContent } from "../ui/dom.js";
@@ -17,39 +17,42 @@ import { formatList, t } from "../i18n.js";
 import { attempt, credentials } from "./api.js";
 import { Preview } from "./preview.js";
 import { settingField } from "./setting.js";
-import { currentSite, siteMenu } from "./sites.js";
+import { currentSite, makeSiteMenu } from "./sites.js";
 import { translationsControl } from "./translations.js";
 
-const GREETING = "look.greeting";
-const SUGGESTED = "questions";
-const AWAY = "away_message";
-const QUESTION = "contact.question";
+const GREETING_PATH = "look.greeting";
+const SUGGESTIONS_PATH = "questions";
+const AWAY_PATH = "away_message";
+const QUESTION_PATH = "contact.question";
 
-export function textsPage() {
+export function makeTextsPage() {
   const site = currentSite();
   const preview = new Preview(site);
   const { aside, toggle } = preview.asColumn();
   /** @type {ReturnType<typeof translationsControl>[]} */
-  const editable = [];
+  const editableControls = [];
   const messages = formCard(
     t("texts.messages"),
-    textField(GREETING, t("texts.greeting"), t("composer.greeting")),
-    textField(SUGGESTED, t("texts.suggested"), "", t("texts.suggested_hint")),
-    textField(AWAY, t("texts.away"), "", t("texts.away_hint")),
+    makeTextField(GREETING_PATH, t("texts.greeting"), t("composer.greeting")),
+    makeTextField(SUGGESTIONS_PATH, t("texts.suggested"), "", t("texts.suggested_hint")),
+    makeTextField(AWAY_PATH, t("texts.away"), "", t("texts.away_hint")),
   );
-  const contact = contactCard(site, textField(QUESTION, t("texts.question"), t("reach.here")));
+  const contact = makeContactCard(
+    site,
+    makeTextField(QUESTION_PATH, t("texts.question"), t("reach.here")),
+  );
   contact.addEventListener("focusin", () => preview.show({ contact: true }));
-  const languages = languagesCard(site, (tag) => {
+  const languages = makeLanguagesCard(site, (tag) => {
     addLanguage(tag);
     /** @type {HTMLElement | null} */ (messages.querySelector(`[lang="${tag}"]`))?.focus();
   });
   site.watch(() => usedLanguages(site).forEach(addLanguage));
-  const cards = [...siteMenu(site), languages, messages, contact, repliesCard(site)];
+  const cards = [...makeSiteMenu(site), languages, messages, contact, makeRepliesCard(site)];
   return { cards, aside, actions: [toggle] };
 
   /** @param {string} tag */
   function addLanguage(tag) {
-    for (const control of editable) control.addLanguage(tag);
+    for (const control of editableControls) control.addLanguage(tag);
   }
 
   /**
@@ -57,13 +60,13 @@ export function textsPage() {
    * @param {string} label
    * @param {string} builtIn
    */
-  function textField(path, label, builtIn, help = "") {
-    const rows = path === SUGGESTED ? 3 : 2;
+  function makeTextField(path, label, builtIn, help = "") {
+    const rows = path === SUGGESTIONS_PATH ? 3 : 2;
     const control = translationsControl(label, usedLanguages(site), builtIn, rows);
-    if (!site.locked.includes(path)) editable.push(control);
+    if (!site.locked.includes(path)) editableControls.push(control);
     control.element.addEventListener("focusin", ({ target }) => {
       const language = /** @type {HTMLElement} */ (target).lang;
-      preview.show({ language, away: path === AWAY, contact: path === QUESTION });
+      preview.show({ language, away: path === AWAY_PATH, contact: path === QUESTION_PATH });
     });
     return settingField(site, path, label, control, { help });
   }
@@ -73,8 +76,8 @@ export function textsPage() {
  * @param {Card} site
  * @returns {string[]} the main language first; may contain duplicates
  */
-export function usedLanguages({ values, typed }) {
-  const paths = [GREETING, SUGGESTED, AWAY, QUESTION];
+export function usedLanguages({ values, unsavedValues: typed }) {
+  const paths = [GREETING_PATH, SUGGESTIONS_PATH, AWAY_PATH, QUESTION_PATH];
   const texts = paths.map((path) => typed[path] ?? values[path]);
   return [values["language"], ...texts.flatMap(Object.keys)];
 }
@@ -83,7 +86,7 @@ export function usedLanguages({ values, typed }) {
  * @param {Card} site
  * @param {(tag: string) => void} add
  */
-function languagesCard(site, add) {
+function makeLanguagesCard(site, add) {
   const tags = knownLanguages().map(({ tag }) => tag.toLowerCase());
   const menu = menuControl(["", ...tags], (tag) => (tag ? languageName(tag) : t("texts.choose")));
   const addChosen = () => {
@@ -91,11 +94,14 @@ function languagesCard(site, add) {
     add(menu.get());
     menu.set("");
   };
-  const addRow = row(labelled(menu.element, t("texts.another")), button(t("texts.add"), addChosen));
+  const addRow = row(
+    setAriaLabel(menu.element, t("texts.another")),
+    button(t("texts.add"), addChosen),
+  );
   return formCard(
     t("texts.languages"),
     hint(t("texts.any_language")),
-    chatLanguageField(site),
+    makeChatLanguageField(site),
     settingField(site, "language", t("texts.main"), menuControl(tags, languageName), {
       help: t("texts.main_hint"),
     }),
@@ -104,7 +110,7 @@ function languagesCard(site, add) {
 }
 
 /** @param {Card} site */
-function chatLanguageField(site) {
+function makeChatLanguageField(site) {
   const getName = (/** @type {string | null} */ tag) =>
     tag ? languageName(tag) : t("texts.browser_language");
   const tags = metaContent("zmqchat-chat-languages").split(" ");
@@ -118,30 +124,30 @@ function chatLanguageField(site) {
  * @param {Card} site
  * @param {HTMLElement} question
  */
-function contactCard(site, question) {
-  const ask = segmentedControl([
+function makeContactCard(site, question) {
+  const modeControl = segmentedControl([
     ["off", t("form.off")],
     ["optional", t("texts.optional")],
     ["required", t("texts.required")],
   ]);
-  const when = segmentedControl([
+  const timingControl = segmentedControl([
     ["before", t("texts.before")],
     ["after", t("texts.after")],
   ]);
-  const askField = settingField(site, "contact.ask", t("texts.ask"), ask);
-  const whenField = settingField(site, "contact.when", t("texts.when"), when);
-  site.watch(() => (whenField.hidden = question.hidden = ask.get() === "off"));
+  const askField = settingField(site, "contact.ask", t("texts.ask"), modeControl);
+  const whenField = settingField(site, "contact.when", t("texts.when"), timingControl);
+  site.watch(() => (whenField.hidden = question.hidden = modeControl.get() === "off"));
   return formCard(t("texts.contact"), askField, whenField, question, hint(t("texts.privacy_note")));
 }
 
 /** @param {Card} site */
-function repliesCard(site) {
+function makeRepliesCard(site) {
   const api = new Api(new NodeList([location.origin]), credentials);
   const list = make("ul", "entries");
-  const problem = liveRegion("problem", "alert");
+  const errorLabel = liveRegion("problem", "alert");
   const add = button(t("replies.new"), () => edit());
-  attempt(problem, load);
-  return formCard(t("replies.title"), hint(t("texts.replies_hint")), list, row(add), problem);
+  attempt(errorLabel, load);
+  return formCard(t("replies.title"), hint(t("texts.replies_hint")), list, row(add), errorLabel);
 
   async function load() {
     list.replaceChildren(...(await api.replies()).map(makeEntry));
@@ -157,6 +163,6 @@ function repliesCard(site) {
   async function edit(name) {
     await editReplies(api, name, usedLanguages(site));
     add.focus();
-    await attempt(problem, load);
+    await attempt(errorLabel, load);
   }
 }

@@ -1,6 +1,6 @@
 /** A control for a text in several languages. Its value maps language tags to texts. */
 
-import { ensureId, labelled } from "../forms/parts.js";
+import { ensureId, setAriaLabel } from "../forms/parts.js";
 import { make } from "../ui/dom.js";
 import { languageName } from "../ui/languages.js";
 
@@ -22,20 +22,22 @@ export function translationsControl(label, languages, placeholder, rows = 2) {
   /** @param {string} tag */
   function addLanguage(tag) {
     if (textareas.has(tag)) return;
-    const box = Object.assign(make("textarea"), { lang: tag, dir: "auto", rows });
-    if (textareas.size === 0) box.placeholder = placeholder;
-    box.value = texts[tag] ?? "";
-    box.addEventListener("input", () => (texts[tag] = box.value));
-    textareas.set(tag, box);
+    const textarea = Object.assign(make("textarea"), { lang: tag, dir: "auto", rows });
+    if (textareas.size === 0) textarea.placeholder = placeholder;
+    textarea.value = texts[tag] ?? "";
+    textarea.addEventListener("input", () => (texts[tag] = textarea.value));
+    textareas.set(tag, textarea);
     const name = make("label", "form-hint", languageName(tag));
-    name.htmlFor = ensureId(box);
-    element.append(make("div", "", name, labelled(box, `${label} (${languageName(tag)})`)));
+    name.htmlFor = ensureId(textarea);
+    element.append(
+      make("div", "", name, setAriaLabel(textarea, `${label} (${languageName(tag)})`)),
+    );
   }
 
   /** @param {Record<string, string>} value */
   function set(value) {
     texts = { ...value };
-    for (const [tag, box] of textareas) box.value = texts[tag] ?? "";
+    for (const [tag, textarea] of textareas) textarea.value = texts[tag] ?? "";
   }
 }
 

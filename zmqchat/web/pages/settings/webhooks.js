@@ -16,8 +16,8 @@ import { make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { attempt, enqueue, request, TEST_TIMEOUT_MS } from "./api.js";
 import { Card, getCards } from "./cards.js";
-import { deliveryResult, describeProblem } from "./problems.js";
-import { secretSection } from "./secret.js";
+import { describeProblem, makeDeliveryResult } from "./problems.js";
+import { makeSecretSection } from "./secret.js";
 import { saveAll, settingField } from "./setting.js";
 import { teamOptions } from "./teams.js";
 
@@ -36,7 +36,7 @@ const URL_INPUT = {
   placeholder: "https://shop.example/events",
 };
 
-export function webhooksPage() {
+export function makeWebhooksPage() {
   const url = input(URL_INPUT);
   const field = new Field(t("webhooks.new_url"), url);
   const add = button(t("webhooks.add"), create, "");
@@ -45,7 +45,9 @@ export function webhooksPage() {
   url.addEventListener("keydown", ({ key }) => key === "Enter" && add.click());
   url.addEventListener("input", () => field.clear());
   guardUnload(() => url.value !== "");
-  return { cards: [...getCards("webhook").map((card) => webhookCard(card, url).element), form] };
+  return {
+    cards: [...getCards("webhook").map((card) => makeWebhookCard(card, url).element), form],
+  };
 
   async function create() {
     if (!url.value.trim()) return field.showError(t("webhooks.no_url"));
@@ -56,7 +58,7 @@ export function webhooksPage() {
       return field.showError(describeProblem(error));
     }
     url.value = "";
-    const { element, secret } = webhookCard(card, url);
+    const { element, secret } = makeWebhookCard(card, url);
     form.before(element);
     await secret.create();
   }
@@ -66,37 +68,39 @@ export function webhooksPage() {
  * @param {Card} card
  * @param {HTMLElement} nextFocus receives the focus when the webhook is deleted
  */
-function webhookCard(card, nextFocus) {
+function makeWebhookCard(card, nextFocus) {
   const events = checklistControl(Object.entries(EVENTS).map(([kind, key]) => [kind, t(key)]));
-  const secret = secretSection(card);
-  const deliveries = deliveryList(card);
+  const secret = makeSecretSection(card);
+  const deliveries = makeDeliveryList(card);
   const [title, result] = [make("h2"), liveRegion()];
-  const inactive = make("p", "problem", t("webhooks.inactive"));
-  const problem = liveRegion("problem", "alert");
-  const actions = row(button(t("webhooks.test"), () => attempt(problem, test)));
-  if (!card.inFile) actions.append(button(t("form.delete"), () => attempt(problem, remove), "quiet"));
-  const element = make("section", "form-card", title, inactive);
+  const inactiveWarning = make("p", "problem", t("webhooks.inactive"));
+  const errorLabel = liveRegion("problem", "alert");
+  const actions = row(button(t("webhooks.test"), () => attempt(errorLabel, test)));
+  if (!card.inFile) {
+    actions.append(button(t("form.delete"), () => attempt(errorLabel, remove), "quiet"));
+  }
+  const element = make("section", "form-card", title, inactiveWarning);
   element.append(
     settingField(card, "url", t("website.address"), textControl(URL_INPUT)),
     settingField(card, "events", t("webhooks.events"), events),
-    teamFilter(card),
+    makeTeamFilter(card),
     settingField(card, "paused", t("webhooks.pause"), switchControl(), {
       help: t("webhooks.pause_hint"),
     }),
   );
-  element.append(secret.element, actions, problem, result, deliveries.element);
+  element.append(secret.element, actions, errorLabel, result, deliveries.element);
   card.watch(() => {
     setText(title, card.values["url"].split("/")[2] ?? card.item);
-    inactive.hidden = ["stored", "file"].includes(card.secret);
+    inactiveWarning.hidden = ["stored", "file"].includes(card.secret);
   });
   return { element, secret };
 
   async function test() {
     if (!(await saveAll())) return setText(result, t("test.unsaved"));
-    const sending = hint(t("test.sending"));
-    result.replaceChildren(sending);
+    const progressHint = hint(t("test.sending"));
+    result.replaceChildren(progressHint);
     const response = request(`/api/webhooks/${card.item}/test`, {}, TEST_TIMEOUT_MS);
-    result.append(deliveryResult(await response.finally(() => sending.remove())));
+    result.append(makeDeliveryResult(await response.finally(() => progressHint.remove())));
     await deliveries.reload();
   }
 
@@ -110,7 +114,7 @@ function webhookCard(card, nextFocus) {
 }
 
 /** @param {Card} card */
-function teamFilter(card) {
+function makeTeamFilter(card) {
   const options = teamOptions(card.values["teams"]);
   if (options.length === 0) return "";
   const teams = checklistControl(options);
@@ -119,11 +123,11 @@ function teamFilter(card) {
 }
 
 /** @param {Card} card */
-function deliveryList(card) {
+function makeDeliveryList(card) {
   const list = make("div", "form-stack");
-  const problem = liveRegion("problem", "alert");
-  const element = disclosure(t("webhooks.deliveries"), list, problem);
-  const reload = async () => element.open && attempt(problem, load);
+  const errorLabel = liveRegion("problem", "alert");
+  const element = disclosure(t("webhooks.deliveries"), list, errorLabel);
+  const reload = async () => element.open && attempt(errorLabel, load);
   element.addEventListener("toggle", reload);
   return { element, reload };
 
@@ -133,7 +137,7 @@ function deliveryList(card) {
     const entries = deliveries.map((delivery) => {
       const outcome = t(delivery.ok ? "webhooks.delivered" : "webhooks.failed");
       const kind = t(EVENTS[delivery.kind] ?? "webhooks.test_event");
-      return deliveryResult(
+      return makeDeliveryResult(
         delivery,
         [outcome, kind, formatFullTime(new Date(delivery.at))].join(" · "),
       );

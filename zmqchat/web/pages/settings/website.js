@@ -12,14 +12,14 @@ import { t } from "../i18n.js";
 import { addressesControl, correctAddresses } from "./addresses.js";
 import { poll } from "./api.js";
 import { getCard } from "./cards.js";
-import { IDENTIFY_CALL, tokenSamples } from "./code-samples.js";
+import { buildTokenSamples, IDENTIFY_CALL } from "./code-samples.js";
 import { colourControl } from "./colour.js";
-import { developerLink, embedCode, localAddressWarning } from "./embed-code.js";
+import { makeDeveloperLink, makeEmbedCode, makeLocalhostWarning } from "./embed-code.js";
 import { logoControl } from "./logo.js";
 import { Preview } from "./preview.js";
-import { secretSection } from "./secret.js";
+import { makeSecretSection } from "./secret.js";
 import { settingField } from "./setting.js";
-import { currentSite, siteMenu, sitesCard } from "./sites.js";
+import { currentSite, makeSiteMenu, makeSitesCard } from "./sites.js";
 import { translationsControl } from "./translations.js";
 
 /** @type {Record<string, import("../i18n.js").Key>} */
@@ -29,26 +29,26 @@ const IDENTITY_MODES = {
   off: "identity.off",
 };
 
-export function websitePage() {
+export function makeWebsitePage() {
   const site = currentSite();
-  const code = embedCode(site);
+  const code = makeEmbedCode(site);
   const { aside, toggle } = new Preview(site).asColumn();
   const codeCard = formCard(
     t("code.title"),
     make("p", "", t("code.hint")),
     code,
-    ...localAddressWarning(),
-    row(copyButton(t("form.copy"), code), developerLink(code)),
+    ...makeLocalhostWarning(),
+    row(copyButton(t("form.copy"), code), makeDeveloperLink(code)),
   );
-  const cards = [addressCard(site), appearanceCard(site), codeCard, agentsCard()];
+  const cards = [makeAddressCard(site), makeAppearanceCard(site), codeCard, makeAgentsCard()];
   return {
-    cards: [...siteMenu(site), ...cards, identityCard(site), sitesCard(site)],
+    cards: [...makeSiteMenu(site), ...cards, makeIdentityCard(site), makeSitesCard(site)],
     aside,
     actions: [toggle, copyButton(t("code.copy"), code, "")],
   };
 }
 
-function agentsCard() {
+function makeAgentsCard() {
   return formCard(
     t("website.agents"),
     settingField(getCard("support"), "show_agents", t("website.show_agents"), switchControl(), {
@@ -58,14 +58,14 @@ function agentsCard() {
 }
 
 /** @param {Card} site */
-function addressCard(site) {
+function makeAddressCard(site) {
   const control = addressesControl();
   const field = settingField(site, "origins", t("website.address"), control, {
     suggest: correctAddresses,
   });
-  /** @type {import("./addresses.js").Sighting[] | undefined} */
+  /** @type {import("./addresses.js").LastSeen[] | undefined} */
   let sightings;
-  const show = () => sightings && control.showLastSeens(site.values["origins"], sightings);
+  const show = () => sightings && control.showStatuses(site.values["origins"], sightings);
   site.watch(show);
   poll(`/api/sites/${site.item}/status`, (status) => {
     sightings = status.sightings;
@@ -75,11 +75,11 @@ function addressCard(site) {
 }
 
 /** @param {Card} site */
-function appearanceCard(site) {
+function makeAppearanceCard(site) {
   const name = textControl({ placeholder: t("service.name") });
   const languages = [site.values["language"]];
   const greeting = translationsControl(t("texts.greeting"), languages, t("composer.greeting"));
-  const corner = segmentedControl([
+  const position = segmentedControl([
     ["auto", t("website.automatic")],
     ["left", t("website.left")],
     ["right", t("website.right")],
@@ -98,32 +98,32 @@ function appearanceCard(site) {
     }),
     settingField(site, "look.logo", t("logo.title"), logoControl(), { help: t("logo.hint") }),
     row(
-      settingField(site, "look.position", t("website.corner"), corner),
+      settingField(site, "look.position", t("website.corner"), position),
       settingField(site, "look.theme", t("website.theme"), theme),
     ),
   );
 }
 
 /** @param {Card} site */
-function identityCard(site) {
+function makeIdentityCard(site) {
   const auth = getCard("auth");
   const mode = menuControl(Object.keys(IDENTITY_MODES), (value) => t(IDENTITY_MODES[value]));
   const details = make(
     "div",
     "form-stack",
-    serverCode(site),
+    makeServerSamples(site),
     settingField(auth, "identity", t("identity.who"), mode, { help: t("identity.who_hint") }),
   );
   // Without a secret, requiring a sign-in would lock every customer out.
   const isDefault = auth.values["identity"] === "optional";
   site.watch(() => (details.hidden = site.secret === "none" && isDefault));
   const intro = make("p", "", t("identity.hint"));
-  return formCard(t("identity.title"), intro, secretSection(site).element, details);
+  return formCard(t("identity.title"), intro, makeSecretSection(site).element, details);
 }
 
 /** @param {Card} site */
-function serverCode(site) {
-  const samples = tokenSamples(site.item);
+function makeServerSamples(site) {
+  const samples = buildTokenSamples(site.item);
   const language = segmentedControl(Object.keys(samples).map((name) => [name, name]));
   const code = codeBlock(samples["PHP"]);
   language.set("PHP");

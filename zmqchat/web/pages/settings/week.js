@@ -5,10 +5,10 @@
  */
 
 import { input, notifyChange, switchControl, NO_AUTOCORRECT } from "../forms/controls.js";
-import { button, iconButton, labelled, liveRegion } from "../forms/parts.js";
+import { button, iconButton, liveRegion, setAriaLabel } from "../forms/parts.js";
 import { make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
-import { displayTimes, formatTime, parseDay, RANGE } from "./shop-times.js";
+import { formatTime, parseDay, RANGE_SEPARATOR, toDisplayTimes } from "./shop-times.js";
 
 export const DAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"].map((day) => `hours.${day}`);
 export const WORKDAYS = DAYS.slice(0, 5);
@@ -42,23 +42,26 @@ export function initialZone(card) {
 
 /** Create the two fields of a shift. A whole range can also be typed into either. */
 export function shiftControl() {
-  const boxes = [t("hours.from"), t("hours.to")].map(
-    (label) => labelled(input(NO_AUTOCORRECT), label),
+  const inputs = [t("hours.from"), t("hours.to")].map(
+    (label) => setAriaLabel(input(NO_AUTOCORRECT), label),
   );
-  const element = make("div", "shift", boxes[0], "–", boxes[1]);
+  const element = make("div", "shift", inputs[0], "–", inputs[1]);
   element.addEventListener("change", (event) => event.stopPropagation()); // wait for both times
   return {
     element,
-    boxes,
+    inputs,
     get() {
-      const times = boxes.map((box) => box.value.trim());
-      return times.find((time) => RANGE.test(time)) ?? (times.some(Boolean) ? times.join("-") : "");
+      const times = inputs.map((field) => field.value.trim());
+      return (
+        times.find((time) => RANGE_SEPARATOR.test(time)) ??
+        (times.some(Boolean) ? times.join("-") : "")
+      );
     },
     /** @param {string} shift */
     set(shift) {
-      const times = displayTimes(shift);
-      boxes.forEach((box, index) => {
-        if (box.value !== times[index]) box.value = times[index] ?? "";
+      const times = toDisplayTimes(shift);
+      inputs.forEach((field, index) => {
+        if (field.value !== times[index]) field.value = times[index] ?? "";
       });
     },
   };
@@ -72,13 +75,13 @@ export function shiftControl() {
 export function dayControl(name, inherited) {
   /** @type {ReturnType<typeof shiftControl>[]} */
   const shifts = [];
-  const isOpen = switchControl();
+  const openSwitch = switchControl();
   const list = make("div", "shifts");
   const note = liveRegion("form-hint");
-  const toggle = labelled(isOpen.element, t("hours.open_on", { day: name }));
+  const toggle = setAriaLabel(openSwitch.element, t("hours.open_on", { day: name }));
   const element = make("div", "day-hours", toggle, make("div", "", list, note));
   addShift().set(DEFAULT_SHIFT);
-  let parsed = parse(); // its explanation stays visible after saving
+  let parsed = parse(); // retained so that its explanation stays visible after saving
   element.addEventListener("input", () => {
     parsed = parse();
     showState();
@@ -87,14 +90,14 @@ export function dayControl(name, inherited) {
 
   function parse() {
     const texts = shifts.map((shift) => shift.get()).filter(Boolean);
-    return parseDay((isOpen.get() && texts.join(", ")) || CLOSED);
+    return parseDay((openSwitch.get() && texts.join(", ")) || CLOSED);
   }
 
   /** @param {string} value */
   function set(value) {
     const hours = value || inherited;
-    isOpen.set(hours !== CLOSED);
-    if (isOpen.get()) {
+    openSwitch.set(hours !== CLOSED);
+    if (openSwitch.get()) {
       const texts = hours.split(",");
       for (const extra of shifts.slice(texts.length)) if (extra.get()) removeShift(extra);
       texts.forEach((text, index) => (shifts[index] ?? addShift()).set(text));
@@ -106,8 +109,8 @@ export function dayControl(name, inherited) {
   }
 
   function showState() {
-    list.hidden = !isOpen.get();
-    setText(note, isOpen.get() ? explainDay(parsed) : t("hours.day_closed"));
+    list.hidden = !openSwitch.get();
+    setText(note, openSwitch.get() ? explainDay(parsed) : t("hours.day_closed"));
   }
 
   /** @returns {ReturnType<typeof shiftControl>} */
@@ -122,7 +125,7 @@ export function dayControl(name, inherited) {
     };
     shift.element.append(
       shifts.length === 0
-        ? labelled(button(t("hours.break"), add, "quiet"), t("hours.add_shift"))
+        ? setAriaLabel(button(t("hours.break"), add, "quiet"), t("hours.add_shift"))
         : iconButton("remove", t("hours.remove_shift"), remove),
     );
     shifts.push(shift);
@@ -135,8 +138,8 @@ export function dayControl(name, inherited) {
    * @param {ReturnType<typeof shiftControl>} shift
    */
   function extendPrevious(shift) {
-    const [start, end] = shift.boxes.map((box) => box.value.trim());
-    if (start && end) shifts[shifts.indexOf(shift) - 1].boxes[1].value = end;
+    const [start, end] = shift.inputs.map((field) => field.value.trim());
+    if (start && end) shifts[shifts.indexOf(shift) - 1].inputs[1].value = end;
   }
 
   /** @param {ReturnType<typeof shiftControl>} shift */
@@ -147,7 +150,7 @@ export function dayControl(name, inherited) {
 }
 
 /**
- * Explain anything surprising about how a day's hours were interpreted.
+ * Describe the breaks, merged periods and overnight periods found in a day's hours.
  * @param {ReturnType<typeof parseDay>} day
  */
 export function explainDay({ breaks, isMerged, isOvernight }) {

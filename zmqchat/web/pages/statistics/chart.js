@@ -1,5 +1,5 @@
 /**
- * A column chart of one metric per day, next to the period before.
+ * A column chart of one metric per day, compared with the previous period.
  *
  * @typedef {import("../net/protocol.js").Counts} Counts
  * @typedef {import("./metrics.js").Metric} Metric
@@ -7,12 +7,12 @@
 
 import { byId, make, setText } from "../ui/dom.js";
 import { dateFormatter, t } from "../i18n.js";
-import { durationUnit, formatMetric, WAIT } from "./metrics.js";
+import { durationUnit, formatMetric, MEDIAN_WAIT } from "./metrics.js";
 import { formatPeriod } from "./periods.js";
 
-const MAX_LABELS = 7; // dates below the columns, and values above them
-const MAX_PAIRS = 31; // longer periods leave no room for the one before
-const MAX_LINES = 5;
+const MAX_LABELS = 7; // maximum number of date labels and value labels
+const MAX_COMPARED_DAYS = 31; // longer periods are shown without the previous period
+const MAX_GRID_LINES = 5;
 
 const formatDay = dateFormatter({ day: "numeric", month: "short", timeZone: "UTC" });
 const formatWeekday = dateFormatter({ weekday: "short", timeZone: "UTC" });
@@ -23,12 +23,12 @@ const formatWeekday = dateFormatter({ weekday: "short", timeZone: "UTC" });
  * @param {Counts[]} previous the same number of days
  */
 export function showChart(metric, days, previous) {
-  const series = days.length > MAX_PAIRS ? [days] : [previous, days];
+  const series = days.length > MAX_COMPARED_DAYS ? [days] : [previous, days];
   const values = series.flat().map((day) => metric.getValue(day) ?? 0);
-  const { top, lines } = makeAxis(metric, Math.max(1, ...values));
+  const { top: axisMax, lines } = makeAxis(metric, Math.max(1, ...values));
   const labelStep = Math.ceil(days.length / MAX_LABELS);
   const groups = days.map((day, index) => {
-    const columns = series.map((rows) => makeColumn(metric, rows[index], top));
+    const columns = series.map((rows) => makeColumn(metric, rows[index], axisMax));
     if (labelStep === 1) columns[1].append(make("span", "", formatMetric(metric, day)));
     const date = index % labelStep === 0 ? makeDate(new Date(day.name)) : "";
     return make("span", "day", date, ...columns);
@@ -43,36 +43,36 @@ export function showChart(metric, days, previous) {
  * @param {number} max
  */
 function makeAxis(metric, max) {
-  const unit = metric === WAIT ? durationUnit(max) : null;
-  const step = unit ? gridStep(max / unit.size) * unit.size : gridStep(max);
-  const top = Math.ceil(max / step) * step;
+  const unit = metric === MEDIAN_WAIT ? durationUnit(max) : null;
+  const step = unit ? chooseGridStep(max / unit.size) * unit.size : chooseGridStep(max);
+  const axisMax = Math.ceil(max / step) * step;
   const lines = [];
-  for (let value = 0; value <= top; value += step) {
+  for (let value = 0; value <= axisMax; value += step) {
     const text = unit ? t(unit.key, { count: value / unit.size }) : metric.format(value);
     const line = make("span", "line", text);
-    line.style.insetBlockEnd = `${(100 * value) / top}%`;
+    line.style.insetBlockEnd = `${(100 * value) / axisMax}%`;
     lines.push(line);
   }
-  return { top, lines };
+  return { top: axisMax, lines };
 }
 
 /**
  * @param {number} max
  * @returns {number} the grid line interval: 1, 2 or 5 times a power of ten
  */
-function gridStep(max) {
-  const power = 10 ** Math.floor(Math.log10(Math.max(1, max / MAX_LINES)));
-  return power * ([1, 2, 5].find((factor) => max / (factor * power) <= MAX_LINES) ?? 10);
+function chooseGridStep(max) {
+  const power = 10 ** Math.floor(Math.log10(Math.max(1, max / MAX_GRID_LINES)));
+  return power * ([1, 2, 5].find((factor) => max / (factor * power) <= MAX_GRID_LINES) ?? 10);
 }
 
 /**
  * @param {Metric} metric
  * @param {Counts} day
- * @param {number} top the end of the axis
+ * @param {number} axisMax the end of the axis
  */
-function makeColumn(metric, day, top) {
+function makeColumn(metric, day, axisMax) {
   const column = make("span", "column");
-  column.style.height = `${(100 * (metric.getValue(day) ?? 0)) / top}%`;
+  column.style.height = `${(100 * (metric.getValue(day) ?? 0)) / axisMax}%`;
   column.title = [formatDay(new Date(day.name)), formatMetric(metric, day)].join(": ");
   return column;
 }

@@ -1,5 +1,5 @@
 /**
- * The four headline figures: how each is computed, formatted and compared.
+ * The four main metrics: how each is computed, formatted and compared.
  *
  * @typedef {import("../net/protocol.js").Counts} Counts
  * @typedef {import("../i18n.js").Key} Key
@@ -10,34 +10,35 @@
  * @property {(counts: Counts) => number | null} getValue null if there is no data
  * @property {(value: number) => string} format
  * @property {(change: number) => string} describeChange
- * @property {(change: number, before: number) => number} judge 1 if better, -1 if worse, else 0
+ * @property {(change: number, previousValue: number) => number} getTrend returns 1 if better, -1 if
+ *   worse, or else 0
  */
 
 import { make } from "../ui/dom.js";
 import { currentLocale, t } from "../i18n.js";
 
 // Smaller changes count as "about the same".
-const MIN_WAIT_CHANGE = { share: 0.05, seconds: 2 };
-const MIN_POINTS = 2;
+const MIN_WAIT_CHANGE = { ratio: 0.05, seconds: 2 };
+const MIN_PERCENTAGE_POINTS = 2;
 
-/** @type {Pick<Metric, "format" | "describeChange" | "judge">} */
+/** @type {Pick<Metric, "format" | "describeChange" | "getTrend">} */
 const PERCENTAGE = {
   format: (value) => (value / 100).toLocaleString(currentLocale(), { style: "percent" }),
   describeChange: (change) =>
     t(change > 0 ? "change.points_up" : "change.points_down", { count: Math.abs(change) }),
-  judge: (change) => (Math.abs(change) < MIN_POINTS ? 0 : Math.sign(change)),
+  getTrend: (change) => (Math.abs(change) < MIN_PERCENTAGE_POINTS ? 0 : Math.sign(change)),
 };
 
 /** @type {Metric} */
-export const WAIT = {
+export const MEDIAN_WAIT = {
   name: "metric.wait",
   chartTitle: "metric.wait_per_day",
   getValue: ({ medianMs }) => (medianMs === null ? null : Math.round(medianMs / 1000)),
   format: formatDuration,
   describeChange: (change) =>
     t(change > 0 ? "change.slower" : "change.faster", { time: formatDuration(Math.abs(change)) }),
-  judge: (change, before) => {
-    const threshold = Math.max(MIN_WAIT_CHANGE.seconds, before * MIN_WAIT_CHANGE.share);
+  getTrend: (change, previousValue) => {
+    const threshold = Math.max(MIN_WAIT_CHANGE.seconds, previousValue * MIN_WAIT_CHANGE.ratio);
     return Math.abs(change) < threshold ? 0 : -Math.sign(change);
   },
 };
@@ -50,11 +51,11 @@ export const CONVERSATIONS = {
   format: formatCount,
   describeChange: (change) =>
     t(change > 0 ? "change.up" : "change.down", { count: Math.abs(change) }),
-  judge: () => 0,
+  getTrend: () => 0,
 };
 
 /** @type {Metric} */
-export const PROMPT = {
+export const FAST_ANSWERS = {
   name: "metric.prompt",
   chartTitle: "metric.prompt_per_day",
   getValue: ({ prompt, late }) => percentage(prompt, late),
@@ -62,7 +63,7 @@ export const PROMPT = {
 };
 
 /** @type {Metric} */
-export const HAPPY = {
+export const SATISFACTION = {
   name: "metric.happy",
   chartTitle: "metric.happy_per_day",
   getValue: ({ good, bad }) => percentage(good, bad),
@@ -84,10 +85,10 @@ export function formatMetric({ getValue, format }, counts) {
  * @param {Counts} previous
  * @returns {{change: number, trend: number} | null} null unless both periods have data
  */
-export function compare({ getValue, judge }, current, previous) {
-  const [now, before] = [getValue(current), getValue(previous)];
-  if (now === null || before === null) return null;
-  return { change: now - before, trend: judge(now - before, before) };
+export function compare({ getValue, getTrend }, current, previous) {
+  const [value, previousValue] = [getValue(current), getValue(previous)];
+  if (value === null || previousValue === null) return null;
+  return { change: value - previousValue, trend: getTrend(value - previousValue, previousValue) };
 }
 
 /**
@@ -108,7 +109,7 @@ export function formatCount(count) {
 
 /**
  * @param {number} seconds
- * @returns {{size: number, key: Key}} the unit in which to show them
+ * @returns {{size: number, key: Key}} the display unit for the duration
  */
 export function durationUnit(seconds) {
   if (seconds < 2 * 60) return { size: 1, key: "metric.seconds" };

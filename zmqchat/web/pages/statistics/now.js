@@ -1,5 +1,5 @@
 /**
- * "Now": today's figures, and each colleague's workload with the longest wait first.
+ * The "Now" view: today's metrics, and each agent's workload, sorted by longest wait.
  *
  * @typedef {import("../net/protocol.js").AgentWorkload} Row `user` is "" for unassigned cases
  * @typedef {{agents: Row[], others: Row[], unassigned: Row}} Workload
@@ -11,19 +11,35 @@ import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { byId, make, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
 import { dateFormatter, t } from "../i18n.js";
-import { fillTile, formatCount, formatDuration, formatMetric, HAPPY, WAIT } from "./metrics.js";
+import {
+  fillTile,
+  formatCount,
+  formatDuration,
+  formatMetric,
+  MEDIAN_WAIT,
+  SATISFACTION,
+} from "./metrics.js";
 import { lastDays } from "./periods.js";
 import { RatingList } from "./ratings.js";
 import { fetchData, fetchStatistics, ReportView } from "./requests.js";
-import { shareOut } from "./share-out.js";
+import { distributeCustomers } from "./share-out.js";
 
 const WORKLOAD_REFRESH_MS = 5000;
 const REPORT_REFRESH_MS = 30_000;
-const STATES = /** @type {const} */ ({ here: "away.is_not", away: "away.is", gone: "now.offline" });
+const STATE_KEYS = /** @type {const} */ ({
+  here: "away.is_not",
+  away: "away.is",
+  gone: "now.offline",
+});
 
 const formatTime = dateFormatter({ timeStyle: "short" });
-const [body, updated] = ["workload", "updated"].map((id) => byId(id, HTMLElement));
-const tiles = { waiting: make("p"), wait: make("p"), conversations: make("p"), happy: make("p") };
+const [body, updatedLabel] = ["workload", "updated"].map((id) => byId(id, HTMLElement));
+const tiles = {
+  waiting: make("p"),
+  wait: make("p"),
+  conversations: make("p"),
+  satisfaction: make("p"),
+};
 const table = new KeyedList(body, { getKey: ({ user }) => user, make: makeRow, update: updateRow });
 const view = new ReportView(() => fetchData("/api/workload"), showWorkload);
 
@@ -35,7 +51,7 @@ let isReadOnly = false;
 export function showNow({ auditor = false }) {
   isReadOnly = auditor;
   byId("today", HTMLElement).append(...Object.values(tiles));
-  byId("now", HTMLElement).hidden = updated.hidden = false;
+  byId("now", HTMLElement).hidden = updatedLabel.hidden = false;
   view.poll(WORKLOAD_REFRESH_MS);
   new ReportView(() => fetchStatistics(lastDays(1)), showToday).poll(REPORT_REFRESH_MS);
   new RatingList(() => lastDays(7)).view.poll(REPORT_REFRESH_MS);
@@ -46,9 +62,14 @@ function showToday({ total }) {
   const { good, bad, conversations, answers } = total;
   const ratings = t("now.ratings", { good, count: good + bad });
   const answerCount = t("now.answers", { count: answers });
-  fillTile(tiles.wait, "now.wait", formatMetric(WAIT, total), t("now.wait_hint"));
+  fillTile(tiles.wait, "now.wait", formatMetric(MEDIAN_WAIT, total), t("now.wait_hint"));
   fillTile(tiles.conversations, "now.conversations", formatCount(conversations), answerCount);
-  fillTile(tiles.happy, "now.happy", formatMetric(HAPPY, total), good + bad > 0 ? ratings : "");
+  fillTile(
+    tiles.satisfaction,
+    "now.happy",
+    formatMetric(SATISFACTION, total),
+    good + bad > 0 ? ratings : "",
+  );
 }
 
 /** @param {Workload} workload */
@@ -56,26 +77,26 @@ function showWorkload({ agents, others, unassigned }) {
   rows = [{ ...unassigned, user: "", name: t("now.nobody") }, ...sortRows([...agents, ...others])];
   table.show(rows);
   const count = rows.reduce((sum, { waiting }) => sum + waiting, 0);
-  const time = formatDuration(Math.max(...rows.map(waitedMs)) / 1000);
+  const time = formatDuration(Math.max(...rows.map(getWaitMs)) / 1000);
   const longest = count > 0 ? t("now.longest", { time }) : "";
   fillTile(tiles.waiting, "now.waiting", formatCount(count), longest);
-  setText(updated, t("now.updated", { time: formatTime(new Date()) }));
+  setText(updatedLabel, t("now.updated", { time: formatTime(new Date()) }));
 }
 
-/** @param {Row[]} colleagues their order is kept while the user points at a row */
+/** @param {Row[]} colleagues not reordered while the pointer is over the table */
 function sortRows(colleagues) {
-  const shown = body.matches(":hover") ? rows.map(({ user }) => user) : [];
-  const states = Object.keys(STATES);
+  const frozenOrder = body.matches(":hover") ? rows.map(({ user }) => user) : [];
+  const states = Object.keys(STATE_KEYS);
   return colleagues.sort(
     (a, b) =>
-      shown.indexOf(a.user) - shown.indexOf(b.user) ||
-      waitedMs(b) - waitedMs(a) ||
+      frozenOrder.indexOf(a.user) - frozenOrder.indexOf(b.user) ||
+      getWaitMs(b) - getWaitMs(a) ||
       states.indexOf(a.state) - states.indexOf(b.state),
   );
 }
 
 /** @param {Row} row */
-function waitedMs({ waitingSince }) {
+function getWaitMs({ waitingSince }) {
   return waitingSince ? Math.max(0, Date.now() - Date.parse(waitingSince)) : 0;
 }
 
@@ -91,7 +112,7 @@ function makeRow({ user, name, picture }) {
   const button = make("button", user ? "quiet" : "");
   button.setAttribute("aria-describedby", header.id);
   button.addEventListener("click", async () => {
-    await shareOut(user || null, new Map(rows.map((row) => [row.user, row.name])));
+    await distributeCustomers(user || null, new Map(rows.map((row) => [row.user, row.name])));
     view.refresh();
   });
   const cells = ["state", "", "", "wait"].map((className) => make("td", className));
@@ -108,13 +129,13 @@ function makeRow({ user, name, picture }) {
  */
 function updateRow(row, workload) {
   const { user, name, state, open, waiting } = workload;
-  const wait = waiting > 0 ? formatDuration(waitedMs(workload) / 1000) : "–";
-  const texts = [user && t(STATES[state]), formatCount(open), formatCount(waiting), wait];
+  const wait = waiting > 0 ? formatDuration(getWaitMs(workload) / 1000) : "–";
+  const texts = [user && t(STATE_KEYS[state]), formatCount(open), formatCount(waiting), wait];
   const [cells, [button]] = [row.querySelectorAll("td"), row.querySelectorAll("button")];
   texts.forEach((text, index) => setText(cells[index], text));
   setText(row.querySelectorAll("bdi")[0], name);
   setText(button, t("share.open"));
-  const isOverdue = waitedMs(workload) > LONG_WAIT_MS;
+  const isOverdue = getWaitMs(workload) > LONG_WAIT_MS;
   row.classList.toggle("overdue", isOverdue);
   row.classList.toggle("has-waiting", waiting > 0);
   button.hidden = isReadOnly || waiting === 0 || (state === "here" && !isOverdue);

@@ -1,5 +1,6 @@
 /**
- * "Over time": a period compared with the one before, as a sentence, tiles, a chart and tables.
+ * The "Over time" view: compares a period with the previous one in a summary, tiles, a chart and
+ * tables.
  *
  * @typedef {import("../net/protocol.js").Statistics} Statistics
  * @typedef {{current: Statistics, previous: Statistics, isLastWeek: boolean}} Comparison
@@ -12,21 +13,22 @@ import { activateFilters, allowAgentFilter, currentFilters, getTeamName } from "
 import {
   compare,
   CONVERSATIONS,
+  FAST_ANSWERS,
   fillTile,
   formatDuration,
   formatMetric,
-  HAPPY,
-  PROMPT,
-  WAIT,
+  MEDIAN_WAIT,
+  SATISFACTION,
 } from "./metrics.js";
-import { namedPeriod, previousPeriod } from "./periods.js";
+import { getNamedPeriod, getPreviousPeriod } from "./periods.js";
 import { RatingList } from "./ratings.js";
 import { csvUrl, fetchStatistics, ReportView } from "./requests.js";
 import { makeTables } from "./tables.js";
 import { describeTrend } from "./verdict.js";
 
-const tiles = new Map([WAIT, CONVERSATIONS, PROMPT, HAPPY].map((one) => [one, make("button")]));
-let charted = WAIT;
+const METRICS = [MEDIAN_WAIT, CONVERSATIONS, FAST_ANSWERS, SATISFACTION];
+const tiles = new Map(METRICS.map((metric) => [metric, make("button")]));
+let selectedMetric = MEDIAN_WAIT;
 
 /**
  * @param {import("../net/protocol.js").Account} account
@@ -36,7 +38,7 @@ export async function showOverTime(account, params) {
   const [view, ratings] = [new ReportView(load, show), new RatingList(currentFilters)];
   for (const [metric, tile] of tiles) {
     tile.addEventListener("click", () => {
-      charted = metric;
+      selectedMetric = metric;
       view.render();
     });
   }
@@ -50,8 +52,8 @@ export async function showOverTime(account, params) {
 
 /** @returns {Promise<Comparison>} */
 async function load() {
-  const [filters, { from, to }] = [currentFilters(), namedPeriod("last-week")];
-  const queries = [filters, { ...filters, ...previousPeriod(filters) }];
+  const [filters, { from, to }] = [currentFilters(), getNamedPeriod("last-week")];
+  const queries = [filters, { ...filters, ...getPreviousPeriod(filters) }];
   const [current, previous] = await Promise.all(queries.map(fetchStatistics));
   return { current, previous, isLastWeek: filters.from === from && filters.to === to };
 }
@@ -63,7 +65,7 @@ function show({ current, previous, isLastWeek }) {
   setText(byId("reasons", HTMLElement), reasons.join(" "));
   allowAgentFilter(current.perAgent);
   showTiles(current, previous);
-  showChart(charted, current.days, previous.days);
+  showChart(selectedMetric, current.days, previous.days);
   showFootnotes(current);
   byId("tables", HTMLElement).replaceChildren(...makeTables(current, getTeamName));
 }
@@ -78,17 +80,17 @@ function showTiles({ total }, previous) {
     const change = result?.change ? metric.describeChange(result.change) : t("change.none");
     fillTile(tile, metric.name, formatMetric(metric, total), result ? change : "");
     tile.dataset.trend = String(result?.trend ?? 0);
-    tile.setAttribute("aria-pressed", String(metric === charted));
+    tile.setAttribute("aria-pressed", String(metric === selectedMetric));
     if (!tile.isConnected) byId("totals", HTMLElement).append(tile);
   }
 }
 
 /** @param {Statistics} statistics */
-function showFootnotes({ mostMs, unanswered, topics }) {
+function showFootnotes({ mostMs: p90Ms, unanswered, topics }) {
   const notes = [
     t("trend.topics", { count: topics.done }),
     t("trend.unanswered", { count: unanswered }),
   ];
-  if (mostMs !== null) notes.unshift(t("trend.most", { time: formatDuration(mostMs / 1000) }));
+  if (p90Ms !== null) notes.unshift(t("trend.most", { time: formatDuration(p90Ms / 1000) }));
   byId("footnotes", HTMLElement).replaceChildren(...notes.map((note) => make("li", "", note)));
 }

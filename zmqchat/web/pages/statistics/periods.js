@@ -8,15 +8,15 @@ import { make } from "../ui/dom.js";
 import { currentLocale } from "../i18n.js";
 
 const DAY_MS = 24 * 3600_000;
-const DAY_FIRST = /^(\d{1,2})\.\s?(\d{1,2})\.\s?(\d{4})$/;
-const YEAR_FIRST = /^(\d{4})[-/.]?(\d{1,2})[-/.]?(\d{1,2})$/;
+const DAY_FIRST_DATE = /^(\d{1,2})\.\s?(\d{1,2})\.\s?(\d{4})$/;
+const YEAR_FIRST_DATE = /^(\d{4})[-/.]?(\d{1,2})[-/.]?(\d{1,2})$/;
 
 /**
  * @param {number} count
  * @returns {Period} ending today
  */
 export function lastDays(count, now = new Date()) {
-  const to = isoDate(Date.UTC(now.getFullYear(), now.getMonth(), now.getDate()));
+  const to = toIsoDate(Date.UTC(now.getFullYear(), now.getMonth(), now.getDate()));
   return { from: addDays(to, 1 - count), to };
 }
 
@@ -24,7 +24,7 @@ export function lastDays(count, now = new Date()) {
  * @param {string} name
  * @returns {Period} last week, if the name is unknown
  */
-export function namedPeriod(name, now = new Date()) {
+export function getNamedPeriod(name, now = new Date()) {
   const thisWeek = lastDays(now.getDay() || 7, now);
   if (name === "this-week") return thisWeek;
   if (name === "4-weeks") return lastDays(4 * 7, now);
@@ -36,7 +36,7 @@ export function namedPeriod(name, now = new Date()) {
  * Return the latest earlier period with the same length and the same weekdays.
  * @param {Period} period
  */
-export function previousPeriod({ from, to }) {
+export function getPreviousPeriod({ from, to }) {
   const weeks = Math.ceil(((Date.parse(to) - Date.parse(from)) / DAY_MS + 1) / 7);
   return { from: addDays(from, -7 * weeks), to: addDays(to, -7 * weeks) };
 }
@@ -52,8 +52,8 @@ export function formatPeriod({ from, to }) {
  * @returns {string} "" if invalid
  */
 export function parseDate(text) {
-  const [day, month, year] = DAY_FIRST.exec(text)?.slice(1) ?? [];
-  const parts = year ? [year, month, day] : (YEAR_FIRST.exec(text)?.slice(1) ?? []);
+  const [day, month, year] = DAY_FIRST_DATE.exec(text)?.slice(1) ?? [];
+  const parts = year ? [year, month, day] : (YEAR_FIRST_DATE.exec(text)?.slice(1) ?? []);
   const field = make("input");
   field.type = "date";
   field.value = parts.map((part) => part.padStart(2, "0")).join("-");
@@ -65,10 +65,10 @@ export function parseDate(text) {
  * @param {number} count
  */
 function addDays(date, count) {
-  return isoDate(Date.parse(date) + count * DAY_MS);
+  return toIsoDate(Date.parse(date) + count * DAY_MS);
 }
 
 /** @param {number} ms */
-function isoDate(ms) {
+function toIsoDate(ms) {
   return new Date(ms).toISOString().slice(0, 10);
 }

@@ -1,5 +1,5 @@
 /**
- * "What customers said": ratings with their comments, bad ones first.
+ * The list of customer ratings and comments, with negative ratings first.
  *
  * @typedef {import("./requests.js").Filters} Filters
  * @typedef {{filters: Filters, good: number, bad: number, ratings: ListedRating[]}} RatingPage
@@ -24,14 +24,14 @@ import { fetchData, ReportView } from "./requests.js";
 
 const PAGE_SIZE = 20;
 
-const [badButton, allButton, previous, next] = ["bad", "all", "previous", "next"].map((name) =>
-  byId(`said-${name}`, HTMLButtonElement),
+const [badButton, allButton, previousButton, nextButton] = ["bad", "all", "previous", "next"].map(
+  (name) => byId(`said-${name}`, HTMLButtonElement),
 );
 
 export class RatingList {
   view;
   #offset = 0;
-  #onlyBad = false;
+  #showsOnlyBad = false;
   #rows = new KeyedList(byId("ratings", HTMLElement), {
     getKey: ratingUrl,
     make: (rating) => make("li", "", Object.assign(make("a"), { href: ratingUrl(rating) })),
@@ -43,14 +43,14 @@ export class RatingList {
     this.view = new ReportView(() => this.#load(getFilters()), (page) => this.#show(page));
     for (const button of [badButton, allButton]) {
       button.addEventListener("click", () => {
-        this.#onlyBad = button === badButton;
+        this.#showsOnlyBad = button === badButton;
         this.goTo(0);
       });
     }
-    for (const button of [previous, next]) {
+    for (const button of [previousButton, nextButton]) {
       button.addEventListener("click", () => {
         byId("said-title", HTMLElement).focus();
-        this.goTo(this.#offset + (button === next ? PAGE_SIZE : -PAGE_SIZE));
+        this.goTo(this.#offset + (button === nextButton ? PAGE_SIZE : -PAGE_SIZE));
       });
     }
   }
@@ -72,19 +72,19 @@ export class RatingList {
 
   /** @param {RatingPage} page */
   #show({ filters, good, bad, ratings }) {
-    const shown = ratings.filter(({ rating }) => !this.#onlyBad || rating === "bad");
-    const [first, last] = [this.#offset + 1, this.#offset + shown.length];
-    const count = this.#onlyBad ? bad : good + bad;
-    const range = shown.length > 0 ? t("said.range", { first, last, count }) : t("said.empty");
-    this.#rows.show(shown);
+    const visible = ratings.filter(({ rating }) => !this.#showsOnlyBad || rating === "bad");
+    const [first, last] = [this.#offset + 1, this.#offset + visible.length];
+    const count = this.#showsOnlyBad ? bad : good + bad;
+    const range = visible.length > 0 ? t("said.range", { first, last, count }) : t("said.empty");
+    this.#rows.show(visible);
     setText(byId("said-period", HTMLElement), formatPeriod(filters));
     setText(byId("said-range", HTMLElement), range);
     setText(badButton, t("said.bad", { count: bad }));
     setText(allButton, t("said.all", { count: good + bad }));
-    badButton.setAttribute("aria-pressed", String(this.#onlyBad));
-    allButton.setAttribute("aria-pressed", String(!this.#onlyBad));
-    previous.hidden = first === 1;
-    next.hidden = last >= count;
+    badButton.setAttribute("aria-pressed", String(this.#showsOnlyBad));
+    allButton.setAttribute("aria-pressed", String(!this.#showsOnlyBad));
+    previousButton.hidden = first === 1;
+    nextButton.hidden = last >= count;
     byId("said", HTMLElement).hidden = false;
   }
 }
@@ -99,12 +99,17 @@ function ratingUrl({ conversation, entry }) {
  * @param {ListedRating} listed
  */
 function updateRow(row, { rating, customerName, msg, agentName, time }) {
-  const [thumb, when] = [icon("thumb"), make("time", "aside")];
+  const [thumb, timeElement] = [icon("thumb"), make("time", "aside")];
   thumb.setAttribute("role", "img");
   thumb.setAttribute("aria-label", t(rating === "good" ? "rating.good" : "rating.bad"));
-  showTime(when, time);
+  showTime(timeElement, time);
   const comment = msg && make("q", "", make("bdi", "", msg));
-  const words = make("span", "words", make("bdi", "", customerName), " ", comment);
+  const summary = make("span", "words", make("bdi", "", customerName), " ", comment);
   row.dataset.rating = rating;
-  row.children[0].replaceChildren(thumb, words, make("bdi", "aside", agentName ?? ""), when);
+  row.children[0].replaceChildren(
+    thumb,
+    summary,
+    make("bdi", "aside", agentName ?? ""),
+    timeElement,
+  );
 }

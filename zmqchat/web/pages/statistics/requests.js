@@ -10,25 +10,25 @@ import { byId, setText } from "../ui/dom.js";
 import { watchLanguage } from "../i18n.js";
 
 export const TIMEOUT_MS = 30_000; // queries that span years are slow
-const NUMBERS_PATH = "/api/numbers";
+const STATISTICS_PATH = "/api/numbers";
 const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** @type {Map<unknown, () => string>} */
-const problems = new Map();
-watchLanguage(showProblem);
+const errors = new Map();
+watchLanguage(showLatestError);
 
 /**
- * @param {unknown} source identifies the part of the page, which has at most one problem
- * @param {(() => string) | null} getText null clears the problem
+ * @param {unknown} source identifies the part of the page, which has at most one error
+ * @param {(() => string) | null} getText null clears the error
  */
-export function setProblem(source, getText) {
-  if (getText) problems.set(source, getText);
-  else problems.delete(source);
-  showProblem();
+export function setError(source, getText) {
+  if (getText) errors.set(source, getText);
+  else errors.delete(source);
+  showLatestError();
 }
 
-function showProblem() {
-  setText(byId("problem", HTMLElement), [...problems.values()].pop()?.() ?? "");
+function showLatestError() {
+  setText(byId("problem", HTMLElement), [...errors.values()].pop()?.() ?? "");
 }
 
 /**
@@ -45,13 +45,13 @@ export async function fetchData(path, query) {
  * @returns {Promise<import("../net/protocol.js").Statistics>}
  */
 export function fetchStatistics(filters) {
-  return fetchData(NUMBERS_PATH, filters);
+  return fetchData(STATISTICS_PATH, filters);
 }
 
 /** @param {Filters} filters */
 export function csvUrl(filters) {
   const query = new URLSearchParams({ ...filters, zone, format: "csv", separator: "tab" });
-  return `${NUMBERS_PATH}?${query}`;
+  return `${STATISTICS_PATH}?${query}`;
 }
 
 /**
@@ -85,7 +85,7 @@ export class ReportView {
     const [result] = await Promise.allSettled([request]);
     if (request !== this.#pending) return;
     this.#pending = null;
-    setProblem(this, result.status === "rejected" ? () => describeError(result.reason) : null);
+    setError(this, result.status === "rejected" ? () => describeError(result.reason) : null);
     if (result.status === "rejected") return;
     this.#data = result.value;
     this.render();

@@ -1,29 +1,29 @@
-/** "Share out": previews how waiting customers would be distributed, and asks before doing it. */
+/** Distributes waiting customers among agents, after the user has confirmed a preview. */
 
 import { currentAccount, requestOwnNode } from "../net/account.js";
 import { describeError } from "../net/failures.js";
 import { confirmDialog } from "../ui/confirm.js";
 import { byId, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
-import { setProblem, TIMEOUT_MS } from "./requests.js";
+import { setError, TIMEOUT_MS } from "./requests.js";
 
-const outcome = byId("shared", HTMLElement);
+const resultLabel = byId("shared", HTMLElement);
 let isBusy = false;
 
 /**
  * @param {string | null} assignee whose customers to distribute; null for the unassigned ones
  * @param {Map<string, string>} names display names by account
  */
-export async function shareOut(assignee, names) {
+export async function distributeCustomers(assignee, names) {
   if (isBusy) return;
   isBusy = true;
-  setText(outcome, "");
-  setProblem(outcome, null);
+  setText(resultLabel, "");
+  setError(resultLabel, null);
   try {
-    setText(outcome, await confirmAndShare(assignee, names));
-    if (outcome.textContent) outcome.focus(); // the button may disappear
+    setText(resultLabel, await confirmAndDistribute(assignee, names));
+    if (resultLabel.textContent) resultLabel.focus(); // the button may disappear
   } catch (error) {
-    setProblem(outcome, () => describeError(error));
+    setError(resultLabel, () => describeError(error));
   } finally {
     isBusy = false;
   }
@@ -34,7 +34,7 @@ export async function shareOut(assignee, names) {
  * @param {Map<string, string>} names
  * @returns {Promise<string>} the outcome; "" if cancelled
  */
-async function confirmAndShare(assignee, names) {
+async function confirmAndDistribute(assignee, names) {
   const plan = await post({ assignee, dryRun: true });
   if (plan.count === 0) return t(plan.skipped > 0 ? "share.nobody" : "share.nothing");
   const lines = plan.shares.map(([user, count]) =>

@@ -9,11 +9,18 @@
 import { make } from "../ui/dom.js";
 import { labelChip } from "../ui/label-chip.js";
 import { t } from "../i18n.js";
-import { CONVERSATIONS, formatCount, formatMetric, HAPPY, PROMPT, WAIT } from "./metrics.js";
+import {
+  CONVERSATIONS,
+  FAST_ANSWERS,
+  formatCount,
+  formatMetric,
+  MEDIAN_WAIT,
+  SATISFACTION,
+} from "./metrics.js";
 import { formatPeriod } from "./periods.js";
 
 /** @type {Column[]} */
-const METRIC_COLUMNS = [CONVERSATIONS, WAIT, PROMPT, HAPPY].map((metric) => [
+const METRIC_COLUMNS = [CONVERSATIONS, MEDIAN_WAIT, FAST_ANSWERS, SATISFACTION].map((metric) => [
   metric.name,
   (row) => formatMetric(metric, row),
 ]);
@@ -60,28 +67,30 @@ function makeLabelTable({ labels, topics }) {
  * @param {Counts[]} rows
  * @param {(name: string) => Node | string} formatName
  * @param {Column[]} lastColumns
- * @returns {HTMLElement | ""} nothing if the table would only repeat the total
+ * @returns {HTMLElement | ""} "" if the table would only repeat the total
  */
 function makeTable(title, rows, formatName, lastColumns = COUNT_COLUMNS) {
   if (!rows.some(({ name }) => name)) return "";
   const columns = [...METRIC_COLUMNS, ...lastColumns];
-  const headers = [title, ...columns.map(([key]) => t(key))].map((text) => headCell(text, "col"));
+  const headers = [title, ...columns.map(([key]) => t(key))].map((text) =>
+    makeHeaderCell(text, "col"),
+  );
   const body = rows.map((row) => {
     const cells = columns.map(([, format]) => make("td", "", format(row)));
-    return make("tr", "", headCell(formatName(row.name), "row"), ...cells);
+    return make("tr", "", makeHeaderCell(formatName(row.name), "row"), ...cells);
   });
   const head = make("thead", "", make("tr", "", ...headers));
-  const frame = make("div", "breakdown", make("table", "", head, make("tbody", "", ...body)));
-  frame.tabIndex = 0; // allows keyboard scrolling
-  frame.setAttribute("role", "region");
-  frame.setAttribute("aria-label", title);
-  return frame;
+  const container = make("div", "breakdown", make("table", "", head, make("tbody", "", ...body)));
+  container.tabIndex = 0; // allows keyboard scrolling
+  container.setAttribute("role", "region");
+  container.setAttribute("aria-label", title);
+  return container;
 }
 
 /**
  * @param {Node | string} content
  * @param {"col" | "row"} scope
  */
-function headCell(content, scope) {
+function makeHeaderCell(content, scope) {
   return Object.assign(make("th", "", make("bdi", "", content)), { scope });
 }

@@ -1,7 +1,7 @@
-/** Says in words whether a period was better than the one before, by waiting time and ratings. */
+/** Summarises whether waiting time and ratings improved since the previous period. */
 
 import { t } from "../i18n.js";
-import { compare, formatDuration, HAPPY, WAIT } from "./metrics.js";
+import { compare, formatDuration, MEDIAN_WAIT, SATISFACTION } from "./metrics.js";
 
 const HEADLINES = /** @type {const} */ ({
   better: { week: "verdict.week_better", other: "verdict.better" },
@@ -17,16 +17,20 @@ const HEADLINES = /** @type {const} */ ({
  * @returns {string[]} a headline, followed by its reasons
  */
 export function describeTrend(current, previous, isLastWeek) {
-  const metrics = [WAIT, HAPPY];
+  const metrics = [MEDIAN_WAIT, SATISFACTION];
   if (metrics.every(({ getValue }) => getValue(current) === null)) return [t("verdict.empty")];
-  const [wait, happy] = metrics.map((metric) => compare(metric, current, previous));
-  if (!wait && !happy) return [t("verdict.no_previous")];
-  const sentences = [t(chooseHeadline([wait?.trend, happy?.trend])[isLastWeek ? "week" : "other"])];
+  const [wait, satisfaction] = metrics.map((metric) => compare(metric, current, previous));
+  if (!wait && !satisfaction) return [t("verdict.no_previous")];
+  const sentences = [
+    t(chooseHeadline([wait?.trend, satisfaction?.trend])[isLastWeek ? "week" : "other"]),
+  ];
   if (wait?.trend) {
     const time = formatDuration(Math.abs(wait.change));
     sentences.push(t(wait.trend > 0 ? "verdict.sooner" : "verdict.later", { time }));
   }
-  if (happy?.trend) sentences.push(t(happy.trend > 0 ? "verdict.happier" : "verdict.less_happy"));
+  if (satisfaction?.trend) {
+    sentences.push(t(satisfaction.trend > 0 ? "verdict.happier" : "verdict.less_happy"));
+  }
   return sentences;
 }
 

@@ -27,9 +27,9 @@ export function showLedTeams(parent, roster, viewer) {
   watchLanguage(show);
 
   function show() {
-    const led = roster.teams.filter(({ members }) => {
+    const ledTeams = roster.teams.filter(({ members }) => {
       return members.some(({ user, lead }) => lead && user === viewer);
     });
-    cards.show(led);
+    cards.show(ledTeams);
   }
 }

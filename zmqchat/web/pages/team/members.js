@@ -7,14 +7,14 @@
 
 import { input } from "../forms/controls.js";
 import { Field } from "../forms/field.js";
-import { button, iconButton, labelled, liveRegion, row } from "../forms/parts.js";
+import { button, iconButton, liveRegion, row, setAriaLabel } from "../forms/parts.js";
 import { describeError } from "../net/failures.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { confirmDialog } from "../ui/confirm.js";
 import { make, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
 import { t } from "../i18n.js";
-import { canAnswer } from "./roster.js";
+import { isActiveAgent } from "./roster.js";
 
 export class MemberEditor {
   #roster;
@@ -22,7 +22,7 @@ export class MemberEditor {
   #isAdmin;
   #field;
   #rows;
-  #menu = labelled(make("select"), t("members.choose"));
+  #menu = setAriaLabel(make("select"), t("members.choose"));
   #warning = liveRegion("form-hint");
   /** @type {KeyedList<{user: string, displayName: string}>} */
   #candidates = new KeyedList(this.#menu, {
@@ -57,21 +57,23 @@ export class MemberEditor {
 
   show() {
     const members = this.#roster.members(this.#team);
-    const others = this.#roster.colleagues.filter((colleague) => {
+    const candidates = this.#roster.colleagues.filter((colleague) => {
       const isMember = members.some(({ user }) => user === colleague.user);
-      return !isMember && canAnswer(colleague) && colleague.role !== "bot";
+      return !isMember && isActiveAgent(colleague) && colleague.role !== "bot";
     });
-    const prompt = t(others.length > 0 ? "members.choose" : "members.all_added");
+    const prompt = t(candidates.length > 0 ? "members.choose" : "members.all_added");
     this.#rows.show(members);
-    this.#candidates.show([{ user: "", displayName: prompt }, ...others]);
-    setText(this.#warning, members.some(canAnswer) ? "" : t("members.none"));
+    this.#candidates.show([{ user: "", displayName: prompt }, ...candidates]);
+    setText(this.#warning, members.some(isActiveAgent) ? "" : t("members.none"));
   }
 
   /** @param {Member} member */
   #makeRow({ user, displayName: name }) {
-    const lead = labelled(input({ type: "checkbox" }), t("members.is_lead", { name }));
-    lead.addEventListener("change", () => this.#save({ user, member: true, lead: lead.checked }));
-    const choice = make("label", "choice", lead, make("span", "", t("members.lead")));
+    const leadCheckbox = setAriaLabel(input({ type: "checkbox" }), t("members.is_lead", { name }));
+    leadCheckbox.addEventListener("change", () =>
+      this.#save({ user, member: true, lead: leadCheckbox.checked }),
+    );
+    const choice = make("label", "choice", leadCheckbox, make("span", "", t("members.lead")));
     const remove = iconButton("remove", t("members.remove", { name }), () => {
       return this.#remove(user, name);
     });
@@ -90,10 +92,10 @@ export class MemberEditor {
     const isProtected = lead && !this.#isAdmin;
     updateAvatar(avatar, { account: user, displayName, picture });
     setText(name, displayName);
-    if (canAnswer(member)) setText(state, isProtected ? t("members.lead") : "");
+    if (isActiveAgent(member)) setText(state, isProtected ? t("members.lead") : "");
     else setText(state, t(disabled ? "team.disabled" : "roles.auditor"));
     /** @type {HTMLInputElement} */ (choice.firstChild).checked = lead;
-    choice.hidden = !this.#isAdmin || !canAnswer(member);
+    choice.hidden = !this.#isAdmin || !isActiveAgent(member);
     remove.hidden = isProtected;
   }
 
@@ -107,9 +109,11 @@ export class MemberEditor {
    * @param {string} name
    */
   async #remove(user, name) {
-    const exposed = this.#roster.exposedWithout(user).find(({ id }) => id === this.#team);
-    if (exposed) {
-      const question = t("members.last", { name, teams: exposed.name });
+    const exposedTeam = this.#roster
+      .teamsExposedByRemoving(user)
+      .find(({ id }) => id === this.#team);
+    if (exposedTeam) {
+      const question = t("members.last", { name, teams: exposedTeam.name });
       const answers = { yes: t("members.remove", { name }), no: t("form.cancel") };
       if (!(await confirmDialog(question, answers))) return;
     }

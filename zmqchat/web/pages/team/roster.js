@@ -10,7 +10,7 @@ export class Roster {
   colleagues = [];
   /** @type {TeamList["teams"]} */
   teams = [];
-  restricted = false;
+  isRestricted = false;
   #staff;
   #writeCount = 0;
   /** @type {(() => void)[]} */
@@ -30,7 +30,7 @@ export class Roster {
     const writeCount = this.#writeCount;
     const [colleagues, list] = await Promise.all([this.#staff.list(), this.#staff.teams()]);
     this.colleagues = colleagues;
-    if (writeCount === this.#writeCount) this.#update(list); // otherwise it may be outdated
+    if (writeCount === this.#writeCount) this.#update(list); // a concurrent write outdates the list
   }
 
   /**
@@ -57,29 +57,29 @@ export class Roster {
 
   /** @param {string} team */
   activeMembers(team) {
-    return this.members(team).filter(canAnswer);
+    return this.members(team).filter(isActiveAgent);
   }
 
   /**
    * List the teams whose conversations would become visible to all agents without this account.
    * @param {string} user
    */
-  exposedWithout(user) {
+  teamsExposedByRemoving(user) {
     return this.teams.filter(({ id }) => {
       const members = this.activeMembers(id);
-      return this.restricted && members.length === 1 && members[0].user === user;
+      return this.isRestricted && members.length === 1 && members[0].user === user;
     });
   }
 
   /** @param {TeamList} list */
   #update({ teams, restricted }) {
     this.teams = teams;
-    this.restricted = restricted;
+    this.isRestricted = restricted;
     for (const listener of this.#watchers) listener();
   }
 }
 
 /** @param {Colleague} colleague */
-export function canAnswer({ disabled, auditor }) {
+export function isActiveAgent({ disabled, auditor }) {
   return !disabled && !auditor;
 }

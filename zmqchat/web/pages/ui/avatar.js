@@ -1,4 +1,4 @@
-/** Avatars: a picture, an initial on a colour derived from the account, or the desk's logo. */
+/** Renders an avatar: a picture, the desk's logo, or an initial on a coloured background. */
 
 import { make, setText } from "./dom.js";
 
@@ -18,11 +18,11 @@ export function makeAvatar() {
 export function updateAvatar(avatar, person) {
   avatar.dataset.hue = person === null ? "desk" : String(getHue(person.account));
   avatar.style.backgroundImage = person?.picture ? `url(${JSON.stringify(person.picture)})` : "";
-  setText(avatar, person === null || person.picture ? "" : firstLetter(person.displayName));
+  setText(avatar, person === null || person.picture ? "" : getInitial(person.displayName));
 }
 
 /** @param {string} name */
-function firstLetter(name) {
+function getInitial(name) {
   return (/\p{L}|\p{N}/u.exec(name)?.[0] ?? "").toLocaleUpperCase();
 }
 

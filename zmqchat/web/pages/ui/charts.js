@@ -1,16 +1,16 @@
 /** Small SVG charts: a line chart and a network graph. Their data is also shown as text. */
 
-const SVG = "http://www.w3.org/2000/svg";
+const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
 const WIDTH = 300;
 const HEIGHT = 60;
 const CENTRE = { x: 200, y: 130 };
 
 /**
- * @typedef {object} Point
+ * @typedef {object} Vertex
  * @property {string} name
  * @property {boolean} isHealthy
  *
- * @typedef {object} Line
+ * @typedef {object} Edge
  * @property {string} from
  * @property {string} to
  * @property {boolean} isHealthy
@@ -22,7 +22,7 @@ const CENTRE = { x: 200, y: 130 };
  * @param {...(Node | string)} children
  */
 function makeSvg(tag, attributes, ...children) {
-  const element = document.createElementNS(SVG, tag);
+  const element = document.createElementNS(SVG_NAMESPACE, tag);
   for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, String(value));
   element.append(...children);
   return element;
@@ -33,29 +33,29 @@ function makeSvg(tag, attributes, ...children) {
  * @param {number[]} values
  * @param {number} capacity number of values that fit
  */
-export function lineChart(values, capacity) {
+export function drawLineChart(values, capacity) {
   const highest = Math.max(...values, 0) || 1;
   const points = values.map((value, index) => {
     const x = WIDTH - ((values.length - 1 - index) * WIDTH) / (capacity - 1);
     return `${x.toFixed(1)},${(HEIGHT - 2 - ((HEIGHT - 4) * value) / highest).toFixed(1)}`;
   });
-  const box = { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none" };
-  return makeSvg("svg", box, makeSvg("polyline", { points: points.join(" ") }));
+  const attributes = { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none" };
+  return makeSvg("svg", attributes, makeSvg("polyline", { points: points.join(" ") }));
 }
 
 /**
  * Draw a network graph: points on a circle, `inner` points inside it, and the links between them.
- * @param {Point[]} outer
- * @param {Point[]} inner
- * @param {Line[]} lines
+ * @param {Vertex[]} outer
+ * @param {Vertex[]} inner
+ * @param {Edge[]} lines
  */
-export function networkGraph(outer, inner, lines) {
+export function drawNetworkGraph(outer, inner, lines) {
   const positions = new Map([...placeOnEllipse(outer, 150, 95), ...placeOnEllipse(inner, 45, 0)]);
   const edges = lines.flatMap(({ from, to, isHealthy }) => {
     const [a, b] = [positions.get(from), positions.get(to)];
     if (a === undefined || b === undefined) return [];
-    const ends = { x1: a.x, y1: a.y, x2: b.x, y2: b.y };
-    return [makeSvg("line", { ...ends, class: isHealthy ? "good" : "bad" })];
+    const endpoints = { x1: a.x, y1: a.y, x2: b.x, y2: b.y };
+    return [makeSvg("line", { ...endpoints, class: isHealthy ? "good" : "bad" })];
   });
   const vertices = [...outer, ...inner].map(({ name, isHealthy }) => {
     const { x, y } = positions.get(name) ?? CENTRE;
@@ -66,7 +66,7 @@ export function networkGraph(outer, inner, lines) {
 }
 
 /**
- * @param {Point[]} points
+ * @param {Vertex[]} points
  * @param {number} width
  * @param {number} height
  * @returns {[string, {x: number, y: number}][]}

@@ -1,9 +1,9 @@
 /** Copies text without `navigator.clipboard`, which requires HTTPS. */
 
 /**
- * @param {HTMLElement} source is selected, because Safari copies nothing without a selection
- * @param {string} [text] by default the source's plain text, even if it is hidden
- * @returns {boolean} whether the browser allowed it
+ * @param {HTMLElement} source the element to select; Safari copies nothing without a selection
+ * @param {string} [text] the text to copy; defaults to the text content of `source`
+ * @returns {boolean} whether the text was copied
  */
 export function copyText(source, text = source.textContent ?? "") {
   /** @param {ClipboardEvent} event */

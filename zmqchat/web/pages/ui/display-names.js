@@ -2,13 +2,14 @@
  * Display names by account. Unlike account names, display names are not unique.
  *
  * @typedef {import("../net/protocol.js").Names} Names
- * @typedef {{firstName: string, picture: string | null}} PublicProfile An agent, for customers.
+ * @typedef {{firstName: string, picture: string | null}} PublicProfile An agent's details that
+ *   customers can see.
  */
 
 import { t } from "../i18n.js";
 
 export class DisplayNames {
-  /** @type {(displayName: string) => void} lets the customer page load a public profile */
+  /** @type {(displayName: string) => void} called when an agent's name is rendered */
   onAgentShown = () => {};
   /** @type {Map<string, string>} agents' public first names by display name */
   #firstNames = new Map();

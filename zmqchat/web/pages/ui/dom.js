@@ -51,7 +51,11 @@ export function isRightToLeft() {
   return document.dir === "rtl";
 }
 
-/** @param {string} text judged by its words, because it may begin with a Latin brand name */
+/**
+ * Whether most words are in a right-to-left script. The first letter alone is unreliable, because
+ * the text may begin with a Latin brand name.
+ * @param {string} text
+ */
 export function isMostlyRightToLeft(text) {
   const count = (/** @type {RegExp} */ word) => text.match(word)?.length ?? 0;
   return 2 * count(/(?=\p{L})[\p{sc=Arab}\p{sc=Hebr}]\S*/gu) > count(/\p{L}\S*/gu);
@@ -90,8 +94,8 @@ export function metaContent(name) {
 }
 
 /**
- * Coalesce calls into one, a frame later. Uses a timer because animation frames stop in a hidden
- * page, whose title must still show the unread count.
+ * Merge repeated calls into one call that runs a frame later. Uses a timer, because animation
+ * frames stop while the page is hidden and the title must still show the unread count.
  * @param {() => void} action
  * @returns {() => void}
  */

@@ -11,20 +11,20 @@ import { browserStorage } from "./storage.js";
 
 const STORAGE_KEY = "zmqchat-enter";
 
-const touch = matchMedia("(pointer: coarse)");
+const query = matchMedia("(pointer: coarse)");
 
 /** @type {(() => void)[]} */
 const watchers = [];
 
-touch.addEventListener("change", notifyWatchers);
+query.addEventListener("change", notifyWatchers);
 
 /** Whether the device probably has an on-screen keyboard. */
 export function hasTouchKeyboard() {
-  return touch.matches;
+  return query.matches;
 }
 
 /** @returns {EnterAction} */
-export function enterAction() {
+export function getEnterAction() {
   const choice = browserStorage.get(STORAGE_KEY);
   if (choice === "send" || choice === "line") return choice;
   return hasTouchKeyboard() ? "line" : "send";
@@ -48,7 +48,7 @@ export function watchEnter(onChanged) {
 export function isSendKey(event) {
   if (event.key !== "Enter") return false;
   if (event.ctrlKey || event.metaKey) return true;
-  return !event.shiftKey && !event.altKey && enterAction() === "send";
+  return !event.shiftKey && !event.altKey && getEnterAction() === "send";
 }
 
 function notifyWatchers() {

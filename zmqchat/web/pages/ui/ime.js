@@ -2,7 +2,7 @@
  * Detects key events that belong to an input method editor (IME).
  *
  * Chrome and Firefox set `isComposing` on the Enter that picks a candidate. Safari ends the
- * composition before that Enter and leaves key code 229 as the only trace. Some builds also report
+ * composition before that Enter and only reports key code 229. Some builds also report
  * 229 for a later, real Enter, so 229 counts only right after a composition.
  */
 
@@ -13,19 +13,19 @@ const SAFARI_ENTER_MS = 50;
  * @returns {(event: KeyboardEvent) => boolean} whether a key event is part of composing
  */
 export function watchComposition(field) {
-  let composing = false;
-  let lastEnd = -Infinity;
+  let isActive = false;
+  let endedAt = -Infinity;
   field.addEventListener("compositionstart", () => {
-    composing = true;
+    isActive = true;
   });
   field.addEventListener("compositionend", ({ timeStamp }) => {
-    composing = false;
-    lastEnd = timeStamp;
+    isActive = false;
+    endedAt = timeStamp;
   });
   return (event) =>
     event.isComposing ||
-    composing ||
-    (event.keyCode === 229 && event.timeStamp - lastEnd < SAFARI_ENTER_MS);
+    isActive ||
+    (event.keyCode === 229 && event.timeStamp - endedAt < SAFARI_ENTER_MS);
 }
 
 // An Enter that picks a candidate must never submit a form.

@@ -3,7 +3,7 @@
  *
  * @typedef {object} LanguageSettings From web/localization.py.
  * @property {Record<string, string[]>} offered each language's name, locale, direction and aliases
- * @property {string[]} requested by the widget tag, the host page and the site
+ * @property {string[]} requested language tags from the widget tag, the host page and the site
  * @property {string} fallback
  * @property {Record<string, import("../i18n.js").Phrases>} custom the installation's own texts
  */
@@ -16,15 +16,18 @@ export const LANGUAGE_KEY = "zmqchat-language"; // storage key of the user's own
 /** @type {LanguageSettings} */
 export const languageSettings = JSON.parse(metaContent("zmqchat-languages"));
 
-/** Return the user's language tags, best first. The browser adds a missing region. */
+/**
+ * Return the user's language tags in order of preference. A tag without a region takes the region
+ * from the browser's settings.
+ */
 export function preferredTags() {
-  const chosen = [browserStorage.get(LANGUAGE_KEY), ...languageSettings.requested].filter(Boolean);
-  const regional = chosen.map((tag) => (!tag.includes("-") && browserTag(tag)) || tag);
+  const tags = [browserStorage.get(LANGUAGE_KEY), ...languageSettings.requested].filter(Boolean);
+  const regional = tags.map((tag) => (!tag.includes("-") && findBrowserTag(tag)) || tag);
   return [...regional, ...navigator.languages];
 }
 
 /** @param {string} code @returns {string | undefined} the browser's tag for an offered language */
-export function browserTag(code) {
+export function findBrowserTag(code) {
   return navigator.languages.find((tag) => findLanguage(tag) === code);
 }
 
@@ -45,7 +48,7 @@ export function findLanguage(tag) {
 }
 
 /**
- * Choose among the languages of a text that the team wrote: the tag itself, then the same language
+ * Return the available tag that best matches `preferred`: an exact match, then the same language
  * and script, then the same language.
  * @param {string[]} available
  * @param {string} preferred

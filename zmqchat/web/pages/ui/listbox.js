@@ -1,6 +1,6 @@
 /**
- * A list of options that is operated from a text field: arrow keys select, and Enter or a click
- * picks. The field keeps its keys while the list is empty.
+ * A list of options that is controlled from a text field. The arrow keys move the selection, and
+ * Enter or a click picks an option. While the list is empty, key presses are not intercepted.
  *
  * @typedef {object} ListOption
  * @property {string} key
@@ -8,7 +8,7 @@
  * @property {string} [group] the heading of consecutive options
  * @property {string} [detail]
  * @property {Node} [icon]
- * @property {string} [action] the text of a button that picks; a click beside it only selects
+ * @property {string} [action] a button label; if set, only a click on the button picks the option
  */
 
 import { make } from "./dom.js";
@@ -34,7 +34,8 @@ export class Listbox {
    * @param {object} options
    * @param {string} options.id
    * @param {string} options.label
-   * @param {HTMLElement} [options.control] has the focus; by default, the list itself
+   * @param {HTMLElement} [options.control] the element that receives key presses; defaults to the
+   *   list
    * @param {(option: T, event: Event) => void} options.onPick
    * @param {(option: T | null) => void} [options.onSelect]
    * @param {() => void} [options.onClickSelect] called after a click that only selects
@@ -94,7 +95,7 @@ export class Listbox {
     const row = make("div", "listbox-option", option.icon ?? "", label, detail);
     row.id = `${this.element.id}-${index}`;
     row.setAttribute("role", "option");
-    // An option cannot contain a real button. Enter does the same.
+    // ARIA forbids a real button inside an option. Keyboard users press Enter instead.
     const action = option.action ? row.appendChild(make("span", "listbox-action", option.action)) : null;
     action?.setAttribute("aria-hidden", "true");
     row.addEventListener("click", (event) => {

@@ -2,8 +2,8 @@
  * Alerts the user to new messages with a sound and a browser notification.
  *
  * There is no alert for the user's own messages, for messages older than the connection (resent or
- * from the history), or while any tab has the conversation in focus. Only one tab alerts, and the
- * sound plays once per burst.
+ * from the history), or while any tab has the conversation in focus. Only one tab shows the alert,
+ * and the sound plays once per burst of messages.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  */
@@ -11,14 +11,14 @@
 import { canChime, chime } from "./chime.js";
 import { byId, setText, truncate } from "./dom.js";
 import { notify } from "./notifications.js";
-import { tryClaim } from "./tab-lock.js";
+import { tryLock } from "./tab-lock.js";
 import { isPageVisible } from "./visibility.js";
 import { Switch } from "./switches.js";
 import { t, watchLanguage } from "../i18n.js";
 
 const BURST_MS = 3000;
-const CLAIM_MS = 10_000; // long enough for every tab to receive and handle a message
-const BACKGROUND_DELAY_MS = 200; // lets the focused tab claim a message before the others
+const LOCK_MS = 10_000; // long enough for every tab to receive and handle a message
+const BACKGROUND_DELAY_MS = 200; // lets the focused tab take the lock before the others
 const MAX_CHARS = 120;
 
 const sound = new Switch("sound", true);
@@ -43,7 +43,8 @@ export class MessageAlerts {
    * @param {(conversation: string) => boolean} options.isOpen true for the displayed conversation
    * @param {(message: Message) => string} options.getAuthor
    * @param {(conversation: string) => void} options.onOpen called when a notification is clicked
-   * @param {(conversation: string) => string} [options.getUrl] opens if this page was closed
+   * @param {(conversation: string) => string} [options.getUrl] returns the URL to open if this page
+   *   has been closed
    */
   constructor({ isIncoming, isOpen, getAuthor, onOpen, getUrl = () => location.href }) {
     this.#isIncoming = isIncoming;
@@ -52,7 +53,7 @@ export class MessageAlerts {
     this.#onOpen = onOpen;
     this.#getUrl = getUrl;
     sound.bind("sound");
-    activateNotifications();
+    bindCheckbox();
   }
 
   /** @param {number} time database time at which the connection opened */
@@ -71,7 +72,7 @@ export class MessageAlerts {
   }
 
   /**
-   * Alert the agent to a new notification under the bell.
+   * Alert the agent to a new item in the notification list.
    * @param {import("../net/protocol.js").BellItem} item
    * @param {string} msg
    */
@@ -88,8 +89,8 @@ export class MessageAlerts {
 
   /** @param {Message} message already seen, so no other tab should alert */
   #suppress({ id }) {
-    tryClaim(`${id}/sound`, CLAIM_MS);
-    tryClaim(`${id}/notification`, CLAIM_MS);
+    tryLock(`${id}/sound`, LOCK_MS);
+    tryLock(`${id}/notification`, LOCK_MS);
   }
 
   /** @param {Message} message */
@@ -102,8 +103,8 @@ export class MessageAlerts {
   /** @param {Message} message */
   async #chime({ id }) {
     if (performance.now() - this.#lastChimeAt < BURST_MS) return;
-    if (!(await tryClaim(`${id}/sound`, CLAIM_MS))) return;
-    if (!(await tryClaim("sound", BURST_MS))) return;
+    if (!(await tryLock(`${id}/sound`, LOCK_MS))) return;
+    if (!(await tryLock("sound", BURST_MS))) return;
     this.#lastChimeAt = performance.now();
     chime();
   }
@@ -111,7 +112,7 @@ export class MessageAlerts {
   /** @param {Message} message */
   async #notify(message) {
     const { id, conversation, msg } = message;
-    if (!(await tryClaim(`${id}/notification`, CLAIM_MS))) return;
+    if (!(await tryLock(`${id}/notification`, LOCK_MS))) return;
     const options = {
       body: truncate(msg, MAX_CHARS),
       tag: conversation,
@@ -127,18 +128,18 @@ function canNotify() {
 }
 
 /** Set up the checkbox. Permission is requested only when the user ticks the box. */
-function activateNotifications() {
-  const problem = byId("notifications-problem", HTMLElement);
+function bindCheckbox() {
+  const errorLabel = byId("notifications-problem", HTMLElement);
   let isBlocked = false;
-  const showProblem = () => setText(problem, isBlocked ? t("settings.notifications_blocked") : "");
+  const showError = () => setText(errorLabel, isBlocked ? t("settings.notifications_blocked") : "");
   const checkbox = notifications.bind("notifications", async (isOn) => {
     isBlocked = isOn && (await Notification.requestPermission()) !== "granted";
     if (isBlocked) checkbox.checked = notifications.isOn = false;
-    showProblem();
+    showError();
   });
   const label = checkbox.closest("label");
   // A cross-origin frame cannot request permission.
   if (label) label.hidden = !("Notification" in window) || !isSecureContext || window !== top;
   if (checkbox.checked && !canNotify()) checkbox.checked = notifications.isOn = false;
-  watchLanguage(showProblem);
+  watchLanguage(showError);
 }

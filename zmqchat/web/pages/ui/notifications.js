@@ -1,6 +1,9 @@
 /**
- * Browser notifications. The service worker shows them if it is registered, so that they and push
- * messages replace each other, and on Android, where `new Notification()` throws.
+ * Shows browser notifications.
+ *
+ * They are shown through the service worker when one is registered, so that a push message with the
+ * same tag replaces them. Android always needs the worker, because `new Notification()` throws
+ * there.
  */
 
 import {

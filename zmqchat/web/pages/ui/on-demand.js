@@ -5,14 +5,14 @@ import { byId, make } from "./dom.js";
 import { showError } from "./toasts.js";
 
 /**
- * Defer a module until it is needed, or until the user first interacts with the page. Loading it
- * any later would be risky: a page stays open for days, and its node may stop or be upgraded.
+ * Defer a module until it is needed, or until the user first interacts with the page. Loading is
+ * not deferred further, because a page stays open for days, and its node may stop or be upgraded.
  * @template T
  * @param {() => Promise<T>} load an arrow function that only imports a module without side effects
- * @param {(text: string) => void} [showProblem]
+ * @param {(text: string) => void} [onError]
  * @returns {() => Promise<T | null>} returns the module, or shows an error and returns null
  */
-export function onDemand(load, showProblem = showError) {
+export function onDemand(load, onError = showError) {
   const tryLoad = () =>
     load().catch((error) => {
       if (error instanceof TypeError) return null; // the script could not be fetched
@@ -21,7 +21,7 @@ export function onDemand(load, showProblem = showError) {
   for (const type of ["pointerdown", "keydown"]) addEventListener(type, tryLoad, { once: true });
   return async () => {
     const module = await tryLoad();
-    if (module === null) showProblem(t("desk.not_loaded"));
+    if (module === null) onError(t("desk.not_loaded"));
     return module;
   };
 }

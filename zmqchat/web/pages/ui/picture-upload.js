@@ -40,8 +40,8 @@ async function rasterise(file) {
   const type = file.type === "image/jpeg" ? file.type : "image/png";
   try {
     await picture.decode();
-    for (let side = MAX_SIDE; ; side *= SCALE_STEP) {
-      const blob = await draw(picture, side, type);
+    for (let maxSide = MAX_SIDE; ; maxSide *= SCALE_STEP) {
+      const blob = await draw(picture, maxSide, type);
       if (blob.size <= MAX_BYTES) return blob;
     }
   } catch (error) {
@@ -54,14 +54,14 @@ async function rasterise(file) {
 
 /**
  * @param {HTMLImageElement} picture
- * @param {number} side the length of the longer side
+ * @param {number} maxSide the length of the longer side
  * @param {string} type
  * @returns {Promise<Blob>}
  */
-async function draw(picture, side, type) {
-  const width = picture.naturalWidth || side; // an SVG may have no size
-  const height = picture.naturalHeight || side;
-  const scale = side / Math.max(width, height);
+async function draw(picture, maxSide, type) {
+  const width = picture.naturalWidth || maxSide; // an SVG may have no size
+  const height = picture.naturalHeight || maxSide;
+  const scale = maxSide / Math.max(width, height);
   const canvas = make("canvas");
   canvas.width = Math.max(1, Math.round(width * scale));
   canvas.height = Math.max(1, Math.round(height * scale));

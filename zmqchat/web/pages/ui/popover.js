@@ -1,6 +1,7 @@
 /**
- * A panel next to the button that opened it; on phones, a sheet. Escape or a click outside closes
- * it, and the focus returns. It is a modal dialog, because Safari 15 lacks the Popover API.
+ * A panel that opens next to its button, or as a sheet on phones. Escape or a click outside closes
+ * the panel and restores the focus. Built on a modal dialog, because Safari 15 lacks the Popover
+ * API.
  */
 
 import { t } from "../i18n.js";
@@ -31,17 +32,17 @@ export class Popover {
     const { element } = this;
     this.#anchor = anchor;
     this.#onClose = onClose;
-    document.getElementById(id)?.dispatchEvent(new Event("close")); // opened twice while loading
+    document.getElementById(id)?.dispatchEvent(new Event("close")); // close a duplicate
     element.id = id;
     element.setAttribute("aria-label", title);
-    const head = make("div", "popover-head", make("h2", "", title), ...actions);
-    head.append(this.#makeCloseButton());
-    element.append(make("div", "popover-body", head, ...content));
-    this.#listen();
+    const header = make("div", "popover-head", make("h2", "", title), ...actions);
+    header.append(this.#makeCloseButton());
+    element.append(make("div", "popover-body", header, ...content));
+    this.#addListeners();
     document.body.append(element);
     anchor.setAttribute("aria-expanded", "true");
     element.showModal();
-    this.#place();
+    this.#position();
     focus?.focus();
   }
 
@@ -50,7 +51,7 @@ export class Popover {
     this.element.close();
     this.element.remove();
     restoreCaret();
-    removeEventListener("resize", this.#place);
+    removeEventListener("resize", this.#position);
     this.#anchor.setAttribute("aria-expanded", "false");
     this.#onClose?.();
   }
@@ -62,33 +63,33 @@ export class Popover {
     return button;
   }
 
-  #listen() {
+  #addListeners() {
     const { element } = this;
-    let pressedBackdrop = false; // a text selection may also end on the backdrop
-    element.addEventListener("pointerdown", ({ target }) => (pressedBackdrop = target === element));
+    let isBackdropPress = false; // a text selection may also end on the backdrop
+    element.addEventListener("pointerdown", ({ target }) => (isBackdropPress = target === element));
     element.addEventListener("click", ({ target, detail }) => {
-      if (pressedBackdrop && target === element && detail < 2) this.close();
+      if (isBackdropPress && target === element && detail < 2) this.close();
     });
     element.addEventListener("keydown", (event) => event.stopPropagation()); // no page shortcuts
     for (const type of ["cancel", "close"]) element.addEventListener(type, () => this.close());
-    addEventListener("resize", this.#place);
+    addEventListener("resize", this.#position);
   }
 
   /** Align with the anchor, on the side that has more room. */
-  #place = () => {
+  #position = () => {
     const { style, dataset, offsetWidth } = this.element;
     const { top, bottom, left, right, width } = this.#anchor.getBoundingClientRect();
     const isAbove = top > innerHeight - bottom;
-    const spare = innerWidth - offsetWidth;
+    const maxX = innerWidth - offsetWidth;
     const start = isRightToLeft() ? document.documentElement.clientWidth - right : left;
-    const x = width === 0 ? spare / 2 : Math.min(start, spare - MARGIN_PX);
+    const x = width === 0 ? maxX / 2 : Math.min(start, maxX - MARGIN_PX);
     dataset.side = isAbove ? "above" : "below";
     style.setProperty("--popover-x", `${Math.max(x, MARGIN_PX)}px`);
     style.setProperty("--popover-y", `${(isAbove ? innerHeight - top : bottom) + MARGIN_PX}px`);
   };
 }
 
-/** After a dialog, Chromium refocuses a field without its caret, so the field ignores typing. */
+/** When a dialog closes, Chromium refocuses the field without a caret, so typing has no effect. */
 function restoreCaret() {
   const field = document.activeElement;
   if (!(field instanceof HTMLTextAreaElement || field instanceof HTMLInputElement)) return;

@@ -3,7 +3,7 @@
  */
 
 import { byId, make } from "./dom.js";
-import { setEnterAction, enterAction } from "./enter-key.js";
+import { getEnterAction, setEnterAction } from "./enter-key.js";
 import "./ime.js";
 import { setTheme, currentTheme } from "./theme.js";
 import { chooseLanguage, languages, t, currentLanguage, watchLanguage } from "../i18n.js";
@@ -14,12 +14,12 @@ const panel = byId("settings", HTMLElement);
 /** Fill in the menu and attach its event handlers. */
 export function activatePreferencesMenu() {
   addLanguages();
-  addLocalizedChoices();
-  watchLanguage(addLocalizedChoices);
+  renderChoices();
+  watchLanguage(renderChoices);
   button.addEventListener("click", () => setOpen(panel.hidden));
   document.addEventListener("pointerdown", ({ target }) => {
-    const inside = target instanceof Node && (panel.contains(target) || button.contains(target));
-    if (!inside) setOpen(false);
+    const isInside = target instanceof Node && (panel.contains(target) || button.contains(target));
+    if (!isInside) setOpen(false);
   });
   panel.parentElement?.addEventListener("keydown", (event) => {
     if (event.key !== "Escape" || panel.hidden) return;
@@ -38,14 +38,14 @@ function addLanguages() {
   });
 }
 
-function addLocalizedChoices() {
+function renderChoices() {
   addThemes();
-  if (document.getElementById("enter-key")) addEnterKeyChoices(); // only on chat pages
+  if (document.getElementById("enter-key")) addEnterKey(); // only on chat pages
 }
 
-function addEnterKeyChoices() {
+function addEnterKey() {
   const actions = { send: t("settings.enter_send"), line: t("settings.enter_line") };
-  addChoices("enter-key", actions, enterAction(), setEnterAction);
+  addChoices("enter-key", actions, getEnterAction(), setEnterAction);
 }
 
 function addThemes() {

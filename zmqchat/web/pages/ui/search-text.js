@@ -29,7 +29,7 @@ const PHONE_DIGITS = 7;
  * @returns {string} the normalized form in which a text is searched
  */
 export function fold(text) {
-  return foldLetters(text).replace(NUMBER, compactPhoneNumber);
+  return foldLetters(text).replace(NUMBER, compactPhone);
 }
 
 /** @param {string} text */
@@ -40,7 +40,7 @@ function foldLetters(text) {
 }
 
 /** @param {string} number */
-function compactPhoneNumber(number) {
+function compactPhone(number) {
   const digits = number.replace(/[^0-9]/g, "");
   return digits.length >= PHONE_DIGITS ? digits : number;
 }
@@ -79,16 +79,16 @@ export function matchRanges(text, query) {
   const letters = units.map(({ unit }) => unit).join("");
   const separators = new Set();
   for (const { 0: number, index = 0 } of letters.matchAll(NUMBER)) {
-    if (compactPhoneNumber(number) === number) continue;
-    for (const { index: at = 0 } of number.matchAll(/[^0-9]/g)) separators.add(index + at);
+    if (compactPhone(number) === number) continue;
+    for (const { index: offset = 0 } of number.matchAll(/[^0-9]/g)) separators.add(index + offset);
   }
-  const searchable = units.filter((_, at) => !separators.has(at));
+  const searchable = units.filter((_, index) => !separators.has(index));
   const folded = searchable.map(({ unit }) => unit).join("");
   /** @type {[number, number][]} */
   const ranges = [];
   for (const word of tokenize(query)) {
-    for (let at = folded.indexOf(word); at >= 0; at = folded.indexOf(word, at + word.length)) {
-      ranges.push([searchable[at].begin, searchable[at + word.length - 1].end]);
+    for (let i = folded.indexOf(word); i >= 0; i = folded.indexOf(word, i + word.length)) {
+      ranges.push([searchable[i].begin, searchable[i + word.length - 1].end]);
     }
   }
   return ranges;

@@ -1,4 +1,4 @@
-/** Registers notification-worker.js. Only pages that need the worker do so. */
+/** Registers the service worker, notification-worker.js, on demand. */
 
 const SCRIPT = "/notification-worker.js";
 const SCOPE = "/desk";

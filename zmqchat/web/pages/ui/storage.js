@@ -9,7 +9,7 @@ class SafeStorage {
   #getStorage;
   /** @type {Map<string, string>} values that are not in the browser's storage */
   #memory = new Map();
-  /** @type {((key: string, text: string) => void) | null} replaces the browser's storage */
+  /** @type {((key: string, text: string) => void) | null} receives all writes if set */
   #delegate = null;
 
   /** @param {() => Storage} getStorage may throw */
@@ -63,7 +63,8 @@ class SafeStorage {
     this.#memory.delete(key);
     // Overwrite without removing first: other tabs would see a deletion.
     if (text && this.#tryStorage((storage) => (storage.setItem(key, text), true))) return;
-    this.#tryStorage((storage) => storage.removeItem(key)); // also if the new value did not fit
+    // Also removes the old value if storage is full.
+    this.#tryStorage((storage) => storage.removeItem(key));
     if (text) this.#memory.set(key, text);
   }
 

@@ -8,7 +8,7 @@ const INPUT_EVENTS = ["click", "keydown", "touchmove", "wheel"];
 
 let isFrameVisible = true;
 let lastInputAt = -Infinity;
-let isAvailable = true; // not away from the desk
+let isAvailable = true; // false while the agent's status is "away"
 
 export function isPageVisible() {
   return isFrameVisible && document.visibilityState === "visible";
@@ -16,11 +16,11 @@ export function isPageVisible() {
 
 /**
  * Record that the host page showed or hid this frame.
- * @param {boolean} visible
+ * @param {boolean} isVisible
  */
-export function setFrameVisible(visible) {
-  if (isFrameVisible === visible) return;
-  isFrameVisible = visible;
+export function setFrameVisible(isVisible) {
+  if (isFrameVisible === isVisible) return;
+  isFrameVisible = isVisible;
   document.dispatchEvent(new Event("visibilitychange")); // makes listeners check again
 }
 

@@ -9,9 +9,7 @@
 
 import { hasTouchKeyboard } from "./enter-key.js";
 
-const COVERED = "covered";
-const HEIGHT = "--visible-height";
-const KEYBOARD_PX = 120; // anything smaller is a browser toolbar
+const KEYBOARD_PX = 120; // a smaller loss of height is caused by a browser toolbar
 
 const viewport = window.visualViewport;
 
@@ -28,8 +26,8 @@ function fit() {
   const { classList, style } = document.documentElement;
   // Zooming in also shrinks the viewport, and must not be mistaken for a keyboard.
   const isCovered = scale < 1.1 && innerHeight - height > KEYBOARD_PX;
-  classList.toggle(COVERED, isCovered);
-  style.setProperty(HEIGHT, `${height}px`);
+  classList.toggle("covered", isCovered);
+  style.setProperty("--visible-height", `${height}px`);
   setSizeClasses(innerWidth, isCovered ? height : innerHeight);
   if (isCovered && offsetTop > 0) scrollTo(0, 0);
 }
@@ -41,12 +39,12 @@ function fit() {
 function setSizeClasses(width, height) {
   const { classList } = document.documentElement;
   const fontSize = Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
-  const [columns, rows] = [width / fontSize, height / fontSize]; // in em: large text has less room
-  const [isNarrow, isShort, isVeryShort] = [columns < 22, rows < 30, rows < 12];
+  const [widthEm, heightEm] = [width / fontSize, height / fontSize];
+  const [isNarrow, isShort, isVeryShort] = [widthEm < 22, heightEm < 30, heightEm < 12];
   classList.toggle("narrow", isNarrow);
   classList.toggle("cramped", isNarrow || isShort);
-  classList.toggle("small", isNarrow || isShort || (hasTouchKeyboard() && rows < 42));
+  classList.toggle("small", isNarrow || isShort || (hasTouchKeyboard() && heightEm < 42));
   classList.toggle("lowest", isVeryShort);
   // Puts the message field on a separate row.
-  classList.toggle("stacked", columns < 16 || (isNarrow && !isVeryShort));
+  classList.toggle("stacked", widthEm < 16 || (isNarrow && !isVeryShort));
 }

@@ -1,6 +1,6 @@
-const PHONE_CARD_MS = 10000;
+const PHONE_TIMEOUT_MS = 10000;
 const ANNOUNCE_DELAY_MS = 300; // screen readers ignore the initial text of a new live region
-const DISMISSED = "dismissed"; // storage key of the last dismissed answer's id
+const DISMISSED_KEY = "dismissed"; // storage key of the last dismissed answer's id
 
 /**
  * Shows an unread answer above the launcher. It never takes the focus.
@@ -19,49 +19,49 @@ class AnswerCard {
     this.id = "";
     this.timer = 0;
     this.announceTimer = 0;
-    this.face = make("span", "face");
-    this.face.setAttribute("aria-hidden", "true");
+    this.avatar = make("span", "face");
+    this.avatar.setAttribute("aria-hidden", "true");
     this.author = make("b");
     this.text = make("span", "text");
     this.author.dir = this.text.dir = "auto";
-    const opener = make("button", "answer", this.face, this.author, this.text);
-    opener.onclick = open;
-    this.closer = make("button", "dismiss", "×");
-    this.closer.onclick = () => this.dismiss();
-    this.element = make("aside", "", opener, this.closer);
+    const openButton = make("button", "answer", this.avatar, this.author, this.text);
+    openButton.onclick = open;
+    this.closeButton = make("button", "dismiss", "×");
+    this.closeButton.onclick = () => this.dismiss();
+    this.element = make("aside", "", openButton, this.closeButton);
     this.element.hidden = true;
     this.element.onkeydown = ({ key }) => {
       if (key === "Escape") this.dismiss();
     };
-    this.announcer = make("div", "unseen");
-    this.announcer.setAttribute("aria-live", "polite");
+    this.liveRegion = make("div", "unseen");
+    this.liveRegion.setAttribute("aria-live", "polite");
     addStyle(/** @type {ShadowRoot} */ (launcher.parentNode), STYLE);
-    launcher.before(this.element, this.announcer);
-    addEventListener("storage", () => this.id === storage.all()[DISMISSED] && this.hide());
+    launcher.before(this.element, this.liveRegion);
+    addEventListener("storage", () => this.id === storage.all()[DISMISSED_KEY] && this.hide());
     document.addEventListener("visibilitychange", () => this.restartTimer());
   }
 
   /** @param {import("../customer/answer-preview.js").Answer | null} answer */
   show(answer) {
-    if (!answer || answer.id === this.storage.all()[DISMISSED]) return this.hide();
+    if (!answer || answer.id === this.storage.all()[DISMISSED_KEY]) return this.hide();
     this.id = answer.id;
     this.author.textContent = answer.author;
     this.text.textContent = answer.text;
     clearTimeout(this.announceTimer);
-    const announce = () => (this.announcer.textContent = answer.announcement);
+    const announce = () => (this.liveRegion.textContent = answer.announcement);
     this.announceTimer = setTimeout(announce, ANNOUNCE_DELAY_MS);
-    this.face.textContent = "";
-    this.face.append(make("i"), drawPicture(answer.picture));
-    this.face.classList.toggle("logo", answer.isLogo);
-    this.closer.setAttribute("aria-label", answer.dismissLabel);
+    this.avatar.textContent = "";
+    this.avatar.append(make("i"), drawPicture(answer.picture));
+    this.avatar.classList.toggle("logo", answer.isLogo);
+    this.closeButton.setAttribute("aria-label", answer.dismissLabel);
     this.element.setAttribute("aria-label", answer.label);
     this.element.hidden = false;
     this.restartTimer();
   }
 
-  /** Hide this answer, on later pages too. */
+  /** Hide this answer, and keep it hidden on subsequent pages. */
   dismiss() {
-    if (this.id) this.storage.put(DISMISSED, this.id);
+    if (this.id) this.storage.put(DISMISSED_KEY, this.id);
     this.hide();
   }
 
@@ -70,17 +70,17 @@ class AnswerCard {
     clearTimeout(this.timer);
     clearTimeout(this.announceTimer);
     this.element.hidden = true;
-    this.id = this.text.textContent = this.announcer.textContent = "";
+    this.id = this.text.textContent = this.liveRegion.textContent = "";
   }
 
-  /** On phones the card covers much of the page, so it expires, but not while unseen or in use. */
+  /** Auto-dismiss the card on phones, unless the page is hidden or the card has the focus. */
   restartTimer() {
     clearTimeout(this.timer);
     if (!this.id || !isPhone() || document.hidden) return;
     this.timer = setTimeout(() => {
       if (this.element.matches(":focus-within")) this.restartTimer();
       else this.dismiss();
-    }, PHONE_CARD_MS);
+    }, PHONE_TIMEOUT_MS);
   }
 }
 

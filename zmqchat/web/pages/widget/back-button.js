@@ -2,10 +2,10 @@
 class BackButton {
   /** @param {() => void} close */
   constructor(close) {
-    this.pushed = false;
+    this.hasEntry = false;
     addEventListener("popstate", () => {
-      if (!this.pushed || this.isOnTop()) return;
-      this.pushed = false;
+      if (!this.hasEntry || this.isOnTop()) return;
+      this.hasEntry = false;
       close();
     });
   }
@@ -19,7 +19,7 @@ class BackButton {
   enter() {
     try {
       if (!this.isOnTop()) history.pushState({ ...history.state, zmqchat: true }, "");
-      this.pushed = true;
+      this.hasEntry = true;
     } catch {
       // Browsers rate-limit pushState, and some pages cannot use it at all.
     }
@@ -27,7 +27,7 @@ class BackButton {
 
   /** Remove the history entry if the chat was closed without Back. */
   leave() {
-    if (this.pushed && this.isOnTop()) history.back();
-    this.pushed = false;
+    if (this.hasEntry && this.isOnTop()) history.back();
+    this.hasEntry = false;
   }
 }

@@ -1,9 +1,9 @@
 /** Helpers for both scripts on the host page: the widget, and its answer card. */
 
-const PHONE = "(max-width: 667.98px), (max-height: 500px) and (pointer: coarse)";
+const PHONE_QUERY = "(max-width: 667.98px), (max-height: 500px) and (pointer: coarse)";
 const STYLE = "{{style}}"; // the script's style sheet, filled in by the server
 
-const isPhone = () => matchMedia(PHONE).matches;
+const isPhone = () => matchMedia(PHONE_QUERY).matches;
 
 /** @param {ShadowRoot} shadow @param {string} text */
 function addStyle(shadow, text) {

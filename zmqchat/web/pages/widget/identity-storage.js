@@ -26,7 +26,8 @@ class HostStorage {
   put(key, text) {
     delete this.memory[key];
     if (text && this.access((storage) => storage.setItem(this.prefix + key, text))) return;
-    this.access((storage) => storage.removeItem(this.prefix + key)); // also if the storage is full
+    // Also removes the old value if storage is full.
+    this.access((storage) => storage.removeItem(this.prefix + key));
     if (text) this.memory[key] = text;
   }
 

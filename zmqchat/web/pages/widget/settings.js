@@ -37,12 +37,12 @@ function parseSettings(raw) {
  * Content-Security-Policy does not allow fetch.
  * @param {HTMLScriptElement} script the widget's tag
  * @param {string} path
- * @param {(tag: any) => void} done
+ * @param {(tag: any) => void} onLoad
  */
-function loadScript({ src, nonce }, path, done) {
+function loadScript({ src, nonce }, path, onLoad) {
   const tag = make("script");
   tag.nonce = nonce;
-  tag.onload = () => done(tag);
+  tag.onload = () => onLoad(tag);
   try {
     tag.src = new URL(path, src).href;
     document.head.appendChild(tag).remove();
@@ -56,13 +56,13 @@ function loadScript({ src, nonce }, path, done) {
  * @param {object | undefined} defaults
  * @param {Record<string, any>} settings
  */
-function mergeLook(defaults, settings) {
+function mergeAppearance(defaults, settings) {
   /** @type {Record<string, any>} */
-  const look = { ...defaults };
-  for (const key in settings) if (settings[key]) look[key] = settings[key];
-  const text = look.greeting;
-  if (typeof text === "string") look.greeting = { en: text, zh: text }; // as in 0.2
-  return look;
+  const merged = { ...defaults };
+  for (const key in settings) if (settings[key]) merged[key] = settings[key];
+  const text = merged.greeting;
+  if (typeof text === "string") merged.greeting = { en: text, zh: text }; // for 0.2 frames
+  return merged;
 }
 
 /** @param {string} text @returns {string} "#rrggbb" */
@@ -71,10 +71,10 @@ function toHex(text) {
   if (digits) return `#${digits[1].length === 3 ? digits[1].replace(/./g, "$&$&") : digits[1]}`;
   const ctx = /^[a-z]+$/.test(text) && make("canvas").getContext("2d");
   if (!ctx) return "";
-  const unknown = "#010203"; // sentinel: no named colour has this value
-  ctx.fillStyle = unknown;
+  const sentinel = "#010203"; // sentinel: no named colour has this value
+  ctx.fillStyle = sentinel;
   ctx.fillStyle = text;
-  return /^#/.test(ctx.fillStyle) && ctx.fillStyle !== unknown ? ctx.fillStyle : "";
+  return /^#/.test(ctx.fillStyle) && ctx.fillStyle !== sentinel ? ctx.fillStyle : "";
 }
 
 /** @param {HTMLElement} root @param {Record<string, any>} look */
@@ -89,7 +89,7 @@ function applyTheme(root, { colour = "#5b3cc4", position = "auto", theme }) {
 
 /** @param {string} colour @returns {boolean} whether white would be hard to read on it */
 function isLight(colour) {
-  const [r, g, b] = [1, 3, 5].map((at) => parseInt(colour.slice(at, at + 2), 16) / 255);
+  const [r, g, b] = [1, 3, 5].map((i) => parseInt(colour.slice(i, i + 2), 16) / 255);
   return 0.2126 * r ** 2.2 + 0.7152 * g ** 2.2 + 0.0722 * b ** 2.2 > 0.183;
 }
 

@@ -9,17 +9,17 @@ function createView({ toggle, close, retry }) {
   const launcher = make("button", "launcher", make("i"), badge);
   launcher.onclick = toggle;
 
-  // The cover hides the frame until it responds, and provides a close button in the meantime.
+  // The placeholder hides the frame until it responds, and provides a close button in the meantime.
   const heading = make("b");
-  const closer = make("button", "", "×");
-  closer.onclick = close;
+  const closeButton = make("button", "", "×");
+  closeButton.onclick = close;
   const statusLine = make("p");
   statusLine.setAttribute("role", "status");
-  const again = make("button", "again");
-  again.onclick = retry;
-  const header = make("header", "", heading, closer);
-  const cover = make("section", "", header, statusLine, again);
-  const panel = make("div", "panel", cover);
+  const retryButton = make("button", "again");
+  retryButton.onclick = retry;
+  const header = make("header", "", heading, closeButton);
+  const placeholder = make("section", "", header, statusLine, retryButton);
+  const panel = make("div", "panel", placeholder);
 
   const root = document.createElement("zmqchat-widget");
   root.addEventListener("keydown", ({ key }) => key === "Escape" && close());
@@ -27,11 +27,13 @@ function createView({ toggle, close, retry }) {
   addStyle(shadow, STYLE);
   shadow.append(panel, launcher);
   watchPage();
-  return { root, panel, launcher, closer, mount, update };
+  return { root, panel, launcher, closeButton, mount, update };
 
   function watchPage() {
-    if (viewport) for (const event of ["resize", "scroll"]) viewport.addEventListener(event, fit);
-    matchMedia(PHONE).addListener(fit);
+    if (viewport) {
+      for (const event of ["resize", "scroll"]) viewport.addEventListener(event, fitViewport);
+    }
+    matchMedia(PHONE_QUERY).addListener(fitViewport);
     // Mount again if the site replaced the document, but not if it removed only the widget.
     const remount = () => root.parentNode && !root.isConnected && mount();
     new MutationObserver(remount).observe(document, { childList: true });
@@ -43,39 +45,39 @@ function createView({ toggle, close, retry }) {
   }
 
   /**
-   * @param {Record<string, any>} look
+   * @param {Record<string, any>} appearance
    * @param {Record<string, string>} texts the "widget" catalogue, with `lang` and `dir`
    * @param {{isOpen: boolean, isLoaded: boolean, unread: number, error: string}} state
    */
-  function update(look, texts, { isOpen, isLoaded, unread, error }) {
-    const title = look.name || texts.title;
+  function update(appearance, texts, { isOpen, isLoaded, unread, error }) {
+    const title = appearance.name || texts.title;
     const count = unread > 99 ? "99+" : `${unread}`;
     const label = unread ? texts.unread.replace(/{number}/g, count) : texts.open;
     root.lang = texts.lang;
     root.dir = texts.dir;
-    applyTheme(root, look);
+    applyTheme(root, appearance);
     launcher.setAttribute("aria-expanded", `${isOpen}`);
     launcher.setAttribute("aria-label", isOpen ? texts.close : label);
     badge.textContent = count;
     badge.hidden = !unread || isOpen;
     panel.hidden = !isOpen;
-    cover.hidden = isLoaded;
-    cover.setAttribute("aria-label", title); // makes it a landmark
+    placeholder.hidden = isLoaded;
+    placeholder.setAttribute("aria-label", title); // makes it a landmark
     heading.textContent = title;
-    closer.setAttribute("aria-label", texts.close);
+    closeButton.setAttribute("aria-label", texts.close);
     const status = texts[error || "connecting"].replace(/{origin}/g, location.origin);
-    statusLine.textContent = status.replace(/{site}/g, look.site || "");
-    again.textContent = texts.again;
-    again.hidden = !error;
+    statusLine.textContent = status.replace(/{site}/g, appearance.site || "");
+    retryButton.textContent = texts.again;
+    retryButton.hidden = !error;
     for (const frame of panel.querySelectorAll("iframe")) frame.title = title;
-    fit();
+    fitViewport();
   }
 
   /** On phones, fit the chat into the area above the on-screen keyboard. */
-  function fit() {
+  function fitViewport() {
     root.toggleAttribute("phone", isPhone());
-    const fits = !panel.hidden && viewport && viewport.scale === 1 && isPhone();
-    panel.style.height = fits ? `${viewport.height}px` : "";
-    panel.style.top = fits ? `${viewport.offsetTop}px` : "";
+    const shouldFit = !panel.hidden && viewport && viewport.scale === 1 && isPhone();
+    panel.style.height = shouldFit ? `${viewport.height}px` : "";
+    panel.style.top = shouldFit ? `${viewport.offsetTop}px` : "";
   }
 }
