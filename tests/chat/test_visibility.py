@@ -10,7 +10,7 @@ import pytest
 
 from tests.chat.two_nodes import MANY, two_nodes
 from tests.support.client import DESK, identity_of, until
-from zmqchat.chat.event_filter import MAX_QUEUED
+from zmqchat.chat.event_filter import COLLECT_S, LARGE_BATCH, MAX_QUEUED
 from zmqchat.config import ReadLog, Routing, TeamConfig
 from zmqchat.errors import CloseCode, ErrorCode, Refused
 from zmqchat.protocol.cases import Act, Rating, Route
@@ -317,6 +317,35 @@ async def test_held_message_cannot_be_released_after_a_transfer(tmp_path):
         with pytest.raises(Refused) as refused:
             await scheduled.release(seller, "c1")
         assert refused.value.code is ErrorCode.NOT_FOUND
+
+
+async def test_events_are_collected_after_a_large_batch(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        seller = await shop.agent("seller")
+        await shop.customer("zoe", "sales")
+        now, pushed_at = asyncio.get_running_loop().time, []
+
+        def push(sessions):
+            assert sessions == [seller.session]
+            pushed_at.append(now())
+            if len(pushed_at) == LARGE_BATCH:
+                shop.second.hub.push_filtered("zoe", push)
+
+        for _ in range(LARGE_BATCH):
+            shop.second.hub.push_filtered("zoe", push)
+        await shop.settle()
+        assert pushed_at[LARGE_BATCH] - pushed_at[LARGE_BATCH - 1] > COLLECT_S / 2
+
+
+async def test_session_that_closes_during_a_batch_gets_no_more_events(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        seller, lead = await shop.agent("seller"), await shop.agent("lead")
+        await shop.customer("zoe", "sales")
+        later = []
+        shop.second.hub.push_filtered("zoe", lambda _: seller.leave())
+        shop.second.hub.push_filtered("zoe", later.extend)
+        await shop.settle()
+        assert later == [lead.session]
 
 
 async def test_full_queue_disconnects_restricted_agents(tmp_path):

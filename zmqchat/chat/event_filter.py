@@ -10,10 +10,12 @@ The last known owners are only used to decide who gets HIDDEN and ERASED.
 
 from __future__ import annotations
 
+import asyncio
 import collections
 import functools
 import logging
 from collections.abc import Callable, Collection
+from typing import NamedTuple
 
 from zmqchat.chat.heads import read_with_retry
 from zmqchat.chat.hub import Hub, Push, Session
@@ -29,8 +31,27 @@ log = logging.getLogger(__name__)
 
 MAX_QUEUED = 4000  # events from agents may fill only half of the queue
 MAX_KNOWN_OWNERS = 10_000  # less recently used conversations are hidden without a HIDDEN event
+# A query costs as much as dozens of events. So after a large batch, which means heavy load, events
+# are collected for a moment.
+LARGE_BATCH = 16
+COLLECT_S = 0.01
 
-_Step = Callable[[Owner | None], None]
+
+class _Request(NamedTuple):
+    """An event from an agent; ``handle`` gets the result of the access check."""
+
+    session: Session
+    handle: Callable[[bool], None]
+
+    def answer(self, owner: Owner | None) -> None:
+        viewer = self.session.viewer
+        try:
+            self.handle(not viewer.auditor and is_visible(viewer, owner))
+        except Refused as refused:
+            self.session.push(error_frame(refused))
+
+
+_Queued = tuple[str, Push | _Request]  # with its conversation
 
 
 async def may_access(store: Store, viewer: Viewer, conversation: str) -> bool:
@@ -48,7 +69,7 @@ class EventFilter:
         self._store = store
         self._hub = hub
         self._on_moved = on_moved
-        self._queue: list[tuple[str, _Step]] = []
+        self._queue: list[_Queued] = []
         self._known: collections.OrderedDict[str, Owner] = collections.OrderedDict()
         self._is_tracking = False  # whether `_known` has been loaded and kept up to date
         self._tasks = Tasks()
@@ -87,14 +108,7 @@ class EventFilter:
         """
         if len(self._queue) * 2 >= MAX_QUEUED:
             raise Refused(ErrorCode.BUSY, "too many pending access checks", client_id)
-
-        def step(owner: Owner | None) -> None:
-            try:
-                handle(not session.viewer.auditor and is_visible(session.viewer, owner))
-            except Refused as refused:
-                session.push(error_frame(refused))
-
-        self._queue.append((conversation, step))
+        self._queue.append((conversation, _Request(session, handle)))
         self._start()
 
     async def stop(self) -> None:
@@ -102,7 +116,7 @@ class EventFilter:
 
     def _filter_outgoing(self, conversation: str, push: Push) -> None:
         if len(self._queue) < MAX_QUEUED:
-            self._queue.append((conversation, lambda owner: push(self._allowed_sessions(owner))))
+            self._queue.append((conversation, push))
             self._start()
             return
         log.warning("too many pending access checks, restricted agents must reconnect and resume")
@@ -142,16 +156,34 @@ class EventFilter:
         found = await read_with_retry(lambda: self._store.read(owners.read, names))
         for conversation, owner in found.items():
             self._track(conversation, owner)
+        self._dispatch(batch, found)
+        if len(batch) >= LARGE_BATCH:
+            await asyncio.sleep(COLLECT_S)
+
+    def _dispatch(self, batch: list[_Queued], found: dict[str, Owner]) -> None:
+        hub = self._hub
+        agents = hub.restricted
+        allowed: dict[Owner | None, list[Session]] = {}
         for conversation, step in batch:
-            step(found.get(conversation))
+            owner = found.get(conversation)
+            if isinstance(step, _Request):
+                step.answer(owner)
+                continue
+            if hub.restricted is not agents:  # the previous step has closed a session
+                agents, allowed = hub.restricted, {}
+            if (sessions := allowed.get(owner)) is None:
+                sessions = allowed[owner] = self._allowed_sessions(owner)
+            step(sessions)
 
     def _track(self, conversation: str, owner: Owner) -> None:
-        previous = self._known.pop(conversation, None)
+        previous = self._known.get(conversation)
+        if previous is not None:
+            self._known.move_to_end(conversation)
+        if owner == previous:
+            return
         self._known[conversation] = owner
         if len(self._known) > MAX_KNOWN_OWNERS:
             self._known.popitem(last=False)
-        if owner == previous:
-            return
         for session in self._allowed_sessions(previous):
             if session.v1 and not is_visible(session.viewer, owner):
                 session.push(hidden_frame(conversation))

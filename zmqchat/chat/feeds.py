@@ -13,6 +13,7 @@ from __future__ import annotations
 import asyncio
 import functools
 import logging
+import operator
 import random
 from collections.abc import Callable, Iterable, Sequence
 
@@ -31,6 +32,8 @@ from zmqchat.store.records import Access, ConversationState
 from zmqchat.tasks import Tasks
 
 log = logging.getLogger(__name__)
+
+_get_number = operator.attrgetter("number")
 
 
 class Feeds:
@@ -185,7 +188,7 @@ class Feeds:
     def _trace_filtered(
         self, conversation: str, first: int, last: int, sessions: Sequence[Session]
     ) -> None:
-        if numbers := tuple(session.number for session in sessions):
+        if numbers := tuple(map(_get_number, sessions)):
             self._trace((self._now(), DELIVERED, conversation, first, last, (numbers,)))
 
     # Starting a feed.

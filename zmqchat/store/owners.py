@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Collection
 from typing import NamedTuple
 
@@ -18,6 +19,9 @@ class Owner(NamedTuple):
     assignee: str | None
 
 
+_shared_owner = functools.lru_cache(maxsize=1024)(Owner)  # faster than creating one per row
+
+
 def is_visible(viewer: Viewer, owner: Owner | None) -> bool:
     """Apply `may_see`; a missing conversation is hidden from restricted viewers."""
     return not viewer.restricted if owner is None else may_see(viewer, *owner)
@@ -30,10 +34,15 @@ def read(database: Database, conversations: Collection[str]) -> dict[str, Owner]
     """
     owners = {}
     for batch in batched(conversations):
-        names = ", ".join([database.param] * len(batch))
+        # Repeat a name up to a power of two, so that the driver can reuse its prepared statements.
+        size = 1 << (len(batch) - 1).bit_length()
+        names, values = (
+            ",".join([database.param] * size),
+            [*batch, *[batch[0]] * (size - len(batch))],
+        )
         sql = f"SELECT customer, team, assignee FROM conversation WHERE customer IN ({names})"  # nosec B608 # noqa: S608 - placeholders only
-        for customer, team, assignee in database.execute_sql(sql, batch).fetchall():
-            owners[customer] = Owner(team, assignee)
+        for customer, team, assignee in database.execute_sql(sql, values).fetchall():
+            owners[customer] = _shared_owner(team, assignee)
     return owners
 
 
