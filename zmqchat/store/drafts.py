@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import itertools
+import operator
 from collections.abc import Mapping, Sequence
 
 from zmqchat.protocol.client_events import Message
@@ -67,34 +69,42 @@ def plan_head_updates(
     The result is sorted by conversation, so that all nodes lock the rows in the same order.
     Fills ``added`` with the message counts of each conversation: in total, and from the desk.
     """
-    updates: dict[str, list[HeadUpdate]] = {}
+    drafts: dict[str, list[Draft]] = {}
     for _, job in jobs:
-        draft = job.draft
-        customer, by_desk = draft.conversation, draft.by_desk
-        counts = added.setdefault(customer, [0, 0])
-        counts[0] += 1
-        counts[1] += by_desk
-        runs = updates.setdefault(customer, [])
-        messages, assignee = 1, draft.author if by_desk and draft.assigns_case else None
-        if runs and (runs[-1].waiting_since is None) == by_desk:
-            last = runs.pop()
-            messages, assignee = last.messages + 1, last.assignee or assignee
+        drafts.setdefault(job.draft.conversation, []).append(job.draft)
+    updates: list[HeadUpdate] = []
+    for customer in sorted(drafts):
+        own, since = drafts[customer], None if customer in kept_done else now_ms
+        count, answers = len(own), [draft for draft in own if draft.by_desk]
+        added[customer] = [count, len(answers)]
+        if answers:
+            updates += _plan_runs(customer, own, since, now_ms)
+        else:  # the usual case
+            updates.append(_customer_update(customer, count, since, now_ms))
+    return updates
+
+
+def _plan_runs(
+    customer: str, drafts: Sequence[Draft], waiting_since: int | None, now_ms: int
+) -> list[HeadUpdate]:
+    updates: list[HeadUpdate] = []
+    for by_desk, group in itertools.groupby(drafts, operator.attrgetter("by_desk")):
+        run = list(group)
+        count = len(run)
+        if not by_desk:
+            updates.append(_customer_update(customer, count, waiting_since, now_ms))
+            continue
+        agent = next((draft.author for draft in run if draft.assigns_case), None)
         # Sides alternate: before the desk's first answer there is at most one update.
-        runs.append(build_head_update(draft, messages, assignee, now_ms, is_first=len(runs) < 2))
-    for customer in kept_done & updates.keys():
-        updates[customer] = [run._replace(waiting_since=None) for run in updates[customer]]
-    return [update for customer in sorted(updates) for update in updates[customer]]
+        waited = 0 if len(updates) < 2 else None
+        updates.append(HeadUpdate(customer, count, 0, count, now_ms, None, agent, now_ms, waited))
+    return updates
 
 
-def build_head_update(
-    draft: Draft, messages: int, assignee: str | None, now_ms: int, *, is_first: bool
+def _customer_update(
+    customer: str, count: int, waiting_since: int | None, now_ms: int
 ) -> HeadUpdate:
-    """Build the head update for messages that come from the same side as ``draft``."""
-    customer = draft.conversation
-    if draft.by_desk:
-        waited = 0 if is_first else None
-        return HeadUpdate(customer, messages, 0, messages, now_ms, None, assignee, now_ms, waited)
-    return HeadUpdate(customer, messages, messages, 0, now_ms, now_ms, None, now_ms, None)
+    return HeadUpdate(customer, count, count, 0, now_ms, waiting_since, None, now_ms, None)
 
 
 def depends_on_case(draft: Draft) -> bool:

@@ -67,13 +67,18 @@ class Events:
         """Queue events for stored messages, preceded by events for the case changes they caused."""
         rows: list[NewEvent] = []
         seen: set[str] = set()
+        reports_messages = bool(self._receivers[EventKind.MESSAGE])
         for job in jobs:
-            customer, head = job.draft.conversation, after[job.draft.conversation]
-            if customer not in seen:
+            customer = job.draft.conversation
+            head = after[customer]
+            if self._change_receivers and customer not in seen:
                 seen.add(customer)
-                old_case = before[customer].to_case() if customer in before else None
-                rows += self._changed(head.id, old_case, head.to_case(), now_ms)
-            rows += self._rows(EventKind.MESSAGE, head, now_ms, job.id)
+                old = before.get(customer)
+                if old is None or old.is_done or old.waiting_since != head.waiting_since:
+                    old_case = None if old is None else old.to_case()
+                    rows += self._changed(head.id, old_case, head.to_case(), now_ms)
+            if reports_messages:
+                rows += self._rows(EventKind.MESSAGE, head, now_ms, job.id)
             if job.draft.by_desk:
                 rows += self._rows(EventKind.ANSWER, head, now_ms, job.id)
         self._statements.add_events(cursor, rows)

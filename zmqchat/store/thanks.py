@@ -59,9 +59,9 @@ def _other_words(text: str) -> set[str] | None:
     return others if is_closing else None
 
 
-@functools.lru_cache(maxsize=4096)
 def _starts_phrase(word: str) -> bool:
-    return _tokenize(word)[:1] in _first_tokens()
+    token = (word.lower(),) if word.isascii() else _tokenize(word)[:1]
+    return token in _first_tokens()
 
 
 @functools.cache
