@@ -111,3 +111,18 @@ async def test_blocked_writes_complete_later(certificate: Path | None) -> None:
         assert await there.read_bytes(9 + len(LARGE_PAYLOAD)) == b"short" + LARGE_PAYLOAD + b"last"
         await asyncio.gather(rest, last)
         assert here.send(b"again") is None
+
+
+async def test_failing_callback_closes_the_stream(certificate: Path | None) -> None:
+    reported: list[BaseException] = []
+    loop = asyncio.get_running_loop()
+    loop.set_exception_handler(lambda _, context: reported.append(context["exception"]))
+
+    def fail(_data: bytes) -> None:
+        raise ValueError
+
+    async with connected(certificate) as (here, there):
+        here.start_reading(fail)
+        await there.write(b"hello")
+        await until("the stream to close", here.closed, lambda: reported)
+    assert [type(error) for error in reported] == [ValueError]

@@ -11,13 +11,16 @@ import contextlib
 import socket
 import ssl
 from collections.abc import Callable
+from typing import Any
 
+from tornado.ioloop import IOLoop
 from tornado.iostream import IOStream, SSLIOStream, StreamClosedError
 
 # Maximum read size before other connections get a turn. This is about thirty small messages or
 # hundreds of empty frames, which take 1 to 2 ms to process.
 READ_BYTES = 4 * 1024
 
+_READ = IOLoop.READ
 _buffer = memoryview(bytearray(READ_BYTES))  # shared: data is copied out before the next read
 
 
@@ -36,7 +39,7 @@ class CallbackStream(IOStream):
         if self._read_buffer_size:
             sink(self._consume(self._read_buffer_size))
         if self._sink is not None:
-            self._add_io_state(self.io_loop.READ)
+            self._add_io_state(_READ)
 
     def stop_reading(self) -> None:
         """Return to reading with `IOStream`'s methods."""
@@ -48,8 +51,7 @@ class CallbackStream(IOStream):
         Returns None if all data was written, otherwise a future for the pending write.
         Raises `StreamClosedError` if the stream is closed.
         """
-        self._check_closed()
-        if self.writing():
+        if self._closed or self._write_futures:
             return self.write(data)
         try:
             sent = self.write_to_fd(memoryview(data))
@@ -75,6 +77,17 @@ class CallbackStream(IOStream):
 
     def reading(self) -> bool:
         return self._sink is not None or super().reading()
+
+    def _handle_events(self, fd: Any, events: int) -> None:
+        """Skip Tornado's bookkeeping for a read into the callback, which changes no state."""
+        if events != _READ or self._sink is None or self._closed:
+            super()._handle_events(fd, events)
+            return
+        try:
+            self._handle_read()
+        except Exception as error:
+            self.close(exc_info=error)
+            raise
 
     def _handle_read(self) -> None:
         sink = self._sink
