@@ -33,6 +33,9 @@ SAMPLE_EVERY = 16  # sample latency under load: measuring adds 10% to the cost o
 MAX_SAMPLE_AGE_S = 0.1  # always take a sample if the previous one is older than this
 LATENCY_BUCKETS = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0)
 
+# Cached, because looking up an enum member is slow.
+_MESSAGE, _ALL, _BOT = ChatKind.MESSAGE, Audience.ALL, Role.BOT
+
 
 class Delivery:
     """Stores messages and read marks, and delivers them to local sessions from any node.
@@ -73,14 +76,15 @@ class Delivery:
         If the store rejects it later, the session gets an ERROR event.
         """
         draft = make_draft(send, session.identity, session.login_epoch)
+        if not self._store.append(draft, functools.partial(self._on_sent, session, self._now())):
+            raise _busy_error(draft.client_id)
 
-        def done(outcome: Outcome) -> None:
-            if isinstance(outcome, Refused):
-                session.push(error_frame(outcome))
-            elif (client_id := draft.client_id) is not None:
-                session.push(ack_frame(outcome.message, client_id, duplicate=outcome.duplicate))
-
-        self._append(draft, done)
+    def _on_sent(self, session: Session, received_at: float, outcome: Outcome) -> None:
+        self._on_outcome(received_at, outcome)
+        if isinstance(outcome, Refused):
+            session.push(error_frame(outcome))
+        elif (client_id := outcome.message.client_id) is not None:
+            session.push(ack_frame(outcome.message, client_id, duplicate=outcome.duplicate))
 
     async def store(self, draft: Draft) -> Stored:
         """Store and deliver a message that was not sent by a session.
@@ -89,12 +93,15 @@ class Delivery:
         `StoreUnavailable` is raised. Retrying is safe.
         """
         result: asyncio.Future[Outcome] = asyncio.get_running_loop().create_future()
+        received_at = self._now()
 
         def done(outcome: Outcome) -> None:
+            self._on_outcome(received_at, outcome)
             if not result.done():
                 result.set_result(outcome)
 
-        self._append(draft, done)
+        if not self._store.append(draft, done):
+            raise _busy_error(draft.client_id)
         try:
             async with asyncio.timeout(WRITE_TIMEOUT_S):
                 outcome = await result
@@ -103,10 +110,6 @@ class Delivery:
         if isinstance(outcome, Refused):
             raise outcome
         return outcome
-
-    def _append(self, draft: Draft, done: Callable[[Outcome], None]) -> None:
-        if not self._store.append(draft, functools.partial(self._on_stored, done, self._now())):
-            raise _busy_error(draft.client_id)
 
     def mark_read(self, session: Session, mark: MarkRead) -> None:
         """Store a read mark, then send it to both sides of the conversation.
@@ -132,39 +135,28 @@ class Delivery:
         if not self._hub.follows(conversation):
             return
         event = text_frame(chat.body)
-        if chat.kind is not ChatKind.MESSAGE:
+        if chat.kind is not _MESSAGE:
             self._hub.broadcast(conversation, event, chat.audience)
             return
         self._feeds.on_message(chat, event)
 
-    def _on_stored(
-        self, done: Callable[[Outcome], None], received_at: float, outcome: Outcome
-    ) -> None:
+    def _on_outcome(self, received_at: float, outcome: Outcome) -> None:
         if isinstance(outcome, Refused):
-            done(outcome)
             if (on_refusal := self._on_refusal.get(outcome.code)) is not None:
                 on_refusal()
             return
-        message = outcome.message
-        chat = ChatFrame(
-            ChatKind.MESSAGE,
-            Audience.ALL,
-            message.conversation,
-            message.seq,
-            encode_message(message),
-            republished=outcome.duplicate,
-        )
-        step, seq = REPEATED if outcome.duplicate else STORED, message.seq
-        self._trace((self._now(), step, message.conversation, seq, seq, received_at))
+        message, is_duplicate, now = outcome.message, outcome.duplicate, self._now()
+        conversation, seq = message.conversation, message.seq
+        chat = ChatFrame(_MESSAGE, _ALL, conversation, seq, encode_message(message), is_duplicate)
+        step = REPEATED if is_duplicate else STORED
+        self._trace((now, step, conversation, seq, seq, received_at))
         self._bus.publish_chat(chat)
         self.on_chat(chat)
         if outcome.case is not None:
-            self._cases.publish(message.conversation, outcome.case)
-        done(outcome)
-        self._sample_latency(received_at)
+            self._cases.publish(conversation, outcome.case)
+        self._sample_latency(received_at, now)
 
-    def _sample_latency(self, received_at: float) -> None:
-        now = self._now()
+    def _sample_latency(self, received_at: float, now: float) -> None:
         self._unsampled_count += 1
         if self._unsampled_count >= SAMPLE_EVERY or now - self._sampled_at > MAX_SAMPLE_AGE_S:
             self._unsampled_count = 0
@@ -187,7 +179,7 @@ def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -
         client_id=send.client_id,
         login_epoch=login_epoch,
         file=send.file,
-        assigns_case=identity.role is not Role.BOT,
+        assigns_case=identity.role is not _BOT,
         route=send.route,
         reply_to=send.reply_to,
     )

@@ -113,7 +113,7 @@ _CHAT = struct.Struct(">BBQH")
 _COMPRESSED = 1
 _REPUBLISHED = 2
 
-_UNCOUNTED = ChatKind.TYPING
+_UNCOUNTED, _CHAT_TYPE = ChatKind.TYPING, FrameType.CHAT
 _KINDS: dict[int, ChatKind] = {kind.value: kind for kind in ChatKind}
 _AUDIENCES: dict[int, Audience] = {audience.value: audience for audience in Audience}
 
@@ -144,7 +144,7 @@ class Codec:
             oseq = 0
         else:
             oseq = self.chat_oseq = self.chat_oseq + 1
-        header = self._pack_header(FrameType.CHAT, flags, oseq)
+        header = self._pack_header(_CHAT_TYPE, flags, oseq)
         routing = _CHAT.pack(chat.kind, chat.audience, chat.seq, len(conversation))
         return b"".join((TOPIC_CHAT, header, routing, conversation, body))
 
@@ -182,7 +182,7 @@ class Codec:
             raise BadFrame("malformed")
         start += _HEADER.size
         header = Header(node, incarnation, oseq)
-        if frame_type == FrameType.CHAT:
+        if frame_type == _CHAT_TYPE:
             return header, _decode_chat(frame, start, flags)
         if (decoder := _CONTROL_DECODERS.get(frame_type)) is None:
             raise BadFrame("type")

@@ -49,6 +49,8 @@ def is_blank(text: str) -> bool:
     >>> is_blank("\u200b \u3164"), is_blank("👍"), is_blank("\U0001fae8")
     (True, False, False)
     """
+    if "!" <= text[:1] <= "~":  # the fast path for most messages
+        return False
     return all(
         character in _BLANKS or unicodedata.category(character) in _INVISIBLE for character in text
     )
