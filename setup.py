@@ -8,21 +8,27 @@ from __future__ import annotations
 
 import os
 
-from setuptools import setup
+from setuptools import Extension, setup
 from setuptools.command.build_ext import build_ext
 from setuptools.errors import OptionError
 
+LIBRARY = "zmqchat.hot_path"  # `zmqchat.process.is_compiled` looks for it
 # mypyc cannot compile modules that define msgspec structs or subclass Tornado's classes.
 COMPILED_MODULES = (
+    "chat/chat.py",
     "chat/delivery.py",
+    "chat/event_filter.py",
     "chat/feeds.py",
     "chat/hub.py",
     "chat/permissions.py",
     "chat/reorder.py",
+    "mesh/parcel.py",
     "protocol/mesh_codec.py",
     "protocol/names.py",
     "store/batch.py",
     "store/dialects/sqlite_sql.py",
+    "store/drafts.py",
+    "store/events.py",
     "store/ids.py",
     "store/thanks.py",
     "store/writer.py",
@@ -32,25 +38,29 @@ COMPILED_MODULES = (
 )
 
 
-class BuildOutsideSource(build_ext):
-    """Keeps compiled files out of a checkout, where they would shadow changes to the source."""
+class MypycBuild(build_ext):
+    """Generates and compiles the C code. pip's metadata step then needs no mypyc run."""
 
     def run(self) -> None:
-        """Refuse in-place builds, which include editable installs."""
+        """Refuse in-place and editable builds, whose files would shadow changes to the source."""
         if self.inplace:
             raise OptionError("a checkout cannot be compiled in place: build a wheel instead")
-        super().run()
+        from mypyc.build import mypycify  # noqa: PLC0415 - plain builds do not need mypy
+
+        self.distribution.ext_modules = mypycify(
+            [f"zmqchat/{name}" for name in COMPILED_MODULES],
+            opt_level=os.environ.get("MYPYC_OPT_LEVEL", "2"),
+            debug_level="0",
+            group_name=LIBRARY,
+        )
+        compiler = build_ext(self.distribution)
+        compiler.build_lib = self.build_lib
+        compiler.ensure_finalized()
+        compiler.run()
 
 
 if os.environ.get("ZMQCHAT_COMPILE") == "1":
-    from mypyc.build import mypycify
-
-    extensions = mypycify(
-        [f"zmqchat/{name}" for name in COMPILED_MODULES],
-        opt_level=os.environ.get("MYPYC_OPT_LEVEL", "2"),
-        debug_level="0",
-        group_name="zmqchat.hot_path",  # `zmqchat.process.is_compiled` looks for this library
-    )
-    setup(ext_modules=extensions, cmdclass={"build_ext": BuildOutsideSource})
+    # The placeholder makes setuptools run `MypycBuild`, and tag the wheel with its platform.
+    setup(ext_modules=[Extension(LIBRARY, sources=[])], cmdclass={"build_ext": MypycBuild})
 else:
     setup()

@@ -1,6 +1,9 @@
 """The compiled wheel installs, and its compiled modules pass their tests."""
 
+import os
 import shutil
+import subprocess
+import sys
 
 import pytest
 
@@ -17,6 +20,26 @@ TESTS = (
     "web/server/test_frames.py",
     "web/test_chat_socket.py",
 )
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        ("setup.py", "build_ext", "--inplace"),
+        ("-c", "from setuptools.build_meta import build_editable; build_editable('dist')"),
+    ],
+    ids=["in place", "editable"],
+)
+def test_checkout_cannot_be_compiled(tmp_path, arguments):
+    (tmp_path / "zmqchat").mkdir()
+    for name in ("setup.py", "setup.cfg", "LICENSE", "zmqchat/__init__.py"):
+        shutil.copy(ROOT / name, tmp_path / name)
+    env = {**os.environ, "ZMQCHAT_COMPILE": "1"}
+    done = subprocess.run(
+        (sys.executable, *arguments), cwd=tmp_path, env=env, capture_output=True, text=True
+    )
+    assert done.returncode == 1
+    assert "a checkout cannot be compiled in place" in done.stderr
 
 
 @pytest.mark.long
