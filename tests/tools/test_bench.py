@@ -123,7 +123,7 @@ def test_bare_echo_is_measured_as_baseline(tmp_path: Path) -> None:
     [
         (["--only", "windowed,nothing"], "'nothing' is not one of echo, windowed"),
         (["--rates", "500,fast"], "expected positive numbers such as 500,1000, got '500,fast'"),
-        (["--build", "nothing"], "expected a virtual environment or one of"),
+        (["--build", "nothing"], "expected a virtual environment or a commit"),
     ],
 )
 def test_bad_options_are_named(tmp_path: Path, options: list[str], said: str) -> None:

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
+import io
 import subprocess
 import sys
+import zipfile
 from collections.abc import Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-import pytest
-
-from tests.compat.releases import RELEASES, unpack
 from tests.support.processes import ROOT
 
 
@@ -20,25 +19,20 @@ class Build(NamedTuple):
     name: str  # empty for this checkout
     python: str = sys.executable
     source: str = ""
+    is_release: bool = False
 
     @classmethod
     def prepare(cls, text: str, folder: Path) -> Build:
         """Find a virtual environment, or unpack a release into ``folder``; raise `ValueError`."""
-        if text in RELEASES:
-            try:
-                unpack(text, folder / text)
-            except pytest.skip.Exception as error:
-                raise ValueError(error.msg) from None
-            return cls(text, source=str(folder / text))
-        python = Path(text).absolute() / "bin" / "python"
-        if not python.exists():
-            expected = f"a virtual environment or one of {', '.join(RELEASES)}"
-            raise ValueError(f"expected {expected}, got {text!r}")
-        return cls(Path(text).resolve().name, str(python))
-
-    @property
-    def is_release(self) -> bool:
-        return self.name in RELEASES
+        if (python := Path(text).absolute() / "bin" / "python").exists():
+            return cls(Path(text).resolve().name, str(python))
+        command = ("git", "archive", "--format=zip", text, "zmqchat")
+        archive = subprocess.run(command, cwd=ROOT, capture_output=True)
+        if archive.returncode:
+            raise ValueError(f"expected a virtual environment or a commit, got {text!r}")
+        with zipfile.ZipFile(io.BytesIO(archive.stdout)) as files:
+            files.extractall(folder / text)
+        return cls(text, source=str(folder / text), is_release=True)
 
     def label(self, scenario: str) -> str:
         """The name of this build's results for a scenario."""
