@@ -98,6 +98,14 @@ NEXT_PAGE = """() => {
 }"""
 
 
+REPLACE_DOCUMENT = """async () => {
+    document.replaceChild(document.documentElement.cloneNode(), document.documentElement);
+    await null; // the widget is mounted again, and its frame is still blank
+    zmqchat("close");
+    zmqchat("open");
+}"""
+
+
 def test_client_side_navigation(windows: Windows, shop: Shop, nodes: list[str]) -> None:
     """The chat continues in place, and agents see the new page."""
     widget = open_page(windows, shop.origin + shop.page())
@@ -112,9 +120,7 @@ def test_client_side_navigation(windows: Windows, shop: Shop, nodes: list[str]) 
     desk = signed_in_desk(windows, nodes[1])
     desk.select("Jana")
     expect(desk.page.locator("#customer-details")).to_contain_text("Next")
-    widget.page.evaluate(
-        "document.replaceChild(document.documentElement.cloneNode(), document.documentElement)"
-    )
+    widget.page.evaluate(REPLACE_DOCUMENT)
     widget.sees("which size?")
     widget.page.evaluate("document.querySelector('zmqchat-widget').remove()")  # as before
     expect(widget.launcher).to_have_count(0)

@@ -59,6 +59,7 @@
   const view = createView({
     toggle: () => methods.toggle(),
     close: () => methods.close(),
+    onRemount: () => (isReady = false), // the frame loads again
     retry() {
       if (frame) nodeIndex += 1; // the current node has not responded
       attempts = 0;

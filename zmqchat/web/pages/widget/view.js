@@ -1,8 +1,8 @@
 /**
  * Create the widget's elements on the host page: the launcher, and the panel that holds the frame.
- * @param {Record<"toggle" | "close" | "retry", () => void>} actions
+ * @param {Record<"toggle" | "close" | "retry" | "onRemount", () => void>} actions
  */
-function createView({ toggle, close, retry }) {
+function createView({ toggle, close, retry, onRemount }) {
   const viewport = window.visualViewport;
   const badge = make("span", "count");
   badge.setAttribute("aria-hidden", "true");
@@ -35,8 +35,11 @@ function createView({ toggle, close, retry }) {
     }
     matchMedia(PHONE_QUERY).addListener(fitViewport);
     // Mount again if the site replaced the document, but not if it removed only the widget.
-    const remount = () => root.parentNode && !root.isConnected && mount();
-    new MutationObserver(remount).observe(document, { childList: true });
+    new MutationObserver(() => {
+      if (!root.parentNode || root.isConnected) return;
+      mount();
+      onRemount();
+    }).observe(document, { childList: true });
   }
 
   /** Append to <html>: sites may replace <body>, or transform it, which moves the launcher. */
