@@ -21,7 +21,7 @@ import posixpath
 import re
 import string
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import NamedTuple
 
@@ -47,17 +47,17 @@ _CSS_IMPORT = re.compile(rb'@import ?"([\w-]+\.css)";')
 
 # Browsers may cache a failed import, so each retry has its own URL.
 _BUNDLE = """\
-const $cache={{}},$use=(name)=>$cache[name]??=$modules[name]();
+const $cache={{}},$use=(id)=>$cache[id]??=$modules[id]();
 let $retry="";
-const $lazy=async(name)=>{{
-if(!$modules[name])try{{
+const $lazy=async(id)=>{{
+if(!$modules[id])try{{
 Object.assign($modules,(await import("./lazy-{entry}"+$retry)).default($use,$lazy))
 }}catch(error){{$retry="?"+Date.now();throw error}}
-return $use(name)}};
+return $use(id)}};
 const $modules={{
 {modules}
 }};
-await $use("{entry}");
+await $use({entry_id});
 """
 _LAZY_BUNDLE = "export default($use,$lazy)=>({{\n{modules}\n}});\n"
 
@@ -99,14 +99,15 @@ def bundle(entry: str, read: Callable[[str], str]) -> PageScripts:
     """Bundle a module and all its imports; ``read`` returns a minified module."""
     main = _collect_modules(entry, read, with_lazy=False)
     lazy = [name for name in _collect_modules(entry, read, with_lazy=True) if name not in main]
+    ids = {name: number for number, name in enumerate(main + lazy)}  # shorter than the names
 
     def define(names: list[str]) -> str:
         return ",\n".join(
-            f'"{name}":async()=>{{{_as_function(name, read(name))}}}' for name in names
+            f"{ids[name]}:async()=>{{{_as_function(name, read(name), ids)}}}" for name in names
         )
 
     return PageScripts(
-        _BUNDLE.format(entry=entry, modules=define(main)).encode(),
+        _BUNDLE.format(entry=entry, entry_id=ids[entry], modules=define(main)).encode(),
         _LAZY_BUNDLE.format(modules=define(lazy)).encode(),
     )
 
@@ -149,15 +150,15 @@ def _shorten_private_names(text: str) -> str:
     return _PRIVATE_NAME.sub(lambda match: short.get(match[0], match[0]), text)
 
 
-def _as_function(name: str, text: str) -> str:
+def _as_function(name: str, text: str, ids: Mapping[str, int]) -> str:
     def use(match: re.Match[str]) -> str:
         names = match["names"]
         binding = "" if names is None else f"const{{{names.replace(' as ', ':')}}}="
-        return f'{binding}await $use("{_resolve(name, match["module"])}");'
+        return f"{binding}await $use({ids[_resolve(name, match['module'])]});"
 
     def use_dynamic(match: re.Match[str]) -> str:
         call = "()=>$lazy" if match["lazy"] else "$use"
-        return f'{call}("{_resolve(name, match["module"])}")'
+        return f"{call}({ids[_resolve(name, match['module'])]})"
 
     exported = ",".join(match["name"] for match in _EXPORT.finditer(text))
     text = _DYNAMIC_IMPORT.sub(use_dynamic, _IMPORT.sub(use, _shorten_private_names(text)))
