@@ -14,12 +14,14 @@ from tests.pages.traffic import CASE, MESSAGE, RESUME, Traffic, disable_timeouts
 from tests.support.browser.pages import DeskPage, Windows
 from tests.support.browser.peers import Peer
 from tests.support.browser.staff import Staff
+from tests.support.browser.timers import hold_timers
 from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.client_events import Rate
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 MAX_INPUTS = 2
+UNNOTICED_MS = 15_000  # as in desk/answer-guard.js
 # A key with its modifiers counts once. Inserted text causes no key events.
 RECORD_INPUTS = """() => {
     window.inputs = [];
@@ -139,12 +141,16 @@ def test_new_messages_and_drafts_hold_back_an_action_once(windows, staff, queue)
     desk = open_desk(windows, staff)
     desk.select("Ada")
     notice = desk.page.locator("#answered-first")
-    for key in ("Enter", "Alt+Enter"):
-        desk.box.fill(f"mine by {key}")
+    desk.sees("hi")
+    hold_timers(desk.page, UNNOTICED_MS)
+    for key, is_typing in (("Enter", False), ("Alt+Enter", True)):
+        if is_typing:
+            desk.box.fill("mine")
         colleague.say(f"faster than {key}", to=ada.user)
         desk.sees(f"faster than {key}")
+        desk.box.fill(f"mine by {key}")
         desk.box.press(key)
-        expect(notice).to_contain_text(f"Anna answered while you were typing:faster than {key}")
+        expect(notice).to_contain_text(f"Anna has just answered:faster than {key}")
         expect(desk.box).to_have_value(f"mine by {key}")
         desk.box.press(key)
         ada.sees(f"mine by {key}")

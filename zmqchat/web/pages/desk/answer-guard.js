@@ -1,6 +1,6 @@
 /**
- * Holds back an action once, and says why: an answer if a colleague answered while the agent was
- * typing, "Send and done" if the customer wrote meanwhile, and "Done" if there is a draft.
+ * Holds back an action once, and says why: an answer if a colleague has just answered,
+ * "Send and done" if the customer wrote meanwhile, and "Done" if there is a draft.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  */
@@ -9,6 +9,7 @@ import { byId, make, truncate } from "../ui/dom.js";
 import { t } from "../i18n.js";
 
 const MAX_QUOTE_CHARS = 200;
+const UNNOTICED_MS = 15_000; // an agent who starts typing this soon may have missed an answer
 
 export class AnswerGuard {
   #hasDraft;
@@ -31,11 +32,18 @@ export class AnswerGuard {
     if (data?.clientId) this.#ownIds.add(data.clientId);
   }
 
-  /** @param {Message} message */
-  onMessage(message) {
+  /**
+   * @param {Message} message
+   * @param {boolean} answersOpenQuestion whether it answers a customer who waits on this screen
+   */
+  onMessage(message, answersOpenQuestion) {
     const { conversation, receiver, clientId } = message;
-    if (this.#ownIds.has(clientId ?? "") || !this.#hasDraft(conversation)) return;
-    (receiver === conversation ? this.#answers : this.#questions).set(conversation, message);
+    if (this.#ownIds.has(clientId ?? "")) return;
+    const expire = () => this.#hasDraft(conversation) || this.#answers.delete(conversation);
+    if (this.#hasDraft(conversation) || answersOpenQuestion) {
+      (receiver === conversation ? this.#answers : this.#questions).set(conversation, message);
+      setTimeout(expire, UNNOTICED_MS);
+    } else if (receiver !== conversation) expire(); // a new question needs a new answer
   }
 
   /** @param {string | null} conversation */

@@ -50,10 +50,12 @@ const handlers = {
   [KEY.OPEN]: (event) => reportErrors(presence.onChange(event)),
   [KEY.CLOSE]: (event) => reportErrors(presence.onChange(event)),
   [KEY.MESSAGE]: ({ data }) => {
+    const { receiver } = data;
+    const wasAsked = receiver === chat.name && roster.summary(receiver).newest?.sender === receiver;
     roster.onMessage(data);
     typingTracker.onMessage(data);
     alerts.onMessage(data);
-    answerGuard.onMessage(data);
+    answerGuard.onMessage(data, wasAsked);
     catchUp([data.conversation]);
     render();
   },
