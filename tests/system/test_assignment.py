@@ -70,6 +70,19 @@ async def visit(url, team, rng, entrance):
     return customer.user, team
 
 
+async def morning_rush(url, database, agents):
+    """Queue more customers than their team has members, so that an agent reaches the limit."""
+    users = []
+    for _ in range(1 + sum(agent.team == "support" for agent in agents)):
+        customer = await Customer.arrive(url)
+        await customer.ask_question()
+        await customer.close()
+        users.append(customer.user)
+    full = f"SELECT 1 FROM history WHERE open_cases = {MAX_OPEN}"
+    await until("an agent at the limit", lambda: database.execute(full).fetchall(), str)
+    return dict.fromkeys(users, "support")
+
+
 async def supervise(database, agents, visits):
     """Check the waiting times until all customers have left and all cases are closed."""
     # The nodes share this event loop. Counting its ticks leaves out the time without a free CPU.
@@ -120,6 +133,7 @@ async def test_a_simulated_day(tmp_path, monkeypatch):
         assert all(admin.node.services.chat.hub.agents for admin in nodes)
         with contextlib.closing(sqlite3.connect(tmp_path / "chat.db")) as database:
             database.executescript(RECORD_CHANGES)
+            early = await morning_rush(nodes[0].url, database, agents)
             async with asyncio.TaskGroup() as shifts:
                 for agent in agents:
                     shifts.create_task(agent.work(next(interruptions), closing_time))
@@ -132,7 +146,7 @@ async def test_a_simulated_day(tmp_path, monkeypatch):
                 closing_time.set()
             await until("empty desks", lambda: not any(agent.own_cases for agent in agents), str)
             await asyncio.gather(*(agent.close() for agent in agents))
-            check_history(database, agents, dict(await visits))
+            check_history(database, agents, early | dict(await visits))
 
 
 async def test_queue_positions(tmp_path):
