@@ -24,7 +24,7 @@ async def shop(db):
 
 async def listed(store, agent):
     items = await store.read(bell.list_items, Viewer(agent))
-    states = await store.read(bell.unread_states, {agent: Viewer(agent)})
+    states = await store.read(bell.get_unread_states, {agent: Viewer(agent)})
     assert len(states[agent]) == sum(not item.read for item in items)
     return [(item.kind, item.text, item.read) for item in items]
 
@@ -100,7 +100,7 @@ async def test_a_reminder_appears_when_its_snooze_ends(db):
 
 
 async def test_an_unread_mention_is_listed_as_long_as_its_note_exists(db, monkeypatch):
-    monkeypatch.setattr(bell, "MAX_READ", 1)
+    monkeypatch.setattr(bell, "MAX_READ_ITEMS", 1)
     async with shop(db) as store:
         first, _retry, *later = [await mention(store, text) for text in "aabc"]
         await store.write(bell.mark_read, "ben", [entry.id for entry in later])
@@ -119,6 +119,6 @@ async def test_hidden_and_read_notifications_are_not_delivered(db):
         row, outsider = (await store.read(first_row)).id, Viewer("ben", frozenset())
         assert (await store.read(alerts.load, row, Viewer)).item.text == "look"
         assert await store.read(alerts.load, row, lambda _: outsider) is None
-        assert await store.read(bell.unread_states, {"ben": outsider}) == {"ben": set()}
+        assert await store.read(bell.get_unread_states, {"ben": outsider}) == {"ben": set()}
         await store.write(bell.mark_read, "ben", [entry.id])
         assert await store.read(alerts.load, row, Viewer) is None

@@ -279,7 +279,7 @@ async def test_assignments_and_mentions_are_listed_until_agent_acts(db: TempData
         await store.write(cases.add_note, "u3", BEN, "@anna", None)
 
         async def found(agent: str, since_ms: int = 0) -> list[tuple[str, str]]:
-            rows = await store.read(case_entries.addressed_to, agent, since_ms)
+            rows = await store.read(case_entries.list_addressed_to, agent, since_ms)
             return [(customer, entry.msg) for customer, entry in rows]
 
         assert await found("ben") == [("u1", ""), ("u2", "@ben, please look")]

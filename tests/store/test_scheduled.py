@@ -233,7 +233,7 @@ async def test_answer_ends_only_the_wait_that_its_author_knew(db, story, waits_s
                 await store_draft(
                     store, draft("u1", "text", agent="Ben" if step == "answer" else None)
                 )
-        case = await store.write(scheduled.keep_waiting, stored.message, due.after_seq)
+        case = await store.write(scheduled.requeue_if_unanswered, stored.message, due.after_seq)
         assert (case and case.waiting_since) == (waits_since and iso_time(waits_since))
         assert await store.read(EndedWaitTable.select().count) == ended_waits
         assert await store.read(scheduled.list_answers, "u1") == []

@@ -26,7 +26,7 @@ POLL_INTERVAL_S = 5.0
 
 
 class Bell:
-    """Keeps the agents' bells up to date. In open mode agents share an account, and have none."""
+    """Keeps the agents' notifications up to date. Disabled in open mode, which has no accounts."""
 
     def __init__(self, settings: LiveSettings, store: Store, bus: Bus, rng: random.Random) -> None:
         self.recheck = PeriodicTask(
@@ -34,24 +34,25 @@ class Bell:
             self._send_changes,
             lambda: POLL_INTERVAL_S * rng.uniform(0.8, 1.2),
         )
-        self.wake_senders: Callable[[], object] = lambda: None  # of push messages; set by the node
+        # Wakes the tasks that send push notifications; set by the node.
+        self.wake_senders: Callable[[], object] = lambda: None
         self._is_enabled = settings.file.auth.mode != "open"
         self._teams = settings.teams
         self._store = store
         self._bus = bus
-        self._sent: dict[Session, bell.UnreadState] = {}
+        self._sent_states: dict[Session, bell.UnreadState] = {}
 
     def open(self, session: Session) -> None:
         if self._is_enabled and session.v1 and session.identity.role is not Role.BOT:
-            self._sent[session] = frozenset()
+            self._sent_states[session] = frozenset()
             self.recheck.run_soon()
 
     def close(self, session: Session) -> None:
-        self._sent.pop(session, None)
+        self._sent_states.pop(session, None)
 
     def on_entry(self, entry: Entry) -> None:
         """Deliver the notifications for an entry that this node has committed."""
-        if self._is_enabled and entry.kind in bell.CAUSES:
+        if self._is_enabled and entry.kind in bell.TRIGGER_KINDS:
             self._announce()
             self.wake_senders()
 
@@ -86,12 +87,12 @@ class Bell:
         self._bus.publish_control(Announced())
 
     async def _send_changes(self) -> None:
-        if not (sessions := list(self._sent)):
+        if not (sessions := list(self._sent_states)):
             return
         viewers = {session.user: session.viewer for session in sessions}
-        states = await self._store.read(bell.unread_states, viewers)
+        states = await self._store.read(bell.get_unread_states, viewers)
         for session in sessions:
             state = states[session.user]
-            if session in self._sent and self._sent[session] != state:
-                self._sent[session] = state
+            if session in self._sent_states and self._sent_states[session] != state:
+                self._sent_states[session] = state
                 session.push(notification_frame(len(state)))

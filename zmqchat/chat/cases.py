@@ -1,8 +1,8 @@
 """Stores case changes and sends them to the agents who may see them, on all nodes.
 
 If a frame is lost, `recovery` finds the newer version in the database and sends the case again.
-Customers are only told whether they can rate their conversation, which requires the case to be
-marked as done.
+Customers never receive the case. They are only notified whether they can rate their conversation,
+which requires the case to be marked as done.
 """
 
 from __future__ import annotations
@@ -79,7 +79,7 @@ class Cases:
         Raises `Refused` if another agent changed the case first.
         """
         author, viewer = (agent.user, agent.display_name), self._hub.get_viewer(agent)
-        changed = await self._store.write(
+        change = await self._store.write(
             cases.act,
             conversation,
             act,
@@ -93,24 +93,24 @@ class Cases:
             mentioned=mentioned,
             viewer=viewer,
         )
-        self.publish(conversation, *changed)
-        return changed
+        self.publish(conversation, *change)
+        return change
 
     async def snooze(
         self, agent: Identity, conversation: str, until_ms: int | None, msg: str, seq: int | None
     ) -> tuple[Case, Entry]:
         author, viewer = (agent.user, agent.display_name), self._hub.get_viewer(agent)
-        changed = await self._store.write(
+        change = await self._store.write(
             snooze.start, conversation, author, until_ms, msg, seq, viewer
         )
-        self.publish(conversation, *changed)
-        return changed
+        self.publish(conversation, *change)
+        return change
 
     async def unsnooze(self, agent: Identity, conversation: str) -> tuple[Case, Entry]:
         author, viewer = (agent.user, agent.display_name), self._hub.get_viewer(agent)
-        changed = await self._store.write(snooze.cancel, conversation, author, viewer)
-        self.publish(conversation, *changed)
-        return changed
+        change = await self._store.write(snooze.cancel, conversation, author, viewer)
+        self.publish(conversation, *change)
+        return change
 
     async def note(
         self,
@@ -122,11 +122,11 @@ class Cases:
     ) -> tuple[Case, Entry]:
         """Store a note for colleagues; raise `Refused` if the conversation does not exist."""
         author, viewer = (agent.user, agent.display_name), self._hub.get_viewer(agent)
-        changed = await self._store.write(
+        change = await self._store.write(
             cases.add_note, conversation, author, msg, client_id, viewer, mentioned=mentioned
         )
-        self.publish(conversation, *changed)
-        return changed
+        self.publish(conversation, *change)
+        return change
 
     def publish(self, conversation: str, case: Case, entry: Entry | None = None) -> None:
         """Notify agents of a committed change."""
@@ -176,7 +176,7 @@ class Cases:
             if state is None or state.case.status is not Status.DONE:
                 return
             if state.updated_at_ms < time.time() * 1000 - cases.WEEK_MS:
-                return  # too long ago to ask
+                return  # the case is too old to ask for a rating
             entry = await self._store.read(cases.find_rating, session.user)
         except StoreUnavailable:
             return  # asking for a rating is optional
@@ -203,13 +203,13 @@ class Cases:
     async def _store_rating(self, session: Session, rate: Rate) -> None:
         user = session.user
         try:
-            changed = await self._store.write(cases.rate, user, rate.rating, rate.msg)
+            change = await self._store.write(cases.rate, user, rate.rating, rate.msg)
         except Refused:  # the case was reopened
             session.push(rate_frame(may_rate=False, rating=None, msg=""))
         except StoreUnavailable:
             session.push(error_frame(Refused(ErrorCode.UNAVAILABLE)))
         else:
-            self.publish(user, *changed)
+            self.publish(user, *change)
 
     def _notify_customer(self, chat: ChatFrame) -> None:
         try:

@@ -33,7 +33,7 @@ from zmqchat.tasks import PeriodicTask
 _throttled_log = RateLimitedLog(logging.getLogger(__name__))
 
 POLL_INTERVAL_S = 0.5
-MIN_POLL_INTERVAL_S = 0.02  # minimum interval between checks
+MIN_POLL_INTERVAL_S = 0.02
 
 
 class MessageScheduler:
@@ -63,7 +63,7 @@ class MessageScheduler:
         self._node = node
         self._next_due_in_s = math.inf  # time until the next message is due, as of the last check
         # Processed messages whose rows have not been deleted yet.
-        self._delivered: list[DueMessage] = []
+        self._processed: list[DueMessage] = []
 
     async def send(
         self, send: Send, identity: Identity, due_at: int | None = None, *, is_held: bool = False
@@ -90,16 +90,16 @@ class MessageScheduler:
 
     async def release(self, identity: Identity, client_id: str) -> Receipt:
         """Deliver a scheduled message now. If it was already delivered, report a duplicate."""
-        found = await self._store.write(scheduled.release, identity.user, client_id)
-        if isinstance(found, Message):
-            return Receipt(client_id, found, duplicate=True)
+        released = await self._store.write(scheduled.release, identity.user, client_id)
+        if isinstance(released, Message):
+            return Receipt(client_id, released, duplicate=True)
         try:
-            await self._check_access(identity, found.draft)
+            await self._check_access(identity, released.draft)
         except Refused:
-            self._mark_processed(found)
+            self._mark_processed(released)
             raise
-        # The author has chosen to send it now, so it also answers any later question.
-        return _make_receipt(await self._deliver(found._replace(after_seq=None)))
+        # A message that is released manually also answers questions asked after it was written.
+        return _make_receipt(await self._deliver(released._replace(after_seq=None)))
 
     async def cancel(self, identity: Identity, client_id: str) -> Receipt:
         """Cancel a scheduled message; raise `Refused` if it is too late."""
@@ -114,34 +114,35 @@ class MessageScheduler:
 
     async def _poll(self) -> None:
         self._next_due_in_s = math.inf  # fall back to the regular interval if the query fails
-        next_s = await self._store.seconds_until_scheduled(self._node)
-        if next_s <= 0 or self._delivered:
-            delivered, self._delivered = self._delivered, []
-            found = await self._store.write(scheduled.claim_due, self._node, delivered)
-            await asyncio.gather(*map(self._deliver_due, await self._drop_forbidden(found)))
-            next_s = 0
-        self._next_due_in_s = next_s
+        due_in_s = await self._store.seconds_until_scheduled(self._node)
+        if due_in_s <= 0 or self._processed:
+            processed, self._processed = self._processed, []
+            claimed = await self._store.write(scheduled.claim_due, self._node, processed)
+            await asyncio.gather(*map(self._deliver_due, await self._drop_forbidden(claimed)))
+            due_in_s = 0
+        self._next_due_in_s = due_in_s
 
-    async def _drop_forbidden(self, found: list[DueMessage]) -> list[DueMessage]:
+    async def _drop_forbidden(self, claimed: list[DueMessage]) -> list[DueMessage]:
         """Discard messages whose authors have lost write access; return the others in order."""
         viewers = {
             due: self._teams.viewer_for(due.draft.author)
-            for due in found
+            for due in claimed
             if due.draft.by_desk and due.draft.author in self._teams.staff
         }
         names = {due.draft.conversation for due, viewer in viewers.items() if viewer.restricted}
-        owner_of = await self._store.read(owners.read, names) if names else {}
+        case_owners = await self._store.read(owners.read, names) if names else {}
         forbidden = {
             due
             for due, viewer in viewers.items()
-            if viewer.auditor or not owners.is_visible(viewer, owner_of.get(due.draft.conversation))
+            if viewer.auditor
+            or not owners.is_visible(viewer, case_owners.get(due.draft.conversation))
         }
         for due in forbidden:
             _throttled_log.warn(
                 "discarded", "scheduled messages", f"{due.draft.author} has lost access"
             )
             self._mark_processed(due)
-        return [due for due in found if due not in forbidden]
+        return [due for due in claimed if due not in forbidden]
 
     async def _deliver_due(self, due: DueMessage) -> None:
         try:
@@ -157,18 +158,18 @@ class MessageScheduler:
             if not refused.code.retryable:
                 self._mark_processed(due)
             raise
-        await self._keep_waiting(stored.message, due.after_seq)
+        await self._requeue_if_unanswered(stored.message, due.after_seq)
         self._mark_processed(due)
         return stored
 
-    async def _keep_waiting(self, answer: Message, after_seq: int | None) -> None:
+    async def _requeue_if_unanswered(self, answer: Message, after_seq: int | None) -> None:
         if after_seq is None or answer.seq <= after_seq + 1:
             return
-        if case := await self._store.write(scheduled.keep_waiting, answer, after_seq):
+        if case := await self._store.write(scheduled.requeue_if_unanswered, answer, after_seq):
             self._cases.publish(answer.conversation, case)
 
     def _mark_processed(self, due: DueMessage) -> None:
-        self._delivered.append(due)
+        self._processed.append(due)
         self.recheck.run_soon()
 
 

@@ -1,8 +1,8 @@
 """The notifications under an agent's bell: assignments, mentions, notes, bad ratings, reminders.
 
-Each refers to a case entry and copies none of its text, so it disappears with that entry. Access is
-checked when reading. Clients identify a notification by its entry, because gaps in the row ids
-would reveal the activity of other teams.
+A notification refers to a case entry and copies none of its text, so it disappears with that entry.
+Access is checked when reading. Clients identify a notification by its entry, because gaps in the
+row ids would reveal the activity of other teams.
 """
 
 from __future__ import annotations
@@ -42,10 +42,10 @@ KINDS = (
     NotificationKind.SNOOZE,
 )
 _ASSIGNMENTS = (Act.TAKE, Act.GIVE, Act.GIVE_BACK)
-# Entries that may affect a bell.
-CAUSES = frozenset({*_ASSIGNMENTS, *CLOSING_ACTS, *Rating, NOTE, Act.WAIT})
-MAX_UNREAD = 100  # in a list; older ones appear as these are read
-MAX_READ = 30
+# The kinds of case entries that may add or remove notifications.
+TRIGGER_KINDS = frozenset({*_ASSIGNMENTS, *CLOSING_ACTS, *Rating, NOTE, Act.WAIT})
+MAX_UNREAD = 100  # listed at a time; older notifications appear once these are read
+MAX_READ_ITEMS = 30
 MAX_QUOTED_CHARS = 200
 
 _IS_UNREAD = NotificationTable.read_at.is_null()
@@ -77,25 +77,25 @@ def on_entry(
 
     def notify(agent: str | None, kind: NotificationKind, team: str = "") -> None:
         if agent is not None and agent != entry.author and _has_bell(database, agent):
-            # Automatic assignments go only to available agents, and alerts cover them.
+            # Automatic assignments need no push: the agent is available and gets an alert.
             is_automatic = kind is NotificationKind.ASSIGNED and not entry.author
             targets = [] if is_automatic else _push_targets(database, now_ms, agent)
             notification = Notification(agent, kind, row, entry.id, text=team)
             notifications.add(database, now_ms, notification, targets)
 
-    is_task = _of_kind(row, NotificationKind.ASSIGNED, NotificationKind.SNOOZE) & _IS_UNREAD
+    is_unread_task = _has_kind(row, NotificationKind.ASSIGNED, NotificationKind.SNOOZE) & _IS_UNREAD
     if entry.kind in CLOSING_ACTS:
-        _set_read(database, now_ms, is_task)
+        _set_read(database, now_ms, is_unread_task)
     elif entry.kind in _ASSIGNMENTS:
-        _delete(database, is_task)  # superseded
+        _delete(database, is_unread_task)  # the new assignment supersedes them
         notify(entry.to, NotificationKind.ASSIGNED)
-    elif entry.kind == Act.WAIT:  # only the end of a snooze names an agent
+    elif entry.kind == Act.WAIT:  # `to` is set only when a snooze ends
         notify(entry.to, NotificationKind.SNOOZE)
     elif entry.kind == NOTE and not entry.reason and _has_bell(database, entry.author):
-        if (assignee := _open_assignee(database, row)) not in (mentioned or {}):
+        if (assignee := _find_assignee_if_open(database, row)) not in (mentioned or {}):
             notify(assignee, NotificationKind.NOTE)
     elif entry.kind == Rating.BAD and not _renew_rating(database, now_ms, row, entry):
-        notify(entry.to or _closed_by(database, row), NotificationKind.RATING)
+        notify(entry.to or _find_closing_agent(database, row), NotificationKind.RATING)
     for agent, team in sorted((mentioned or {}).items()):
         if agent != entry.to:
             notify(agent, NotificationKind.MENTION, team)
@@ -114,14 +114,14 @@ def _has_bell(database: Database, agent: str) -> bool:
 
 
 def _push_targets(database: Database, now_ms: int, agent: str) -> list[tuple[Medium, str]]:
-    own = devices.list_for_user(database, agent, now_ms)
-    targets = [(Medium.PUSH, device.id) for device in own if device.subscription]
+    agent_devices = devices.list_for_user(database, agent, now_ms)
+    targets = [(Medium.PUSH, device.id) for device in agent_devices if device.subscription]
     if not targets or agent in looking.list_agents(database, now_ms):
         return []
     return [] if alert_preferences.get(database, agent).pause_end(now_ms) else targets
 
 
-def _of_kind(row: int, *kinds: NotificationKind) -> Any:
+def _has_kind(row: int, *kinds: NotificationKind) -> Any:
     values = [kind.value for kind in kinds]
     return (NotificationTable.conversation == row) & NotificationTable.kind.in_(values)
 
@@ -129,40 +129,40 @@ def _of_kind(row: int, *kinds: NotificationKind) -> Any:
 def _renew_rating(database: Database, now_ms: int, row: int, rating: Entry) -> bool:
     """Mark a changed rating as unread, without another push. Return False if it is new."""
     table = NotificationTable
-    ids = _find(database, _of_kind(row, NotificationKind.RATING) & (table.about == rating.id))
+    ids = _find_ids(database, _has_kind(row, NotificationKind.RATING) & (table.about == rating.id))
     if ids:
         table.update(at=now_ms, read_at=None).where(table.id.in_(ids)).execute(database)
     return bool(ids)
 
 
-def _open_assignee(database: Database, row: int) -> str | None:
+def _find_assignee_if_open(database: Database, row: int) -> str | None:
     table = ConversationTable
     query = table.select(table.assignee).where(table.id == row, ~table.is_done)
     assignee: str | None = query.scalar(database)
     return assignee
 
 
-def _closed_by(database: Database, row: int) -> str | None:
+def _find_closing_agent(database: Database, row: int) -> str | None:
     table = CaseEntryTable
     query = table.select(table.author).where(table.conversation == row, table.kind == str(Act.DONE))
     author: str | None = query.order_by(table.id.desc()).limit(1).scalar(database)
     return author
 
 
-def _find(database: Database, where: Any) -> list[int]:
+def _find_ids(database: Database, where: Any) -> list[int]:
     """Return row ids. Writing by id avoids range locks, which could deadlock with inserts."""
     query = NotificationTable.select(NotificationTable.id).where(where).limit(MAX_PARAMETERS)
     return [row for (row,) in fetch_rows(database, query)]
 
 
 def _delete(database: Database, where: Any) -> None:
-    if ids := _find(database, where):
+    if ids := _find_ids(database, where):
         NotificationTable.delete().where(NotificationTable.id.in_(ids)).execute(database)
 
 
 def _set_read(database: Database, now_ms: int, where: Any) -> None:
     table = NotificationTable
-    if ids := _find(database, where):
+    if ids := _find_ids(database, where):
         table.update(read_at=now_ms).where(table.id.in_(ids)).execute(database)
 
 
@@ -186,33 +186,33 @@ def _select(*columns: Any) -> Any:
     )
 
 
-def unread_states(database: Database, viewers: Mapping[str, Viewer]) -> dict[str, UnreadState]:
+def get_unread_states(database: Database, viewers: Mapping[str, Viewer]) -> dict[str, UnreadState]:
     """Return each agent's visible, unread notifications, to detect changes."""
     table, case = NotificationTable, ConversationTable
     query = _select(table.agent, table.about, table.at, case.team, case.assignee).where(_IS_UNREAD)
-    found = collections.defaultdict(list)
+    unread = collections.defaultdict(list)
     for agents in batched(viewers):
         rows = fetch_rows(database, query.where(table.agent.in_(agents)))
-        for agent, entry, at, team, assignee in rows:
+        for agent, entry, time_ms, team, assignee in rows:
             if may_see(viewers[agent], team, assignee):
-                found[agent].append((entry, at))
-    return {agent: frozenset(found[agent]) for agent in viewers}
+                unread[agent].append((entry, time_ms))
+    return {agent: frozenset(unread[agent]) for agent in viewers}
 
 
 def list_items(database: Database, viewer: Viewer) -> list[BellItem]:
     """List an agent's notifications, newest first. Read ones never displace unread ones."""
-    found = _read(database, viewer, _IS_UNREAD, MAX_UNREAD)
-    found += _read(database, viewer, ~_IS_UNREAD, MAX_READ)
-    unique = {item.entry: item for item in found}  # one may have been read between the queries
+    items = _list_matching(database, viewer, _IS_UNREAD, MAX_UNREAD)
+    items += _list_matching(database, viewer, ~_IS_UNREAD, MAX_READ_ITEMS)
+    unique = {item.entry: item for item in items}  # one may have been read between the queries
     return sorted(unique.values(), key=lambda item: (item.time, item.entry), reverse=True)
 
 
 def find_unread(database: Database, viewer: Viewer, notification: int) -> BellItem | None:
     where = _IS_UNREAD & (NotificationTable.id == notification)
-    return next(iter(_read(database, viewer, where, 1)), None)
+    return next(iter(_list_matching(database, viewer, where, 1)), None)
 
 
-def _quote() -> Any:
+def _quoted_text() -> Any:
     """Select the entry's text; for an assignment without a note, the customer's last message."""
     message, entry = MessageTable, CaseEntryTable
     question = message.select(message.msg).where(
@@ -225,9 +225,9 @@ def _quote() -> Any:
     return fn.SUBSTR(text, 1, MAX_QUOTED_CHARS)
 
 
-def _read(database: Database, viewer: Viewer, where: Any, limit: int) -> list[BellItem]:
+def _list_matching(database: Database, viewer: Viewer, where: Any, limit: int) -> list[BellItem]:
     table, entry = NotificationTable, CaseEntryTable
-    subject = (ConversationTable.customer, entry.id, table.kind, table.text, _quote())
+    subject = (ConversationTable.customer, entry.id, table.kind, table.text, _quoted_text())
     query = (
         _select(*subject, entry.author, entry.agent, UserTable.picture, table.at, table.read_at)
         .join(UserTable, JOIN.LEFT_OUTER, on=UserTable.name == entry.author)
@@ -237,7 +237,7 @@ def _read(database: Database, viewer: Viewer, where: Any, limit: int) -> list[Be
     names = accounts.display_names(database, {row[0] for row in rows})
     return [
         BellItem(
-            entry=entry_id,
+            entry=about,
             kind=kind,
             conversation=customer,
             customer_name=names.get(customer, customer),
@@ -246,8 +246,8 @@ def _read(database: Database, viewer: Viewer, where: Any, limit: int) -> list[Be
             picture=picture and PICTURE_PATH + picture,
             team=team,
             text=text,
-            time=iso_time(at),
+            time=iso_time(at_ms),
             read=read_at is not None,
         )
-        for customer, entry_id, kind, team, text, author, author_name, picture, at, read_at in rows
+        for customer, about, kind, team, text, author, author_name, picture, at_ms, read_at in rows
     ]

@@ -53,12 +53,12 @@ def check_access(database: Database, viewer: Viewer, conversation: str) -> None:
             raise Refused(ErrorCode.NOT_FOUND, f"there is no conversation with {conversation!r}")
 
 
-def list_entries(database: Database, conversation: str, after: int = 0) -> list[Entry]:
-    """Return the newest `MAX_ENTRIES` case entries with an id above ``after``, oldest first."""
-    return read_entries(database, conversation, CaseEntryTable.id > after)
+def list_entries(database: Database, conversation: str, after_id: int = 0) -> list[Entry]:
+    """Return the newest `MAX_ENTRIES` entries with an id above ``after_id``, oldest first."""
+    return read_entries(database, conversation, CaseEntryTable.id > after_id)
 
 
-def addressed_to(
+def list_addressed_to(
     database: Database, agent: str, since_ms: int, visible: Any = None
 ) -> list[tuple[str, Entry]]:
     """List entries for an agent since a time, each with its conversation, oldest first.
@@ -68,31 +68,31 @@ def addressed_to(
     ``visible`` is an optional condition on the conversation.
     """
     later = CaseEntryTable.alias()
-    reacted = later.select().where(
+    own_later_entries = later.select().where(
         (later.author == agent)
         & (later.conversation == CaseEntryTable.conversation)
         & (later.id > CaseEntryTable.id)
     )
-    assigned = (CaseEntryTable.kind == str(Act.GIVE)) & (CaseEntryTable.given_to == agent)
-    mentions = (CaseEntryTable.kind == NOTE) & (
+    is_assignment = (CaseEntryTable.kind == str(Act.GIVE)) & (CaseEntryTable.given_to == agent)
+    has_mention = (CaseEntryTable.kind == NOTE) & (
         CaseEntryTable.msg.contains("@") | CaseEntryTable.msg.contains("＠")
     )
     recent = (CaseEntryTable.create_time >= since_ms) & (CaseEntryTable.author != agent)
     if visible is not None:
         recent &= visible
-    found: list[tuple[str, Entry]] = []
-    for kind in (assigned, mentions):  # each uses a different index
+    entries: list[tuple[str, Entry]] = []
+    for condition in (is_assignment, has_mention):  # separate queries use separate indexes
         query = (
             CaseEntryTable.select(ConversationTable.customer, *_ENTRY_ROW)
             .join(ConversationTable)
-            .where(recent & kind & ~fn.EXISTS(reacted))
+            .where(recent & condition & ~fn.EXISTS(own_later_entries))
             .order_by(CaseEntryTable.create_time.desc())
             .limit(MAX_ENTRIES)
         )
-        found += [
+        entries += [
             (customer, _entry_from_row(*row)) for customer, *row in fetch_rows(database, query)
         ]
-    return sorted(found, key=lambda pair: pair[1].id)
+    return sorted(entries, key=lambda pair: pair[1].id)
 
 
 def update_case(

@@ -23,7 +23,7 @@ from zmqchat.store.paging import batched
 from zmqchat.store.records import Revision
 from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer
-from zmqchat.store.waits import is_answered, last_wait, thanked_at
+from zmqchat.store.waits import find_last_wait, find_thanks_time, is_answered
 
 ASSIGNMENT_ACTS = {Act.TAKE, Act.GIVE, Act.GIVE_BACK}
 # After these actions the customer waits for an answer.
@@ -59,7 +59,8 @@ def act(
     same time, the second is refused with ``taken``. Closing a case is refused with ``unread`` if
     the customer is waiting and has written after ``seq``, the newest message that the agent has
     seen. ``give`` also moves the case to ``team``, if set; "" removes it from its team.
-    Its ``msg`` is a note for the recipient. With ``requires``, any other revision is refused.
+    For ``give``, ``msg`` is a note for the recipient. If ``requires`` is set, the action is refused
+    unless the case is still at that revision.
     """
     if act is not Act.GIVE:
         to, team, msg = None, None, ""
@@ -67,23 +68,27 @@ def act(
     with transactions.exclusive() if act is Act.BLOCK else transactions.write() as now_ms:
         database, events = transactions.database, transactions.events
         check_access(database, viewer, conversation)
-        before = events.before(database.cursor(), [conversation])
+        state_before = events.before(database.cursor(), [conversation])
         if act in _BLOCK_ACTS:
-            blocked = act is Act.BLOCK
-            accounts.set_blocked(transactions, now_ms, conversation, agent[0], blocked=blocked)
+            is_block = act is Act.BLOCK
+            accounts.set_blocked(transactions, now_ms, conversation, agent[0], blocked=is_block)
         to_queue = team is not None and to is None
-        since, resumed_wait_id = _plan_wait(database, now_ms, conversation, act, to_queue=to_queue)
-        values = _status_values(act, since)
-        where = _unchanged(conversation, seq if act is Act.DONE else None, requires)
+        waiting_since, resumed_wait_id = _plan_wait(
+            database, now_ms, conversation, act, to_queue=to_queue
+        )
+        values = _status_values(act, waiting_since)
+        where = _is_unchanged(conversation, seq if act is Act.DONE else None, requires)
         if act in ASSIGNMENT_ACTS:
-            values |= _handover(database, to, team) if act is Act.GIVE else {}
+            values |= _handover_values(database, to, team) if act is Act.GIVE else {}
             assignee = agent[0] if act is Act.TAKE else to
-            where &= _assigned_to(seen) | _assigned_to(assignee)  # already set if this is a retry
+            where &= _is_assigned_to(seen) | _is_assigned_to(
+                assignee
+            )  # already set if this is a retry
             values[ConversationTable.assignee] = assignee
         if not update_case(database, now_ms, where, values):
-            raise _refusal(database, conversation, act)
-        _settle_waits(database, now_ms, conversation, act, resumed_wait_id)
-        why = str(reason) if reason and act is Act.DONE else None
+            raise _explain_failed_update(database, conversation, act)
+        _update_waits(database, now_ms, conversation, act, resumed_wait_id)
+        stored_reason = str(reason) if reason and act is Act.DONE else None
         case, entry = add_entry(
             database,
             now_ms,
@@ -93,10 +98,10 @@ def act(
             to=to,
             team=team,
             msg=msg,
-            reason=why,
+            reason=stored_reason,
             mentioned=mentioned,
         )
-        events.add_change(database.cursor(), before, conversation, case, now_ms)
+        events.add_change(database.cursor(), state_before, conversation, case, now_ms)
         return case, entry
 
 
@@ -111,7 +116,7 @@ def _status_values(act: Act, waiting_since: int | None) -> dict[Any, Any]:
     return values
 
 
-def _unchanged(conversation: str, seq: int | None, requires: Revision | None) -> Any:
+def _is_unchanged(conversation: str, seq: int | None, requires: Revision | None) -> Any:
     """Match a case unless a message after ``seq`` awaits an answer, or its revision differs."""
     table = ConversationTable
     where = table.customer == conversation
@@ -123,10 +128,10 @@ def _unchanged(conversation: str, seq: int | None, requires: Revision | None) ->
     return where
 
 
-def _settle_waits(
+def _update_waits(
     database: Database, now_ms: int, conversation: str, act: Act, resumed_wait_id: int | None
 ) -> None:
-    if resumed_wait_id is not None:  # the wait continues, and must not count twice
+    if resumed_wait_id is not None:  # a resumed wait must not also count as a completed one
         EndedWaitTable.delete().where(EndedWaitTable.id == resumed_wait_id).execute(database)
     if act in _CLOSING_ACTS:
         snooze.remove_from_queue(database, now_ms, conversation)
@@ -135,15 +140,15 @@ def _settle_waits(
 def _plan_wait(
     database: Database, now_ms: int, conversation: str, act: Act, *, to_queue: bool
 ) -> tuple[int | None, int | None]:
-    """Return since when the customer waits after an action, and the id of a wait it resumes."""
+    """Return the start of the customer's wait after an action, and the id of any resumed wait."""
     if act not in _WAIT_ACTS:
         return None, None
     snooze.record_answer(database, conversation)
-    last = last_wait(database, conversation)
+    last = find_last_wait(database, conversation)
     if act in _WAIT_UNLESS_ANSWERED and is_answered(database, last, act):
         # Start a new wait, so that the earlier answer stays in the statistics.
         return now_ms if to_queue else None, None
-    if (since := thanked_at(database, conversation)) or last is None:
+    if (since := find_thanks_time(database, conversation)) or last is None:
         return since or now_ms, None
     return last.since, None if last.is_waiting_again else last.id
 
@@ -164,7 +169,7 @@ def mark_waiting(transactions: Transactions) -> int:
     recent = ConversationTable.updated_at > transactions.now_ms() - WEEK_MS
     query = ConversationTable.select(ConversationTable.id).where(recent & unmarked)
     candidates = fetch_rows(transactions.reader, query)
-    rows = 0
+    marked_count = 0
     for batch in batched(row_id for (row_id,) in candidates):
         with transactions.write():
             values = {
@@ -174,11 +179,11 @@ def mark_waiting(transactions: Transactions) -> int:
             update = ConversationTable.update(values).where(
                 ConversationTable.id.in_(batch) & unmarked
             )
-            rows += update.execute(transactions.database)
-    return rows
+            marked_count += update.execute(transactions.database)
+    return marked_count
 
 
-def _assigned_to(assignee: str | None) -> Any:
+def _is_assigned_to(assignee: str | None) -> Any:
     column = ConversationTable.assignee
     return column.is_null() if assignee is None else column == assignee
 
@@ -198,11 +203,13 @@ def add_note(
         database = transactions.database
         check_access(database, viewer, conversation)
         if client_id is not None:
-            sent = (CaseEntryTable.author == agent[0]) & (CaseEntryTable.client_id == client_id)
-            if found := read_entries(database, conversation, sent):
-                return read_case(database, conversation), found[0]
+            is_same_note = (CaseEntryTable.author == agent[0]) & (
+                CaseEntryTable.client_id == client_id
+            )
+            if existing := read_entries(database, conversation, is_same_note):
+                return read_case(database, conversation), existing[0]
         if not update_case(database, now_ms, ConversationTable.customer == conversation, {}):
-            raise _refusal(database, conversation)
+            raise _explain_failed_update(database, conversation)
         return add_entry(
             database,
             now_ms,
@@ -249,16 +256,16 @@ def find_rating(database: Database, customer: str) -> Entry | None:
     """Return the rating since the case was last closed, if there is one."""
     kinds = [*Rating, Act.DONE]
     is_correction = fn.COALESCE(CaseEntryTable.reason, "") == str(ClosingReason.THANKS)
-    found = read_entries(
+    latest = read_entries(
         database,
         customer,
         CaseEntryTable.kind.in_([str(kind) for kind in kinds]) & ~is_correction,
         1,
     )
-    return found[0] if found and found[0].kind != Act.DONE else None
+    return latest[0] if latest and latest[0].kind != Act.DONE else None
 
 
-def _handover(database: Database, to: str | None, team: str | None) -> dict[Any, Any]:
+def _handover_values(database: Database, to: str | None, team: str | None) -> dict[Any, Any]:
     """Validate the recipient of ``give``, and return the column update for its team."""
     if to is not None or team is None:
         _check_agent(database, to)
@@ -271,8 +278,10 @@ def _check_agent(database: Database, name: str | None) -> None:
         raise Refused(ErrorCode.BAD_ARGUMENT, f"to: expected an agent account, got {name!r}")
 
 
-def _refusal(database: Database, conversation: str, act: Act | None = None) -> Refused:
-    """Return the reason why no row was changed."""
+def _explain_failed_update(
+    database: Database, conversation: str, act: Act | None = None
+) -> Refused:
+    """Return the error that explains why an update matched no row."""
     query = ConversationTable.select(ConversationTable.assignee).where(
         ConversationTable.customer == conversation
     )

@@ -1,4 +1,4 @@
-"""Keeps a "Thanks!" out of the queue, and finds inactive cases; see docs/closing.md."""
+"""Keeps thank-you messages out of the queue, and finds inactive cases; see docs/closing.md."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from zmqchat.store.records import Draft, Revision
 from zmqchat.store.thanks import is_thanks
 
 MAX_CASES_PER_STEP = 20
-_LOOK_BACK = 20  # messages that are searched for the latest answer
+_RECENT_MESSAGES = 20  # how many messages are searched for the latest answer
 _QUESTION_MARKS = frozenset("?？\u061f")
 
 KeepDone = Callable[[Sequence[Draft], Mapping[str, HeadRow], int], set[str]]  # see `keep_done`
@@ -33,35 +33,41 @@ def keep_done(
 ) -> set[str]:
     """Return the closed or snoozed cases in the locked ``heads`` whose customers only say thanks.
 
-    Their versions are raised, which notifies the desks. It also marks the messages as handled for
-    `cases.mark_waiting`, on nodes of any release.
+    The version of each such case is incremented. This notifies the desks, and prevents
+    `cases.mark_waiting` from queueing the customer, also on nodes of older releases.
     """
-    writers = {draft.conversation for draft in drafts if not draft.by_desk}
-    kept = {name for name, head in heads.items() if name in writers and _is_set_aside(head)}
-    agents = _last_agents(database, kept) if kept else {}
+    senders = {draft.conversation for draft in drafts if not draft.by_desk}
+    thanks_only = {
+        name for name, head in heads.items() if name in senders and _is_closed_or_snoozed(head)
+    }
+    agents = _find_last_agents(database, thanks_only) if thanks_only else {}
     for draft in drafts:
         name = draft.conversation
-        if name not in kept or draft.by_desk:
+        if name not in thanks_only or draft.by_desk:
             continue
         if draft.file or not is_thanks(draft.msg, agents[name] or ""):
-            kept.remove(name)
-    kept = {name for name in kept if not _awaits_reply(database, heads[name])}
-    if kept:
-        update_case(database, now_ms, ConversationTable.customer.in_(kept), {}, new_entries=0)
-    return kept
+            thanks_only.remove(name)
+    thanks_only = {
+        name for name in thanks_only if not _may_have_open_question(database, heads[name])
+    }
+    if thanks_only:
+        update_case(
+            database, now_ms, ConversationTable.customer.in_(thanks_only), {}, new_entries=0
+        )
+    return thanks_only
 
 
-def _is_set_aside(head: HeadRow) -> bool:
+def _is_closed_or_snoozed(head: HeadRow) -> bool:
     """A snooze without a time does not count, because only a message can end it."""
     return bool(head.is_done or (head.snoozed_until and head.to_case().snoozed))
 
 
-def _awaits_reply(database: Database, head: HeadRow) -> bool:
-    """Whether a case may have an open question, to which "OK, thanks" would be consent."""
+def _may_have_open_question(database: Database, head: HeadRow) -> bool:
+    """Whether an agent may have asked a question that "OK, thanks" would answer with yes."""
     entry, message = CaseEntryTable, MessageTable
     answers = message.select(message.msg).where(
         message.conversation == head.id,
-        message.seq > head.last_seq - _LOOK_BACK,
+        message.seq > head.last_seq - _RECENT_MESSAGES,
         message.author != head.customer,
     )
     if not head.is_done:
@@ -80,10 +86,10 @@ def _has_question(database: Database, texts: Any) -> bool:
     return any(not _QUESTION_MARKS.isdisjoint(msg) for (msg,) in fetch_rows(database, texts))
 
 
-def _last_agents(database: Database, customers: Collection[str]) -> dict[str, str | None]:
+def _find_last_agents(database: Database, customers: Collection[str]) -> dict[str, str | None]:
     """Map each customer to the display name on the latest answer."""
     table, message = ConversationTable, MessageTable
-    recent = (message.conversation == table.id) & (message.seq > table.last_seq - _LOOK_BACK)
+    recent = (message.conversation == table.id) & (message.seq > table.last_seq - _RECENT_MESSAGES)
     answers = message.select(message.agent).where(recent & message.agent.is_null(False))
     query = table.select(table.customer, answers.order_by(message.seq.desc()).limit(1))
     return dict(fetch_rows(database, query.where(table.customer.in_(customers))))

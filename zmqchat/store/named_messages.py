@@ -1,4 +1,4 @@
-"""Finds messages by their customer's name and some of their words, as in ``becker tent``."""
+"""Finds messages by the customer's name combined with words of the text, as in ``becker tent``."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ MAX_CUSTOMERS = 10
 MAX_MESSAGES = 200  # scanned per customer, newest first
 
 
-def find(database: Database, q: str, limit: int, viewer: Viewer = UNRESTRICTED) -> list[Hit]:
-    """Return the newest matches. The first or last word of ``q`` must be a word of the name."""
+def find(database: Database, query: str, limit: int, viewer: Viewer = UNRESTRICTED) -> list[Hit]:
+    """Return the newest matches. The query must start or end with a word of the customer's name."""
     hits = []
-    for customer, words in list(_find_customers(database, q, viewer).items())[:MAX_CUSTOMERS]:
+    for customer, words in list(_find_customers(database, query, viewer).items())[:MAX_CUSTOMERS]:
         where = ConversationTable.customer == customer
         for row in message_rows(database, where, MessageTable.seq.desc(), MAX_MESSAGES):
             text = fold(row.msg)
@@ -27,15 +27,15 @@ def find(database: Database, q: str, limit: int, viewer: Viewer = UNRESTRICTED) 
     return sorted(hits, key=lambda hit: hit.cursor, reverse=True)[:limit]
 
 
-def _find_customers(database: Database, q: str, viewer: Viewer) -> dict[str, set[str]]:
-    """Map each named customer to the words of ``q`` that are not part of their name."""
-    words = fold(q).split()
-    found = {}
+def _find_customers(database: Database, query: str, viewer: Viewer) -> dict[str, set[str]]:
+    """Map each named customer to the words of ``query`` that are not part of their name."""
+    words = fold(query).split()
+    remaining_words = {}
     for word in (words[0], words[-1]) if len(words) > 1 else ():
         users = [customer.user for customer in customer_search.find(database, word, viewer)]
         names = accounts.display_names(database, set(users))
         for user in users:
-            name = set(fold(names.get(user, "")).replace("-", " ").split())
-            if word in name and (others := set(words) - name):
-                found[user] = others
-    return found
+            name_words = set(fold(names.get(user, "")).replace("-", " ").split())
+            if word in name_words and (others := set(words) - name_words):
+                remaining_words[user] = others
+    return remaining_words

@@ -41,7 +41,7 @@ class DueMessage(NamedTuple):
 
     row: int
     draft: Draft
-    after_seq: int | None = None  # the last message when this answer was written
+    after_seq: int | None = None  # the conversation's last seq when this answer was written
 
 
 class ScheduledAnswer(msgspec.Struct, rename="camel"):
@@ -91,13 +91,13 @@ def add(
             raise Refused(ErrorCode.TOO_MANY_SCHEDULED, f"at most {max_scheduled}")
         row = {field: getattr(draft, field.name) for field in _DRAFT_COLUMNS}
         row[ScheduledMessageTable.after_seq] = last_seq if is_answer else None
-        when = {_due_at: due_at, _is_held: is_held, ScheduledMessageTable.node: node}
-        ScheduledMessageTable.insert(row | when).execute(database)
+        schedule = {_due_at: due_at, _is_held: is_held, ScheduledMessageTable.node: node}
+        ScheduledMessageTable.insert(row | schedule).execute(database)
     return Receipt(str(draft.client_id), **_time_field(due_at, is_held))
 
 
 def find(database: Database, draft: Draft) -> Receipt | None:
-    """Find a waiting message; raise `Refused` if the client id belongs to another message."""
+    """Find a pending message; raise `Refused` if the client id belongs to another message."""
     pending = _by_client_id(draft.author, draft.client_id) & ScheduledMessageTable.node.is_null(
         False
     )
@@ -131,23 +131,25 @@ def list_answers(database: Database, customer: str) -> list[ScheduledAnswer]:
         table.receiver == customer, table.agent.is_null(False), table.node.is_null(False), ~_is_held
     )
     rows = fetch_rows(database, query.order_by(_due_at).limit(MAX_ANSWERS))
-    return [ScheduledAnswer(author, agent, msg, iso_time(at)) for author, agent, msg, at in rows]
+    return [ScheduledAnswer(author, agent, msg, iso_time(due)) for author, agent, msg, due in rows]
 
 
-def keep_waiting(transactions: Transactions, answer: Message, after_seq: int) -> Case | None:
+def requeue_if_unanswered(
+    transactions: Transactions, answer: Message, after_seq: int
+) -> Case | None:
     """Return a customer to the queue if a delivered answer was written before their question."""
     database, events, customer = transactions.database, transactions.events, answer.conversation
     with transactions.write() as now_ms:
         lock_case(database, customer)
-        before = events.before(database.cursor(), [customer])
-        since = waits.resume_overtaken_wait(database, customer, answer.seq, after_seq)
+        state_before = events.before(database.cursor(), [customer])
+        since = waits.resume_unanswered_wait(database, customer, answer.seq, after_seq)
         if since is None:
             return None
         table = ConversationTable
         values = {table.waiting_since: since}
         update_case(database, now_ms, table.customer == customer, values, new_entries=0)
         case = read_case(database, customer)
-        events.add_change(database.cursor(), before, customer, case, now_ms)
+        events.add_change(database.cursor(), state_before, customer, case, now_ms)
         return case
 
 
@@ -170,42 +172,42 @@ def _involves(name: str) -> Any:
 def seconds_until_due(database: Database, node: int, clock: Clock) -> float:
     """Return the seconds until a node must deliver a message, infinite if there is none."""
     query = ScheduledMessageTable.select(fn.MIN(_due_at))
-    first = query.bind(database).scalar()
-    if first is None:
+    first_due_at = query.bind(database).scalar()
+    if first_due_at is None:
         return math.inf
     local_due_at = query.where(ScheduledMessageTable.node == node).bind(database).scalar()
     due_at = (
-        first + TAKEOVER_DELAY_MS
+        first_due_at + TAKEOVER_DELAY_MS
         if local_due_at is None
-        else min(local_due_at, first + TAKEOVER_DELAY_MS)
+        else min(local_due_at, first_due_at + TAKEOVER_DELAY_MS)
     )
     return float(due_at - clock(database.cursor())) / 1000
 
 
 def claim_due(
-    transactions: Transactions, node: int, delivered: Collection[DueMessage]
+    transactions: Transactions, node: int, processed: Collection[DueMessage]
 ) -> list[DueMessage]:
-    """Claim the messages that a node must deliver now, and delete those already ``delivered``.
+    """Claim the messages that a node must deliver now, and delete those already ``processed``.
 
     Messages that were held for too long are discarded.
     """
     database = transactions.database
     with transactions.write() as now_ms:
         # SQLite may have reused the row ids of delivered messages.
-        same_message = _author.in_([item.draft.author for item in delivered])
-        same_message &= _client_id.in_([item.draft.client_id for item in delivered])
+        same_message = _author.in_([item.draft.author for item in processed])
+        same_message &= _client_id.in_([item.draft.client_id for item in processed])
         _delete(
             database,
-            [item.row for item in delivered],
+            [item.row for item in processed],
             same_message & ScheduledMessageTable.node.is_null(),
         )
         is_late = _due_at <= now_ms - TAKEOVER_DELAY_MS
-        due = (_due_at <= now_ms) & ((ScheduledMessageTable.node == node) | is_late)
-        query = ScheduledMessageTable.select(ScheduledMessageTable.id).where(due)
+        is_due = (_due_at <= now_ms) & ((ScheduledMessageTable.node == node) | is_late)
+        query = ScheduledMessageTable.select(ScheduledMessageTable.id).where(is_due)
         query = query.order_by(_due_at, ScheduledMessageTable.id)
         ids = [row_id for (row_id,) in fetch_rows(database, query.limit(BATCH_ROWS))]
         # Lock by primary key; otherwise, concurrent nodes would wait for every row.
-        rows = _lock(database, ScheduledMessageTable.id.in_(ids) & due) if ids else []
+        rows = _lock(database, ScheduledMessageTable.id.in_(ids) & is_due) if ids else []
         _delete(database, [row_id for row_id, is_held, *_ in rows if is_held], _is_held)
         rows.sort(key=lambda row: ids.index(row[0]))
         return _start_delivery(database, now_ms, [row for row in rows if not row[1]])
@@ -220,8 +222,8 @@ def release(transactions: Transactions, author: str, client_id: str) -> DueMessa
     with transactions.write() as now_ms:
         if rows := _lock(database, _by_client_id(author, client_id)):
             return _start_delivery(database, now_ms, rows)[0]
-        if found := _find_delivered(database, author, client_id):
-            return found[0]
+        if delivered := _find_delivered(database, author, client_id):
+            return delivered[0]
     raise Refused(ErrorCode.NOT_FOUND, f"{author!r} has no scheduled message {client_id!r}")
 
 

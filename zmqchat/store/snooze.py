@@ -1,13 +1,14 @@
-"""Snoozed cases.
+"""Snoozed cases, whose state is derived from three columns of the conversation.
 
-    state     reminder  back_since       waiting_since
-    snoozed   set       null             null
-    back      set       null, or equal to waiting_since, which is set
-    handled   set       set              null, or a later wait
+    state                      reminder  back_since     waiting_since
+    snoozed                    set       null           null
+    woken, not yet recorded    set       null           set
+    woken                      set       set            equal to back_since
+    handled                    set       set            null, or later than back_since
 
-A message changes only ``waiting_since``, on nodes of any release, and the state follows from that.
-The timed job catches up: it sets ``back_since``, and clears the columns of handled cases.
-If a handled case is still open and has a written reminder that is not due yet, its snooze resumes.
+A new message only updates ``waiting_since``, as it does on older releases. A timed job later
+records the wake-up time in ``back_since``, and clears the snooze columns of handled cases. If a
+handled case is still open and has a reminder text that is not due yet, the job snoozes it again.
 """
 
 from __future__ import annotations
@@ -38,7 +39,7 @@ from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer
 
 MAX_SNOOZE_MS = 366 * 24 * 3600 * 1000
-MAX_DUE = 20  # per step of the timed job
+MAX_CASES_PER_STEP = 20
 
 
 class _SnoozeRow(NamedTuple):
@@ -73,7 +74,7 @@ def start(
     with transactions.write() as now_ms:
         if until_ms is not None and not now_ms < until_ms <= now_ms + MAX_SNOOZE_MS:
             raise Refused(ErrorCode.BAD_ARGUMENT, "until: expected a time within the next year")
-        row = _lock(database, conversation, viewer)
+        row = _lock_and_read(database, conversation, viewer)
         if row.is_done:
             raise Refused(ErrorCode.BAD_ARGUMENT, "act: cannot snooze a case that is done")
         if seq is not None and row.last_seq > seq and row.waiting_since is not None:
@@ -96,35 +97,35 @@ def cancel(
     """Undo a snooze. An unanswered customer regains their place in the queue."""
     database, events, table = transactions.database, transactions.events, ConversationTable
     with transactions.write() as now_ms:
-        row = _lock(database, conversation, viewer)
+        row = _lock_and_read(database, conversation, viewer)
         if row.snoozed_at is None or not read_case(database, conversation).snoozed:
             raise Refused(ErrorCode.BAD_ARGUMENT, "act: the case is not snoozed")
-        before = events.before(database.cursor(), [conversation])
-        _clear(database, row)
+        state_before = events.before(database.cursor(), [conversation])
+        _clear_snooze(database, row)
         since = waits.resume_snoozed_wait(database, row.id, row.snoozed_at)
         update_case(database, now_ms, table.id == row.id, {table.waiting_since: since})
         reason = str(SnoozeReason.UNSNOOZED)
         case, entry = add_entry(database, now_ms, conversation, NOTE, agent, reason=reason)
-        events.add_change(database.cursor(), before, conversation, case, now_ms)
+        events.add_change(database.cursor(), state_before, conversation, case, now_ms)
         return case, entry
 
 
 def remove_from_queue(database: Database, now_ms: int, conversation: str) -> None:
-    """End the wait of a case, and any earlier snooze."""
-    row = _lock(database, conversation)
+    """Take a case out of the queue, and clear any earlier snooze."""
+    row = _lock_and_read(database, conversation)
     waits.end_wait(database, now_ms, conversation)
-    _clear(database, row)
+    _clear_snooze(database, row)
 
 
 def record_answer(database: Database, conversation: str) -> None:
     """If the desk has replied during a snooze, record the interrupted wait as answered."""
-    row = _lock(database, conversation)
+    row = _lock_and_read(database, conversation)
     if row.snoozed_at is not None and row.back_since is None and row.waiting_since is None:
         waits.correct_after_snooze(database, row.id, row.customer, row.snoozed_at, None)
 
 
 def purge_reminders(database: Database, purged_entries: Sequence[int]) -> None:
-    """Clear the text of reminders whose entries were purged; their cases still come back."""
+    """Clear the text of reminders whose entries were purged; their cases still wake up."""
     table, entry = ConversationTable, CaseEntryTable
     is_snooze = (entry.conversation == table.id) & (entry.reason == str(SnoozeReason.SNOOZED))
     remaining = entry.select().where(is_snooze & entry.id.not_in(purged_entries))
@@ -135,31 +136,34 @@ def purge_reminders(database: Database, purged_entries: Sequence[int]) -> None:
 def list_due(database: Database, now_ms: int) -> list[str]:
     """List conversations that need `advance`."""
     query = ConversationTable.select(ConversationTable.customer).where(_is_due(now_ms))
-    return [name for (name,) in fetch_rows(database, query.limit(MAX_DUE))]
+    return [name for (name,) in fetch_rows(database, query.limit(MAX_CASES_PER_STEP))]
 
 
 def _is_due(now_ms: int) -> Any:
     table, wait = ConversationTable, EndedWaitTable
     # A bot may have answered the customer before the job saw them waiting.
-    wrote = wait.select().where((wait.conversation == table.id) & (wait.since > table.snoozed_at))
-    returns = table.back_since.is_null() & (
+    waits_since_snooze = wait.select().where(
+        (wait.conversation == table.id) & (wait.since > table.snoozed_at)
+    )
+    should_wake = table.back_since.is_null() & (
         (table.snoozed_until <= now_ms)
         | table.waiting_since.is_null(False)
-        | ((table.updated_at > table.snoozed_at) & fn.EXISTS(wrote))
+        | ((table.updated_at > table.snoozed_at) & fn.EXISTS(waits_since_snooze))
     )
     is_handled = (table.is_done == 1) | (table.back_since != fn.COALESCE(table.waiting_since, -1))
-    return (table.snoozed_at >= 0) & (returns | is_handled)  # the range selects the index
+    # >= 0 instead of IS NOT NULL, so that the index is used.
+    return (table.snoozed_at >= 0) & (should_wake | is_handled)
 
 
 def advance(transactions: Transactions, conversation: str) -> tuple[Case, Entry | None] | None:
-    """Move a due case to its next state. Returns the change if agents can see it."""
+    """Move a due case to its next state. Return the change if agents must be notified."""
     database, table = transactions.database, ConversationTable
     with transactions.write() as now_ms:
-        row = _lock(database, conversation)
+        row = _lock_and_read(database, conversation)
         if not table.select().where((table.id == row.id) & _is_due(now_ms)).exists(database):
             return None
         if row.is_done or row.back_since is not None:
-            _clear(database, row)
+            _clear_snooze(database, row)
             if not row.is_done and row.reminder and (row.snoozed_until or 0) > now_ms:
                 return _resume(database, now_ms, row), None
         elif row.waiting_since is not None:
@@ -170,7 +174,7 @@ def advance(transactions: Transactions, conversation: str) -> tuple[Case, Entry 
 
 
 def _resume(database: Database, now_ms: int, row: _SnoozeRow) -> Case:
-    """Restore a snooze that a message interrupted. A customer who has written again still waits."""
+    """Restore a snooze that a message interrupted. A waiting customer stays in the queue."""
     table = ConversationTable
     values = {
         table.snoozed_at: now_ms,
@@ -184,7 +188,7 @@ def _resume(database: Database, now_ms: int, row: _SnoozeRow) -> Case:
 
 def _wake(transactions: Transactions, now_ms: int, row: _SnoozeRow) -> tuple[Case, Entry]:
     database, events, table = transactions.database, transactions.events, ConversationTable
-    before = events.before(database.cursor(), [row.customer])
+    state_before = events.before(database.cursor(), [row.customer])
     values = {table.waiting_since: now_ms, table.back_since: now_ms}
     update_case(database, now_ms, table.id == row.id, values)
     is_snooze = CaseEntryTable.reason == str(SnoozeReason.SNOOZED)
@@ -199,11 +203,13 @@ def _wake(transactions: Transactions, now_ms: int, row: _SnoozeRow) -> tuple[Cas
         msg=row.reminder or "",
         reason=str(SnoozeReason.SNOOZE_ENDED),
     )
-    events.add_change(database.cursor(), before, row.customer, case, now_ms)
+    events.add_change(database.cursor(), state_before, row.customer, case, now_ms)
     return case, entry
 
 
-def _lock(database: Database, conversation: str, viewer: Viewer = UNRESTRICTED) -> _SnoozeRow:
+def _lock_and_read(
+    database: Database, conversation: str, viewer: Viewer = UNRESTRICTED
+) -> _SnoozeRow:
     check_access(database, viewer, conversation)
     table, where = ConversationTable, ConversationTable.customer == conversation
     lock_case(database, conversation)
@@ -213,7 +219,7 @@ def _lock(database: Database, conversation: str, viewer: Viewer = UNRESTRICTED) 
     raise Refused(ErrorCode.NOT_FOUND, f"there is no conversation with {conversation!r}")
 
 
-def _clear(database: Database, row: _SnoozeRow) -> None:
+def _clear_snooze(database: Database, row: _SnoozeRow) -> None:
     if row.snoozed_at is None:
         return
     back_since = row.back_since or row.waiting_since
@@ -231,7 +237,7 @@ def snooze_job(
     async def step() -> None:
         for conversation in await store.read(list_due, now_ms()):
             with contextlib.suppress(Refused):  # erased in the meantime
-                if changed := await store.write(advance, conversation):
-                    publish(conversation, *changed)
+                if change := await store.write(advance, conversation):
+                    publish(conversation, *change)
 
     return TimedJob("snoozed cases", is_due, step)

@@ -1,7 +1,7 @@
 """Stores and reads the topics of a conversation; `topic_rules` decides where they start and end.
 
-Messages never write to the topic table. It is brought up to date when a case is closed, reopened
-or labelled, and readers derive any topic that has started since.
+Storing a message never updates the topic table. The table is updated when a case is closed,
+reopened or labelled, and readers derive any topic that has started since.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ from zmqchat.store.topic_rules import (
 )
 
 MAX_TOPICS = 200  # per conversation; the newest are listed
-MAX_THANKS = 10  # between two topics; limits the work that a customer can cause
+MAX_SKIPPED_THANKS = 10  # thank-you messages between two topics; bounds the query
 _MUTABLE_TOPICS = 2  # the newest topic can still be merged into the one before it
 
 
@@ -71,7 +71,7 @@ def sync(database: Database, conversation: ConversationTable) -> int | None:
     rows = _newest_rows(database, conversation, _MUTABLE_TOPICS)
     obsolete = {row.first_seq: row for row in rows}
     topic_id, is_ended = None, False
-    for span in _derive(database, conversation, rows):
+    for span in _derive_topics(database, conversation, rows):
         topic_id = _save(database, conversation, span, obsolete.pop(span.first_seq, None))
         is_ended = span.end is not None
     for row in obsolete.values():
@@ -113,9 +113,9 @@ def encode_labels(ids: Iterable[int]) -> str | None:
 def has_label(label: int) -> Any:
     """Match conversations whose current topic has a label."""
     table = ConversationTable
-    ever = TopicTable.select(TopicTable.conversation).join(TopicLabelTable)  # uses an index
+    with_topics = TopicTable.select(TopicTable.conversation).join(TopicLabelTable)  # uses an index
     is_current = table.labels.contains(f",{label},") & (table.is_done | ~table.is_topic_ended)
-    return table.id.in_(ever.where(TopicLabelTable.label == label)) & is_current
+    return table.id.in_(with_topics.where(TopicLabelTable.label == label)) & is_current
 
 
 def _newest_rows(database: Database, conversation: ConversationTable, limit: int) -> list[Any]:
@@ -133,7 +133,7 @@ def _entry_seq() -> Any:
     return fn.COALESCE(CaseEntryTable.seq, earlier.order_by(MessageTable.seq.desc()).limit(1), 0)
 
 
-def _derive(
+def _derive_topics(
     database: Database, conversation: ConversationTable, rows: list[Any]
 ) -> list[TopicSpan]:
     """Compute the topics from the first of ``rows`` on, or all if there are no rows."""
@@ -147,10 +147,10 @@ def _derive(
     query = table.select(table.id, table.kind, table.reason, table.create_time, _entry_seq()).where(
         table.conversation == conversation.id, _entry_seq() >= first.first_seq
     )
-    # Filtered here, or the database might prefer the index of all entries by kind.
+    # Filter by kind in Python: in SQL, the database might choose the much larger index on kind.
     entries = map(StatusEntry._make, fetch_rows(database, query.order_by(table.id)))
     relevant = [entry for entry in entries if entry.kind in CLOSING_ACTS + OPENING_ACTS]
-    find_next = functools.partial(_find_next, database, conversation)
+    find_next = functools.partial(_find_next_topic, database, conversation)
     return split_topics(first, relevant, find_next, is_done=bool(conversation.is_done))
 
 
@@ -160,20 +160,24 @@ def _messages(conversation: ConversationTable) -> Any:
     return query.where(table.conversation == conversation.id).order_by(table.seq)
 
 
-def _find_next(database: Database, conversation: ConversationTable, after: int) -> TopicSpan | None:
+def _find_next_topic(
+    database: Database, conversation: ConversationTable, after_seq: int
+) -> TopicSpan | None:
     by_customer = _messages(conversation).where(MessageTable.author == conversation.customer)
-    rows = fetch_rows(database, by_customer.where(MessageTable.seq > after).limit(MAX_THANKS + 1))
-    for skipped, (seq, at, kind, msg) in enumerate(rows):
-        may_skip = kind == KIND_TEXT and skipped < MAX_THANKS
+    rows = fetch_rows(
+        database, by_customer.where(MessageTable.seq > after_seq).limit(MAX_SKIPPED_THANKS + 1)
+    )
+    for skipped, (seq, time_ms, kind, msg) in enumerate(rows):
+        may_skip = kind == KIND_TEXT and skipped < MAX_SKIPPED_THANKS
         if not (may_skip and is_thanks(msg, _last_agent(database, conversation, seq))):
-            return TopicSpan(seq, at)
+            return TopicSpan(seq, time_ms)
     return None
 
 
-def _last_agent(database: Database, conversation: ConversationTable, before: int) -> str:
+def _last_agent(database: Database, conversation: ConversationTable, before_seq: int) -> str:
     """Return the name of the agent whom the customer may be thanking."""
     table = MessageTable
-    answers = _messages(conversation).where(table.seq < before, table.agent.is_null(False))
+    answers = _messages(conversation).where(table.seq < before_seq, table.agent.is_null(False))
     latest = answers.select(table.agent).order_by(table.seq.desc()).limit(1)
     return str(latest.scalar(database) or "")
 
@@ -187,12 +191,12 @@ def list_topics(database: Database, customer: str) -> list[Topic]:
     bounds = [(row.first_seq, row.started_at, row.entry_id) for row in rows[:-_MUTABLE_TOPICS]]
     bounds += [
         (span.first_seq, span.started_at, span.end and span.end.id)
-        for span in _derive(database, conversation, rows[-_MUTABLE_TOPICS:])
+        for span in _derive_topics(database, conversation, rows[-_MUTABLE_TOPICS:])
     ]
     labels = _labels_by_seq(database, customer, LabelTable.id)
-    topics = {  # by the id of the entry that ended each
-        entry_id: Topic(seq, iso_time(at), labels=labels.get(seq, []))
-        for seq, at, entry_id in bounds[-MAX_TOPICS:]
+    topics = {  # keyed by the id of the entry that ended the topic
+        entry_id: Topic(seq, iso_time(started_at), labels=labels.get(seq, []))
+        for seq, started_at, entry_id in bounds[-MAX_TOPICS:]
     }
     _add_outcomes(database, conversation, topics)
     return list(topics.values())
@@ -205,9 +209,9 @@ def _add_outcomes(
     table = CaseEntryTable
     query = table.select(table.id, table.kind, table.agent, table.create_time, _entry_seq())
     query = query.where(table.conversation == conversation.id).order_by(table.id)
-    for entry_id, kind, agent, at, seq in fetch_rows(database, query):
+    for entry_id, kind, agent, time_ms, seq in fetch_rows(database, query):
         if entry_id in topics:
-            topics[entry_id].agent, topics[entry_id].ended_at = agent, iso_time(at)
+            topics[entry_id].agent, topics[entry_id].ended_at = agent, iso_time(time_ms)
         elif kind in list(Rating):
             started = [topic for topic in topics.values() if topic.first_seq <= seq]
             if started:
@@ -225,8 +229,8 @@ def _labels_by_seq(database: Database, customer: str, column: Any) -> dict[int, 
 
 
 def _owned_by(customer: str) -> Any:
-    own = ConversationTable.select(ConversationTable.id)
-    return TopicTable.conversation == own.where(ConversationTable.customer == customer)
+    ids = ConversationTable.select(ConversationTable.id)
+    return TopicTable.conversation == ids.where(ConversationTable.customer == customer)
 
 
 def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:

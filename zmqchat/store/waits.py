@@ -37,29 +37,29 @@ class LastWait(NamedTuple):
     is_waiting_again: bool
 
 
-def last_wait(database: Database, conversation: str) -> LastWait | None:
+def find_last_wait(database: Database, conversation: str) -> LastWait | None:
     is_waiting = ConversationTable.waiting_since.is_null(False)
     waits = EndedWaitTable.select(
         EndedWaitTable.id, EndedWaitTable.since, EndedWaitTable.agent, is_waiting
     )
-    own = waits.join(ConversationTable).where(ConversationTable.customer == conversation)
-    for row in fetch_rows(database, own.order_by(EndedWaitTable.id.desc()).limit(1)):
+    query = waits.join(ConversationTable).where(ConversationTable.customer == conversation)
+    for row in fetch_rows(database, query.order_by(EndedWaitTable.id.desc()).limit(1)):
         return LastWait(*row)
     return None
 
 
-def thanked_at(database: Database, conversation: str) -> int | None:
+def find_thanks_time(database: Database, conversation: str) -> int | None:
     """Return the time of the last message if it is the customer's, but started no wait."""
     table, message, wait = ConversationTable, MessageTable, EndedWaitTable
     ended = wait.select().where(wait.conversation == table.id, wait.ended_at >= message.create_time)
     query = message.select(message.create_time).join(table).where(table.customer == conversation)
     last = query.where(message.seq == table.last_seq, message.author == conversation)
-    at: int | None = last.where(table.is_done, ~fn.EXISTS(ended)).bind(database).scalar()
-    return at
+    time_ms: int | None = last.where(table.is_done, ~fn.EXISTS(ended)).bind(database).scalar()
+    return time_ms
 
 
 def is_answered(database: Database, last: LastWait | None, act: Act) -> bool:
-    """Whether the customer was answered already; a bot that hands over has not answered."""
+    """Whether the customer was answered already; in a handover, bot replies don't count."""
     if last is None:
         return True
     if last.agent is None or act is not Act.GIVE:
@@ -68,12 +68,13 @@ def is_answered(database: Database, last: LastWait | None, act: Act) -> bool:
     return account is None or account.role is not Role.BOT
 
 
-def resume_overtaken_wait(
+def resume_unanswered_wait(
     database: Database, customer: str, answer_seq: int, after_seq: int
 ) -> int | None:
-    """Return since when a customer still waits, if an answer knew no message after ``after_seq``.
+    """Return the start of the wait for a question that a scheduled answer did not address.
 
-    The wait that the answer ended remains on record only if it began with an earlier message.
+    The answer was written when ``after_seq`` was the last message, so it cannot address later
+    questions. The wait that it ended stays on record only if it began before those questions.
     """
     table, message, wait = ConversationTable, MessageTable, EndedWaitTable
     row_id = (
@@ -118,23 +119,30 @@ def correct_after_snooze(
 ) -> None:
     """Make the recorded waits match what the customer experienced.
 
-    Snoozing ends a wait, and returning starts one. For the customer, an unanswered question is one
-    continuous wait, and a reminder is none.
+    Snoozing a case ends a wait, and waking it starts another. If the customer's question was still
+    unanswered, the two are merged. If only a reminder woke the case, the second wait is deleted.
     """
     wait, message = EndedWaitTable, MessageTable
     query = message.select(message.create_time, message.author).order_by(message.seq).limit(1)
     first = query.where((message.conversation == row_id) & (message.create_time > snoozed_at))
-    for at, author in fetch_rows(database, first):
-        if author != customer and (back_since is None or at < back_since):  # answered meanwhile
-            answered = wait.update(ended_at=at, agent=author)
+    for sent_at, author in fetch_rows(database, first):
+        # The desk answered during the snooze.
+        if author != customer and (back_since is None or sent_at < back_since):
+            answered = wait.update(ended_at=sent_at, agent=author)
             answered.where(_ended_by_snooze(row_id, snoozed_at)).execute(database)
     if back_since is None:
         return
-    is_return = (wait.conversation == row_id) & (wait.since == back_since)
-    for (ended_at,) in fetch_rows(database, wait.select(wait.ended_at).where(is_return).limit(1)):
+    is_wake_wait = (wait.conversation == row_id) & (wait.since == back_since)
+    for (ended_at,) in fetch_rows(
+        database, wait.select(wait.ended_at).where(is_wake_wait).limit(1)
+    ):
         since = resume_snoozed_wait(database, row_id, snoozed_at)
         if since is None:
-            asked = (message.author == customer) & message.create_time.between(back_since, ended_at)
-            since = query.where((message.conversation == row_id) & asked).bind(database).scalar()
+            is_question = (message.author == customer) & message.create_time.between(
+                back_since, ended_at
+            )
+            since = (
+                query.where((message.conversation == row_id) & is_question).bind(database).scalar()
+            )
         change = wait.delete() if since is None else wait.update(since=since)
-        change.where(is_return).execute(database)
+        change.where(is_wake_wait).execute(database)

@@ -34,7 +34,7 @@ class CaseAct(msgspec.Struct):
     team: str | None = None  # the new team's id; "" removes the case from its team
     msg: str = ""  # a note for the new assignee, or the reminder of a snooze
     until: Annotated[datetime.datetime, msgspec.Meta(tz=True)] | None = None
-    thanks: bool = False  # with done: the message that reopened the case was only thanks
+    thanks: bool = False  # for `done`: the message that reopened the case was only a thank-you
 
 
 class CaseResult(msgspec.Struct, omit_defaults=True):
@@ -62,12 +62,12 @@ class ReplyChange(msgspec.Struct, rename="camel"):
     texts: Annotated[replies.Texts, msgspec.Meta(max_length=MAX_LANGUAGES)] | None = None
 
 
-MAX_BYTES = 2000  # size limit for notes and replies, which are loaded hundreds at a time
+MAX_TEXT_BYTES = 2000  # size limit for notes and replies, which are loaded hundreds at a time
 
 
 def _check_length(text: str) -> None:
-    if (size := len(text.encode())) > MAX_BYTES:
-        raise Refused(ErrorCode.MESSAGE_TOO_LARGE, f"{size} bytes; the limit is {MAX_BYTES}")
+    if (size := len(text.encode())) > MAX_TEXT_BYTES:
+        raise Refused(ErrorCode.MESSAGE_TOO_LARGE, f"{size} bytes; the limit is {MAX_TEXT_BYTES}")
 
 
 class CaseActsHandler(ApiHandler):
@@ -103,7 +103,7 @@ class CaseActsHandler(ApiHandler):
         mentions = await bell.find_mentions(self.caller.user, note)
         case, entry = await self._apply(conversation, body, mentions.recipients)
         if body.act is Act.BLOCK:
-            self.services.chat.revocation.recheck.run_soon()  # other nodes see it within seconds
+            self.services.chat.revocation.recheck.run_soon()  # other nodes poll for the block
         self.respond(CaseResult(case, entry, bell.report(mentions, case)))
 
     async def _apply(
@@ -141,10 +141,10 @@ class CaseEntriesHandler(ApiHandler):
         extra={"case": Case | None},
     )
     async def get(self, user: str) -> None:
-        after = self.number("after", 0, MAX_NUMBER) or 0
+        after_id = self.number("after", 0, MAX_NUMBER) or 0
         conversation, store = await self.checked_conversation(user), self.services.store
         states = await store.read(conversations.get_states, [conversation])
-        rows = await store.read(case_entries.list_entries, conversation, after)
+        rows = await store.read(case_entries.list_entries, conversation, after_id)
         await self.log_read(ReadKind.OPENED, conversation)
         await self.respond_large(rows, case=states[0].case if states else None)
 
@@ -211,7 +211,7 @@ class MentionsHandler(ApiHandler):
         store = self.services.store
         since_ms = await store.time_ms() - cases.WEEK_MS
         rows = await store.read(
-            case_entries.addressed_to, self.caller.user, since_ms, visible(self.viewer)
+            case_entries.list_addressed_to, self.caller.user, since_ms, visible(self.viewer)
         )
         await self.respond_large([Mention(*row) for row in rows])
 
