@@ -6,7 +6,7 @@ import datetime
 
 import pytest
 
-from zmqchat.config.opening_hours import openings, parse_shifts
+from zmqchat.config.opening_hours import open_periods, parse_shifts
 from zmqchat.config.shop import Hours
 
 OFFICE = ["9:00-17:00"] * 5 + ["", ""]
@@ -54,14 +54,14 @@ def at(text: str) -> datetime.datetime:
 def test_current_or_next_opening_is_first(
     week: list[str], zone: str, closed: list[str], now: str, start: str, end: str
 ) -> None:
-    first = openings(week, zone, closed, at(now))[0]
+    first = open_periods(week, zone, closed, at(now))[0]
     assert first == tuple(int(at(moment).timestamp() * 1000) for moment in (start, end))
 
 
 def test_always_open_and_never_open() -> None:
-    always = openings(["0:00-24:00"] * 7, "UTC", [], at("2026-12-14 07:00"))
+    always = open_periods(["0:00-24:00"] * 7, "UTC", [], at("2026-12-14 07:00"))
     assert len(always) == 1
-    assert openings([""] * 7, "UTC", [], at("2026-12-14 07:00")) == []
+    assert open_periods([""] * 7, "UTC", [], at("2026-12-14 07:00")) == []
 
 
 @pytest.mark.parametrize(

@@ -113,7 +113,7 @@ def is_date(text: str) -> bool:
         return False
 
 
-def openings(
+def open_periods(
     week: Sequence[str], time_zone: str, closed: Collection[str], now: datetime.datetime
 ) -> list[tuple[int, int]]:
     """Return the current and future open periods as (start, end), in ms since 1970.

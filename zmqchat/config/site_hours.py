@@ -7,11 +7,11 @@ import functools
 
 import msgspec
 
-from zmqchat.config.opening_hours import openings
+from zmqchat.config.opening_hours import open_periods
 from zmqchat.config.schema import Config
 from zmqchat.config.shop import Hours
 
-_cached_openings = functools.lru_cache(maxsize=1024)(openings)
+_cached_periods = functools.lru_cache(maxsize=1024)(open_periods)
 
 
 def site_hours(config: Config, site: str) -> Hours:
@@ -24,11 +24,11 @@ def site_hours(config: Config, site: str) -> Hours:
     return msgspec.structs.replace(hours, closed=[*default.closed, *site_specific.closed])
 
 
-def site_openings(config: Config, site: str, at_ms: int) -> list[tuple[int, int]]:
-    """Return the opening times from ``at_ms`` on; see `openings`."""
+def site_open_periods(config: Config, site: str, at_ms: int) -> list[tuple[int, int]]:
+    """Return the open periods from ``at_ms`` on; see `open_periods`."""
     hours = site_hours(config, site)
     minute = datetime.datetime.fromtimestamp(at_ms // 60_000 * 60, datetime.UTC)
-    return [*_cached_openings(tuple(hours.week), hours.time_zone, tuple(hours.closed), minute)]
+    return [*_cached_periods(tuple(hours.week), hours.time_zone, tuple(hours.closed), minute)]
 
 
 def is_open(config: Config, site: str, at_ms: int) -> bool:
@@ -36,4 +36,7 @@ def is_open(config: Config, site: str, at_ms: int) -> bool:
     if not any(site_hours(config, site).week):
         return True
     day_ms = at_ms - at_ms % 86_400_000  # one cache entry per day
-    return any(start <= at_ms < end for start, end in site_openings(config, site, day_ms))
+    return any(start <= at_ms < end for start, end in site_open_periods(config, site, day_ms))
+
+
+site_openings = site_open_periods  # the name that `outbound.alert_mail` imports

@@ -9,7 +9,7 @@ from typing import Any
 
 import msgspec
 
-from zmqchat.config.opening_hours import is_zone, openings
+from zmqchat.config.opening_hours import is_zone, open_periods
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import AlertPreferenceTable, UserTable, fetch_rows
@@ -37,7 +37,8 @@ class QuietHours(msgspec.Struct, frozen=True, rename="camel"):
     def next_allowed_ms(self, at_ms: int) -> int:
         """Return the first time from ``at_ms`` on that is outside the quiet hours."""
         moment = datetime.datetime.fromtimestamp(at_ms // 1000, datetime.UTC)
-        start_ms, end_ms = openings([f"{self.start}-{self.end}"] * 7, self.time_zone, (), moment)[0]
+        week = [f"{self.start}-{self.end}"] * 7
+        start_ms, end_ms = open_periods(week, self.time_zone, (), moment)[0]
         return end_ms if start_ms <= at_ms else at_ms
 
 

@@ -10,7 +10,7 @@ import msgspec
 from tornado.template import Loader
 
 from zmqchat.config import Config, Look, Site
-from zmqchat.config.site_hours import site_openings
+from zmqchat.config.site_hours import site_open_periods
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.i18n.catalogues import languages
 from zmqchat.web.auth.origins import NO_SITE, origin_from_url
@@ -139,7 +139,7 @@ async def render_page(
         passwords="yes" if services.config.sso.allows_passwords else "no",
         sends_mail="yes" if services.config.mail.server else "no",
         visits="yes" if services.config.support.visits else "no",
-        openings=json.dumps(site_openings(services.config, site, services.clock.now_ms())),
+        openings=json.dumps(site_open_periods(services.config, site, services.clock.now_ms())),
     )
     handler.finish(text.replace(b'"/pages/', f'"{asset_origin}/pages/'.encode()))
 

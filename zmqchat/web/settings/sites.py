@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from zmqchat.config.site_hours import site_openings
+from zmqchat.config.site_hours import site_open_periods
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store import sightings
 from zmqchat.web.auth.rights import Right
@@ -52,5 +52,5 @@ class SiteStatusHandler(ApiHandler):
                 if url in seen_at_ms
             ]
         is_available = bool(services.chat.availability.here)
-        openings = site_openings(services.config, name, services.clock.now_ms())
-        self.respond(SiteStatus(site_sightings, openings, is_available))
+        periods = site_open_periods(services.config, name, services.clock.now_ms())
+        self.respond(SiteStatus(site_sightings, periods, is_available))
