@@ -1,4 +1,4 @@
-/** The menu of the action buttons that the stylesheet hides. */
+/** The overflow menu, which lists the action buttons that do not fit and are hidden by CSS. */
 
 import { byId, make } from "../ui/dom.js";
 import { loadStyles } from "../ui/on-demand.js";
@@ -23,7 +23,7 @@ export function openActionMenu(anchor, group) {
       item.disabled = button.disabled;
       item.addEventListener("click", () => {
         menu.close();
-        // A toggle has flipped if a colleague made the same change meanwhile.
+        // Skip the click if the label changed: a colleague has already made the same change.
         if (item.textContent === itemText(button)) button.click();
       });
       return item;

@@ -1,5 +1,5 @@
 /**
- * The frame of the panels for assigning, snoozing and scheduling. A panel stays open until its
+ * The base of the panels for assigning, snoozing and scheduling. A panel stays open until its
  * request has succeeded, so that nothing typed is lost.
  *
  * @typedef {{act: string, msg: string, to?: string, team?: string, until?: string | null}} ActFields
@@ -70,7 +70,7 @@ export class ActionPanel {
    * @param {string} conversation
    * @param {HTMLInputElement | HTMLTextAreaElement} field
    */
-  keepDraft(conversation, field) {
+  bindDraft(conversation, field) {
     this.#draftKey = `${this.#popover.element.id} ${conversation}`;
     field.value = (drafts.get(this.#draftKey) ?? "") + field.value;
     const save = () => drafts.set(this.#draftKey, field.value);

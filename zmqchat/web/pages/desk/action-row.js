@@ -1,4 +1,4 @@
-/** The buttons that act on the open conversation. Those without room are listed in a menu. */
+/** The buttons that act on the open conversation. Buttons that do not fit move to a menu. */
 
 import { api, names } from "../chat/session.js";
 import { byId, setText } from "../ui/dom.js";
@@ -27,7 +27,7 @@ const [give, snoozeButton, done, take, wait, more, urgent, sendDone] = [
 ].map((id) => byId(id, HTMLButtonElement));
 
 export function activateActionRow() {
-  // Toggles act on the displayed state, which is what the agent decided on.
+  // Toggle buttons use the last rendered case, because that is what the agent saw when clicking.
   let shown = currentCase();
   renderers.push(() => render((shown = currentCase())));
   onClick(give, () => assign(anchorFor(give)));
@@ -50,7 +50,7 @@ function watchComposer() {
   chat.composer.hooks = {
     maySend: () => {
       const isAllowed = internalText.maySend() && answerGuard.maySend(chat.name);
-      if (isAllowed) search.close(); // its results hide the queue
+      if (isAllowed) search.close(); // search results would hide the queue
       return isAllowed;
     },
     onChanged: () => {
@@ -71,14 +71,14 @@ async function offerDownload() {
 function activateWritingTools() {
   /** @type {import("./writing-tools.js").WritingTools | null} */
   let tools = null;
-  let opened = "";
+  let lastName = "";
   const load = async () => {
     const module = await loadWritingTools();
     return (tools ??= module && new module.WritingTools());
   };
   renderers.push(() => {
-    if (chat.name !== null && chat.name !== opened) load();
-    opened = chat.name ?? "";
+    if (chat.name !== null && chat.name !== lastName) load();
+    lastName = chat.name ?? "";
   });
   const button = byId("send-later", HTMLElement);
   onClick(button, async () => {

@@ -1,6 +1,6 @@
 /**
- * Two bars in the open conversation: the oldest notification that the agent has yet to open, and
- * what was addressed to them here.
+ * Two notification bars in the open conversation. One shows the agent's oldest unopened
+ * notification, and the other shows the latest notification about this conversation.
  *
  * @typedef {import("../net/protocol.js").BellItem} BellItem
  * @typedef {import("./mentions.js").Mentions} Mentions
@@ -49,7 +49,7 @@ class NotificationBar {
 }
 
 /** @param {Mentions} mentions */
-export function activateAddressedBars(mentions) {
+export function addNotificationBars(mentions) {
   addUnopenedBar(mentions);
   addOpenedBar(mentions);
   render();

@@ -55,8 +55,8 @@ export async function requireSignIn() {
 }
 
 /**
- * Renew the cookie while the page is open, because a shift outlasts the cookie. Signing in again in
- * another tab replaces the cookie, so that tab broadcasts the new XSRF token.
+ * Renew the cookie while the page is open, because it would expire during a working day. Signing in
+ * again in another tab replaces the cookie, so that tab broadcasts the new XSRF token.
  * @param {Account} account
  * @param {import("../net/credentials.js").Credentials} credentials
  */
@@ -70,7 +70,7 @@ export function staySignedIn({ user }, credentials) {
       if (current.user !== user) location.reload(); // another tab signed in as a different user
       credentials.useCookie(current.xsrf);
     } catch (error) {
-      // A signed-out user finds out on the next request.
+      // If the sign-in has expired, the next request reports it.
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
     }
   }, RENEW_MS);

@@ -38,10 +38,10 @@ export async function setPause(pausedUntil) {
 }
 
 async function load() {
-  const before = changeCount;
+  const oldCount = changeCount;
   try {
     const { data } = await requestOwnNode({ path: PATH });
-    if (before === changeCount) endMs = data.pausedUntil ?? 0;
+    if (oldCount === changeCount) endMs = data.pausedUntil ?? 0;
     render();
   } catch (error) {
     if (!(error instanceof Refused || error instanceof Unreachable)) throw error;

@@ -1,6 +1,7 @@
 /**
- * Holds back an action once, and says why: an answer if a colleague has just answered,
- * "Send and done" if the customer wrote meanwhile, and "Done" if there is a draft.
+ * Blocks the first attempt at an action and shows a warning; the second attempt succeeds. This
+ * applies to sending if a colleague has just answered, to "Send and done" if the customer has
+ * written in the meantime, and to "Done" if there is a draft.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  */
@@ -20,7 +21,7 @@ export class AnswerGuard {
   #answers = new Map();
   /** @type {Map<string, Message>} customers' messages to show before closing, by conversation */
   #questions = new Map();
-  #warnedOfDraft = ""; // a conversation
+  #warnedOfDraft = ""; // the conversation in which the draft warning was shown
 
   /** @param {(conversation: string) => boolean} hasDraft */
   constructor(hasDraft) {
@@ -34,13 +35,13 @@ export class AnswerGuard {
 
   /**
    * @param {Message} message
-   * @param {boolean} answersOpenQuestion whether it answers a customer who waits on this screen
+   * @param {boolean} answersOpenChat whether it answers the customer in the open conversation
    */
-  onMessage(message, answersOpenQuestion) {
+  onMessage(message, answersOpenChat) {
     const { conversation, receiver, clientId } = message;
     if (this.#ownIds.has(clientId ?? "")) return;
     const expire = () => this.#hasDraft(conversation) || this.#answers.delete(conversation);
-    if (this.#hasDraft(conversation) || answersOpenQuestion) {
+    if (this.#hasDraft(conversation) || answersOpenChat) {
       (receiver === conversation ? this.#answers : this.#questions).set(conversation, message);
       setTimeout(expire, UNNOTICED_MS);
     } else if (receiver !== conversation) expire(); // a new question needs a new answer

@@ -63,7 +63,7 @@ export function openAssignPanel(options) {
     },
     submit,
   });
-  panel.keepDraft(conversation, note);
+  panel.bindDraft(conversation, note);
 
   /** @type {import("../net/protocol.js").AgentWorkload[]} */
   let workload = [];
@@ -78,9 +78,9 @@ export function openAssignPanel(options) {
       recipient.action = t("assign.submit");
       if (recipient.to === assignee) recipient.detail = t("assign.current");
     }
-    const found = all.filter(({ label }) => matches(label));
-    const candidates = search.value ? found : found.filter(({ to }) => to !== assignee);
-    list.show(found, selectedKey ?? findByPrefix(candidates, search.value)?.key);
+    const hits = all.filter(({ label }) => matches(label));
+    const candidates = search.value ? hits : hits.filter(({ to }) => to !== assignee);
+    list.show(hits, selectedKey ?? findByPrefix(candidates, search.value)?.key);
   };
   search.addEventListener("input", () => render());
   render();

@@ -31,7 +31,7 @@ export function filterByAssignee(assignee) {
 /** @param {string | undefined} assignee */
 function setAssignee(assignee) {
   history.replaceState({ ...history.state, assignee }, "");
-  lists.narrowAll = assignee === undefined ? null : () => listOpen(assignee);
+  lists.allOverride = assignee === undefined ? null : () => listOpen(assignee);
   lists.reset();
   render();
 }

@@ -99,7 +99,7 @@ export class AwayStatus {
     }, delayMs);
   }
 
-  /** Ask to be set away. Nodes decline while the agent works on another page. */
+  /** Request the away status. The node rejects this while the agent is active on another page. */
   async #reportIdle(attempts = 0) {
     const timer = this.#idleTimer;
     let isAway = false;

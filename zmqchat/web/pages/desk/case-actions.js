@@ -72,13 +72,14 @@ export async function sendAndDone() {
   chat.composer.focus();
   if (!answerGuard.maySendAndClose(conversation, names.get(conversation))) return;
   if (!chat.composer.send()) return;
-  const input = inputState();
+  const input = getInputState();
   const unsent = chat.unsent.filter(({ refusal }) => !refusal);
   /** @type {number[]} */
   const seqs = await Promise.all(
     unsent.map(({ clientId }) => new Promise((resolve) => onStored.set(clientId, resolve))),
   );
-  // The node cannot check this: the answer ends the wait for a message that the agent never saw.
+  // Check for other messages here. The node cannot, because storing the answer has ended the wait,
+  // even if the agent never saw the customer's latest message.
   const seq = Math.max(...seqs);
   if (seq <= target.seq + seqs.length) return close({ ...target, seq }, input);
   showError(t("case.kept_open"));
@@ -87,18 +88,18 @@ export async function sendAndDone() {
 
 /** @param {HTMLElement} anchor */
 export async function assign(anchor) {
-  const [submit, name] = [panelSubmitter(), chat.name];
+  const [submit, name] = [makeSubmitter(), chat.name];
   const [module, typed] = await bufferKeys(loadAssignPanel());
   if (chat.name !== name || team === null) return;
   const { conversation, seen: assignee } = snapshot();
   const options = { anchor, api, team, directory, conversation, assignee, typed, submit };
-  warnOfDraft(module?.openAssignPanel(options));
+  warnIfDraft(module?.openAssignPanel(options));
 }
 
 /** @param {HTMLElement} anchor */
 export async function snooze(anchor) {
   if (revealUnseen()) return;
-  const [submit, name] = [panelSubmitter(), chat.name ?? ""];
+  const [submit, name] = [makeSubmitter(), chat.name ?? ""];
   const [module, typed] = await bufferKeys(loadSnoozePanel());
   if (chat.name !== name) return;
   const panel = module?.openSnoozePanel({
@@ -110,11 +111,11 @@ export async function snooze(anchor) {
     typed,
     submit,
   });
-  warnOfDraft(panel);
+  warnIfDraft(panel);
 }
 
 /** @param {{showProblem: (text: string) => void} | undefined} panel */
-function warnOfDraft(panel) {
+function warnIfDraft(panel) {
   if (chat.composer.hasContent) panel?.showProblem(t("composer.unsent"));
 }
 
@@ -135,12 +136,15 @@ function snapshot() {
 }
 
 /** A value that changes when the agent starts an answer, a note or a search. */
-function inputState() {
+function getInputState() {
   return JSON.stringify([chat.composer.text, noteForm.mode.isOn, noteForm.text, search.hasFocus]);
 }
 
-/** Changes made while a panel is open cause one refusal; the next attempt accepts them. */
-function panelSubmitter() {
+/**
+ * Create a panel's submit function. If the case changed while the panel was open, the node rejects
+ * the first attempt; the next attempt uses the current state.
+ */
+function makeSubmitter() {
   let target = snapshot();
   return (/** @type {Action} */ action) =>
     finish(target, action).finally(() => {
@@ -160,12 +164,13 @@ async function close(target, input) {
 }
 
 /**
- * Send an action and move on, unless the agent has started typing or has moved on already.
+ * Send an action, then open the next waiting conversation, unless the agent has started typing or
+ * has already switched to another conversation.
  * @param {SeenCase} target
  * @param {Action} action
  * @param {string} [input] the input state when the agent chose the action
  */
-async function finish(target, action, input = inputState()) {
+async function finish(target, action, input = getInputState()) {
   const { conversation } = target;
   const reverse = reverseAction(target, action);
   await caseRequests.send(target, action);
@@ -175,10 +180,11 @@ async function finish(target, action, input = inputState()) {
   };
   // Deferred until a modal panel has closed and released the focus.
   setTimeout(() => {
-    const isBusy = inputState() !== input || document.querySelector("dialog[open]") !== null;
-    // A handover can hide the conversation, which clears its fields.
-    const movesOn = chat.name === null ? !search.hasFocus : chat.name === conversation && !isBusy;
-    if (movesOn) navigation.openLongestWaiting(conversation);
+    const isBusy = getInputState() !== input || document.querySelector("dialog[open]") !== null;
+    // After a handover the conversation may be hidden and closed, which also changes the input.
+    const shouldAdvance =
+      chat.name === null ? !search.hasFocus : chat.name === conversation && !isBusy;
+    if (shouldAdvance) navigation.openFirstWaiting(conversation);
     showResult(resultText(conversation, action), roster.has(conversation) ? undo : null);
   });
 }

@@ -44,7 +44,7 @@ export class CaseRequests {
    * @param {string} conversation
    * @returns {Promise<string>} the team or colleague that this agent just assigned it to, or ""
    */
-  async givenTo(conversation) {
+  async popRecipient(conversation) {
     const name = this.#handovers.get(conversation);
     this.#handovers.delete(conversation);
     return name ?? "";

@@ -42,9 +42,9 @@ export class Checklist {
     this.#setVisible(this.#isAdmin && !isComplete && !browserStorage.get(HIDDEN_KEY));
   }
 
-  /** @param {boolean} visible */
-  #setVisible(visible) {
-    this.#element.hidden = !visible;
-    byId("empty-pane", HTMLElement).classList.toggle("with-checklist", visible);
+  /** @param {boolean} isShown */
+  #setVisible(isShown) {
+    this.#element.hidden = !isShown;
+    byId("empty-pane", HTMLElement).classList.toggle("with-checklist", isShown);
   }
 }

@@ -62,7 +62,7 @@ export class ColleaguesScheduled {
     }
     const rows = this.#answers.map(makeRow);
     const shown = this.#element.children;
-    const isSame = rows.length === shown.length && rows.every((row, at) => row.isEqualNode(shown[at]));
+    const isSame = rows.length === shown.length && rows.every((row, i) => row.isEqualNode(shown[i]));
     if (!isSame) this.#element.replaceChildren(...rows);
   }
 }

@@ -24,7 +24,7 @@ import { Panes } from "./panes.js";
 import { Presence } from "./presence.js";
 import { KEY } from "../net/protocol.js";
 import { Refused, Unreachable } from "../net/rest.js";
-import { ErasureHandler } from "./removal.js";
+import { RemovalHandler } from "./removal.js";
 import { ReplyPicker } from "./replies.js";
 import { Roster } from "./roster.js";
 import { Search } from "./search.js";
@@ -91,7 +91,7 @@ export const entries = new CaseEntries(
   (name) => removal.closeHidden(name),
 );
 export const replies = new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
-  put: (text) => chat.composer.replaceText(text),
+  setText: (text) => chat.composer.replaceText(text),
   names: () => {
     const customer = chat.name ?? "";
     const name = accounts && !names.has(customer) ? "" : names.get(customer);
@@ -101,7 +101,7 @@ export const replies = new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
 });
 export const getMentionable = () => ({ colleagues: team?.others ?? [], teams: directory?.all ?? [] });
 export const noteForm = new NoteForm(account?.user ?? desk, api, getMentionable, onCase);
-renderers.push(() => noteForm.refreshSuggestions());
+renderers.push(() => noteForm.refreshPicker());
 export const lists = new Lists(
   { roster, presence, names, typingTracker, team, directory, mentions },
   {
@@ -184,8 +184,8 @@ export const typingReporter = new TypingReporter({
 });
 /** @type {Navigation} */
 export const navigation = new Navigation({ chat, lists, panes, search, select });
-/** @type {ErasureHandler} */
-export const removal = new ErasureHandler(
+/** @type {RemovalHandler} */
+export const removal = new RemovalHandler(
   { caseRequests, chat, inbox, lists, mentions, names, noteForm, presence, roster, search },
   { close: closeConversation, onChanged: render },
 );
@@ -195,8 +195,8 @@ export const removal = new ErasureHandler(
  * @param {string[]} conversations the conversations named in an event
  */
 export function catchUp(conversations) {
-  const nameless = accounts ? conversations.filter((name) => !names.has(name)) : [];
-  const missing = nameless.filter((name) => !requestedNames.has(name)); // request only once
+  const unnamed = accounts ? conversations.filter((name) => !names.has(name)) : [];
+  const missing = unnamed.filter((name) => !requestedNames.has(name)); // request only once
   for (const name of missing) requestedNames.add(name);
   if (missing.length > 0 || roster.hasGaps) reportErrors(inbox.catchUp());
 }
@@ -204,7 +204,7 @@ export function catchUp(conversations) {
 /** @param {import("../net/protocol.js").CaseChange} change */
 export function onCase(change) {
   const { conversation, entry } = change;
-  reportTakeover(change);
+  showTakeover(change);
   roster.onCaseChange(change);
   reportErrors(entries.onCaseChange(change));
   if (entry?.kind === "block" || entry?.kind === "unblock") {
@@ -213,12 +213,12 @@ export function onCase(change) {
   catchUp([conversation]);
   reportErrors(directory?.reloadIfUnknown(change.case.team));
   if (entry?.kind === "done") mentions?.onDone(conversation);
-  if (change.mentions) noteForm.reportMentions(change.mentions);
+  if (change.mentions) noteForm.showMentions(change.mentions);
   render();
 }
 
 /** @param {import("../net/protocol.js").CaseChange} change not yet applied to the roster */
-function reportTakeover({ conversation, entry }) {
+function showTakeover({ conversation, entry }) {
   const wasMine = team?.isMine(roster.summary(conversation).case);
   if (!wasMine || entry?.kind !== "take" || entry.author === account?.user) return;
   const text = t("case.taken_over", { agent: entry.agent, customer: names.get(conversation) });
@@ -262,7 +262,8 @@ function select(name, from = 0) {
  * @param {number} [from] seq of the message to begin with
  */
 export function openConversation(name, from) {
-  byId("desk", HTMLElement).classList.remove("idle"); // at once: the heading may get the focus
+  // Do not wait for the next render: the heading must be visible to get the focus.
+  byId("desk", HTMLElement).classList.remove("idle");
   panes.saveConversation(name);
   chat.open(name, from);
   chat.composer.setVisible(!isReadOnly);

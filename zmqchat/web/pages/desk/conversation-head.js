@@ -13,12 +13,12 @@ import { directory, lists, presence, team, typingTracker } from "./components.js
 import { labels } from "./label-directory.js";
 import { watchPhoneLayout } from "./phone.js";
 import { presenceText } from "./presence.js";
-import { isBack } from "./queue.js";
+import { isWoken } from "./queue.js";
 import { formatDueTime, formatWaitTime } from "./relative-time.js";
 
 const loadCopyLink = onDemand(() => import("./copy-link.js"));
 
-// On phones the name needs the room, so the label, flag and link move to the customer panel.
+// On phones the name needs the full width, so the label, flag and link move to the customer panel.
 watchPhoneLayout((isPhone) => {
   byId(isPhone ? "close-details" : "details", HTMLElement).before(byId("case-tools", HTMLElement));
 });
@@ -28,7 +28,7 @@ watchPhoneLayout((isPhone) => {
  * @param {Case | null} caseState
  * @param {boolean} isLoading whether the display name has yet to arrive
  */
-export function showConversationHead(name, caseState, isLoading) {
+export function showChatHeading(name, caseState, isLoading) {
   const displayName = name === null ? t("desk.nobody") : names.get(name);
   const texts = {
     selected: isLoading ? "…" : displayName,
@@ -36,7 +36,7 @@ export function showConversationHead(name, caseState, isLoading) {
     "customer-presence": name && presenceText(presence.people.get(name) ?? "offline"),
     "case-timing": caseState && timingText(caseState),
     "case-whose": caseState && ownerText(caseState),
-    "case-marks": caseState && marksText(caseState),
+    "case-marks": caseState && labelsText(caseState),
     "case-reminder": caseState && reminderText(caseState),
     typing: name && typingText(typingTracker.get(name), name),
   };
@@ -56,14 +56,14 @@ function timingText({ waitingSince, snoozed, snoozedUntil }) {
 }
 
 /** @param {Case} caseState */
-function marksText(caseState) {
+function labelsText(caseState) {
   const marks = labels.find(caseState.labels).map(({ name }) => name);
   return (caseState.urgent ? [t("case.urgent"), ...marks] : marks).join(" · ");
 }
 
 /** @param {Case} caseState */
 function reminderText(caseState) {
-  const text = (caseState.snoozed || isBack(caseState)) && caseState.reminder;
+  const text = (caseState.snoozed || isWoken(caseState)) && caseState.reminder;
   return text && t("case.reminder", { text });
 }
 

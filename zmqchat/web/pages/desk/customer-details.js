@@ -73,7 +73,7 @@ export class CustomerDetails {
     const parts = details === null ? [] : makeSections(details, isOnline);
     // Replace only on a change: the agent may be selecting text to copy.
     const rendered = [...this.#container.children];
-    const isSame = parts.every((part, at) => part.isEqualNode(rendered[at]));
+    const isSame = parts.every((part, i) => part.isEqualNode(rendered[i]));
     if (!isSame || parts.length !== rendered.length) this.#container.replaceChildren(...parts);
   }
 
@@ -141,10 +141,10 @@ function makeSections({ email = "", visit = {}, said = {}, proven = {} }, isOnli
  * @param {Row[]} rows
  */
 function makeSection(title, rows) {
-  const filledRows = rows.filter(([, value]) => value !== "");
-  if (filledRows.length === 0) return [];
+  const nonEmpty = rows.filter(([, value]) => value !== "");
+  if (nonEmpty.length === 0) return [];
   const list = make("dl");
-  for (const [label, value] of filledRows) {
+  for (const [label, value] of nonEmpty) {
     list.append(make("div", "", make("dt", "", label), make("dd", "", value)));
   }
   return title ? [make("h3", "", title), list] : [list];

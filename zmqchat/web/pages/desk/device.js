@@ -37,7 +37,7 @@ export function activateDevice(account) {
       activeNote.hidden = state !== "on";
       if (!account.auditor && (wantsOffer.isOn || state === "failed")) showOffer(state);
     } catch (error) {
-      // The next start tries again.
+      // The next page load retries.
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
     }
   };

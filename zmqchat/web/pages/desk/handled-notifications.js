@@ -1,4 +1,4 @@
-/** Closes the notifications of this device once they need no more attention. */
+/** Closes this device's system notifications once their conversations have been handled. */
 
 import { findWorker, ignoreBrowserRefusal } from "../ui/service-worker.js";
 import { conversationAt } from "./address.js";
@@ -9,7 +9,7 @@ let lastState = "";
  * @param {string | null} shown the open conversation
  * @param {import("./roster.js").Roster} roster
  */
-export async function closeHandledNotifications(shown, roster) {
+export async function closeStaleNotifications(shown, roster) {
   const waiting = roster.names.filter((name) => roster.summary(name).case?.waitingSince);
   // A desk in the background may be out of date, and would close new notifications.
   const state = document.hasFocus() ? `${waiting.length}/${shown}` : "";

@@ -14,7 +14,7 @@ import { Refused } from "../net/rest.js";
 
 const BATCH_SIZE = 2000; // conversations per batch
 const PAGE_SIZE = 500;
-const CATCH_UP_PAGE_SIZE = 50; // rows likely to contain the missing data
+const CATCH_UP_ROWS = 50; // rows likely to contain the missing data
 const MAX_CATCH_UP_ROWS = 1000; // matches the RESUME limit
 
 export class Inbox {
@@ -27,7 +27,7 @@ export class Inbox {
   #count = 0;
   /** @type {string | undefined} where the next page begins */
   #cursor;
-  #atEnd = false; // no older conversations exist
+  #isAtEnd = false; // no older conversations exist
   #needsRestart = true;
   /** @type {("waiting" | "mine")[]} lists to load completely before the rest */
   #priorityLists = [];
@@ -63,12 +63,12 @@ export class Inbox {
 
   /** Whether older conversations remain to be loaded. */
   get hasMore() {
-    return !this.#atEnd && !this.#isFullLoad;
+    return !this.#isAtEnd && !this.#isFullLoad;
   }
 
   /** Whether the list has been loaded at least once. */
   get isLoaded() {
-    return this.#count > 0 || this.#atEnd;
+    return this.#count > 0 || this.#isAtEnd;
   }
 
   /** Load older conversations. */
@@ -77,7 +77,7 @@ export class Inbox {
     return this.#loader.request();
   }
 
-  /** Load the newest rows, to complete conversations known only from events. */
+  /** Load the newest rows, to fill in the data that events do not include. */
   catchUp() {
     return this.#catchUpLoader.request();
   }
@@ -94,15 +94,15 @@ export class Inbox {
       if (this.#needsRestart) return; // a new full load follows
       this.#priorityLists.shift();
     }
-    while (!this.#atEnd && this.#count < this.#targetCount) {
+    while (!this.#isAtEnd && this.#count < this.#targetCount) {
       const page = await this.#api.conversations(this.#cursor, PAGE_SIZE);
       if (this.#needsRestart) return; // a new full load follows
       this.#merge(page);
       this.#count += page.heads.length;
       this.#cursor = page.heads[page.heads.length - 1]?.cursor;
-      this.#atEnd = !page.hasMore;
+      this.#isAtEnd = !page.hasMore;
     }
-    if (this.#isFullLoad && !this.#atEnd) await this.#loadSnoozed();
+    if (this.#isFullLoad && !this.#isAtEnd) await this.#loadSnoozed();
     if (this.#needsRestart) return;
     if (this.#isFullLoad) this.#finishFullLoad();
     this.#onChanged();
@@ -136,7 +136,7 @@ export class Inbox {
 
   #startFullLoad() {
     this.#roster.startFullLoad(this.#discardOld);
-    this.#needsRestart = this.#atEnd = false;
+    this.#needsRestart = this.#isAtEnd = false;
     this.#isFullLoad = true;
     this.#priorityLists = ["waiting", "mine"];
     this.#cursor = undefined;
@@ -153,9 +153,9 @@ export class Inbox {
   async #catchUp() {
     /** @type {string | undefined} */
     let cursor;
-    for (let count = 0; count < MAX_CATCH_UP_ROWS; count += CATCH_UP_PAGE_SIZE) {
+    for (let count = 0; count < MAX_CATCH_UP_ROWS; count += CATCH_UP_ROWS) {
       /** @type {import("../net/api.js").HeadPage} */
-      const page = await this.#api.conversations(cursor, CATCH_UP_PAGE_SIZE);
+      const page = await this.#api.conversations(cursor, CATCH_UP_ROWS);
       this.#merge(page);
       if (!page.hasMore || !this.#roster.hasGaps) return;
       cursor = page.heads[page.heads.length - 1].cursor;

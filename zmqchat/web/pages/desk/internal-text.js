@@ -1,6 +1,6 @@
 /**
- * Holds back an answer that seems not to be meant for the customer: a search for a saved reply, or
- * a mention. Only a button overrides this, because agents press Enter twice out of habit.
+ * Blocks an answer that looks internal: a search for a saved reply, or a mention of a colleague.
+ * Sending it anyway requires a button click, because agents press Enter twice out of habit.
  */
 
 import { byId, setText } from "../ui/dom.js";
@@ -51,7 +51,7 @@ function moveToNote() {
   noteForm.append(text);
 }
 
-/** @param {string} text e-mail addresses and links in it do not count */
+/** @param {string} text an @ in an e-mail address or a link is not a mention */
 function hasMention(text) {
   const { colleagues, teams } = getMentionable();
   const names = [

@@ -1,6 +1,6 @@
 /**
- * All labels, and whether to ask for one when closing. Changes to them cause no event, so they are
- * reloaded when an unknown id appears, and when they are used after a while.
+ * All labels, and whether to ask for one when closing. No event reports label changes, so the
+ * list is reloaded when an unknown id appears, and when it is used after `MAX_AGE_MS`.
  *
  * @typedef {import("../ui/label-chip.js").Label} Label
  */
@@ -35,10 +35,10 @@ class LabelDirectory {
   /** @param {number[]} [ids] */
   find(ids = []) {
     return ids.flatMap((id) => {
-      const found = this.all.filter((label) => label.id === id);
-      if (found.length === 0 && !this.#requested.has(id)) this.reload();
+      const hits = this.all.filter((label) => label.id === id);
+      if (hits.length === 0 && !this.#requested.has(id)) this.reload();
       this.#requested.add(id);
-      return found;
+      return hits;
     });
   }
 

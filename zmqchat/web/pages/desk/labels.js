@@ -35,7 +35,7 @@ export function activateLabels() {
   renderers.push(renderButton, startHistory);
   labels.watchers.add(renderFilter);
   watchLanguage(renderFilter);
-  search.includeLabels({ list: () => labels.all, open: showLabelled });
+  search.setLabels({ list: () => labels.all, open: showLabelled });
   button.disabled = isReadOnly;
   button.addEventListener("click", () => pick(false));
   filter.addEventListener("change", () => filterByLabel(Number(filter.value) || null));

@@ -31,10 +31,10 @@ const LISTS = Object.freeze(["waiting", "mine", "online", "all", "snoozed"]);
 export class Lists {
   rows;
   /** @type {(() => string[]) | null} replaces the contents of "all" */
-  narrowAll = null;
+  allOverride = null;
   #sources;
   #onChanged;
-  #showsTheirs = false; // whether "waiting" includes the customers of colleagues
+  #showsOthers = false; // whether "waiting" includes the customers of colleagues
   /** @type {CaseFilter | null} */
   #filter = null;
   /** @type {string | null} */
@@ -45,7 +45,7 @@ export class Lists {
   #lists = {};
   /** @type {Record<string, string[]>} the accounts in each list */
   #accounts = {};
-  /** @type {Set<string>} the highlighted waits of the current list */
+  /** @type {Set<string>} the customers in the current list whose wait is highlighted */
   #overdue = new Set();
   /** @type {import("./queue.js").CaseLookup} */
   #getCase = (name) => this.#sources.roster.summary(name).case;
@@ -68,7 +68,7 @@ export class Lists {
       this.#lists[list] = new PeopleList(byId(`${list}-panel`, HTMLElement), {
         updateRow: (item, name) => this.#updateRow(item, name, list),
         onSelect,
-        onMore: list === "waiting" ? () => this.#toggleTheirs() : onMore,
+        onMore: list === "waiting" ? () => this.#toggleOthers() : onMore,
         onRelease: onChanged,
       });
     }
@@ -98,17 +98,17 @@ export class Lists {
     this.#selected = selected;
     this.#countNames([...roster.names, ...[...people.keys()].filter((name) => !roster.has(name))]);
     const { waiting, others } = this.#findWaiting();
-    const count = this.#showsTheirs ? 0 : others.length;
+    const count = this.#showsOthers ? 0 : others.length;
     const othersText = count > 0 ? t("desk.with_colleagues", { count }) : "";
-    const toggleLabel = t(this.#showsTheirs ? "desk.hide_theirs" : "desk.show_theirs");
+    const toggleLabel = t(this.#showsOthers ? "desk.hide_theirs" : "desk.show_theirs");
     const empty = {
       waiting: `${t("desk.nobody_waits")} ${othersText}`,
       mine: t("desk.nothing_mine"),
       online: isLoaded ? t("desk.nobody_online") : "",
-      all: t(this.narrowAll ? "people.none_match" : "desk.nobody_wrote"),
+      all: t(this.allOverride ? "people.none_match" : "desk.nobody_wrote"),
       snoozed: t("desk.nothing_snoozed"),
     };
-    const unfiltered = this.#buildLists(this.#showsTheirs ? [...waiting, ...others] : waiting);
+    const unfiltered = this.#buildLists(this.#showsOthers ? [...waiting, ...others] : waiting);
     for (const list of LISTS) {
       const shown = unfiltered[list].filter((name) => this.#filter?.(this.#getCase(name)) ?? true);
       this.#accounts[list] = shown;
@@ -125,8 +125,8 @@ export class Lists {
     this.#showTabs({ ...unfiltered, waiting });
   }
 
-  #toggleTheirs() {
-    this.#showsTheirs = !this.#showsTheirs;
+  #toggleOthers() {
+    this.#showsOthers = !this.#showsOthers;
     this.reset();
     this.#onChanged();
   }
@@ -192,8 +192,8 @@ export class Lists {
     const addressed = this.addressed.find((name) => name !== current);
     if (addressed) return addressed;
     const { waiting } = this;
-    const after = fromTop ? 0 : waiting.indexOf(current ?? "") + 1;
-    const others = [...waiting.slice(after), ...waiting.slice(0, after)];
+    const start = fromTop ? 0 : waiting.indexOf(current ?? "") + 1;
+    const others = [...waiting.slice(start), ...waiting.slice(0, start)];
     const isFree = (/** @type {string} */ name) =>
       name !== current && (this.#isMine(name) || this.#colleagueActivity(name).length === 0);
     const { roster, directory } = this.#sources;
@@ -203,7 +203,7 @@ export class Lists {
     return free.find(isOwn) ?? free[0] ?? null;
   }
 
-  /** @returns {string[]} conversations that will come back to this agent or to any agent */
+  /** @returns {string[]} snoozed conversations that are not reserved for a colleague */
   get snoozed() {
     const { roster, team } = this.#sources;
     const all = sortSnoozed(roster.names, this.#getCase);
@@ -230,7 +230,8 @@ export class Lists {
   }
 
   /**
-   * Return a case for the queue, where a handover waits for its recipient even if it was answered.
+   * Return the case as the queue treats it: a case that was handed over to this agent counts as
+   * waiting, even if the customer has been answered.
    * @param {string} name
    */
   #getQueuedCase(name) {
@@ -240,7 +241,7 @@ export class Lists {
     return { ...state, waitingSince: mentions?.handedOverAt(name, newest) ?? null };
   }
 
-  /** Return the waiting customers, and the others, who are waiting for available colleagues. */
+  /** Split the waiting customers; `others` are reserved for available colleagues. */
   #findWaiting() {
     const { roster, team } = this.#sources;
     const all = sortWaiting(roster.names, (name) => this.#getQueuedCase(name));
@@ -279,7 +280,7 @@ export class Lists {
         ...withoutMessages,
         ...online.filter(isDone),
       ],
-      all: this.narrowAll?.() ?? roster.names,
+      all: this.allOverride?.() ?? roster.names,
       snoozed,
     };
   }

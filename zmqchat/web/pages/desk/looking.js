@@ -1,4 +1,4 @@
-/** Tells the node whether the agent is looking at this page: it is visible and had recent input. */
+/** Reports whether the agent is active on this page: it is visible and had recent input. */
 
 import { KEY } from "../net/protocol.js";
 import { isPageVisible } from "../ui/visibility.js";
@@ -10,7 +10,7 @@ export class LookingReporter {
   #send;
   #isSupported = false; // older nodes reject the event
   #isIdle = false;
-  #reported = false;
+  #reported = false; // the value that was last sent
   #idleTimer = 0;
 
   /** @param {(event: object) => boolean} send */

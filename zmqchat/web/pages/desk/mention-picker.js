@@ -1,5 +1,5 @@
 /**
- * Suggests colleagues and teams after an @ in a note, and reports whom a note has reached.
+ * Suggests colleagues and teams after an @ in a note, and reports who was notified.
  *
  * @typedef {import("../ui/listbox.js").ListOption & {label: string}} MentionOption
  *
@@ -15,7 +15,7 @@ import { fold } from "../ui/search-text.js";
 import { formatList, t } from "../i18n.js";
 
 // An @ that is not part of an e-mail address or a URL, and the text up to the cursor.
-const TYPED = /(?:^|[^\p{Script=Latin}\p{N}_.+/-])[@＠]((?:[^\s@＠][^\n@＠]{0,63})?)$/u;
+const QUERY = /(?:^|[^\p{Script=Latin}\p{N}_.+/-])[@＠]((?:[^\s@＠][^\n@＠]{0,63})?)$/u;
 
 export class MentionPicker {
   #field;
@@ -58,7 +58,7 @@ export class MentionPicker {
 
   /** @returns {string | undefined} the text between the @ and the cursor */
   get #typed() {
-    return TYPED.exec(this.#field.value.slice(0, this.#field.selectionStart))?.[1];
+    return QUERY.exec(this.#field.value.slice(0, this.#field.selectionStart))?.[1];
   }
 
   #suggest() {
@@ -67,9 +67,9 @@ export class MentionPicker {
     const matches = (/** @type {string} */ name) => ` ${fold(name)}`.includes(` ${fold(typed)}`);
     const options = makeOptions(this.#getMentionable());
     this.#hasOptions = options.length > 0;
-    const found = options.filter(({ key, label }) => matches(label) || matches(key));
-    const isComplete = found.length === 1 && fold(found[0].key) === fold(typed);
-    this.#list.show(isComplete ? [] : found); // Enter then adds the note
+    const hits = options.filter(({ key, label }) => matches(label) || matches(key));
+    const isComplete = hits.length === 1 && fold(hits[0].key) === fold(typed);
+    this.#list.show(isComplete ? [] : hits); // Enter then adds the note
   }
 
   /** @param {KeyboardEvent} event */

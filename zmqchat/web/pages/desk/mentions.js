@@ -10,11 +10,11 @@ import { byId, setText } from "../ui/dom.js";
 import { isPageVisible, isUserActive, watchUserInput } from "../ui/visibility.js";
 import { t } from "../i18n.js";
 
-// From the bell on another page. Read early, because the desk rewrites its address.
+// The bell on other pages links here with this fragment. Read it before the desk rewrites the URL.
 const link = /^#(entry|reply)-(\d+)$/.exec(location.hash);
 
 export class Mentions {
-  /** @type {BellItem[]} what was addressed to this agent in the open conversation, oldest first */
+  /** @type {BellItem[]} this agent's notifications about the open conversation, oldest first */
   opened = [];
   #bell;
   #options;
@@ -49,7 +49,7 @@ export class Mentions {
     if (item) this.#options.onOpen(item, link?.[1] === "reply");
   }
 
-  /** @returns {BellItem[]} oldest first; without ratings, for which nobody is waiting */
+  /** @returns {BellItem[]} oldest first; excludes ratings, which need no reply */
   get unopened() {
     return this.#bell.unread.filter(({ kind }) => kind !== "rating").reverse();
   }
@@ -93,7 +93,7 @@ export class Mentions {
   }
 
   /**
-   * @param {string} conversation one of this agent's
+   * @param {string} conversation a conversation assigned to this agent
    * @param {import("../net/protocol.js").Message | null} newest its latest message
    * @returns {string | null} when a colleague handed it over, if no one else has written since
    */
@@ -104,7 +104,7 @@ export class Mentions {
     return newest.createTime <= item.time || newest.agent === item.authorName ? item.time : null;
   }
 
-  /** Tell screen readers on the "mine" tab how many conversations are marked. */
+  /** Show the number of marked conversations on the "mine" tab, for screen readers. */
   showCount() {
     const count = this.#authors.size;
     this.#badge.hidden = count === 0;

@@ -75,7 +75,7 @@ export class Navigation {
     if (name !== undefined) this.goTo(name);
   }
 
-  /** Open what is addressed to this agent, or else the next waiting customer. */
+  /** Open the oldest conversation with a notification, or else the next waiting customer. */
   openNextWaiting() {
     const name = this.#components.lists.nextWaiting(this.#components.chat.name);
     if (name !== null) this.resume(name);
@@ -83,12 +83,12 @@ export class Navigation {
   }
 
   /** @param {string} finished the conversation to leave, which may still be waiting */
-  openLongestWaiting(finished) {
+  openFirstWaiting(finished) {
     const name = this.#components.lists.nextWaiting(finished, true);
     if (name !== null) this.resume(name);
   }
 
-  /** Cycle through this agent's own waiting customers, after anything addressed to them. */
+  /** Cycle through this agent's own waiting customers, conversations with notifications first. */
   openOwnWaiting() {
     const { chat, lists } = this.#components;
     const names = lists.myWaiting;

@@ -87,7 +87,7 @@ export class NoteForm {
     if (conversation === this.#name) this.#field.value = "";
   }
 
-  refreshSuggestions() {
+  refreshPicker() {
     this.#picker?.refresh();
   }
 
@@ -110,7 +110,7 @@ export class NoteForm {
   }
 
   /** @param {import("../net/protocol.js").MentionReport} report */
-  async reportMentions(report) {
+  async showMentions(report) {
     const results = (await loadPicker())?.describeMentions(report, this.#getMentionable()) ?? [];
     for (const [text, kind] of results) showToast(text, kind);
     this.#showHint(t("note.added"), ...results.map(([text]) => text));

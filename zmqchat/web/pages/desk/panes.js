@@ -73,7 +73,7 @@ export class Panes {
     }
   }
 
-  /** Put the lists before a linked conversation, so that Back does not close the installed app. */
+  /** Add a history entry for the lists first, so that Back does not close the installed app. */
   #startHistory() {
     const linked = conversationAt(location.pathname);
     this.saveConversation(null);
@@ -94,9 +94,9 @@ export class Panes {
   }
 
   showLists() {
-    const focused = document.activeElement === this.#buttons.back;
+    const hadFocus = document.activeElement === this.#buttons.back;
     this.#show("list");
-    if (focused) this.#focusList();
+    if (hadFocus) this.#focusList();
   }
 
   /**

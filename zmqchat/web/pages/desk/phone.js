@@ -1,4 +1,4 @@
-/** The phone layout, for elements that CSS cannot move. */
+/** Detects the phone layout, so that scripts can move elements that CSS cannot. */
 
 const phone = matchMedia("(max-width: 640px)"); // as in desk-responsive.css
 

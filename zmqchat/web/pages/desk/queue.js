@@ -9,22 +9,22 @@ export const LONG_WAIT_MS = 10 * 60_000;
 const ROWS_PER_HIGHLIGHT = 10;
 
 /**
- * Whether a case has come back from a snooze and still needs attention.
+ * Whether a case has woken from a snooze and is still waiting.
  * @param {Case | null} caseState
  */
-export function isBack(caseState) {
+export function isWoken(caseState) {
   return Boolean(caseState?.waitingSince) && typeof caseState?.reminder === "string";
 }
 
 /**
  * @param {string[]} names
  * @param {CaseLookup} getCase
- * @returns {string[]} the waiting ones: back from a snooze, then urgent, then by longest wait
+ * @returns {string[]} waiting customers: woken from a snooze first, then urgent, then longest wait
  */
 export function sortWaiting(names, getCase) {
   return sortByKey(names, (name) => {
     const caseState = getCase(name);
-    const group = isBack(caseState) ? 0 : caseState?.urgent ? 1 : 2;
+    const group = isWoken(caseState) ? 0 : caseState?.urgent ? 1 : 2;
     return caseState?.waitingSince && group + caseState.waitingSince;
   });
 }
@@ -32,7 +32,7 @@ export function sortWaiting(names, getCase) {
 /**
  * @param {string[]} names
  * @param {CaseLookup} getCase
- * @returns {string[]} the snoozed ones, soonest first, and those without a time last
+ * @returns {string[]} snoozed conversations by wake-up time; those without a time come last
  */
 export function sortSnoozed(names, getCase) {
   return sortByKey(names, (name) => {

@@ -7,7 +7,7 @@ import { byId, setText } from "../ui/dom.js";
 import { showError, showToast } from "../ui/toasts.js";
 import { t } from "../i18n.js";
 
-export class ErasureHandler {
+export class RemovalHandler {
   #components;
   #close;
   #onChanged;
@@ -69,11 +69,11 @@ export class ErasureHandler {
     this.#close();
     this.#onChanged();
     // The event that hides a conversation can arrive before the response to the handover.
-    caseRequests.givenTo(conversation).then((name) => this.#explainHidden(name, hasDraft));
+    caseRequests.popRecipient(conversation).then((name) => this.#explainHidden(name, hasDraft));
   }
 
   /**
-   * @param {string} name who this agent gave the conversation to, or ""
+   * @param {string} name the recipient of this agent's handover, or ""
    * @param {boolean} hasDraft
    */
   #explainHidden(name, hasDraft) {
@@ -83,7 +83,7 @@ export class ErasureHandler {
     const notice = byId("hidden-notice", HTMLElement);
     if (!this.#components.chat.name) setText(notice, text);
     if (notice.offsetParent !== null) return;
-    // A phone now shows only the lists.
+    // The notice is not visible, as on a phone, so show a toast instead.
     if (name) showToast(text, "good");
     else showError(text);
   }

@@ -42,16 +42,15 @@ export class ReplyPicker {
    * @param {Api} api
    * @param {HTMLTextAreaElement} field
    * @param {object} options
-   * @param {(text: string) => void} options.put sets the composer's text
+   * @param {(text: string) => void} options.setText sets the composer's text
    * @param {() => {name: string, agent: string}} options.names placeholder values
    * @param {() => {message: string, language: string}} options.customer returns the customer's
-   *   latest
-   *   message and language
+   *   latest message and language
    */
-  constructor(api, field, { put, names, customer }) {
+  constructor(api, field, { setText, names, customer }) {
     this.#api = api;
     this.#field = field;
-    this.#setText = put;
+    this.#setText = setText;
     this.#names = names;
     this.#customer = customer;
     this.#isComposing = watchComposition(field);
@@ -72,7 +71,7 @@ export class ReplyPicker {
     const editor = await loadEditor();
     await editor?.editReplies(this.#api);
     this.#field.focus();
-    this.#field.setSelectionRange(0, 0); // the dialog took the caret, which blocks typing
+    this.#field.setSelectionRange(0, 0); // restore the caret, or typing has no effect
   }
 
   /** @param {string} text such as "Yes. /ref", if a reply is named "refund" */
@@ -111,10 +110,10 @@ export class ReplyPicker {
     this.#matches = this.#replies.filter(
       ({ name, texts }) => matches(name, ...Object.values(texts)),
     );
-    const matchesName = (/** @type {Reply} */ { name }) => matches(name);
-    this.#matches.sort((left, right) => Number(matchesName(right)) - Number(matchesName(left)));
+    const isNameHit = (/** @type {Reply} */ { name }) => matches(name);
+    this.#matches.sort((left, right) => Number(isNameHit(right)) - Number(isNameHit(left)));
     this.#activeIndex = 0;
-    if (this.#matches.length === 0 && query !== "") this.#hide(); // a text that begins with a slash
+    if (this.#matches.length === 0 && query !== "") this.#hide(); // ordinary text, not a search
     else this.#show();
   }
 
@@ -133,7 +132,7 @@ export class ReplyPicker {
         "li",
         "",
         make("b", "", name),
-        make("span", "", this.#pickTranslation(texts)),
+        make("span", "", this.#pickText(texts)),
       );
       option.id = `reply-${index}`;
       option.setAttribute("role", "option");
@@ -181,9 +180,9 @@ export class ReplyPicker {
     action();
   }
 
-  /** @param {number} at */
-  #move(at) {
-    this.#activeIndex = at;
+  /** @param {number} index */
+  #move(index) {
+    this.#activeIndex = index;
     this.#show();
   }
 
@@ -197,12 +196,12 @@ export class ReplyPicker {
       this.edit();
       return;
     }
-    const text = fillPlaceholders(this.#pickTranslation(reply.texts), this.#names());
+    const text = fillPlaceholders(this.#pickText(reply.texts), this.#names());
     this.#setText(draft.replace(/\S$/, "$& ") + text);
   }
 
   /** @param {Record<string, string>} texts */
-  #pickTranslation(texts) {
+  #pickText(texts) {
     return chooseText(texts, this.#customer());
   }
 }

@@ -19,7 +19,8 @@ const SCRIPTS = [
 ];
 
 /**
- * Narrow the languages down to the script of the message, then prefer the chat's, then English.
+ * Consider only languages that use the script of the customer's message. Among those, prefer the
+ * chat's language, then English.
  * @param {Record<string, string>} texts translations by language tag
  * @param {{message: string, language: string}} customer latest message and chat language
  */

@@ -15,7 +15,7 @@
  * @property {number | null} deskReadSeq null until a list or a read marker provides it
  * @property {string} lastTime ISO 8601
  * @property {Message | null} newest the newest known message
- * @property {number} newestAtSeq the value of `lastSeq` when `newest` was recorded
+ * @property {number} newestSeq the value of `lastSeq` when `newest` was recorded
  * @property {Case | null} case null until known
  */
 
@@ -25,7 +25,7 @@ const EMPTY = Object.freeze({
   deskReadSeq: null,
   lastTime: "",
   newest: null,
-  newestAtSeq: 0,
+  newestSeq: 0,
   case: null,
 });
 
@@ -91,7 +91,7 @@ export class Roster {
   merge(head) {
     const { conversation, lastSeq, deskReadSeq, lastMessage, updatedAt } = head;
     const lastTime = lastMessage?.createTime ?? updatedAt;
-    const newest = { newest: lastMessage, newestAtSeq: lastSeq };
+    const newest = { newest: lastMessage, newestSeq: lastSeq };
     const isReply = lastMessage !== null && isByDesk(lastMessage);
     const read = { deskReadSeq: isReply ? lastSeq : deskReadSeq };
     this.#update(conversation, { lastSeq, ...read, lastTime, ...newest, case: head.case });
@@ -115,16 +115,16 @@ export class Roster {
   onMessage(message) {
     const { conversation, seq, createTime } = message;
     this.unhide(conversation);
-    const before = seq === 1 ? 0 : null; // nothing precedes the first message
-    const deskReadSeq = isByDesk(message) ? seq : before;
-    const newest = { newest: message, newestAtSeq: seq };
+    const initial = seq === 1 ? 0 : null; // nothing precedes the first message
+    const deskReadSeq = isByDesk(message) ? seq : initial;
+    const newest = { newest: message, newestSeq: seq };
     this.#update(conversation, { lastSeq: seq, deskReadSeq, lastTime: createTime, ...newest });
   }
 
   /** @param {Message} message */
   onEdit(message) {
     const { conversation, seq } = message;
-    if (this.has(conversation)) this.#update(conversation, { newest: message, newestAtSeq: seq });
+    if (this.has(conversation)) this.#update(conversation, { newest: message, newestSeq: seq });
   }
 
   /**
@@ -161,7 +161,7 @@ export class Roster {
   }
 
   /**
-   * Whether the case is done despite this message. A version is also the time of its change.
+   * Whether the case stayed done after a message. A case's version is the time of its last change.
    * @param {Message} message
    */
   isDoneAfter({ conversation, createTime }) {
@@ -172,7 +172,7 @@ export class Roster {
   /** Whether any conversation lacks data that only the list provides. */
   get hasGaps() {
     const summaries = [...this.#summaries.values()];
-    return summaries.some((row) => row.deskReadSeq === null || row.newestAtSeq < row.lastSeq);
+    return summaries.some((row) => row.deskReadSeq === null || row.newestSeq < row.lastSeq);
   }
 
   /** @returns {string[]} sorted by latest message, newest first */
@@ -212,15 +212,15 @@ function isByDesk({ receiver, conversation }) {
  */
 function mergeSummaries(current, summary) {
   const incoming = { ...EMPTY, ...summary };
-  const { lastSeq, deskReadSeq, lastTime, newest, newestAtSeq } = incoming;
+  const { lastSeq, deskReadSeq, lastTime, newest, newestSeq } = incoming;
   const isEdit =
-    newestAtSeq === current.newestAtSeq && (newest?.version ?? 0) > (current.newest?.version ?? 0);
+    newestSeq === current.newestSeq && (newest?.version ?? 0) > (current.newest?.version ?? 0);
   return {
     lastSeq: Math.max(current.lastSeq, lastSeq),
     deskReadSeq: maxOrNull(current.deskReadSeq, deskReadSeq),
     lastTime: current.lastTime > lastTime ? current.lastTime : lastTime,
-    newest: isEdit || newestAtSeq > current.newestAtSeq ? newest : current.newest,
-    newestAtSeq: Math.max(current.newestAtSeq, newestAtSeq),
+    newest: isEdit || newestSeq > current.newestSeq ? newest : current.newest,
+    newestSeq: Math.max(current.newestSeq, newestSeq),
     case: (incoming.case?.version ?? -1) > (current.case?.version ?? -1)
       ? incoming.case
       : current.case,

@@ -9,7 +9,7 @@
  * @property {boolean} [isSelected]
  * @property {boolean} [isOverdue]
  * @property {boolean} [isInQueue] whether every row of the list is waiting
- * @property {boolean} [isInMine] whether the list is "Mine", where a colleague's row names them
+ * @property {boolean} [isInMine] whether the list is "Mine", whose rows name any other assignee
  * @property {boolean} [hasDuplicateName] whether another customer has the same display name
  */
 
@@ -20,7 +20,7 @@ import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { icon, make, setText } from "../ui/dom.js";
 import { formatList, t } from "../i18n.js";
 import { presenceText } from "./presence.js";
-import { isBack } from "./queue.js";
+import { isWoken } from "./queue.js";
 import { formatDueTime, formatWaitTime, relativeTime, showTime } from "./relative-time.js";
 
 const MAX_LINE_CHARS = 120; // as much as fits in a row
@@ -30,7 +30,7 @@ export function makeRow() {
     "span",
     "first",
     make("span", "who", make("bdi", "name"), make("bdi", "account")),
-    makeScreenReaderText("unread"),
+    makeHiddenText("unread"),
     make("span", "urgent", icon("flag"), make("span", "unseen")),
     make("span", "label", make("bdi", "label-name"), make("span", "label-count")),
     make("time", "when"),
@@ -44,7 +44,7 @@ export function makeRow() {
     make("bdi", "tag"),
     make("bdi", "team-name"),
     make("span", "assignee", makeAvatar(), make("span", "unseen")),
-    makeScreenReaderText("presence"),
+    makeHiddenText("presence"),
   );
   const row = make("button", "person", first, second);
   row.type = "button";
@@ -52,7 +52,7 @@ export function makeRow() {
 }
 
 /** @param {string} className */
-function makeScreenReaderText(className) {
+function makeHiddenText(className) {
   const element = make("span", className);
   element.classList.add("unseen");
   return element;
@@ -92,7 +92,7 @@ export class RowRenderer {
     const row = part("person");
     row.dataset.name = name;
     row.dataset.presence = online ?? "offline";
-    row.dataset.unread = String(unread > 0 || from !== "" || isBack(summary.case));
+    row.dataset.unread = String(unread > 0 || from !== "" || isWoken(summary.case));
     row.setAttribute("aria-current", String(state.isSelected ?? false));
     setText(part("name"), names.get(name));
     setText(part("account"), state.hasDuplicateName ? name : "");
@@ -129,19 +129,19 @@ export class RowRenderer {
     const { roster, typingTracker } = this.#sources;
     const { newest, case: caseState } = roster.summary(name);
     const typing = typingText(typingTracker.get(name).filter((hint) => hint.typing), name);
-    const hasClock = caseState?.snoozed || isBack(caseState);
+    const hasClock = caseState?.snoozed || isWoken(caseState);
     const since = caseState?.waitingSince;
     const hasWritten = since && newest?.sender === name && newest.createTime >= since;
     const reminder = hasClock && !hasWritten && caseState?.reminder;
     const text = reminder || (newest ? this.#preview(newest) : "");
-    setText(part("line"), typing || (isBack(caseState) ? t("people.back", { text }) : text));
+    setText(part("line"), typing || (isWoken(caseState) ? t("people.back", { text }) : text));
     part("line").classList.toggle("doing", typing !== "");
     part("icon-clock").hidden = !hasClock;
     updateFileMarker(part("file-sign"), Boolean(newest?.file) && !typing && !hasClock);
   }
 
   /**
-   * Show the most important remark, or else the team.
+   * Show the highest-priority status tag, or else the team.
    * @param {PartLookup} part
    * @param {string} name
    * @param {string} from the colleague who assigned or mentioned this agent, or ""

@@ -26,7 +26,7 @@ export function dueText(dueAt) {
 export class ScheduledList {
   /** @type {ScheduledMessage[]} of all conversations, earliest first */
   #messages = [];
-  /** @type {Set<string>} delivered or cancelled client ids, which a late list must not restore */
+  /** @type {Set<string>} delivered or cancelled ids, which a late response must not restore */
   #finished = new Set();
   #loader = new CoalescedLoad(() => this.#load());
   /** @type {KeyedList<ScheduledMessage>} */
@@ -65,7 +65,7 @@ export class ScheduledList {
     }
     for (const message of messages) answerGuard.onSending(message);
     this.#messages = messages
-      .filter(({ dueAt }) => dueAt) // messages that a program holds have no time
+      .filter(({ dueAt }) => dueAt) // held messages have no due time
       .sort((left, right) => Date.parse(left.dueAt) - Date.parse(right.dueAt));
     this.#render();
   }
@@ -108,10 +108,10 @@ export class ScheduledList {
       showError(describeError(error));
       return this.reload();
     }
-    const restoresText = act === "cancel" && !this.#finished.has(clientId);
+    const shouldRestore = act === "cancel" && !this.#finished.has(clientId);
     this.#finish(clientId);
     if (chat.name !== receiver) return;
-    if (restoresText) chat.composer.prepend(msg);
+    if (shouldRestore) chat.composer.prepend(msg);
     else chat.composer.focus();
   }
 }

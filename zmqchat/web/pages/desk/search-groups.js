@@ -113,8 +113,8 @@ const findNotes = ({ query, notes }, { names, onJump }) =>
 const findLabels = ({ query }, { labels }) => {
   if (!labels) return [];
   const matches = matcher(query);
-  const found = labels.list().filter(({ name }) => matches(name));
-  return found.map((label) => ({
+  const hits = labels.list().filter(({ name }) => matches(name));
+  return hits.map((label) => ({
     key: String(label.id),
     open: () => labels.open(label.id),
     render: () => labelChip(label),

@@ -17,7 +17,7 @@ import { SearchRequest } from "./search-request.js";
 
 await loadStyles("search-results.css");
 
-const TYPING_PAUSE_MS = 250;
+const DEBOUNCE_MS = 250;
 const PREVIEW_ROWS = 5; // per group, so that the later groups are in view
 const PAGE_ROWS = 30;
 
@@ -31,7 +31,7 @@ export class SearchResults {
   #request = new SearchRequest("");
   #timer = 0;
   #isLoading = false;
-  #opensFirst = false; // Enter was pressed before the results arrived
+  #isOpenPending = false; // Enter was pressed before the results arrived
   /** @type {SearchOption[]} */
   #options = [];
   /** @type {Map<string, number>} the number of rows in each expanded group */
@@ -68,12 +68,12 @@ export class SearchResults {
     if (query === this.#request.query) return;
     if (query === "") this.#removed.clear();
     this.#request = new SearchRequest(query, this.#request);
-    this.#opensFirst = false;
+    this.#isOpenPending = false;
     this.#expanded.clear();
     this.#section.hidden = query === "";
     byId("people", HTMLElement).hidden = query !== "";
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#load(), TYPING_PAUSE_MS);
+    this.#timer = setTimeout(() => this.#load(), DEBOUNCE_MS);
     this.#render(0);
   }
 
@@ -84,7 +84,7 @@ export class SearchResults {
     if (first && (!isPending || first.group === t("search.customers"))) {
       this.#open(first);
     } else if (isPending || error) {
-      this.#opensFirst = true;
+      this.#isOpenPending = true;
       this.#loadMore();
     }
   }
@@ -98,7 +98,7 @@ export class SearchResults {
 
   /** @param {SearchOption} [option] */
   #open(option) {
-    this.#opensFirst = false;
+    this.#isOpenPending = false;
     option?.open();
   }
 
@@ -117,7 +117,7 @@ export class SearchResults {
       this.#isLoading = false;
     }
     this.#render();
-    const isWaiting = this.#opensFirst && document.activeElement === this.#field;
+    const isWaiting = this.#isOpenPending && document.activeElement === this.#field;
     this.#open(isWaiting && !this.#request.error ? this.#options.at(0) : undefined);
   }
 
@@ -127,8 +127,8 @@ export class SearchResults {
     const previous = selected ? this.#options.indexOf(selected) : 0;
     const groups = buildGroups(this.#request, this.#sources, this.#removed);
     const options = groups.flatMap((group) => this.#buildOptions(group, groups.length === 1));
-    const kept = previous > 0 ? options.find(({ key }) => key === selected?.key) : undefined;
-    const next = index === undefined ? (kept ?? options.at(previous)) : options.at(index);
+    const same = previous > 0 ? options.find(({ key }) => key === selected?.key) : undefined;
+    const next = index === undefined ? (same ?? options.at(previous)) : options.at(index);
     this.#options = options;
     this.#listbox.show(options, next?.key);
     this.#showStatus(groups.reduce((sum, { results }) => sum + results.length, 0));

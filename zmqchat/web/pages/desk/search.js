@@ -17,7 +17,8 @@ export class Search {
     this.#sources = sources;
     const field = this.#field;
     field.addEventListener("input", (event) => {
-      // Pinyin is not a query yet, but on-screen keyboards compose ordinary words, too.
+      // Ignore unfinished IME input such as Pinyin, except on touch screens, whose keyboards also
+      // use composition for ordinary words.
       const isComposing = event instanceof InputEvent && event.isComposing;
       if (!isComposing || matchMedia("(pointer: coarse)").matches) this.#update();
     });
@@ -39,7 +40,7 @@ export class Search {
   }
 
   /** @param {import("./search-groups.js").LabelSource} labels */
-  includeLabels(labels) {
+  setLabels(labels) {
     this.#sources.labels = labels;
   }
 

@@ -14,13 +14,13 @@ const MAX_DELAY_MS = 365 * 24 * 3_600_000;
 
 /**
  * @param {HTMLElement} anchor
- * @param {() => void} onAttempt called after each request; even an unanswered one may have succeeded
+ * @param {() => void} onAttempt called after each request; one that timed out may have succeeded
  */
 export function openSendLaterPanel(anchor, onAttempt) {
   if (chat.composer.hasFiles) return showError(t("later.no_files"));
   if (!chat.composer.hasContent) return showError(t("later.empty"));
   if (!chat.composer.hooks.maySend()) return;
-  const schedule = draftScheduler();
+  const schedule = makeScheduler();
   const [title, action] = [t("later.title"), t("later.schedule")];
   /** @type {TimeChoice} */
   const choice = new TimeChoice({ id: "later-options", label: title, action, onPick: () => panel.send() });
@@ -45,7 +45,7 @@ export function openSendLaterPanel(anchor, onAttempt) {
 }
 
 /** Return a function that schedules the current draft once, however often it is retried. */
-function draftScheduler() {
+function makeScheduler() {
   const { name: receiver, composer, replyBar } = chat;
   const { text } = composer;
   const msg = toWellFormed(text).trimEnd();

@@ -11,9 +11,10 @@
  * @typedef {object} Shortcut
  * @property {string} keys
  * @property {import("../i18n.js").Key} text
- * @property {string} [button] id of the element that gets the tooltip, and by default a click
+ * @property {string} [button] id of the element with the tooltip; clicked if there is no command
  * @property {Command} [command] runs instead of the click
- * @property {boolean} [startsTyping] closes a panel; if ignored, the text could reach a customer
+ * @property {boolean} [startsTyping] whether it focuses a text field. Such a shortcut closes any
+ *   open panel instead of being ignored, so that the text typed next cannot reach a customer
  * @property {boolean} [repeats] whether holding the key repeats it
  */
 
@@ -70,8 +71,8 @@ export function activateShortcuts(commands) {
   for (const id of ["shortcuts-help", "menu-shortcuts", "empty-shortcuts"]) {
     byId(id, HTMLButtonElement).addEventListener("click", showHelp);
   }
-  describeAll();
-  watchLanguage(describeAll);
+  setTooltips();
+  watchLanguage(setTooltips);
   const onKey = (/** @type {KeyboardEvent} */ event) => {
     if (!enabled.isOn || isComposing(event)) return;
     const pressed = getKeyCombo(event);
@@ -96,7 +97,7 @@ export function describeShortcut(element) {
   element.setAttribute("aria-keyshortcuts", platformKeys(shortcut));
 }
 
-function describeAll() {
+function setTooltips() {
   byId("search-key", HTMLElement).textContent = getKeycaps({ keys: "Control+K" }).join(" ");
   for (const { button } of SHORTCUTS) if (button) describeShortcut(document.getElementById(button));
 }

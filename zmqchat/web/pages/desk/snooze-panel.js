@@ -1,4 +1,4 @@
-/** The Snooze panel: when a conversation comes back, and why. */
+/** The Snooze panel: sets a conversation's wake-up time and reminder. */
 
 import { t } from "../i18n.js";
 import { icon, make, setText } from "../ui/dom.js";
@@ -62,7 +62,7 @@ export function openSnoozePanel(options) {
       else latest.delete(conversation);
     },
   });
-  panel.keepDraft(conversation, reminder);
+  panel.bindDraft(conversation, reminder);
   if (reminder.value === "") {
     reminder.value = options.currentReminder || (interrupted?.msg ?? "");
     reminder.setSelectionRange(0, reminder.value.length); // typing replaces it

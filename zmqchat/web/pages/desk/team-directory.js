@@ -12,19 +12,19 @@ const MAX_AGE_MS = 30_000;
 export class TeamDirectory {
   /** @type {TeamInfo[]} */
   all = [];
-  #own;
+  #user;
   #loader;
   #requestedAt = -Infinity;
   /** @type {Set<string>} unknown ids that already caused a reload; they may be deleted teams */
   #requestedIds = new Set();
 
   /**
-   * @param {string} own the signed-in agent's account
+   * @param {string} user the signed-in agent's account
    * @param {import("../net/api.js").Api} api
    * @param {() => void} onChanged
    */
-  constructor(own, api, onChanged) {
-    this.#own = own;
+  constructor(user, api, onChanged) {
+    this.#user = user;
     this.#loader = new CoalescedLoad(async () => {
       this.all = await api.teams();
       onChanged();
@@ -61,7 +61,7 @@ export class TeamDirectory {
    */
   isOtherTeam(id) {
     const members = this.#find(id)?.members ?? [];
-    return members.length > 0 && members.every(({ user }) => user !== this.#own);
+    return members.length > 0 && members.every(({ user }) => user !== this.#user);
   }
 
   /** @param {string | null} [id] */

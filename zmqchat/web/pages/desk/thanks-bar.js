@@ -1,4 +1,4 @@
-/** Shows whether a message after "Done" was taken as thanks, and lets the agent correct that. */
+/** Shows whether a message after "Done" counted as a thank-you; the agent can correct this. */
 
 import { byId, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
@@ -10,33 +10,33 @@ const button = byId("thanks-correct", HTMLButtonElement);
 
 export function activateThanksBar() {
   renderers.push(show);
-  // The history loads without a render of the desk.
+  // Loading older messages does not render the desk, so watch the thread as well.
   new MutationObserver(show).observe(byId("log", HTMLElement), { childList: true, subtree: true });
   button.hidden = isReadOnly;
   button.addEventListener("click", ({ detail }) => {
     if (detail > 1) return; // a double click must not act on the next conversation
     chat.composer.focus();
-    if (decision() === "kept") changeCase("wait");
-    else if (decision() === "reopened") markAsThanks();
+    if (getOutcome() === "done") changeCase("wait");
+    else if (getOutcome() === "reopened") markAsThanks();
   });
   show();
 }
 
 function show() {
-  const decided = decision();
-  const isKept = decided === "kept";
-  bar.hidden = decided === null;
-  setText(byId("thanks-text", HTMLElement), t(isKept ? "thanks.kept" : "thanks.reopened"));
-  setText(button, t(isKept ? "thanks.queue" : "thanks.close"));
+  const outcome = getOutcome();
+  const isClosed = outcome === "done";
+  bar.hidden = outcome === null;
+  setText(byId("thanks-text", HTMLElement), t(isClosed ? "thanks.kept" : "thanks.reopened"));
+  setText(button, t(isClosed ? "thanks.queue" : "thanks.close"));
 }
 
-/** @returns {"kept" | "reopened" | null} null if there is nothing to correct */
-function decision() {
+/** @returns {"done" | "reopened" | null} null if there is nothing to correct */
+function getOutcome() {
   const { newest, case: current } = roster.summary(chat.name ?? "");
   const { closedAt } = entries;
   if (!closedAt || newest?.sender !== chat.name || newest.createTime < closedAt) return null;
-  if (roster.isDoneAfter(newest)) return "kept";
-  const since = chat.messages.filter(({ createTime }) => createTime > closedAt);
-  const mayBeThanks = since.every(({ sender, msg }) => sender === chat.name && !/[?？؟]/.test(msg));
-  return since.length > 0 && mayBeThanks && current?.waitingSince ? "reopened" : null;
+  if (roster.isDoneAfter(newest)) return "done";
+  const later = chat.messages.filter(({ createTime }) => createTime > closedAt);
+  const mayBeThanks = later.every(({ sender, msg }) => sender === chat.name && !/[?？؟]/.test(msg));
+  return later.length > 0 && mayBeThanks && current?.waitingSince ? "reopened" : null;
 }

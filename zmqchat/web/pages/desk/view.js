@@ -1,11 +1,11 @@
 /** Renders the desk from the state of its components. */
 
 import { watchTime } from "./relative-time.js";
-import { closeHandledNotifications } from "./handled-notifications.js";
+import { closeStaleNotifications } from "./handled-notifications.js";
 import { byId, setText } from "../ui/dom.js";
 import { showEmptyPane } from "./empty-pane.js";
 import { accounts, names } from "../chat/session.js";
-import { showConversationHead } from "./conversation-head.js";
+import { showChatHeading } from "./conversation-head.js";
 import { t, watchLanguage } from "../i18n.js";
 import {
   buttons,
@@ -49,7 +49,7 @@ function renderNow() {
   document.title = waiting ? `(${waiting}) ${title}` : title;
   if (!inbox.isLoaded || isReadOnly) return;
   reportErrors(closedStrip.show(lists.waiting));
-  closeHandledNotifications(chat.name, roster);
+  closeStaleNotifications(chat.name, roster);
 }
 
 /** @param {string | null} name */
@@ -57,7 +57,7 @@ function showSelected(name) {
   const summary = roster.summary(name ?? "");
   const caseState = name === null ? null : (summary.case ?? entries.case);
   const isLoading = accounts && name !== null && !names.has(name) && !inbox.isLoaded;
-  showConversationHead(name, caseState, isLoading);
+  showChatHeading(name, caseState, isLoading);
   customer.show(isLoading ? null : name);
   if (name === null || isLoading) return;
   details.show(names.get(name), presence.people.has(name));

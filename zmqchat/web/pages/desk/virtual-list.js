@@ -11,12 +11,12 @@ import { KeyedList } from "../ui/keyed-list.js";
 const OVERSCAN_ROWS = 6; // rendered beyond each edge for smooth scrolling
 const CLEARANCE_ROWS = 3; // kept below a revealed row, where toasts appear
 
-/** @type {Readonly<Record<string, (at: number, page: number) => number>>} */
+/** @type {Readonly<Record<string, (index: number, page: number) => number>>} */
 const MOVES = Object.freeze({
-  ArrowDown: (at) => at + 1,
-  ArrowUp: (at) => at - 1,
-  PageDown: (at, page) => at + page,
-  PageUp: (at, page) => at - page,
+  ArrowDown: (i) => i + 1,
+  ArrowUp: (i) => i - 1,
+  PageDown: (i, page) => i + page,
+  PageUp: (i, page) => i - page,
   Home: () => 0,
   End: () => Infinity,
 });
@@ -53,8 +53,8 @@ export class VirtualList {
         this.#position(item, key);
       },
     });
-    panel.addEventListener("scroll", () => this.#onViewportChange());
-    new ResizeObserver(() => this.#onViewportChange()).observe(panel);
+    panel.addEventListener("scroll", () => this.#onViewChange());
+    new ResizeObserver(() => this.#onViewChange()).observe(panel);
     list.addEventListener("keydown", (event) => this.#onKey(event));
     list.addEventListener("focusin", ({ target }) => this.#onFocus(target));
   }
@@ -66,12 +66,12 @@ export class VirtualList {
   show(keys, selected) {
     const hadFocus = this.#list.contains(document.activeElement);
     const shift = this.#computeShift(keys);
-    const at = this.#indexes.get(this.#activeKey) ?? 0;
+    const index = this.#indexes.get(this.#activeKey) ?? 0;
     this.#keys = keys;
     this.#indexes = new Map(keys.map((key, index) => [key, index]));
     if (!hadFocus) this.#activeKey = selected ?? "";
     if (!this.#indexes.has(this.#activeKey)) {
-      this.#activeKey = keys[Math.min(at, keys.length - 1)] ?? "";
+      this.#activeKey = keys[Math.min(index, keys.length - 1)] ?? "";
     }
     this.#list.style.height = `calc(${keys.length} * var(--row-height))`;
     if (shift !== 0) this.#panel.scrollTop += shift * rowHeightPx();
@@ -108,11 +108,11 @@ export class VirtualList {
   /** @param {KeyboardEvent} event */
   #onKey(event) {
     const move = event.altKey || event.ctrlKey || event.metaKey ? undefined : MOVES[event.key];
-    const at = this.#indexes.get(this.#activeKey);
-    if (move === undefined || at === undefined) return;
+    const index = this.#indexes.get(this.#activeKey);
+    if (move === undefined || index === undefined) return;
     event.preventDefault();
     const page = Math.max(1, Math.floor(this.#panel.clientHeight / rowHeightPx()) - 1);
-    const to = Math.max(0, Math.min(this.#keys.length - 1, move(at, page)));
+    const to = Math.max(0, Math.min(this.#keys.length - 1, move(index, page)));
     this.#activeKey = this.#keys[to];
     this.focus();
   }
@@ -126,7 +126,7 @@ export class VirtualList {
     this.#render();
   }
 
-  #onViewportChange() {
+  #onViewChange() {
     if (this.#range !== this.#visibleRange().join()) this.#render();
   }
 

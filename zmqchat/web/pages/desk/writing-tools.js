@@ -9,7 +9,7 @@ import { loadStyles } from "../ui/on-demand.js";
 import { Popover } from "../ui/popover.js";
 import { showError } from "../ui/toasts.js";
 import { dateFormatter, t } from "../i18n.js";
-import { activateAddressedBars } from "./addressed-bars.js";
+import { addNotificationBars } from "./addressed-bars.js";
 import { ColleaguesScheduled } from "./colleagues-scheduled.js";
 import { account, chat, isReadOnly, mentions, noteForm } from "./components.js";
 import { ScheduledList } from "./scheduled-list.js";
@@ -24,8 +24,8 @@ export class WritingTools {
   #scheduled = isReadOnly ? null : new ScheduledList();
 
   constructor() {
-    if (mentions) activateAddressedBars(mentions);
-    if (account) new ColleaguesScheduled(); // in open mode, all answers are one's own
+    if (mentions) addNotificationBars(mentions);
+    if (account) new ColleaguesScheduled(); // in open mode, all agents share one account
     activateThanksBar();
     activateMessageActions(chat, () => noteForm.mode.switchTo(false));
     byId("log", HTMLElement).addEventListener("click", (event) => {

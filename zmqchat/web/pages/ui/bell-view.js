@@ -77,13 +77,13 @@ export class BellView {
   /** @param {BellItem} item */
   showToast(item) {
     if (this.#panel) return;
-    const toast = make("div", "bell-toast", makeFace(item), makeText(item));
+    const toast = make("div", "bell-toast", makeIcon(item), makeText(item));
     const close = makeButton("quiet", () => toast.remove(), icon("remove"));
     close.setAttribute("aria-label", t("files.close"));
     toast.append(makeButton("light", () => this.#open(item, false), t("bell.open")), close);
     toast.id = toastId(item);
     this.#markIfShown(toast, item);
-    this.#toasts.replaceChildren(toast); // a stack would hide the list
+    this.#toasts.replaceChildren(toast); // one at a time: several would cover the list
     const timer = setInterval(() => {
       if (toast.matches(":hover,:focus-within")) return;
       clearInterval(timer);
@@ -112,7 +112,7 @@ export class BellView {
     const time = make("time");
     showTime(time, item.time);
     const text = makeText(item);
-    const open = makeButton("bell-item", () => this.#open(item, false), makeFace(item), text, time);
+    const open = makeButton("bell-item", () => this.#open(item, false), makeIcon(item), text, time);
     open.id = `bell-item-${item.entry}`;
     if (!item.read) open.append(make("span", "bell-dot", make("span", "unseen", t("bell.unread"))));
     const row = make("li", item.read ? "" : "bell-unread", open);
@@ -170,7 +170,7 @@ function makeText(item) {
 }
 
 /** @param {BellItem} item */
-function makeFace({ kind, author, authorName, picture }) {
+function makeIcon({ kind, author, authorName, picture }) {
   if (kind === "rating") return make("span", "bell-symbol", icon("unhappy"));
   if (author === "") return make("span", "bell-symbol", icon("bell"));
   const avatar = makeAvatar();

@@ -29,7 +29,7 @@ export class Bell {
   #source;
   #callbacks;
   #loader = new CoalescedLoad(() => this.#sync());
-  /** @type {Set<number>} entries that were read here, until a node confirms it */
+  /** @type {Set<number>} entries marked as read on this page but not yet saved */
   #unsaved = new Set();
   /** @type {import("./bell-view.js").BellView | null} */
   #view = null;
