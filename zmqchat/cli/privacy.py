@@ -117,7 +117,12 @@ def _export_all(settings: Config, output: Path | None) -> None:
     with open_database(settings) as transactions, _open_output(output) as target:
         merged = read_settings(transactions, settings)
         audit_log.record(transactions, AuditEntry(AUDIT_ACTION, OPERATOR))
-        asyncio.run(ArchiveWriter(read, send, transactions.now_ms()).write(merged))
+        counts = asyncio.run(ArchiveWriter(read, send, transactions.now_ms()).write(merged))
+    if output is not None:
+        datasets = ("accounts", "conversations", "messages", "files")
+        summary = ", ".join(format_count(counts[name], name) for name in datasets)
+        size = format_count(output.stat().st_size, "byte")
+        click.echo(f"wrote {output} ({size}): {summary}", err=True)
 
 
 def _export_user(settings: Config, name: str, output: Path | None) -> None:

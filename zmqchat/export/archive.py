@@ -55,8 +55,11 @@ class ArchiveWriter:
         self._pipe = _Pipe()
         self._zip = zipfile.ZipFile(self._pipe, "w")
 
-    async def write(self, settings: MergedSettings) -> None:
-        """Send the archive. After a failure it has no index, so ZIP readers reject it."""
+    async def write(self, settings: MergedSettings) -> dict[str, int]:
+        """Send the archive, and return the number of records in each dataset.
+
+        After a failure the archive has no index, so ZIP readers reject it.
+        """
         with self._zip:
             counts = {name: await self._add_dataset(name) for name in datasets.DATASETS}
             counts["saved-replies"] = await self._add_replies()
@@ -70,6 +73,7 @@ class ArchiveWriter:
             }
             await self._add("manifest.json", msgspec.json.format(msgspec.json.encode(manifest)))
         await self._send(self._pipe.drain())
+        return counts
 
     async def _read_pages(self, name: str) -> AsyncIterator[dict[int, Record]]:
         dataset, after_id = datasets.DATASETS[name], 0
