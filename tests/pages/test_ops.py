@@ -29,7 +29,7 @@ def open_cluster_page(windows: Windows, staff: Staff, role: Role, wire: Wire | N
 
 
 def test_admin_monitors_the_cluster(windows: Windows, tmp_path: Path) -> None:
-    """The admin disconnects a customer and sees a killed node; also on a phone."""
+    """The admin disconnects a customer and sees a killed and a stopped node; also on a phone."""
     with staffed(tmp_path, nodes=3) as staff:
         windows.expect_outage()
         customer = windows.customer(staff.urls[1])
@@ -53,6 +53,9 @@ def test_admin_monitors_the_cluster(windows: Windows, tmp_path: Path) -> None:
         page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": 760})
         is_accessible(page)
         assert page.evaluate("document.documentElement.scrollWidth") == PHONE_WIDTH_PX
+        staff.cluster.start("n3")
+        staff.cluster.stop("n3")
+        expect(page.get_by_text("n3 is not running", exact=True)).to_be_visible()
         staff.cluster.kill("n1")  # which served the page
         expect(page.get_by_role("link", name="n2")).to_be_visible()
 

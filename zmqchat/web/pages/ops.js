@@ -21,7 +21,7 @@ import { KeyedList } from "./ui/keyed-list.js";
 import { confirmDialog } from "./ui/confirm.js";
 import { matcher } from "./ui/search-text.js";
 import { activateAppHeader } from "./ui/app-header.js";
-import { t, watchLanguage } from "./i18n.js";
+import { currentLanguage, t, watchLanguage } from "./i18n.js";
 
 const POLL_MS = 1000;
 const FULL_POLL_EVERY = 5; // expensive or slow-changing data is loaded on every nth poll
@@ -68,7 +68,7 @@ const filter = byId("find", HTMLInputElement);
 const problems = new KeyedList(byId("troubles", HTMLElement), {
   getKey: (/** @type {ClusterProblem} */ { kind, subject }) => `${kind} ${subject}`,
   make: () => make("li"),
-  update: (row, problem) => setText(row, t(PROBLEM_KEYS[problem.kind], { ...problem })),
+  update: (row, problem) => setText(row, describeProblem(problem)),
 });
 const nodes = new KeyedList(byId("nodes", HTMLElement), {
   getKey: (/** @type {NodeReport} */ { name }) => name,
@@ -316,4 +316,12 @@ async function confirmAndRun(question, confirmLabel, action) {
   } catch (error) {
     setText(resultLabel, describeError(error));
   }
+}
+
+/** @param {ClusterProblem} problem */
+function describeProblem(problem) {
+  // A stopped node is also of the kind "silent", but has its own sentence, in English only.
+  const isStopped = problem.kind === "silent" && problem.detail === "not running";
+  if (isStopped && currentLanguage() === "en") return problem.text;
+  return t(PROBLEM_KEYS[problem.kind], { ...problem });
 }

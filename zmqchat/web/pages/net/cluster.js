@@ -34,6 +34,7 @@
  * @property {ProblemKind} kind
  * @property {string} subject a node or forwarder
  * @property {string} detail
+ * @property {string} text the whole sentence, in English
  *
  * @typedef {object} ClusterStatus
  * @property {ClusterProblem[]} troubles problems, most severe first
