@@ -34,7 +34,7 @@ MAX_KNOWN_OWNERS = 10_000  # less recently used conversations are hidden without
 # A query costs as much as dozens of events. So after a large batch, which means heavy load, events
 # are collected for a moment.
 LARGE_BATCH = 16
-COLLECT_S = 0.01
+COLLECT_S = 0.025
 
 
 class _Request(NamedTuple):
