@@ -60,7 +60,8 @@ def _check_delivered_once(found: dict[str, Any]) -> None:
 
 @pytest.mark.cluster
 def test_wide_load_reaches_a_shop_through_a_forwarder(tmp_path: Path) -> None:
-    found = _measured(tmp_path, "--only", "wide", "--topology", "forwarder", "--shop")["wide"]
+    options = ("--only", "wide", "--topology", "forwarder", "--shop", "teams")
+    found = _measured(tmp_path, *options)["wide"]
     _check_delivered_once(found)
     assert "cpu_percent_f1" in found
     assert found["webhook_events"]["median"] == 2 * 201  # opened and waiting; includes the probe

@@ -70,7 +70,11 @@ def _numbers(
     multiple=True,
     help="Also measure the zmqchat in this virtual environment, or a release such as 5e04755.",
 )
-@click.option("--shop", is_flag=True, help="Use teams, alerts and a webhook, except in releases.")
+@click.option(
+    "--shop",
+    type=click.Choice(["all", "teams"]),
+    help="Use alerts, a webhook, and teams with this visibility; releases run without them.",
+)
 @click.option(
     "--events",
     callback=lambda _context, _option, value: value and value.split(","),

@@ -54,7 +54,7 @@ class Settings(NamedTuple):
     connects: int = 2000
     agents: int = 200  # sessions of the desk in the fan-out
     pin: bool = False
-    shop: bool = False  # configure teams, alerts and a webhook
+    shop: str = ""  # `routing.visibility` of a shop with teams, alerts and a webhook
     events: Sequence[str] = EVENTS  # the events that the shop's webhook subscribes to
     build: Build = CHECKOUT
 

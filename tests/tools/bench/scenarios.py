@@ -72,7 +72,7 @@ def visits(settings: Settings, folder: Path) -> Result:
     """An address request and a connect, as pages do, with and without accounts."""
     result = {}
     for auth in ("open", "accounts"):
-        with _cluster(settings._replace(auth=auth, shop=False), folder) as servers:
+        with _cluster(settings._replace(auth=auth, shop=""), folder) as servers:
             entrance = servers.entrances["n1"].for_visits()
             figures = _run(open_sessions(servers.processes, entrance, settings.connects))
             result[f"visits_{auth}"] = figures
@@ -167,7 +167,7 @@ def _shop(settings: Settings, folder: Path) -> Iterator[Shop | None]:
         yield None
         return
     with baseline("receiver", folder) as (_, url):
-        yield Shop(folder, url, settings.events)
+        yield Shop(folder, url, settings.shop, settings.events)
 
 
 @contextmanager

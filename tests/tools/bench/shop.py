@@ -1,4 +1,4 @@
-"""A typical shop's settings: teams with restricted visibility, alerts, and a webhook."""
+"""A typical shop's settings: teams with automatic assignment, alerts, and a webhook."""
 
 from __future__ import annotations
 
@@ -23,10 +23,11 @@ _MEMBERS = {AGENT: "support", "ben": "sales", "chloe": "french"}
 class Shop:
     """A shop in ``folder``, whose webhook and alert channel post to the URL ``receiver``."""
 
-    def __init__(self, folder: Path, receiver: str, events: Sequence[str]) -> None:
+    def __init__(self, folder: Path, receiver: str, visibility: str, events: Sequence[str]) -> None:
         self._folder = folder
         self._database = folder / "zmqchat.db"
         self._receiver = receiver
+        self._visibility = visibility
         self._events = events
 
     def settings(self) -> dict[str, Any]:
@@ -40,7 +41,11 @@ class Shop:
                 {"id": "french", "name": "Français", "languages": ["fr"]},
                 {"id": "support", "name": "Support"},
             ],
-            "routing": {"default_team": "support", "visibility": "teams", "auto_assign": True},
+            "routing": {
+                "default_team": "support",
+                "visibility": self._visibility,
+                "auto_assign": True,
+            },
             "alerts": {"on_duty": {"after_s": 0}, "team": {"after_s": 0}},  # a run is short
             "channels": [{"id": "shop", **channel}],
             "webhooks": [{"url": url, "events": list(self._events), **webhook}],
