@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 import tarfile
 from pathlib import Path
 
@@ -61,6 +62,7 @@ def test_restore_needs_confirmation_and_the_same_cluster_secret(
     assert "restore confirmed" in run("confirm-restore")
     assert "no restore is waiting" in run("confirm-restore")
     assert "restored" not in run("status")
+    assert re.search(r"restore .* created \S+ by zmqchat", run("audit"))
     assert '-> {"look.name":"Lamp shop"}' in run("audit")
     assert "ok       settings: " in run("doctor")
     monkeypatch.setenv(SECRET_VARIABLE, new_key())

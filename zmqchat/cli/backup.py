@@ -113,7 +113,7 @@ def _describe_backup(manifest: Manifest) -> str:
     counts = [
         format_count(manifest.tables[name].rows, name) for name in ("conversation", "message")
     ]
-    return f"created {manifest.made_at} by zmqchat {manifest.version}; {', '.join(counts)}"
+    return f"{manifest.origin}; {', '.join(counts)}"
 
 
 backup_commands = (backup, verify, restore, confirm_restore)

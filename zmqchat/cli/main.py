@@ -261,7 +261,13 @@ def _run_forwarder(spec: config.Forwarder, keys: Sequence[str]) -> None:
 
 
 @commands.command()
-@config_option
+@click.option(
+    "--config",
+    "file",
+    type=click.Path(path_type=Path),
+    metavar="FILE",
+    help=f"Configuration file; defaults to {DEFAULT_FILE} in the current directory.",
+)
 @_insecure_option
 def up(file: Path | None, insecure: bool) -> int:
     """Run all forwarders and nodes on this machine.

@@ -70,6 +70,10 @@ class Manifest(msgspec.Struct, frozen=True, rename="camel"):
     made_at: str  # creation time, ISO 8601
     tables: dict[str, TableChecksum]
 
+    @property
+    def origin(self) -> str:
+        return f"created {self.made_at} by zmqchat {self.version}"
+
 
 # -- back up ------------------------------------------------------------------------------------
 
@@ -100,7 +104,7 @@ def save(url: str, file: Path, report: ProgressCallback = ignore_progress) -> Ma
         finally:
             temp_file.unlink(missing_ok=True)
             _lock_path(temp_file).unlink(missing_ok=True)
-        entry = AuditEntry("backup", OPERATOR, detail=str(manifest))
+        entry = AuditEntry("backup", OPERATOR, detail=manifest.origin)
         audit_log.record(transactions, entry)
     return manifest
 
@@ -249,7 +253,7 @@ def restore(url: str, file: Path, *, desk: str, report: ProgressCallback = ignor
                 manifest = _renew_epoch(transactions)
                 restore_hold.begin(transactions)
                 erased = _reapply_erasures(transactions, revocations, desk)
-                entry = AuditEntry("restore", OPERATOR, detail=str(manifest))
+                entry = AuditEntry("restore", OPERATOR, detail=manifest.origin)
                 audit_log.record(transactions, entry)
             _replace_database(staged, dialect, report)
     except (OSError, sqlite3.Error) as error:
