@@ -15,7 +15,6 @@ from setuptools.errors import OptionError
 LIBRARY = "zmqchat.hot_path"  # `zmqchat.process.is_compiled` looks for it
 # mypyc cannot compile modules that define msgspec structs or subclass Tornado's classes.
 COMPILED_MODULES = (
-    "chat/chat.py",
     "chat/delivery.py",
     "chat/event_filter.py",
     "chat/feeds.py",

@@ -11,11 +11,16 @@ from tests.support.processes import ROOT
 from tests.support.wheels import install_release, run
 from zmqchat import __version__
 
+# The tests of the compiled modules and of their callers: compiled code checks argument types.
 TESTS = (
     "chat",
+    "mesh/test_parcel.py",
     "protocol/test_mesh_codec.py",
     "protocol/test_names.py",
-    *(f"store/test_{name}.py" for name in ("ids", "logins", "queue", "search", "thanks", "writes")),
+    *(
+        f"store/test_{name}.py"
+        for name in ("events", "ids", "logins", "search", "thanks", "writes")
+    ),
     "web/limits/test_rates.py",
     "web/server/test_frames.py",
     "web/test_chat_socket.py",
@@ -48,12 +53,15 @@ def test_compiled_wheel_passes_the_tests(tmp_path):
         pytest.skip("gcc is missing")
     # Optimising would double the build time.
     programs = install_release(tmp_path, ZMQCHAT_COMPILE="1", MYPYC_OPT_LEVEL="0")
+    unused = shutil.ignore_patterns("node_modules", "screenshots")
     for folder in ("docs", "tests"):
-        shutil.copytree(ROOT / folder, tmp_path / folder)
+        shutil.copytree(ROOT / folder, tmp_path / folder, ignore=unused)
     shutil.copy(ROOT / "setup.cfg", tmp_path)
     python = (programs / "python", "-m")
     assert run(*python, "zmqchat", "--version", cwd=tmp_path).endswith(
         f" {__version__} (compiled)\n"
     )
     tests = (f"tests/{name}" for name in TESTS)
-    run(*python, "pytest", "--quiet", "--basetemp=temp", *tests, cwd=tmp_path, CI="true")
+    options = ("--quiet", "--exitfirst", "--basetemp=temp", "--assert=plain")
+    uncompiled = ("--ignore-glob=*_rules.py", "--ignore-glob=*_tracker.py")
+    run(*python, "pytest", *options, *uncompiled, *tests, cwd=tmp_path, CI="true")
