@@ -20,8 +20,6 @@ STORIES = {
     "ask answer snooze due done": [(1, 2, "anna")],
     "ask answer snooze due ask answer": [(1, 2, "anna"), (5, 6, "anna")],
     "ask answer snooze ask answer": [(1, 2, "anna"), (4, 5, "anna")],
-    "ask answer snooze ask answer due answer": [(1, 2, "anna"), (4, 5, "anna")],
-    "ask snooze ask answer ask answer due done": [(1, 4, "anna"), (5, 6, "anna")],
     "ask answer snooze cancel": [(1, 2, "anna")],
     "ask snooze due answer": [(1, 4, "anna")],
     "ask snooze ask answer": [(1, 4, "anna")],
@@ -115,23 +113,6 @@ async def test_message_ends_a_snooze_without_the_job(db):
         await desk.play("answer", run_job=False)  # as fast as a bot
         await desk.job.step()
         assert [entry.msg for entry in desk.published] == ["call"]
-
-
-async def test_a_written_reminder_outlasts_a_question(db):
-    async with snooze_desk(db) as desk:
-        until = 60_000
-        for name, reminder, story in (
-            ("mia", "call", "ask answer"),
-            ("closed", "call", "ask answer done"),
-            ("plain", "", "ask answer"),
-        ):
-            await desk.play("ask answer", name)
-            await desk.store.write(snooze.start, name, ANNA, until, reminder)
-            case = await desk.play(story, name)
-            assert case.snoozed_until == (iso_time(until) if name == "mia" else None)
-        desk.now_ms = until
-        await desk.job.step()
-        assert [entry.msg for entry in desk.published if entry] == ["call"]
 
 
 async def test_unassigned_case_reminds_the_agent_who_snoozed_it(db):

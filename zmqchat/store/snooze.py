@@ -7,8 +7,7 @@
     handled                    set       set            null, or later than back_since
 
 A new message only updates ``waiting_since``, as it does on older releases. A timed job later
-records the wake-up time in ``back_since``, and clears the snooze columns of handled cases. If a
-handled case is still open and has a reminder text that is not due yet, the job snoozes it again.
+records the wake-up time in ``back_since``, and clears the snooze columns of handled cases.
 """
 
 from __future__ import annotations
@@ -52,7 +51,6 @@ class _SnoozeRow(NamedTuple):
     assignee: str | None
     waiting_since: int | None
     snoozed_at: int | None
-    snoozed_until: int | None
     back_since: int | None
     reminder: str | None
 
@@ -155,7 +153,7 @@ def _is_due(now_ms: int) -> Any:
     return (table.snoozed_at >= 0) & (should_wake | is_handled)
 
 
-def advance(transactions: Transactions, conversation: str) -> tuple[Case, Entry | None] | None:
+def advance(transactions: Transactions, conversation: str) -> tuple[Case, Entry] | None:
     """Move a due case to its next state. Return the change if agents must be notified."""
     database, table = transactions.database, ConversationTable
     with transactions.write() as now_ms:
@@ -164,26 +162,11 @@ def advance(transactions: Transactions, conversation: str) -> tuple[Case, Entry 
             return None
         if row.is_done or row.back_since is not None:
             _clear_snooze(database, row)
-            if not row.is_done and row.reminder and (row.snoozed_until or 0) > now_ms:
-                return _resume(database, now_ms, row), None
         elif row.waiting_since is not None:
             table.update(back_since=row.waiting_since).where(table.id == row.id).execute(database)
         else:
             return _wake(transactions, now_ms, row)
         return None
-
-
-def _resume(database: Database, now_ms: int, row: _SnoozeRow) -> Case:
-    """Restore a snooze that a message interrupted. A waiting customer stays in the queue."""
-    table = ConversationTable
-    values = {
-        table.snoozed_at: now_ms,
-        table.snoozed_until: row.snoozed_until,
-        table.reminder: row.reminder,
-        table.back_since: row.waiting_since,
-    }
-    update_case(database, now_ms, table.id == row.id, values, new_entries=0)
-    return read_case(database, row.customer)
 
 
 def _wake(transactions: Transactions, now_ms: int, row: _SnoozeRow) -> tuple[Case, Entry]:
@@ -229,7 +212,7 @@ def _clear_snooze(database: Database, row: _SnoozeRow) -> None:
 
 
 def snooze_job(
-    store: Store, now_ms: Callable[[], int], publish: Callable[[str, Case, Entry | None], None]
+    store: Store, now_ms: Callable[[], int], publish: Callable[[str, Case, Entry], None]
 ) -> TimedJob:
     async def is_due() -> bool:
         return bool(await store.read(list_due, now_ms()))
