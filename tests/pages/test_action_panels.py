@@ -29,7 +29,6 @@ def test_snooze_then_assign_with_a_note(staff, windows):
     keys.press("Enter")
     expect(panel.get_by_role("alert")).to_contain_text("Choose a future time")
     panel.get_by_role("option", name="In 2 hours").click()
-    panel.get_by_role("button", name="Snooze").click()
     desk.return_to("Odile")
     expect(desk.log).to_contain_text("Pavel snoozed this conversation")
     customer.say("Any news?")

@@ -214,7 +214,7 @@ def test_send_and_done_snooze_and_undo(windows, staff, queue):
     expect(desk.log).to_contain_text("reopened")
     is_ready(desk, "Bea")
     page.keyboard.press("Alt+z")
-    page.get_by_role("dialog").get_by_role("option").first.get_by_text("Snooze").click()
+    page.get_by_role("dialog").get_by_role("option").first.click()
     expect(page.locator("#case-result")).to_have_text("Snoozed: Bea")
     expect(desk.log).to_contain_text("ended the snooze")
 

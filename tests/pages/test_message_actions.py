@@ -59,7 +59,7 @@ def test_an_agent_replies_edits_and_schedules(staff, windows):
     dialog.get_by_label("Date and time").fill("2020-01-01T09:00")
     keys.press("Enter")
     expect(dialog.get_by_role("alert")).to_contain_text("Choose a future time")
-    dialog.get_by_role("option", name="In 2 hours").get_by_text("Schedule").click()
+    dialog.get_by_role("option", name="In 2 hours").click()
     expect(desk.box).to_have_value("")
     expect(scheduled).to_contain_text("Has it arrived?")
     answer.hover()

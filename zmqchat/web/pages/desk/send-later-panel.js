@@ -21,9 +21,9 @@ export function openSendLaterPanel(anchor, onAttempt) {
   if (!chat.composer.hasContent) return showError(t("later.empty"));
   if (!chat.composer.hooks.maySend()) return;
   const schedule = makeScheduler();
-  const [title, action] = [t("later.title"), t("later.schedule")];
+  const title = t("later.title");
   /** @type {TimeChoice} */
-  const choice = new TimeChoice({ id: "later-options", label: title, action, onPick: () => panel.send() });
+  const choice = new TimeChoice({ id: "later-options", label: title, onPick: () => panel.send() });
   /** @type {ActionPanel<number>} */
   const panel = new ActionPanel({
     id: "later-panel",
@@ -41,7 +41,7 @@ export function openSendLaterPanel(anchor, onAttempt) {
     },
     submit: (time) => schedule(time).finally(onAttempt),
   });
-  setText(panel.button, action);
+  setText(panel.button, t("later.schedule"));
 }
 
 /** Return a function that schedules the current draft once, however often it is retried. */

@@ -30,7 +30,6 @@ export function openSnoozePanel(options) {
   const choice = new TimeChoice({
     id: "snooze-options",
     label: t("snooze.until"),
-    action: t("snooze.title"),
     control: reminder,
     extraOptions: [
       ...(interrupted ? [timeOption(t("snooze.as_before"), interrupted.time)] : []),
@@ -51,7 +50,7 @@ export function openSnoozePanel(options) {
     id: "snooze-panel",
     title: t("snooze.title"),
     anchor,
-    content: [choice.list.element, makeField(t("snooze.reminder"), reminder), choice.dateField],
+    content: [makeField(t("snooze.reminder"), reminder), choice.list.element, choice.dateField],
     focus: reminder,
     entries: entries.extraRows,
     hint: t(isUnanswered ? "snooze.hint_waiting" : "snooze.hint", { name: customerName }),

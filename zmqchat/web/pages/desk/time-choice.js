@@ -25,12 +25,11 @@ export class TimeChoice {
    * @param {object} options
    * @param {string} options.id
    * @param {string} options.label
-   * @param {string} options.action the label of each option's button
    * @param {HTMLInputElement} [options.control] keeps the focus while the arrow keys choose
    * @param {TimeOption[]} [options.extraOptions]
    * @param {() => void} options.onPick
    */
-  constructor({ action, extraOptions = [], onPick, ...options }) {
+  constructor({ extraOptions = [], onPick, ...options }) {
     Object.assign(this.#date, { type: "datetime-local", min: toInputValue(new Date()) });
     this.#date.value = toInputValue(morningAfter(1));
     this.list = new Listbox({
@@ -39,7 +38,8 @@ export class TimeChoice {
       onSelect: (option) => (this.dateField.hidden = option?.key !== CUSTOM),
     });
     this.list.show([
-      ...[...commonTimes(), ...extraOptions].map((option) => ({ ...option, action })),
+      ...commonTimes(),
+      ...extraOptions,
       { key: CUSTOM, label: t("snooze.custom"), icon: icon("calendar") },
     ]);
   }
