@@ -238,6 +238,7 @@ def test_what_is_addressed_to_me_comes_first(windows, staff, queue):
     desk.open_tab("Waiting")
     desk.select("Ada")
     colleague.say("one moment", to=cem.user)
+    expect(page.locator("#waiting-panel .departed .name")).to_have_text(["Cem"])
     page.get_by_role("heading", name="Ada").hover()  # releases the order of the rows
     colleague.request(f"/api/conversations/{cem.user}/entries", {"msg": "@Ines refund?"})
     colleague.request(f"/api/conversations/{bea.user}/case", {"act": "give", "to": account})

@@ -8,6 +8,7 @@ import { StableOrder } from "./stable-order.js";
 export class PeopleList {
   #list;
   #order;
+  #members = new Set(); // the names that belong in the list; other rows are only frozen
   #footer = make("p", "empty");
   #moreButton = make("button", "more");
 
@@ -24,7 +25,13 @@ export class PeopleList {
     this.#moreButton.type = "button";
     panel.append(list, this.#footer, this.#moreButton);
     this.#order = new StableOrder(panel, onRelease);
-    this.#list = new VirtualList(panel, list, { make: makeRow, update: updateRow });
+    this.#list = new VirtualList(panel, list, {
+      make: makeRow,
+      update: (item, name) => {
+        item.classList.toggle("departed", !this.#members.has(name));
+        updateRow(item, name);
+      },
+    });
     this.#moreButton.addEventListener("click", onMore);
     list.addEventListener("click", (event) => {
       const row = /** @type {HTMLElement} */ (event.target).closest("button");
@@ -40,6 +47,7 @@ export class PeopleList {
    * @param {string} options.moreLabel of the button below the rows; "" hides it
    */
   show(names, { selected, footer, moreLabel }) {
+    this.#members = new Set(names);
     const shown = this.#order.arrange(names);
     this.#list.show(shown, selected);
     const hasFrozenRows = names.length === 0 && shown.length > 0; // frozen rows are still visible
