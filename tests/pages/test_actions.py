@@ -169,6 +169,15 @@ def test_new_messages_and_drafts_hold_back_an_action_once(windows, staff, queue)
     expect(notice).to_be_hidden()
     assert "goodbye" not in queue[1].texts()
 
+    cem, me = queue[2], desk.page.request.get(f"{staff.urls[0]}/api/me").json()["data"]["user"]
+    desk.sees("hi")
+    colleague.say("I will pass you on", to=cem.user)
+    handover = {"act": "give", "to": me, "seen": colleague.user}
+    colleague.request(f"/api/conversations/{cem.user}/case", handover)
+    expect(desk.page.locator("#addressed")).to_contain_text("assigned Cem to you")
+    desk.say("not held back")
+    cem.sees("not held back")
+
 
 @pytest.mark.usefixtures("queue")
 def test_typing_during_a_slow_done_stays_in_the_conversation(windows, staff):
@@ -247,6 +256,9 @@ def test_what_is_addressed_to_me_comes_first(windows, staff, queue):
     page.keyboard.press("Alt+c")
     expect(page.locator("#addressed")).to_contain_text("Olaf mentioned you")
     expect(desk.note).to_be_focused()
+    desk.note.fill("checking")
+    desk.note.press("Enter")
+    expect(page.locator("#addressed")).to_be_hidden()
     page.set_viewport_size({"width": 360, "height": 640})
     reminder.get_by_role("button", name="Open").click()
     expect(page.locator("#addressed")).to_contain_text("Olaf assigned Bea to you")

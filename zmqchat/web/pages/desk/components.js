@@ -160,6 +160,7 @@ const session = startSession(account?.user ?? desk, {
   onNotFound: (conversation) => removal.closeHidden(conversation),
   beforeSend: (event) => {
     answerGuard.onSending(event.data);
+    if (event.key === KEY.MESSAGE) mentions?.dismiss(chat.name ?? "");
     return isReadOnly && event.key === KEY.READ ? null : event;
   },
   onRead: markReadByDesk,
@@ -213,6 +214,9 @@ export function onCase(change) {
   catchUp([conversation]);
   reportErrors(directory?.reloadIfUnknown(change.case.team));
   if (entry?.kind === "done") mentions?.onDone(conversation);
+  if (entry?.kind === "note" && entry.author === account?.user) mentions?.dismiss(conversation);
+  // A colleague's last answer before a handover only announces it.
+  if (entry?.kind === "give" && team?.isMine(change.case)) answerGuard.reset(conversation);
   if (change.mentions) noteForm.showMentions(change.mentions);
   render();
 }

@@ -70,6 +70,11 @@ export class Mentions {
     this.#bell.markRead(items);
   }
 
+  /** @param {string} conversation whose notifications need no bar, since they are dealt with */
+  dismiss(conversation) {
+    this.opened = this.opened.filter((item) => item.conversation !== conversation);
+  }
+
   /** @param {string} conversation */
   onDone(conversation) {
     if (conversation === this.#openConversation) this.#openConversation = "";
@@ -113,7 +118,7 @@ export class Mentions {
 
   /** @param {string} conversation an erased or hidden conversation */
   forget(conversation) {
-    this.opened = this.opened.filter((item) => item.conversation !== conversation);
+    this.dismiss(conversation);
     this.#bell.forget(conversation);
   }
 
