@@ -96,7 +96,7 @@ class RunningNode:
             chat=chat,
             outbound=self._outbound,
             access=make_access(settings, store, cluster, proxies, limiter, tokens, tasks, clock),
-            sso=SingleSignOn(settings, store, clock.now_ms, chat.account_changed),
+            sso=SingleSignOn(settings, store, clock.now_ms, chat.notify_account_changed),
             limiter=limiter,
             registry=make_registry(
                 bus, store, chat, self._sockets, limiter, monitor, self._outbound

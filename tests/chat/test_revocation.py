@@ -138,7 +138,7 @@ async def test_account_change_triggers_a_recheck_on_other_nodes(tmp_path: Path) 
         anns = [await node.enter("Ann", agent=True) for node in (site.here, site.there)]
         await site.rechecked()
         await site.here.store.write(accounts.disable_user, "Ann", by="root")
-        site.here.account_changed()
+        site.here.notify_account_changed()
         for ann in anns:
             await wait_closed(ann, CloseCode.BANNED)
 
@@ -162,7 +162,7 @@ async def test_new_password_closes_older_sessions(tmp_path: Path) -> None:
             lambda it: accounts.add_user(it, "Ann", role=Role.AGENT, password=PASSWORD)
         )
         old = await site.here.enter("Ann", agent=True, password_version=1)
-        site.there.revocation._check_passwords = False
+        site.there.revocation._should_check_passwords = False
         open_mode = await site.there.enter("Ann", agent=True)
         await site.here.store.write(accounts.set_password, "Ann", PASSWORD)
         new = await site.here.enter("Ann", agent=True, password_version=2)

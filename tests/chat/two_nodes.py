@@ -65,11 +65,11 @@ class Client:
 
     def _end(self, code: CloseCode) -> None:
         self.ended_with = code
-        self._take(self.session.farewell)
+        self._take(self.session.final_event)
         self.leave()
 
-    def _take(self, farewell: bytes = b"") -> None:
-        piece = self.session.outbox.take() + farewell
+    def _take(self, final_event: bytes = b"") -> None:
+        piece = self.session.outbox.take() + final_event
         while piece:
             size, start = piece[1], 2
             if size == 126:

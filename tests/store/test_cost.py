@@ -88,7 +88,7 @@ async def test_reads_use_indexes(db: TempDatabase) -> None:
         await store.read(conversations.get_states, ["c1", "c2"])
         await store.read(accounts.find, "c1")
         await store.read(access_checks.read_token_status, "c1", "", "")
-        await store.read(access_checks.read_customer_access, {"h1": "c1", "h2": "c2"})
+        await store.read(access_checks.read_user_access, {"h1": "c1", "h2": "c2"})
         await store.read(accounts.display_names, ["c1", "c2"])
         await store.read(accounts.changed_since, 3990)
         await store.is_erased("c1")

@@ -33,7 +33,7 @@ def test_taken_jobs_count_until_finished() -> None:
     assert [queue.put(job(seq)) for seq in range(3)] == [True, True, False]
     taken = queue.take(1, 1000)
     assert not queue.put(job(3))
-    queue.finished(taken)
+    queue.mark_finished(taken)
     assert len(queue) == 1
     assert queue.put(job(4))
 

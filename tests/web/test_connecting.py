@@ -192,8 +192,8 @@ async def test_welcome_has_the_current_name(tmp_path: Path) -> None:
         await ask(f"{here.url}/api/identity", here["ann"], {"displayName": "Renamed"})
         await here.node.services.store.write(accounts.rename_user, "anna", "Renamed")
         for who, address in addresses.items():
-            real = access_checks.read_customer_access
-            with mock.patch.object(access_checks, "read_customer_access", wraps=real) as read:
+            real = access_checks.read_user_access
+            with mock.patch.object(access_checks, "read_user_access", wraps=real) as read:
                 client = await connected_at(address, here[who])
             assert (client.events[0]["data"]["displayName"], read.call_count) == ("Renamed", 1)
             await client.close()

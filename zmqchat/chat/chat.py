@@ -108,7 +108,7 @@ class Chat:
             self.feeds,
             self.filter,
             node=cluster.peers.own.name,
-            check_passwords=config.auth.mode != "open",
+            should_check_passwords=config.auth.mode != "open",
             rng=rng,
         )
         self.delivery = Delivery(
@@ -178,12 +178,13 @@ class Chat:
         Return the proof with which the page can continue the login. Send WELCOME afterwards, so
         that no message is missing between the history that the client then loads and the live
         messages. Raise `StoreUnavailable`, or `Refused` if the account is disabled or erased, or
-        this identity is no longer valid; otherwise the caller must `close` the session.
+        this identity is no longer valid. After a successful call, the caller must eventually
+        `close` the session.
 
         A login closes the user's other sessions, so it is skipped if the session ``has_ended``: a
         page that gave up waiting has already connected again.
         """
-        if session.agent:  # the ticket's issuer may have seen newer access rights
+        if session.agent:  # the node that issued the ticket may have newer access rights
             await with_open_timeout(self._settings.reload())
         # A customer's account is read together with the start of the feed, in one batch.
         await self.feeds.open(session, self.revocation.check)
@@ -210,8 +211,8 @@ class Chat:
     def on_event(self, session: Session, event: ClientEvent) -> None:
         """Handle an event from a client, or raise `Refused`."""
         viewer = session.viewer
-        is_limited = session.agent and (viewer.restricted or viewer.auditor)
-        if is_limited and isinstance(event, Send | MarkRead | Typing):
+        needs_access_check = session.agent and (viewer.restricted or viewer.auditor)
+        if needs_access_check and isinstance(event, Send | MarkRead | Typing):
             self._handle_if_allowed(session, event)
         else:
             self._handlers[type(event)](session, event)
@@ -260,7 +261,7 @@ class Chat:
         self.filter.on_agents_changed()
         self.presence.restricted.on_agents_changed()
 
-    def account_changed(self) -> None:
+    def notify_account_changed(self) -> None:
         """Make every node check sessions and access rights, after an account change is stored."""
         self._settings.recheck.run_soon()
         self.revocation.recheck.run_soon()

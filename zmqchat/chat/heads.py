@@ -64,7 +64,7 @@ class HeadReader:
         def read(database: Database) -> _Batch:
             states = conversations.get_states(database, names)
             by_name = {state.conversation: state for state in states}
-            return by_name, access_checks.read_customer_access(database, hashes)
+            return by_name, access_checks.read_user_access(database, hashes)
 
         return await self._store.read(read)
 

@@ -1,8 +1,8 @@
 """The open sessions of this node, each with an outbox of events to be written.
 
 An outbox is bounded: a client that reads too slowly is disconnected. Missed messages are sent in
-pages of at most a quarter of its capacity, and only when it is less than a quarter full. This
-leaves half of it for live events.
+pages of at most a quarter of the outbox's capacity, and only when the outbox is less than a quarter
+full. This leaves half of the capacity for live events.
 """
 
 from __future__ import annotations
@@ -114,7 +114,7 @@ class Session:
     viewer: Viewer = UNRESTRICTED  # an agent's current access, set by the hub
     login_epoch: int | None = None  # set only for users limited to a single session
     since_ms: int = 0  # when the session opened (Unix time)
-    farewell: bytes = b""  # the last event before the close; sent even if the session never opened
+    final_event: bytes = b""  # sent just before closing, even if the session never opened
     in_flight_bytes: int = 0  # bytes taken from the outbox but not yet written
     # Conversation being resumed -> whether a live message has arrived in the meantime.
     resuming: dict[str, bool] = dataclasses.field(default_factory=dict)
@@ -269,7 +269,7 @@ class Hub:
     ) -> None:
         """Push a short-lived event to ``zmqchat.v1`` clients, except to its sender ``by``.
 
-        Slow clients do not get it, to leave room for messages.
+        Slow clients are skipped, to leave room for messages.
         """
 
         def push(receivers: Sequence[Session]) -> None:

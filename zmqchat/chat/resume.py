@@ -30,8 +30,8 @@ log = logging.getLogger(__name__)
 
 MAX_MISSED = 500  # a client that missed more messages than this reloads the history instead
 MAX_HEADS = 1000
-# Like live events, edits that are sent with the heads are not in the read log. Older ones are
-# available only through their conversation.
+# Edits that are sent in response to `ResumeHeads` bypass the read log, as live events do, so their
+# age is limited. To get older edits, a client must open the conversation.
 MAX_EDIT_AGE_MS = 24 * 3600 * 1000
 MAX_QUEUED = 100  # maximum pending resume requests per session
 MAX_CONCURRENT_READS = 2  # leaves the remaining database threads free for other requests
@@ -39,7 +39,7 @@ MAX_CONCURRENT_READS = 2  # leaves the remaining database threads free for other
 BYTES_PER_S = 32 * 1024 * 1024
 INITIAL_READ_SIZE = 16  # messages in the first read; later reads grow until they fill a page
 
-_HEADS = ""  # queue key for a `ResumeHeads` request; never a valid conversation name
+_HEADS_KEY = ""  # queue key for a `ResumeHeads` request; never a valid conversation name
 
 
 class ResumeService:
@@ -52,7 +52,7 @@ class ResumeService:
         self._store = store
         self._trace = trace.record
         self._now = asyncio.get_running_loop().time
-        # Per session: conversation -> seq, or `_HEADS` -> timestamp.
+        # Per session: conversation -> seq, or `_HEADS_KEY` -> timestamp.
         self._queues: dict[Session, dict[str, int]] = {}
         self._workers: dict[Session, asyncio.Task[None]] = {}
         self._read_slots = asyncio.Semaphore(MAX_CONCURRENT_READS)
@@ -83,7 +83,7 @@ class ResumeService:
     def _authorize(self, session: Session, event: Resume | ResumeHeads) -> tuple[str, int]:
         if isinstance(event, ResumeHeads):
             check_is_agent(session.identity)
-            return _HEADS, event.since
+            return _HEADS_KEY, event.since
         check_may_read(event.conversation, session.identity)
         return event.conversation, event.after
 
@@ -92,7 +92,7 @@ class ResumeService:
             while queue:
                 name = next(iter(queue))
                 since = queue.pop(name)
-                if name == _HEADS:
+                if name == _HEADS_KEY:
                     await self._resume_heads(session, since)
                 else:
                     await self._resume(session, name, since)
@@ -102,21 +102,26 @@ class ResumeService:
 
     # One conversation.
 
-    async def _resume(self, session: Session, conversation: str, after: int) -> None:
-        catch_up = CatchUp(self._store, self._read_slots, session, conversation, after)
+    async def _resume(self, session: Session, conversation: str, after_seq: int) -> None:
+        catch_up = CatchUp(self._store, self._read_slots, session, conversation, after_seq)
         config = self._settings.config
-        is_person = config.auth.mode != "open" and session.identity.role in (Role.AGENT, Role.ADMIN)
+        is_team_member = config.auth.mode != "open" and session.identity.role in (
+            Role.AGENT,
+            Role.ADMIN,
+        )
         try:
-            complete = await catch_up.run(log_access=is_person and config.read_log.enabled)
+            complete = await catch_up.run(log_access=is_team_member and config.read_log.enabled)
         except StoreUnavailable as error:
             log.warning("cannot resume %r for %s: %s", conversation, session.user, error)
             complete = False
         finally:
             del session.resuming[conversation]  # re-enable live delivery
-            if (up_to := catch_up.up_to) > after:
+            if (sent_seq := catch_up.sent_seq) > after_seq:
                 sessions = ((session.number,),)
-                self._trace((self._now(), Step.RESUMED, conversation, after + 1, up_to, sessions))
-        response = resumed_frame(conversation, catch_up.up_to, complete=complete)
+                self._trace(
+                    (self._now(), Step.RESUMED, conversation, after_seq + 1, sent_seq, sessions)
+                )
+        response = resumed_frame(conversation, catch_up.sent_seq, complete=complete)
         self._respond(session, response, complete=complete)
 
     # All conversations.
@@ -152,10 +157,10 @@ class ResumeService:
         if not session.v1:
             return True
         async with self._read_slots:
-            found = await self._store.read(earlier_texts.edited_since, since_ms, MAX_MISSED + 1)
-        ids = [edit.message for edit in found if now_ms - edit.at_ms <= MAX_EDIT_AGE_MS]
+            edits = await self._store.read(earlier_texts.edited_since, since_ms, MAX_MISSED + 1)
+        ids = [edit.message for edit in edits if now_ms - edit.at_ms <= MAX_EDIT_AGE_MS]
         await _send_edits(self._store, self._read_slots, session, set(ids))
-        return len(ids) == len(found) <= MAX_MISSED
+        return len(ids) == len(edits) <= MAX_MISSED
 
     def _respond(self, session: Session, response: bytes, *, complete: bool) -> None:
         self.response_counts["complete" if complete else "incomplete"] += 1
@@ -163,7 +168,7 @@ class ResumeService:
 
 
 class CatchUp:
-    """Sends a session the messages of a conversation that follow ``after``, and earlier edits."""
+    """Sends a session a conversation's messages after ``after_seq``, and edits of earlier ones."""
 
     def __init__(
         self,
@@ -171,9 +176,9 @@ class CatchUp:
         read_slots: asyncio.Semaphore,
         session: Session,
         conversation: str,
-        after: int,
+        after_seq: int,
     ) -> None:
-        self.up_to = after  # the client has all messages up to this seq
+        self.sent_seq = after_seq  # the client has all messages up to this seq
         self._store = store
         self._read_slots = read_slots
         self._session = session
@@ -189,41 +194,41 @@ class CatchUp:
         """
         resuming = self._session.resuming
         resuming[self._conversation] = True
-        edited = await self._find_edited()
+        edited_ids = await self._find_edited()
         while resuming[self._conversation]:
-            # Reset before the head is read: live messages from now on may be above it.
+            # Reset before the head is read: a live message from now on may have a higher seq.
             resuming[self._conversation] = False
             async with self._read_slots:
                 head = await self._store.read(conversations.last_seq, self._conversation)
-                # Check after reading the head: all messages up to it were visible to this agent.
+                # Check access after reading the head, so that the check covers all its messages.
                 if not await may_access(self._store, self._session.viewer, self._conversation):
                     head = 0  # the same as for a missing conversation
-            if not 0 <= head - self.up_to <= MAX_MISSED:
+            if not 0 <= head - self.sent_seq <= MAX_MISSED:
                 return False  # too many, or the client's seq is from another database
-            if log_access and (edited or self.up_to < head):
+            if log_access and (edited_ids or self.sent_seq < head):
                 log_access = False
                 user, kind = self._session.user, read_log.ReadKind.OPENED
                 access = read_log.ReadAccess(user, kind, self._conversation)
                 await self._store.write(read_log.record, access)
-            await _send_edits(self._store, self._read_slots, self._session, edited)
-            if len(edited) > MAX_MISSED:
+            await _send_edits(self._store, self._read_slots, self._session, edited_ids)
+            if len(edited_ids) > MAX_MISSED:
                 return False
-            edited = []
-            while self.up_to < head:
+            edited_ids = []
+            while self.sent_seq < head:
                 await self._send_page(head)
         return True
 
     async def _find_edited(self) -> list[int]:
         """Return the ids of edited messages that the client has, possibly in an older version."""
-        if not (self._session.v1 and self.up_to):
+        if not (self._session.v1 and self.sent_seq):
             return []
         async with self._read_slots:
             return await self._store.read(
-                earlier_texts.edited_up_to, self._conversation, self.up_to, MAX_MISSED + 1
+                earlier_texts.edited_up_to, self._conversation, self.sent_seq, MAX_MISSED + 1
             )
 
     async def _send_page(self, head: int) -> None:
-        first, last = self.up_to + 1, min(head, self.up_to + self._read_size)
+        first, last = self.sent_seq + 1, min(head, self.sent_seq + self._read_size)
         async with self._read_slots:
             messages = await self._store.read(
                 conversations.read_range, self._conversation, first, last
@@ -240,7 +245,7 @@ class CatchUp:
         await wait_for_room(self._session.outbox)
         for event in page:
             self._session.push(event)
-        self.up_to = last
+        self.sent_seq = last
 
 
 async def _send_edits(

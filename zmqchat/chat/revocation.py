@@ -1,4 +1,4 @@
-"""Ends the sessions of accounts that were disabled, erased or signed out, or got a new password.
+"""Closes sessions after a sign-out or password change, or when an account is disabled or erased.
 
 Every user's account is also checked when the user connects.
 
@@ -48,7 +48,7 @@ class Revocation:
         event_filter: EventFilter,
         *,
         node: str,
-        check_passwords: bool,
+        should_check_passwords: bool,
         rng: random.Random,
     ) -> None:
         self.recheck = PeriodicTask(
@@ -62,7 +62,7 @@ class Revocation:
         self._feeds = feeds
         self._filter = event_filter
         self._node = node
-        self._check_passwords = check_passwords
+        self._should_check_passwords = should_check_passwords
         self._checked_ms: int | None = None  # database time up to which changes were handled
         self._erased_hashes: set[str] = set()  # hashes of names that agents were notified of
         self._tasks = Tasks()
@@ -77,15 +77,17 @@ class Revocation:
         self.rechecks += 1
         now_ms = await self._store.time_ms()
         since_ms = min(now_ms, self._checked_ms or now_ms) - LOOK_BACK_MS
-        # A session that opens from now on may be newer than the results: an account that is read
-        # as disabled may be enabled again by then. It is checked when it opens.
-        known = set(self._hub.sessions)
+        # Skip sessions that open during the reads, since an account that is read as disabled may
+        # have been enabled again by then. Those sessions are checked when they open.
+        sessions_before = set(self._hub.sessions)
         changed = await self._store.read(accounts.changed_since, since_ms)
         erased = await self._store.read(erased_names.erased_since, since_ms)
         signed_out = await self._store.read(access_checks.signed_out_since, since_ms)
         for account in changed:
             sessions = self._hub.sessions_by_user(account.name)
-            self._check_account(account, [session for session in sessions if session in known])
+            self._check_account(
+                account, [session for session in sessions if session in sessions_before]
+            )
         self._close_signed_out(signed_out)
         await self._on_erased({row.name_hash for row in erased})
         self._checked_ms = now_ms
@@ -94,9 +96,9 @@ class Revocation:
 
     def check(self, session: Session, access: Access) -> None:
         """Check the account of a connecting user; raise `Refused` if it is not allowed."""
-        if access.refusal is not None:
-            raise Refused(access.refusal)
-        if not self._check_passwords:
+        if access.error_code is not None:
+            raise Refused(access.error_code)
+        if not self._should_check_passwords:
             return
         identity = session.identity
         if access.password_version != identity.password_version:
@@ -107,7 +109,7 @@ class Revocation:
     def _check_account(self, account: AccountRecord, sessions: list[Session]) -> None:
         if account.disabled:
             self._close_sessions(account.name, sessions, CloseCode.BANNED, ErrorCode.DISABLED.text)
-        elif self._check_passwords:
+        elif self._should_check_passwords:
             if account.role.is_agent:  # update the display name of open sessions
                 for session in sessions:
                     session.identity = session.identity._replace(display_name=account.display_name)
@@ -119,15 +121,15 @@ class Revocation:
 
     async def expire_sign_ins(self, config: Config) -> None:
         """Revoke the sign-ins that `sign_in_rules` no longer allows."""
-        if not sign_in_rules.are_active(config):
+        if not sign_in_rules.any_rule_enabled(config):
             return
         store = self._store
         identities = (session.identity for session in self._hub.agents)
-        connected = {one.sign_in: one.user for one in identities if one.sign_in}
-        overdue = await store.read(
-            sign_in_rules.find_overdue, config, await store.time_ms(), connected
+        connected = {identity.sign_in: identity.user for identity in identities if identity.sign_in}
+        to_expire = await store.read(
+            sign_in_rules.find_to_expire, config, await store.time_ms(), connected
         )
-        for sign_in, user in overdue.items():
+        for sign_in, user in to_expire.items():
             await store.write(sign_in_rules.expire, user, sign_in, by=self._node)
             self.recheck.run_soon()
 
@@ -140,8 +142,8 @@ class Revocation:
     def _close_signed_out(self, sign_ins: set[str]) -> None:
         signed_out = self._hub.sessions_by_sign_in(sign_ins) if sign_ins else []
         for user in {session.user for session in signed_out}:
-            own = [session for session in signed_out if session.user == user]
-            self._close_sessions(user, own, CloseCode.SIGN_IN_AGAIN, "signed out")
+            user_sessions = [session for session in signed_out if session.user == user]
+            self._close_sessions(user, user_sessions, CloseCode.SIGN_IN_AGAIN, "signed out")
 
     def _close_sessions(
         self, user: str, sessions: list[Session], code: CloseCode, reason: str
@@ -178,13 +180,13 @@ class Revocation:
 
     async def _resolve_hashes(self, hashes: set[str]) -> dict[str, str]:
         names = list(self._hub.users.union(self._feeds.conversations(), self._filter.conversations))
-        found = {}
+        names_by_hash = {}
         for start in range(0, len(names), HASH_BATCH_SIZE):
             for name in names[start : start + HASH_BATCH_SIZE]:
                 if (name_hash := self._store.name_hash(name)) in hashes:
-                    found[name_hash] = name
+                    names_by_hash[name_hash] = name
             await asyncio.sleep(0)
-        return found
+        return names_by_hash
 
     def _notify_agents(self, name: str | None) -> None:
         if name is not None and any(session.agent for session in self._hub.sessions_by_user(name)):
@@ -204,5 +206,5 @@ class Revocation:
         event = erased_frame(name)
         for session in sessions:
             if session.v1 and not session.agent:
-                session.farewell = event
+                session.final_event = event
         self._close_sessions(name, sessions, CloseCode.BANNED, ErrorCode.ERASED.text)

@@ -1,7 +1,8 @@
 """Single session: if a role allows one session per user, a newer login ends the older ones.
 
 The database assigns each login an epoch, and the highest one wins. Nodes are notified of logins by
-frames and, since these may be lost, by rechecks. Late or duplicate notifications have no effect.
+mesh frames, and also poll the database, since frames may be lost. Late or duplicate notifications
+have no effect.
 """
 
 from __future__ import annotations
@@ -54,18 +55,18 @@ class ExclusiveSessions:
         """Remove and return the sessions superseded by a login, with their close codes."""
         sessions = self._sessions.get(newest.user, {})
         superseded = [
-            (session, _close_code(own, newest))
-            for session, own in sessions.items()
-            if own.epoch < newest.epoch
+            (session, _close_code(login, newest))
+            for session, login in sessions.items()
+            if login.epoch < newest.epoch
         ]
         for session, _ in superseded:
             self.remove(session)
         return superseded
 
 
-def _close_code(own: Login, newest: Login) -> CloseCode:
-    reconnected = own.session == newest.session  # the same page, which needs no notification
-    return CloseCode.NORMAL if reconnected else CloseCode.LOGGED_IN_ELSEWHERE
+def _close_code(older: Login, newest: Login) -> CloseCode:
+    is_reconnect = older.session == newest.session  # the same page, which needs no notification
+    return CloseCode.NORMAL if is_reconnect else CloseCode.LOGGED_IN_ELSEWHERE
 
 
 class SingleSession:
@@ -138,7 +139,7 @@ class SingleSession:
         for session, code in superseded:
             if code is CloseCode.LOGGED_IN_ELSEWHERE:
                 now = iso_time(time.time_ns() // 1_000_000)
-                session.farewell = re_open_frame(self._peers.node_name(newest.node), now)
+                session.final_event = re_open_frame(self._peers.node_name(newest.node), now)
             session.end(code)
 
     async def _publish(self, login: Login) -> None:

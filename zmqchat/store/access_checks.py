@@ -15,7 +15,7 @@ from zmqchat.store.rows import ACCOUNT_ROW, account_from_row
 SIGN_OUT_RETENTION_MS = 24 * 3600 * 1000  # longer than ordinary cookies and renewal tokens last
 
 # Nearly every request and connection runs this statement. It is plain SQL, because peewee takes
-# longer to build a statement than SQLite takes to run it. The first column names the table.
+# longer to build a statement than SQLite takes to run it. The first column identifies the table.
 _COLUMNS = ", ".join(field.column_name for field in ACCOUNT_ROW)
 _PADDING = ", NULL" * (len(ACCOUNT_ROW) - 1)
 _ACCOUNT, _ERASURE, _SIGN_OUT = range(3)
@@ -33,8 +33,8 @@ def read_token_status(database: Database, name: str, name_hash: str, sign_in: st
     return _read_statuses(database, [name], [name_hash], sign_in)[name]
 
 
-def read_customer_access(database: Database, names: Mapping[str, str]) -> dict[str, Access]:
-    """Return which users may connect; ``names`` maps hashes to names."""
+def read_user_access(database: Database, names: Mapping[str, str]) -> dict[str, Access]:
+    """Return each user's `Access`, by name; ``names`` maps hashes to names."""
     statuses: dict[str, TokenStatus] = {}
     for hashes in batched(names):
         statuses |= _read_statuses(database, [names[key] for key in hashes], hashes)
@@ -46,33 +46,34 @@ def _read_statuses(
 ) -> dict[str, TokenStatus]:
     sql = _STATUS_SQL.format(each=", ".join([database.param] * len(names)), one=database.param)
     accounts: dict[str, AccountRecord] = {}
-    listed: set[tuple[int, str]] = set()
+    matches: set[tuple[int, str]] = set()
     for row in database.execute_sql(sql, [*names, *hashes, sign_in]).fetchall():
         if row[0] == _ACCOUNT:
             accounts[row[1]] = account_from_row(row[1:])
         else:
-            listed.add(row[:2])
-    is_signed_out = (_SIGN_OUT, sign_in) in listed
+            matches.add(row[:2])
+    is_signed_out = (_SIGN_OUT, sign_in) in matches
     return {
-        name: TokenStatus(accounts.get(name), (_ERASURE, name_hash) in listed, is_signed_out)
+        name: TokenStatus(accounts.get(name), (_ERASURE, name_hash) in matches, is_signed_out)
         for name, name_hash in zip(names, hashes, strict=True)
     }
 
 
 def _to_access(status: TokenStatus) -> Access:
     if status.is_erased:
-        return Access(refusal=ErrorCode.ERASED)
+        return Access(error_code=ErrorCode.ERASED)
     if (account := status.account) is None:
         return Access()
-    refusal = ErrorCode.DISABLED if account.disabled else None
-    return Access(account.display_name, account.password_version, refusal)
+    error_code = ErrorCode.DISABLED if account.disabled else None
+    return Access(account.display_name, account.password_version, error_code)
 
 
 def revoke(database: Database, now_ms: int, sign_in: str, *, until_ms: int = 0) -> None:
     """Revoke a sign-in, inside a transaction.
 
-    ``until_ms`` is the expiry of a long-lived cookie. The row is postdated to it, since nodes of
-    the previous release also delete rows after `SIGN_OUT_RETENTION_MS`.
+    ``until_ms`` is the expiry of a long-lived cookie. The row gets that time as its timestamp,
+    because all nodes, including those of the previous release, delete rows that are older than
+    `SIGN_OUT_RETENTION_MS`.
     """
     table = SignOutTable
     table.insert(sign_in=sign_in, at=now_ms).on_conflict_ignore().execute(database)

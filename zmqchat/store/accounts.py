@@ -28,7 +28,7 @@ from zmqchat.store.transactions import OPERATOR, Transactions
 
 LINK_BYTES = 24
 LINK_MINUTES = 15
-INVITATION_MINUTES = 24 * 60  # invitations are often read later
+INVITATION_MINUTES = 24 * 60  # invitations are often not read right away
 NO_LINK = {"link_hash": None, "link_expires_at": None}
 NO_SSO = {"sso_issuer": None, "sso_subject": None}
 
@@ -78,7 +78,7 @@ def set_password(transactions: Transactions, name: str, password: str) -> Accoun
 def set_first_password(
     transactions: Transactions, name: str, hashed: str, display_name: str, email: str = ""
 ) -> AccountRecord:
-    """Store the hash of an account's first password, its display name, and any new address.
+    """Store the hash of an account's first password, its display name, and any new e-mail address.
 
     Raise `Refused` if the account already has a password, which only an operator may replace.
     """
@@ -140,14 +140,14 @@ def set_role(
 def create_link(transactions: Transactions, name: str) -> str:
     """Create the token of a one-time sign-in link, valid for `LINK_MINUTES`."""
     with audited(transactions, "link_made", name) as now_ms:
-        return _new_link(transactions.database, now_ms, name, LINK_MINUTES)
+        return _store_new_link(transactions.database, now_ms, name, LINK_MINUTES)
 
 
 def invite(transactions: Transactions, name: str, *, by: str) -> str:
     """Create the token of a one-time link for signing in and setting a password.
 
-    It is valid for `INVITATION_MINUTES`. The old password or single sign-on link and all sign-ins
-    are revoked immediately.
+    The token is valid for `INVITATION_MINUTES`. The account's password, its single sign-on identity
+    and all its sign-ins are revoked immediately.
     """
     with audited(transactions, "link_made", name, by=by, exclusive=True) as now_ms:
         database = transactions.database
@@ -156,10 +156,10 @@ def invite(transactions: Transactions, name: str, *, by: str) -> str:
             _check_no_lockout(database, name, by)
             version = account.password_version + 1
             change(database, now_ms, name, password_hash=None, password_version=version, **NO_SSO)
-        return _new_link(database, now_ms, name, INVITATION_MINUTES)
+        return _store_new_link(database, now_ms, name, INVITATION_MINUTES)
 
 
-def _new_link(database: Database, now_ms: int, name: str, minutes: int) -> str:
+def _store_new_link(database: Database, now_ms: int, name: str, minutes: int) -> str:
     if _get_person(database, name).disabled:
         raise Refused(ErrorCode.DISABLED, repr(name))
     link = secrets.token_urlsafe(LINK_BYTES)
@@ -242,23 +242,23 @@ def find(database: Database, name: str) -> AccountRecord | None:
 
 
 def find_for_sign_in(database: Database, name: str) -> AccountRecord | None:
-    """Find an account by a name as typed; for agents, case and width don't matter.
+    """Find an account by a name as typed; agents' names ignore case and character width.
 
     If several names differ only in case or width, the exact name is required. The lookup time does
     not reveal which accounts exist.
     """
-    exact, similar = find(database, name), _similar_staff(database, name)
+    exact, similar = find(database, name), _find_similar_staff(database, name)
     return exact or (similar[0] if len(similar) == 1 else None)
 
 
 def check_name_available(database: Database, name: str) -> None:
     """Raise `Refused` if the account exists, or if an agent has the same `name_key`."""
-    existing = find(database, name) or next(iter(_similar_staff(database, name)), None)
+    existing = find(database, name) or next(iter(_find_similar_staff(database, name)), None)
     if existing is not None:
         raise Refused(ErrorCode.NAME_IN_USE, f"account {existing.name!r} already exists")
 
 
-def _similar_staff(database: Database, name: str) -> list[AccountRecord]:
+def _find_similar_staff(database: Database, name: str) -> list[AccountRecord]:
     key = name_key(name)
     return [user for user in read(database, _is_staff()) if name_key(user.name) == key]
 
@@ -375,7 +375,7 @@ def display_names(database: Database, names: Collection[str]) -> dict[str, str]:
             .where(UserTable.name.in_(batch))
             .tuples()
         )
-        result.update((name, other) for name, other in rows.bind(database) if name != other)
+        result.update((name, display) for name, display in rows.bind(database) if name != display)
     return result
 
 

@@ -14,7 +14,7 @@ from typing import cast
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Message, iso_time
 from zmqchat.protocol.names import get_customer_site
-from zmqchat.store.closing import KeepDone
+from zmqchat.store.closing import ThanksHandler
 from zmqchat.store.dialects.base import (
     Cursor,
     FileAttachment,
@@ -50,8 +50,8 @@ class Batch:
 
     ``name_hash`` hashes a name to check whether it was erased. ``events``, if set, queues webhook
     and e-mail events. ``renumber`` assigns new ids to drafts whose ids are already in use.
-    ``router``, if set, selects the teams of new conversations. ``keep_done``, if set, selects the
-    closed and snoozed cases that a "Thanks!" does not return to the queue.
+    ``router``, if set, selects the teams of new conversations. ``handle_thanks``, if set, selects
+    the closed and snoozed cases that a "Thanks!" does not return to the queue.
     """
 
     def __init__(
@@ -61,7 +61,7 @@ class Batch:
         events: Events | None = None,
         renumber: Callable[[Sequence[Append]], None] = lambda _: None,
         router: Router | None = None,
-        keep_done: KeepDone | None = None,
+        handle_thanks: ThanksHandler | None = None,
     ) -> None:
         self.results: list[JobResult] = [None] * len(jobs)
         self.stored = 0
@@ -71,12 +71,11 @@ class Batch:
         self._events = events
         self._renumber = renumber
         self._router = router
-        self._keep_done = keep_done
+        self._handle_thanks = handle_thanks
         # Each job is stored with its index.
         self._pending: list[tuple[int, Append]] = []
-        self._batch_duplicates: list[
-            tuple[int, Append, MessageKey]
-        ] = []  # duplicates of an earlier draft
+        # Drafts with the same key as an earlier draft in this batch.
+        self._batch_duplicates: list[tuple[int, Append, MessageKey]] = []
         self._marks: list[tuple[int, Mark]] = []
         self._logins: list[tuple[int, LogIn]] = []
         self._first_index: dict[MessageKey, int] = {}
@@ -105,26 +104,26 @@ class Batch:
             self._find_existing(cursor, statements)
         if any(job.draft.file for _, job in self._pending):
             self._find_files(cursor, statements)
-        kept_done = self._check_cases(cursor, statements, now_ms)
-        updates = plan_head_updates(self._pending, self._added, kept_done, now_ms)
+        thanks_only = self._check_cases(cursor, statements, now_ms)
+        updates = plan_head_updates(self._pending, self._added, thanks_only, now_ms)
         customers = sorted({mark.conversation for _, mark in self._marks} | self._added.keys())
         if self._marks:
             statements.lock_conversations(cursor, customers)
-        before: dict[str, HeadRow] = {}
+        heads_before: dict[str, HeadRow] = {}
         if updates:
-            before = {} if self._events is None else self._events.before(cursor, customers)
+            heads_before = {} if self._events is None else self._events.before(cursor, customers)
             if self._router is not None:
                 self._router.requeue_reopened(cursor, statements, updates)
             statements.advance_heads(cursor, updates)
         heads = {head.customer: head for head in statements.heads(cursor, customers)}
         self._refuse_erased(cursor, statements, heads)
-        self._route(cursor, statements, heads)
+        self._assign_teams(cursor, statements, heads)
         self._insert(cursor, statements, heads, now_ms)
         self._record_ended_waits(cursor, statements, heads, now_ms)
         if self._events is not None:
             jobs = [job for _, job in self._pending]
-            self._events.add_messages(cursor, jobs, before, heads, now_ms)
-        self._add_cases(heads, now_ms)
+            self._events.add_messages(cursor, jobs, heads_before, heads, now_ms)
+        self._attach_cases(heads, now_ms)
         if self._marks:
             seqs = advance_marks(cursor, statements, self._marks, heads, self._added)
             for index, seq in seqs.items():
@@ -163,8 +162,8 @@ class Batch:
     def _refuse_disabled(self, cursor: Cursor, statements: Statements) -> None:
         """Refuse jobs from disabled or erased users.
 
-        Erased customers' messages are handled by `_refuse_erased`. It only needs to check new
-        conversations, because an erasure deletes the existing one.
+        Erased customers' messages are handled by `_refuse_erased`, which checks only new
+        conversations, because an erasure deletes the customer's conversation.
         """
         authors = {job.draft.author for _, job in self._pending}
         agents = {job.draft.author for _, job in self._pending if job.draft.by_desk}
@@ -173,7 +172,7 @@ class Batch:
         blocked = statements.disabled_or_erased(cursor, sorted(authors | users), sorted(hashes))
         if not blocked:
             return
-        codes = {hashes[text]: ErrorCode.ERASED for text in blocked & hashes.keys()}
+        codes = {hashes[digest]: ErrorCode.ERASED for digest in blocked & hashes.keys()}
         codes |= dict.fromkeys(blocked - hashes.keys(), ErrorCode.DISABLED)
         for index, job in self._pending:
             if code := codes.get(job.draft.author):
@@ -183,12 +182,14 @@ class Batch:
                 self.results[index] = Refused(code, repr(login.user))
         self._drop_resolved()
 
-    def _created(self, heads: dict[str, HeadRow]) -> set[str]:
+    def _new_conversations(self, heads: dict[str, HeadRow]) -> set[str]:
         """Return the conversations that this batch creates."""
         return {name for name, (count, _) in self._added.items() if heads[name].last_seq == count}
 
-    def _route(self, cursor: Cursor, statements: Statements, heads: dict[str, HeadRow]) -> None:
-        if self._router is not None and (created := self._created(heads)):
+    def _assign_teams(
+        self, cursor: Cursor, statements: Statements, heads: dict[str, HeadRow]
+    ) -> None:
+        if self._router is not None and (created := self._new_conversations(heads)):
             drafts = [job.draft for _, job in self._pending if job.draft.conversation in created]
             self._router.set_teams(cursor, statements, drafts, heads)
 
@@ -196,14 +197,14 @@ class Batch:
         self, cursor: Cursor, statements: Statements, heads: dict[str, HeadRow]
     ) -> None:
         """Delete new conversations whose customer was erased, and refuse their messages."""
-        created = self._created(heads)
+        created = self._new_conversations(heads)
         if not created:
             return
         hashes = {self._name_hash(customer): customer for customer in created}
         blocked = statements.disabled_or_erased(cursor, (), sorted(hashes))
         if not blocked:
             return
-        erased = {hashes[text] for text in blocked}
+        erased = {hashes[digest] for digest in blocked}
         statements.drop(cursor, [heads.pop(customer).id for customer in erased])
         for customer in erased:
             del self._added[customer]
@@ -219,15 +220,15 @@ class Batch:
 
     def _log_in(self, cursor: Cursor, statements: Statements) -> None:
         """Refuse messages from superseded logins, then store the new logins."""
-        fenced = [
+        with_epoch = [
             (index, job.draft) for index, job in self._pending if job.draft.login_epoch is not None
         ]
-        if not (fenced or self._logins):
+        if not (with_epoch or self._logins):
             return
-        users = [draft.author for _, draft in fenced]
+        users = [draft.author for _, draft in with_epoch]
         users += [login.user for _, login in self._logins]
         newest = lock_latest(cursor, statements, users)
-        for index, draft in fenced:
+        for index, draft in with_epoch:
             login = newest.get(draft.author)
             if login is not None and login.epoch > (draft.login_epoch or 0):
                 self._refuse(index, draft, ErrorCode.SUPERSEDED, repr(draft.author))
@@ -298,7 +299,7 @@ class Batch:
             elif problem := reply_problem(job.draft, head.last_seq if head else 0):
                 self._refuse(index, job.draft, ErrorCode.BAD_EVENT, problem)
         self._drop_resolved()
-        return set() if self._keep_done is None else self._keep_done(drafts, heads, now_ms)
+        return set() if self._handle_thanks is None else self._handle_thanks(drafts, heads, now_ms)
 
     def _insert(
         self, cursor: Cursor, statements: Statements, heads: dict[str, HeadRow], now_ms: int
@@ -346,7 +347,7 @@ class Batch:
                 waits.append(NewWait(head.id, site, since, now_ms, draft.author))
         statements.insert_ended_waits(cursor, waits)
 
-    def _add_cases(self, heads: dict[str, HeadRow], now_ms: int) -> None:
+    def _attach_cases(self, heads: dict[str, HeadRow], now_ms: int) -> None:
         """Attach each changed case to the result of its conversation's last message."""
         changed = {name for name in self._added if heads[name].case_version >= now_ms}
         for index, job in reversed(self._pending):

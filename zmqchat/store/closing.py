@@ -18,7 +18,8 @@ MAX_CASES_PER_STEP = 20
 _RECENT_MESSAGES = 20  # how many messages are searched for the latest answer
 _QUESTION_MARKS = frozenset("?？\u061f")
 
-KeepDone = Callable[[Sequence[Draft], Mapping[str, HeadRow], int], set[str]]  # see `keep_done`
+# See `handle_thanks`.
+ThanksHandler = Callable[[Sequence[Draft], Mapping[str, HeadRow], int], set[str]]
 
 
 class InactiveCase(NamedTuple):
@@ -28,7 +29,7 @@ class InactiveCase(NamedTuple):
     revision: Revision
 
 
-def keep_done(
+def handle_thanks(
     database: Database, drafts: Sequence[Draft], heads: Mapping[str, HeadRow], now_ms: int
 ) -> set[str]:
     """Return the closed or snoozed cases in the locked ``heads`` whose customers only say thanks.

@@ -15,7 +15,7 @@ from typing import Any, Concatenate, ParamSpec, TypeVar
 from zmqchat.config import Routing, TeamConfig
 from zmqchat.errors import ErrorCode, QueryTimeout, Refused, StoreUnavailable
 from zmqchat.store import files, migrate, nodes, note_search, scheduled
-from zmqchat.store.closing import keep_done
+from zmqchat.store.closing import handle_thanks
 from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.dialects.base import Clock, Database, Dialect
 from zmqchat.store.erased_names import ErasedNames
@@ -139,8 +139,8 @@ class Store:
     ) -> _Result:
         """Run a function that writes; its first argument is `Transactions`. See also `read`.
 
-        It is retried for `WRITE_TIMEOUT_S` while the database rejects writes, for example during a
-        failover.
+        The function is retried for `WRITE_TIMEOUT_S` while the database rejects writes, for example
+        during a failover.
         """
         return await self._threads.write(
             lambda: function(self._transactions, *args, **kwargs), WRITE_TIMEOUT_S
@@ -165,7 +165,9 @@ class Store:
 
     def set_keep_done_on_thanks(self, *, enabled: bool) -> None:
         writer = self._writer
-        writer.keep_done = functools.partial(keep_done, writer.database) if enabled else None
+        writer.handle_thanks = (
+            functools.partial(handle_thanks, writer.database) if enabled else None
+        )
 
     async def problems(self) -> dict[str, str | None]:
         """Run the database health checks, and map each to its error, or to None if it passed."""
@@ -187,12 +189,12 @@ class Store:
 
     # Batched writes. The callback runs once, in the event loop, after the commit.
 
-    def append(self, draft: Draft, done: Callable[[Outcome], None]) -> bool:
+    def append(self, draft: Draft, on_done: Callable[[Outcome], None]) -> bool:
         """Queue a message; return False if the queue is full.
 
         The database numbers the messages of a conversation 1, 2, 3 …, in the order of their
-        commits. A client id identifies a message of an author in a conversation: if it is sent
-        again, the result is the first message, as a duplicate.
+        commits. Client ids are unique per author and conversation: if a client id is sent again,
+        the result is the original message, marked as a duplicate.
 
         Otherwise the result may be `Refused`, which does not affect other messages, with the code:
 
@@ -203,17 +205,17 @@ class Store:
         - ``erased``: its author or its customer was erased
         - ``no_file``: its author did not upload the file to this conversation, or already sent it
         """
-        return self._writer.put(Append(draft, done, sys.getsizeof(draft.msg)))
+        return self._writer.put(Append(draft, on_done, sys.getsizeof(draft.msg)))
 
     def mark_read(
-        self, conversation: str, side: Side, seq: int, done: Callable[[int | None], None]
+        self, conversation: str, side: Side, seq: int, on_done: Callable[[int | None], None]
     ) -> bool:
         """Advance a read mark to ``seq``, capped at the newest message.
 
-        Returns False if the queue is full. ``done`` receives the new mark, or None if the mark did
-        not advance or the conversation does not exist.
+        Returns False if the queue is full. ``on_done`` receives the new mark, or None if the mark
+        did not advance or the conversation does not exist.
         """
-        return self._writer.put(Mark(conversation, side, seq, done))
+        return self._writer.put(Mark(conversation, side, seq, on_done))
 
     async def log_in(
         self, user: str, session: str, *, continues: bool, node: int, incarnation: int
@@ -222,15 +224,15 @@ class Store:
 
         A login that ``continues`` an earlier one of the same ``session`` gets no epoch if another
         session has logged in since; then that session's login is returned. Epochs are 1, 2, 3 …,
-        unique across all nodes. Raise `Refused` for people who are disabled or erased.
+        unique across all nodes. Raise `Refused` for users who are disabled or erased.
         """
         result: asyncio.Future[Login | Refused | None] = asyncio.get_running_loop().create_future()
 
-        def done(login: Login | Refused | None) -> None:
+        def on_done(login: Login | Refused | None) -> None:
             if not result.done():
                 result.set_result(login)
 
-        if not self._writer.put(LogIn(user, session, continues, node, incarnation, done)):
+        if not self._writer.put(LogIn(user, session, continues, node, incarnation, on_done)):
             raise StoreUnavailable("the write queue is full")
         try:
             async with asyncio.timeout(WRITE_TIMEOUT_S):
@@ -288,7 +290,7 @@ class Store:
             await asyncio.sleep(time.monotonic() - started)
 
     async def abort_upload(self, upload: Upload) -> None:
-        """Delete an incomplete upload; this takes turns with the chunks of other uploads."""
+        """Delete an incomplete upload; other uploads wait until the deletion has finished."""
         async with self._chunk_lock:
             await self.write(files.abort_upload, upload)
 

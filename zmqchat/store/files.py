@@ -4,7 +4,7 @@ A file's row is created with its first chunk, and has no size until the upload i
 is deleted after an hour unless it is attached to a sent or scheduled message.
 
 Uploads are written, and unsent ones deleted, one chunk per transaction: SQLite has a single write
-lock, and may overwrite what it deletes, so that deleting a file can cost as much as storing it.
+lock, and may overwrite deleted data, so deleting a file can cost as much as storing it.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ class FileLimits(NamedTuple):
     """File storage limits; ``free_bytes`` returns the free disk space, if it is known."""
 
     per_conversation: int  # for all files of a conversation together
-    reserved: int  # reserved for messages and everything else
+    reserved: int  # bytes of disk space that uploads must leave free
     free_bytes: Callable[[Database], int | None]
 
     def check(self, database: Database, conversation: str, size: int) -> None:
@@ -53,7 +53,7 @@ class FileLimits(NamedTuple):
 
 
 def begin_upload(transactions: Transactions, conversation: str, uploader: str) -> Upload:
-    """Begin an upload; raise `Refused` for people who were erased or disabled."""
+    """Begin an upload; raise `Refused` for users who were erased or disabled."""
     key = secrets.token_hex(16)
     database = transactions.database
     with transactions.write() as now_ms:
@@ -103,7 +103,7 @@ def abort_upload(transactions: Transactions, upload: Upload) -> None:
 
 
 def check_unsent(database: Database, key: str, conversation: str, uploader: str) -> None:
-    """Raise `Refused` unless this is a complete, unsent upload of a person for a conversation."""
+    """Raise `Refused` unless ``key`` is the uploader's complete, unsent file in a conversation."""
     owned = (FileTable.conversation == conversation) & (FileTable.uploader == uploader)
     unsent = FileTable.message.is_null() & FileTable.bytes.is_null(False)
     if (
@@ -115,7 +115,7 @@ def check_unsent(database: Database, key: str, conversation: str, uploader: str)
         raise Refused(ErrorCode.NO_FILE, "unknown or already sent")
 
 
-def _unsent(transactions: Transactions) -> Any:
+def _is_expired_upload(transactions: Transactions) -> Any:
     """Match expired uploads that belong to no message, not even a scheduled one."""
     is_scheduled = fn.EXISTS(
         ScheduledMessageTable.select().where(ScheduledMessageTable.file == FileTable.key)
@@ -126,7 +126,7 @@ def _unsent(transactions: Transactions) -> Any:
 
 def delete_unsent(transactions: Transactions) -> int:
     """Delete old unattached uploads, in several transactions; return how many."""
-    unsent = _unsent(transactions)
+    unsent = _is_expired_upload(transactions)
     query = FileTable.select(FileTable.key).where(unsent).limit(BATCH_ROWS)
     deleted = 0
     with transactions.database.connection_context():
@@ -138,9 +138,9 @@ def delete_unsent(transactions: Transactions) -> int:
 def _delete_gradually(transactions: Transactions, key: str, where: Any) -> bool:
     """Delete an unattached file if it matches ``where``, and let other writers run in between.
 
-    The file first loses its size and its key, so that it cannot be completed, sent or read with
-    chunks missing. If the deletion is interrupted, `delete_unsent` finishes it. Every node derives
-    the same new key, so several can work on one file.
+    First the file's size is cleared and its key is changed, so that it cannot be completed, sent or
+    read with chunks missing. If the deletion is interrupted, `delete_unsent` finishes it. Every
+    node derives the same new key, so several nodes can delete one file concurrently.
     """
     database, hidden_key = transactions.database, "-" + key[1:]
     with bulk_mode(database):
@@ -169,7 +169,7 @@ def _delete_chunk(database: Database, key: str) -> bool:
 
 
 def count_unsent(transactions: Transactions) -> int:
-    unsent = _unsent(transactions)
+    unsent = _is_expired_upload(transactions)
     with transactions.database.connection_context():
         return int(FileTable.select().where(unsent).bind(transactions.database).count())
 
@@ -188,19 +188,21 @@ def delete_for_person(database: Database, name: str, pseudonym: str) -> int:
 
 def list_for_person(database: Database, name: str) -> Iterator[FileRow]:
     """Yield the files of a person's conversation, and those that the person uploaded elsewhere."""
-    last = 0
+    last_id = 0
     where = (
         (FileTable.conversation == name) | (FileTable.uploader == name)
     ) & FileTable.bytes.is_null(False)
     while True:
         query = (
-            FileTable.select(*FILE_ROW).where(where & (FileTable.id > last)).order_by(FileTable.id)
+            FileTable.select(*FILE_ROW)
+            .where(where & (FileTable.id > last_id))
+            .order_by(FileTable.id)
         )
         batch = [FileRow._make(row) for row in fetch_rows(database, query.limit(BATCH_ROWS))]
         if not batch:
             return
         yield from batch
-        last = batch[-1].id
+        last_id = batch[-1].id
 
 
 def _used_bytes(database: Database, conversation: str) -> int:
@@ -210,12 +212,12 @@ def _used_bytes(database: Database, conversation: str) -> int:
     complete = FileTable.select(fn.SUM(size)).where(
         in_conversation & FileTable.bytes.is_null(False)
     )
-    parts = (
+    pending_chunks = (
         FileChunkTable.select(fn.COUNT(FileChunkTable.id))
         .join(FileTable)
         .where(in_conversation & FileTable.bytes.is_null())
     )
-    pending_bytes = int(parts.bind(database).scalar()) * CHUNK_BYTES
+    pending_bytes = int(pending_chunks.bind(database).scalar()) * CHUNK_BYTES
     return int(complete.bind(database).scalar() or 0) + pending_bytes
 
 

@@ -37,27 +37,28 @@ def assign_epochs(
         granted.append(job)
     rows = [NewLogin(job.user, job.session, job.node, job.incarnation) for job in granted]
     statements.log_in(cursor, sorted(rows, key=lambda row: row.user))
-    after = lock_latest(cursor, statements, (job.user for job in jobs))
-    later: Counter[str] = Counter()  # the last login of a user has the epoch that is stored now
+    stored = lock_latest(cursor, statements, (job.user for job in jobs))
+    # The stored epoch belongs to a user's last login; count back from it for the earlier ones.
+    later_logins: Counter[str] = Counter()
     epochs = {}
     for job in reversed(granted):
-        epochs[id(job)] = after[job.user].epoch - later[job.user]
-        later[job.user] += 1
+        epochs[id(job)] = stored[job.user].epoch - later_logins[job.user]
+        later_logins[job.user] += 1
     return [
         Login(job.user, epochs[id(job)], job.session, job.node)
         if id(job) in epochs
-        else after[job.user]
+        else stored[job.user]
         for job in jobs
     ]
 
 
 def read_latest(database: Database, users: Collection[str]) -> list[Login]:
-    """Return the newest logins of these users, if they ever logged in with a single session."""
-    found: list[Login] = []
+    """Return the newest logins of these users; only single-session logins are stored."""
+    logins: list[Login] = []
     for batch in batched(users):
         query = LoginTable.select(*_LOGIN).where(LoginTable.user.in_(batch))
-        found += [Login(*row) for row in fetch_rows(database, query)]
-    return found
+        logins += [Login(*row) for row in fetch_rows(database, query)]
+    return logins
 
 
 _LOGIN = (LoginTable.user, LoginTable.login_epoch, LoginTable.session, LoginTable.node)

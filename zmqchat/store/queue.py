@@ -22,7 +22,7 @@ class Append(msgspec.Struct, gc=False):
     """A new message waiting to be stored; retries reuse its ``id``."""
 
     draft: Draft
-    done: Callable[[Any], None]  # called with an Outcome
+    on_done: Callable[[Any], None]  # called with an Outcome
     size: int  # size in bytes
     id: int = 0
 
@@ -33,7 +33,7 @@ class Mark(msgspec.Struct, gc=False):
     conversation: str
     side: Side
     seq: int
-    done: Callable[[Any], None]  # called with the new mark, or None if it did not move
+    on_done: Callable[[Any], None]  # called with the new mark, or None if it did not move
     size: int = 200  # approximate size in bytes
 
 
@@ -45,7 +45,7 @@ class LogIn(msgspec.Struct, gc=False):
     continues: bool  # whether this is a reconnect that continues an earlier login
     node: int
     incarnation: int
-    done: Callable[[Any], None]  # called with a Login, a Refused, or None if the store closes
+    on_done: Callable[[Any], None]  # called with a Login, a Refused, or None if the store closes
     size: int = 300  # approximate size in bytes
 
 
@@ -53,7 +53,7 @@ Job = Append | Mark | LogIn
 
 
 class JobQueue:
-    """A bounded FIFO queue; jobs that were taken count against its limits until `finished`."""
+    """A bounded FIFO queue; taken jobs count against its limits until `mark_finished`."""
 
     def __init__(self, max_jobs: int, max_bytes: int) -> None:
         self._jobs: collections.deque[Job] = collections.deque()
@@ -116,6 +116,6 @@ class JobQueue:
             size += job.size
         return jobs
 
-    def finished(self, jobs: Sequence[Job]) -> None:
+    def mark_finished(self, jobs: Sequence[Job]) -> None:
         self._finished_bytes += sum(job.size for job in jobs)
         self._finished_jobs += len(jobs)

@@ -205,11 +205,11 @@ class TokenStatus(msgspec.Struct, frozen=True):
 
 
 class Access(NamedTuple):
-    """Whether a customer may connect."""
+    """Whether a user may connect."""
 
     display_name: str | None = None  # None without an account
     password_version: int = 0
-    refusal: ErrorCode | None = None  # if the account is disabled, or its name was erased
+    error_code: ErrorCode | None = None  # set if the account is disabled, or its name was erased
 
 
 class AuditEntry(msgspec.Struct, frozen=True):

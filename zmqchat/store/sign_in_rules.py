@@ -20,11 +20,11 @@ GRACE_MS = devices.SHORT_TTL_MS  # counted from the sign-in
 RULES_RECHECK_S = 300.0
 
 
-def are_active(config: Config) -> bool:
+def any_rule_enabled(config: Config) -> bool:
     return bool(config.auth.require_second_factor or config.sso.active_issuer)
 
 
-def is_overdue(database: Database, config: Config, now_ms: int, user: str, sign_in: str) -> bool:
+def must_expire(database: Database, config: Config, now_ms: int, user: str, sign_in: str) -> bool:
     """Whether a sign-in violates a rule and is past its grace period.
 
     A sign-in whose device row is gone counts as past the grace period.
@@ -47,7 +47,7 @@ def _needs_stronger_sign_in(database: Database, config: Config, user: str) -> bo
     return role in config.auth.require_second_factor and not factors.list_for_user(database, user)
 
 
-def find_overdue(
+def find_to_expire(
     database: Database, config: Config, now_ms: int, connected: Mapping[str, str]
 ) -> dict[str, str]:
     """Return the sign-ins that must expire, among all devices and the ``connected`` sign-ins.
@@ -58,7 +58,7 @@ def find_overdue(
     return {
         sign_in: user
         for sign_in, user in (*fetch_rows(database, stored), *connected.items())
-        if is_overdue(database, config, now_ms, user, sign_in)
+        if must_expire(database, config, now_ms, user, sign_in)
     }
 
 

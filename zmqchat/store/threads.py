@@ -1,7 +1,8 @@
 """Thread pools with one database connection per thread, which keep the event loop free.
 
-Reads run at low priority, so that a flood of requests hardly delays messages. Writes must not: on a
-saturated machine they would be starved inside their transaction, and block all other writers.
+Reads run at low priority, so that a flood of requests hardly delays messages. Writes run at normal
+priority: on a saturated machine, a low-priority write would be starved inside its transaction, and
+block all other writers.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Write transactions for nodes and CLI commands. They never run concurrently with an erasure."""
+"""Write transactions for nodes and CLI commands, which never overlap with an erasure."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ def ignore_progress(_: str) -> None:
 
 
 class Transactions:
-    """Begins write transactions on ``database``; ``names`` hashes its erased names.
+    """Begins write transactions on ``database``; ``names`` detects names of erased users.
 
-    ``reader`` is used to read before a transaction without blocking writers. ``events``
-    queues events for webhooks and e-mail; leave it out where no such events can occur.
+    ``reader`` is used to read before a transaction without blocking writers. ``events`` queues
+    events for webhooks and e-mail, and can be omitted where no such events occur.
     """
 
     def __init__(
@@ -52,14 +52,14 @@ class Transactions:
             return self._clock(self.database.cursor())
 
     def write(self) -> AbstractContextManager[int]:
-        """Run a transaction that locks out erasures.
+        """Run a transaction that holds the user-name lock in shared mode, which blocks erasures.
 
         Yields the transaction's timestamp in milliseconds, and commits on exit.
         """
         return self._transaction(self._statements.lock_names_shared)
 
     def exclusive(self) -> AbstractContextManager[int]:
-        """Run a transaction that excludes all others that write names; see also `write`."""
+        """Like `write`, but hold the user-name lock exclusively, which blocks every `write`."""
         return self._transaction(self._statements.lock_names)
 
     @contextlib.contextmanager

@@ -1,12 +1,12 @@
-"""The writer: a thread that stores messages, read marks and logins, many in each transaction.
+"""The writer: a thread that stores messages, read marks and logins in batched transactions.
 
 Database errors are handled according to their kind:
 
 - temporary (busy, a deadlock, a lost connection, a full disk): the batch is rolled back and retried
-  with increasing pauses, while the queue fills up;
+  with backoff, while the queue fills up;
 - duplicate key, because another process has just stored the row: the retry finds that row;
-- anything else means that something in the batch can never be stored: the batch is halved until the
-  write that fails is alone, and only that one is refused.
+- permanent (any other error): the batch is bisected until the failing write is isolated, and only
+  that write is refused.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ import prometheus_client
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store.batch import Batch, JobResult
-from zmqchat.store.closing import KeepDone
+from zmqchat.store.closing import ThanksHandler
 from zmqchat.store.dialects.base import MAX_BACKOFF_S, Clock, Dialect, ErrorKind, retry_delays_s
 from zmqchat.store.events import Events
 from zmqchat.store.ids import MessageIds
@@ -90,10 +90,10 @@ class Writer:
         self._name_hash = name_hash
         self.events = events
         self.router: Router | None = None
-        self.keep_done: KeepDone | None = None
+        self.handle_thanks: ThanksHandler | None = None
         self._now_ms = 0
         self._queue = JobQueue(max_jobs, max_bytes)
-        self._wake_scheduled = False  # a wake is scheduled
+        self._is_wake_scheduled = False
         self.counts = StoreCounts(self._queue)
         self._deadline: float | None = None  # a time.monotonic() timestamp, set by `close`
         self._thread = threading.Thread(target=self._run, name="store-writer", daemon=True)
@@ -108,13 +108,13 @@ class Writer:
             raise RuntimeError("append before register: message ids need the node number")
         if not self._queue.put(job):
             return False
-        if not self._wake_scheduled:
-            self._wake_scheduled = True
+        if not self._is_wake_scheduled:
+            self._is_wake_scheduled = True
             self._loop.call_soon(self._wake)
         return True
 
     def _wake(self) -> None:
-        self._wake_scheduled = False
+        self._is_wake_scheduled = False
         self._queue.wake()
 
     def close(self, deadline_s: float) -> None:
@@ -138,7 +138,7 @@ class Writer:
             with self.counts.commit_seconds.time():
                 self._write(jobs)
             self.counts.batches += 1
-            self._queue.finished(jobs)
+            self._queue.mark_finished(jobs)
         self._disconnect()
 
     def _assign_ids(self, jobs: Sequence[Job]) -> None:
@@ -161,7 +161,7 @@ class Writer:
                 return
             # This also catches bugs in this module, which must not stop the writer.
             log.exception("database %s rejected a write, will not retry", self._dialect.where)
-            results = _refusals(jobs, ErrorCode.NOT_STORED)
+            results = _error_results(jobs, ErrorCode.NOT_STORED)
             self.counts.refused += 1
             self.counts.not_stored += 1
         self._post_results(jobs, results)
@@ -169,26 +169,26 @@ class Writer:
     def _commit(self, jobs: Sequence[Job], *, is_retry: bool) -> list[JobResult]:
         """Commit these jobs together, with retries; raise permanent errors."""
         delays, started = retry_delays_s(), time.monotonic()
-        tries: collections.Counter[ErrorKind] = collections.Counter()
-        while not self._past_deadline():
+        failures: collections.Counter[ErrorKind] = collections.Counter()
+        while not self._is_past_deadline():
             try:
                 results = self._attempt(jobs, is_retry=is_retry)
             except Exception as error:
                 kind = self._dialect.error_kind(error)
-                tries[kind] += 1
+                failures[kind] += 1
                 if (
                     kind is ErrorKind.PERMANENT
-                    or tries[ErrorKind.DUPLICATE_KEY] > MAX_DUPLICATE_KEY_RETRIES
+                    or failures[ErrorKind.DUPLICATE_KEY] > MAX_DUPLICATE_KEY_RETRIES
                 ):
                     raise
                 cause = self._dialect.explain(error)
-                if kind is ErrorKind.TRANSIENT and tries[kind] == 1:
+                if kind is ErrorKind.TRANSIENT and failures[kind] == 1:
                     log.warning(
                         "cannot write to database %s, will retry: %s", self._dialect.where, cause
                     )
                 self.counts.write_error = f"writes are failing, retrying: {cause}"
             else:
-                if tries[ErrorKind.TRANSIENT]:
+                if failures[ErrorKind.TRANSIENT]:
                     outage_s = time.monotonic() - started
                     log.info(
                         "database %s is accepting writes again after %.1f s",
@@ -200,11 +200,11 @@ class Writer:
             self.counts.retries += 1
             is_retry = True
             time.sleep(next(delays))
-        return _refusals(jobs, ErrorCode.BUSY, "the node is shutting down")
+        return _error_results(jobs, ErrorCode.BUSY, "the node is shutting down")
 
     def _attempt(self, jobs: Sequence[Job], *, is_retry: bool) -> list[JobResult]:
         batch = Batch(
-            jobs, self._name_hash, self.events, self._assign_ids, self.router, self.keep_done
+            jobs, self._name_hash, self.events, self._assign_ids, self.router, self.handle_thanks
         )
         database, in_transaction = self.database, False
         try:
@@ -238,7 +238,7 @@ class Writer:
         with contextlib.suppress(peewee.PeeweeException):
             self.database.close()
 
-    def _past_deadline(self) -> bool:
+    def _is_past_deadline(self) -> bool:
         return self._deadline is not None and time.monotonic() > self._deadline
 
     def _post_results(self, jobs: Sequence[Job], results: Sequence[JobResult]) -> None:
@@ -252,12 +252,12 @@ def _run_callbacks(jobs: Sequence[Job], results: Sequence[JobResult]) -> None:
     """Call the callback of each job, in the event loop's thread."""
     for job, result in zip(jobs, results, strict=True):
         try:
-            job.done(result)
+            job.on_done(result)
         except Exception:  # a bug in one callback must not affect the others
             log.exception("a write callback failed")
 
 
-def _refusals(jobs: Sequence[Job], code: ErrorCode, detail: str = "") -> list[JobResult]:
+def _error_results(jobs: Sequence[Job], code: ErrorCode, detail: str = "") -> list[JobResult]:
     return [
         Refused(code, detail, job.draft.client_id) if isinstance(job, Append) else None
         for job in jobs

@@ -52,11 +52,11 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         self._message_bytes = services.limiter.limits.message_bytes
         self._slot: Slot | None = None
         self._session: Session | None = None
-        self._connecting: Session | None = None  # until it is welcomed; its events are held back
-        self._has_left = False
+        self._pending_session: Session | None = None  # set until WELCOME is queued
+        self._is_disconnected = False
         self._allowance: Allowance | None = None
-        self._writing = False
-        self._received_data = True
+        self._is_writing = False
+        self._has_received_data = True
         self._missed_pongs = 0
         self._end_code: CloseCode | None = None
         self._end_after_writing: CloseCode | None = None
@@ -91,7 +91,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
                 self._slot.release()
 
     async def admit(self) -> bool:
-        """Open the user's session; return False if the handshake was refused."""
+        """Open the user's session; return False if the handshake was rejected."""
         user = self.open_args[0]
         try:
             self._limiter.sockets.check_handshake(self.request)
@@ -107,7 +107,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
                 user, self.get_query_argument("ticket", None)
             )
         except BadTicket as error:
-            self._services.access.audit_trail.refused(
+            self._services.access.audit_trail.record_rejection(
                 "ticket_refused", self.request, str(error), user=user
             )
             self._end_code = CloseCode.SIGN_IN_AGAIN
@@ -126,33 +126,33 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         chat, user, agent = self._services.chat, identity.user, identity.agent
         proof = find_proof(self.request.headers.get("Sec-WebSocket-Protocol", ""))
         slot = self._slot = self._limiter.sockets.open_websocket(self.request, user, agent=agent)
-        session = self._connecting = self._new_session(identity)
+        session = self._pending_session = self._new_session(identity)
         try:
-            continue_ = await chat.open(session, proof, self._has_ended)
+            next_proof = await chat.open(session, proof, self._has_ended)
         except Refused as refused:
-            slot.release()  # the name's rightful user may need the slot
-            self._refuse_session(session, refused.code)
+            slot.release()  # release it early: a valid sign-in of this user may need it
+            self._reject_session(session, refused.code)
             return
         if self._has_ended():
             chat.close(session)
             return
-        self._session, self._connecting = session, None
+        self._session, self._pending_session = session, None
         self._allowance = self._limiter.events.start_session(user, agent=agent)
         if session.v1:
-            session.outbox.prepend(self._welcome(session, continue_))
+            session.outbox.prepend(self._build_welcome(session, next_proof))
 
     def _has_ended(self) -> bool:
-        return self._has_left or self._end_code is not None
+        return self._is_disconnected or self._end_code is not None
 
-    def _refuse_session(self, session: Session, code: ErrorCode) -> None:
+    def _reject_session(self, session: Session, code: ErrorCode) -> None:
         audit_trail = self._services.access.audit_trail
-        audit_trail.refused("refused", self.request, code.text, user=session.user)
+        audit_trail.record_rejection("refused", self.request, code.text, user=session.user)
         if code is ErrorCode.UNAUTHENTICATED:
             self._end_code = CloseCode.SIGN_IN_AGAIN if session.agent else CloseCode.UNKNOWN
         else:
             self._end_code = CloseCode.BANNED
         if code is ErrorCode.ERASED and session.v1:
-            session.farewell = erased_frame(session.user)
+            session.final_event = erased_frame(session.user)
 
     def _reject_limited(self, limited: Limited) -> bool:
         self.set_header("Retry-After", str(math.ceil(limited.retry_after_s)))
@@ -169,7 +169,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             identity,
             v1=self._offers_v1(),
             wake=self._wake,
-            drain=self._make_room,
+            drain=self._drain_outbox,
             end=self._end_session,
             since_ms=self._services.clock.now_ms(),
         )
@@ -181,26 +181,26 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
     async def open(self, user: str) -> None:
         session = self._session
         if session is None:
-            if self._connecting is not None:  # it was not admitted, so it gets no held events
-                self._flush_before_close(self._connecting.farewell)
+            if self._pending_session is not None:  # rejected: its queued events are not sent
+                self._flush_before_close(self._pending_session.final_event)
             self.end(self._end_code or CloseCode.PROTOCOL, name_problem(user))
             return
         self.set_nodelay(True)
         self._sockets.add(session.number, self)
-        self._wake()  # `Session.push` wakes only for an empty outbox
+        self._wake()  # `Session.push` calls `wake` only if the outbox was empty
         await self._services.chat.announce(session)
 
-    def _welcome(self, session: Session, continue_: str | None) -> bytes:
+    def _build_welcome(self, session: Session, next_proof: str | None) -> bytes:
         peers = self._services.cluster.peers
         welcome = Welcome(
             node=peers.own.name,
             nodes=peers.live_urls(),
             session=peers.own.session_name(session.number),
-            continue_=continue_,
+            continue_=next_proof,
             user=session.user,
             display_name=session.identity.display_name,
             role=session.identity.role,
-            renewal=self._services.access.authenticator.renewal(session.identity),
+            renewal=self._services.access.authenticator.renewal_token(session.identity),
             ping_interval_ms=PAGE_PING_MS,
             database_epoch=self._services.database_epoch,
             time=self._services.clock.now_ms(),
@@ -213,7 +213,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
     # Receiving.
 
     def on_data(self) -> None:
-        self._received_data = True
+        self._has_received_data = True
         if self._allowance is not None:
             self._allowance.refill(self._limiter.now())
 
@@ -222,7 +222,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         if session is None or allowance is None:
             return
         if not allowance.take(len(payload)):
-            self._refuse_event(session, allowance, payload)
+            self._reject_event(session, allowance, payload)
             return
         try:
             self._services.chat.on_event(session, decode_event(payload, self._message_bytes))
@@ -236,22 +236,22 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         session, allowance = self._session, self._allowance
         if session is None or allowance is None or allowance.take():
             return True
-        if self._limiter.events.refuse(allowance, agent=session.agent) is None:
+        if self._limiter.events.reject(allowance, agent=session.agent) is None:
             self._end_session(CloseCode.FLOODING)
         return False
 
-    def _refuse_event(self, session: Session, allowance: Allowance, payload: bytes) -> None:
+    def _reject_event(self, session: Session, allowance: Allowance, payload: bytes) -> None:
         """Send an error for a rate-limited event, unless the client has stopped reading."""
-        refusal = self._limiter.events.refuse(allowance, agent=session.agent)
-        if refusal is None:
+        error = self._limiter.events.reject(allowance, agent=session.agent)
+        if error is None:
             self._end_session(CloseCode.FLOODING)
         elif session.outbox.has_room():
-            refusal.client_id = extract_client_id(payload)
-            session.push(error_frame(refusal))
+            error.client_id = extract_client_id(payload)
+            session.push(error_frame(error))
 
     def check_alive(self) -> None:
-        if self._received_data:
-            self._received_data, self._missed_pongs = False, 0
+        if self._has_received_data:
+            self._has_received_data, self._missed_pongs = False, 0
         elif self._missed_pongs >= MAX_MISSED_PONGS:
             self.end(CloseCode.NO_PONG)
         else:
@@ -270,33 +270,33 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             self._session.push(event)
 
     def _wake(self) -> None:
-        if not self._writing:
+        if not self._is_writing:
             self._sockets.wake(self)
 
-    def _make_room(self) -> None:
+    def _drain_outbox(self) -> None:
         """Empty a full outbox.
 
         Before WELCOME nothing can be written, and a busy node may fill the outbox in the time that
         a login takes. The events are then dropped, as if the session had subscribed later: a client
         loads the history, or resumes, after WELCOME.
         """
-        if self._connecting is not None:
-            self._connecting.outbox.take()
+        if self._pending_session is not None:
+            self._pending_session.outbox.take()
         else:
             self.write_outbox()
 
     def write_outbox(self) -> None:
         """Write all queued events with one call, unless a write is in progress."""
         connection, session = self.ws_connection, self._session
-        if session is None or not isinstance(connection, WebSocketConnection) or self._writing:
+        if session is None or not isinstance(connection, WebSocketConnection) or self._is_writing:
             return
         if connection.is_closing() or not (data := session.outbox.take()):
             return
         try:
-            written = connection.stream.send(data)
+            write_future = connection.stream.send(data)
         except StreamClosedError:
             return
-        if written is None:
+        if write_future is None:
             return
         # The client reads more slowly than we write: further events wait in the outbox. Both the
         # outbox size and the number of slow clients per address are limited.
@@ -305,18 +305,18 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             self._end_code = CloseCode.TOO_SLOW
             connection.stream.close()  # a close frame would wait behind the unsent data
             return
-        self._writing = True
+        self._is_writing = True
         session.in_flight_bytes = len(data)
-        written.add_done_callback(functools.partial(self._on_written, slot))
+        write_future.add_done_callback(functools.partial(self._on_written, slot))
 
     def _on_written(self, slot: Slot, future: asyncio.Future[None]) -> None:
         slot.release()
-        self._writing = False
+        self._is_writing = False
         if self._session is not None:
             self._session.in_flight_bytes = 0
         if not future.cancelled() and future.exception() is None:
             self.write_outbox()
-            if self._end_after_writing is not None and not self._writing:
+            if self._end_after_writing is not None and not self._is_writing:
                 self.end(self._end_after_writing)
 
     # Closing.
@@ -329,7 +329,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             return
         self._release_session()
         if code is not CloseCode.TOO_SLOW:
-            self._flush_before_close(session.outbox.take() + session.farewell)
+            self._flush_before_close(session.outbox.take() + session.final_event)
         self.end(code)
 
     def _flush_before_close(self, data: bytes) -> None:
@@ -348,13 +348,13 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         self.close(code, text.decode(errors="ignore"))
 
     def end_when_written(self, code: CloseCode) -> None:
-        if self._writing:
+        if self._is_writing:
             self._end_after_writing = code
         else:
             self.end(code)
 
     def on_close(self) -> None:
-        self._has_left = True
+        self._is_disconnected = True
         code = self._end_code or self.close_code or NO_CLOSE_FRAME
         self._sockets.closed(code)
         self._release_session()

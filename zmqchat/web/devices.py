@@ -133,7 +133,7 @@ class RemoveDeviceHandler(AuthHandler):
         if device is None or device.user != self.caller.user:
             raise Refused(ErrorCode.NOT_FOUND, "you have no such device")
         await self.sign_ins.sign_out(self.caller._replace(sign_in=device.sign_in), self.request)
-        services.chat.account_changed()
+        services.chat.notify_account_changed()
         if device.sign_in == self.caller.sign_in:
             self.delete_cookie()
         self.respond(None)

@@ -24,10 +24,10 @@ from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler, check_user_name
 from zmqchat.web.operations import Only, operation
 from zmqchat.web.server.http import UPLOADS_PATH, content_length
-from zmqchat.web.uploads.incoming_file import IncomingFile, too_large
+from zmqchat.web.uploads.incoming_file import IncomingFile, too_large_error
 
 NAME_HEADER = "X-File-Name"
-_LIMIT_LABELS = {  # metric label for each refusal
+_LIMIT_LABELS = {  # metric label for each error code
     ErrorCode.FILE_TOO_LARGE: "file_bytes",
     ErrorCode.NO_ROOM: "file_bytes_per_conversation",
     ErrorCode.DISK_FULL: "free_disk_bytes",
@@ -42,9 +42,9 @@ class FileUploadHandler(ApiHandler):
 
     _incoming: IncomingFile
     _upload: Upload | None = None
-    _chunks = 0
-    _refusal: Refused | StoreUnavailable | None = None
-    _disconnected = False
+    _chunk_count = 0
+    _error: Refused | StoreUnavailable | None = None
+    _is_disconnected = False
     _uploader = ""
 
     async def prepare(self) -> None:
@@ -52,13 +52,13 @@ class FileUploadHandler(ApiHandler):
         max_bytes = self.services.limiter.limits.file_bytes
         connection = self.request.connection
         if isinstance(connection, HTTP1Connection):
-            connection.set_max_body_size(2 * max_bytes)  # a refused body is read up to this size
+            connection.set_max_body_size(2 * max_bytes)  # a rejected body is read up to this size
         await super().prepare()
         if self.request.method != "POST":
             return
         conversation = await self.checked_conversation(self.path_args[0])
         if (length := content_length(self.request.headers)) > max_bytes:
-            raise too_large(length, max_bytes)
+            raise too_large_error(length, max_bytes)
         self._uploader = self._uploader_name(conversation)
         self.services.limiter.requests.check_file(self.request, self._uploader)
         content_type = self.request.headers.get("Content-Type", "")
@@ -72,13 +72,13 @@ class FileUploadHandler(ApiHandler):
         return check_user_name(self.get_query_argument("user", conversation))
 
     async def data_received(self, chunk: bytes) -> None:
-        if self.request.method != "POST" or self._refusal is not None:
+        if self.request.method != "POST" or self._error is not None:
             return
         try:
             for part in self._incoming.feed(chunk):
                 await self._store_chunk(part)
-        except (Refused, StoreUnavailable) as refusal:
-            self._refusal = refusal
+        except (Refused, StoreUnavailable) as error:
+            self._error = error
 
     def refuse(self, code: ErrorCode, text: str, data: object = None) -> None:
         if code in _LIMIT_LABELS:
@@ -91,11 +91,11 @@ class FileUploadHandler(ApiHandler):
         if upload is None:
             upload = await store.write(files.begin_upload, self.path_args[0], self._uploader)
             self._upload = upload
-        if self._disconnected:
-            await self._drop()
+        if self._is_disconnected:
+            await self._abort_upload()
         else:
-            await store.add_chunk(upload, self._chunks, part)
-            self._chunks += 1
+            await store.add_chunk(upload, self._chunk_count, part)
+            self._chunk_count += 1
 
     @operation(
         UPLOADS_PATH + "{user}",
@@ -109,19 +109,19 @@ class FileUploadHandler(ApiHandler):
     async def post(self, conversation: str) -> None:  # noqa: ARG002 - handled in `prepare`
         """The body is the file. Send the returned `id` [in a message](protocol.md#files)."""
         try:
-            if self._refusal is not None:
-                raise self._refusal
+            if self._error is not None:
+                raise self._error
             for part in self._incoming.finish():
                 await self._store_chunk(part)
-            file = self._file()
+            file = self._build_file()
             if self._upload is not None:
                 await self.services.store.write(files.finish_upload, self._upload, file)
         except (Refused, StoreUnavailable):
-            await self._drop()
+            await self._abort_upload()
             raise
         self.respond(file)
 
-    def _file(self) -> File:
+    def _build_file(self) -> File:
         incoming, upload = self._incoming, self._upload
         if incoming.file_type is None or upload is None:
             raise Refused(ErrorCode.FILE_TYPE, "the file contains only metadata")
@@ -134,11 +134,11 @@ class FileUploadHandler(ApiHandler):
 
     def on_connection_close(self) -> None:
         super().on_connection_close()
-        self._disconnected = True
+        self._is_disconnected = True
         if self._upload is not None:
-            self.services.tasks.spawn(self._drop())
+            self.services.tasks.spawn(self._abort_upload())
 
-    async def _drop(self) -> None:
+    async def _abort_upload(self) -> None:
         upload, self._upload = self._upload, None
         if upload is None:
             return

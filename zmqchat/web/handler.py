@@ -177,7 +177,9 @@ class ApiHandler(ReadHandler):
         except Refused as refused:
             actor = refused.user if isinstance(refused, AccountRefused) else UNKNOWN
             actor = actor if self.identity is None else self.identity.user
-            services.access.audit_trail.refused("refused", self.request, refused.text, user=actor)
+            services.access.audit_trail.record_rejection(
+                "refused", self.request, refused.text, user=actor
+            )
             raise
 
     def _check_read_only(self) -> None:

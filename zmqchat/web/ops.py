@@ -210,7 +210,7 @@ class NodeDrainHandler(OpsHandler):
     )
     async def post(self) -> None:
         actor = self.actor(self.body(Stop).by)
-        self.services.access.audit_trail.note("node_stopped", actor, self.request)
+        self.services.access.audit_trail.record("node_stopped", actor, self.request)
         self.respond(self.own_name)
         self.services.stopping.set()
 

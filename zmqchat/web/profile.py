@@ -86,7 +86,7 @@ class ProfileHandler(AuthHandler):
             picture_url=body.picture,
             is_public=body.is_public,
         )
-        self.services.chat.account_changed()
+        self.services.chat.notify_account_changed()
         self._respond_with(account)
 
     def _respond_with(self, account: AccountRecord) -> None:
@@ -143,5 +143,5 @@ class PasswordHandler(AuthHandler):
         body, sign_ins, request = self.body(PasswordChange), self.sign_ins, self.request
         account = await sign_ins.check_credentials(self.caller.user, body.current_password, request)
         identity = await sign_ins.replace_password(account, body.password, "password_set", request)
-        self.services.chat.account_changed()
+        self.services.chat.notify_account_changed()
         await self.complete_sign_in(identity)

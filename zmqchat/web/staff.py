@@ -77,7 +77,7 @@ class StaffHandler(ApiHandler):
         store = self.services.store
         expires_at = await store.time_ms() + accounts.INVITATION_MINUTES * MINUTE_MS
         link = await store.write(accounts.invite, user, by=self.caller.user)
-        self.services.chat.account_changed()
+        self.services.chat.notify_account_changed()
         await self.services.settings.changed()
         self.respond(SignInLink(user, link, expires_at))
 
@@ -166,7 +166,7 @@ class AccountChangesHandler(StaffHandler):
         if body.disabled is not None:
             change = accounts.disable_user if body.disabled else accounts.enable_user
             account = await store.write(change, name, by=by)
-            self.services.chat.account_changed()
+            self.services.chat.notify_account_changed()
         await self.services.settings.changed()
         self.respond(self.to_staff_account(account, await store.read(factors.enrolled_users)))
 
@@ -198,7 +198,7 @@ class FactorResetHandler(StaffHandler):
         """The account's sessions are closed. Its password stays valid."""
         account = await self.get_team_member(user)
         await self.services.store.write(factors.reset, account.name, by=self.caller.user)
-        self.services.chat.account_changed()
+        self.services.chat.notify_account_changed()
         await self.services.settings.changed()
         self.respond(None)
 

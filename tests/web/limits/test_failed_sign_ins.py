@@ -18,7 +18,7 @@ def fail(
 ) -> None:
     """Record several failures at the same time."""
     for _ in range(count):
-        tries.failed(account, address, device, 0.0)
+        tries.record_failure(account, address, device, 0.0)
 
 
 def test_delay_doubles_after_five_failures() -> None:
@@ -26,7 +26,7 @@ def test_delay_doubles_after_five_failures() -> None:
     tries, now, waits = FailedSignIns(), 0.0, []
     for number in range(13):
         now += tries.wait_s("ann", f"a{number}", None, now)
-        tries.failed("ann", f"a{number}", None, now)
+        tries.record_failure("ann", f"a{number}", None, now)
         waits.append(tries.wait_s("ann", "elsewhere", None, now))
     assert waits == [0, 0, 0, 0, 1, 2, 4, 8, 16, 32, 60, 60, 60]
     assert tries.wait_s("ann", "elsewhere", None, now + 59.5) == 0.5
@@ -38,7 +38,7 @@ def test_address_is_delayed_across_account_names() -> None:
     tries = FailedSignIns()
     for number in range(ADDRESS_THRESHOLD):
         assert tries.wait_s(f"u{number}", "a", None, 0.0) == 0
-        tries.failed(f"u{number}", "a", None, 0.0)
+        tries.record_failure(f"u{number}", "a", None, 0.0)
     assert tries.wait_s("another", "a", None, 0.0) == 1
     assert tries.wait_s("another", "b", None, 0.0) == 0
 
@@ -59,8 +59,8 @@ def test_failures_expire_after_15_minutes() -> None:
     fail(tries, ACCOUNT_THRESHOLD - 1, "ann", "a")
     fail(tries, 50, "bob", "b")
     later = FAILURE_TTL_S + 1
-    tries.failed("ann", "a", None, later)
-    tries.failed("bob", "b", None, later)
+    tries.record_failure("ann", "a", None, later)
+    tries.record_failure("bob", "b", None, later)
     assert tries.wait_s("ann", "a", None, later) == 0
     assert tries.wait_s("bob", "b", None, later) == 0
 
@@ -72,8 +72,8 @@ def test_random_names_neither_exhaust_memory_nor_evict_delayed_accounts(
     tries = FailedSignIns()
     fail(tries, 50, "ann", "a")
     for number in range(1000):
-        tries.failed(f"made up {number}", f"b{number}", None, 0.0)
-        tries.failed("ann", "a", f"d{number}", 0.0)
+        tries.record_failure(f"made up {number}", f"b{number}", None, 0.0)
+        tries.record_failure("ann", "a", f"d{number}", 0.0)
     assert tries.wait_s("ann", "elsewhere", None, 0.0) == 60
     kept = (tries._accounts, tries._addresses, tries._devices)
     assert all(len(each) <= 40 for each in kept)

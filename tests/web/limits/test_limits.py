@@ -161,7 +161,7 @@ async def test_unread_refusals_do_not_fill_the_outbox(tmp_path: Path) -> None:
         client = await V1Client("u1").start(node.record.url)
         (session,) = node.services.chat.hub._customers["u1"]
         (one,) = node._sockets._open.values()
-        one._writing = True  # type: ignore[attr-defined]  # simulate a client that does not read
+        one._is_writing = True  # type: ignore[attr-defined]  # simulate a client that does not read
         for _ in range(800):
             await client.send({"key": 77})
         counts = node.services.limiter.counts

@@ -66,7 +66,7 @@ def test_refusal_pauses_events_for_one_second() -> None:
     assert not allowance.take()
     allowance.refill(1.0)
     assert [allowance.take() for _ in range(21)] == [True] * 20 + [False]
-    assert allowance.refused == 3
+    assert allowance.rejected_count == 3
 
 
 def test_pause_ends_when_a_small_bucket_is_full() -> None:
@@ -103,9 +103,9 @@ def test_refusal_count_resets_when_bucket_is_full() -> None:
     for _ in range(100):
         allowance.take()
     allowance.refill(2.9)
-    assert allowance.refused == 40
+    assert allowance.rejected_count == 40
     allowance.refill(3.0)
-    assert allowance.refused == 0
+    assert allowance.rejected_count == 0
     assert allowance.is_full
 
 
@@ -116,7 +116,7 @@ def test_reconnecting_grants_no_new_burst() -> None:
         first.take()
     allowances.end("u1", first, 0.0)
     again = allowances.begin("u1", 20, 60, 0.5)
-    assert (again.take(), again.refused) == (False, 41)
+    assert (again.take(), again.rejected_count) == (False, 41)
     assert allowances.begin("u1", 20, 60, 0.5).take()  # a second one at the same time
     assert allowances.begin("u2", 20, 60, 0.5).take()
 

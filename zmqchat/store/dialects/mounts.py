@@ -21,23 +21,23 @@ def network_file_system(path: Path, mounts: str) -> str | None:
 
     ``mounts`` has the format of /proc/self/mountinfo. Later mounts hide earlier ones.
     """
-    longest, kind = -1, ""
+    max_depth, kind = -1, ""
     for line in mounts.splitlines():
-        mount, found, end = line.partition(" - ")
-        words = mount.split(" ")
-        if not found or len(words) < 5:
+        mount, separator, source = line.partition(" - ")
+        fields = mount.split(" ")
+        if not separator or len(fields) < 5:
             continue
-        point = Path(_unescape(words[4]))
-        if path.is_relative_to(point) and len(point.parts) >= longest:
-            longest, kind = len(point.parts), end.split(" ")[0]
+        mount_point = Path(_unescape(fields[4]))
+        if path.is_relative_to(mount_point) and len(mount_point.parts) >= max_depth:
+            max_depth, kind = len(mount_point.parts), source.split(" ")[0]
     return kind if _NETWORK_FS_TYPES.fullmatch(kind) else None
 
 
-def _unescape(point: str) -> str:
-    r"""Decode a path in which the kernel has escaped spaces and the like as ``\040``."""
-    for code in (" ", "\t", "\n", "\\"):
-        point = point.replace(f"\\{ord(code):03o}", code)
-    return point
+def _unescape(mount_point: str) -> str:
+    r"""Decode a path in which the kernel has escaped whitespace and backslashes in octal."""
+    for char in (" ", "\t", "\n", "\\"):
+        mount_point = mount_point.replace(f"\\{ord(char):03o}", char)
+    return mount_point
 
 
 def read_mounts() -> str:

@@ -36,7 +36,7 @@ from zmqchat.store.dialects.mounts import network_file_system, read_mounts
 from zmqchat.store.dialects.sqlite_sql import SqliteSearch, SqliteStatements
 
 LOCK_POLL_INTERVAL_S = 0.0002  # interval between attempts to take the write lock
-LOCK_TIMEOUT_S = 2.0  # timeout for the write lock; the writer retries afterwards, others give up
+LOCK_TIMEOUT_S = 2.0  # timeout for the write lock; the writer thread then retries
 READ_TIMEOUT_S = 5  # read timeout, which applies for example during crash recovery
 MIGRATION_LOCK_TIMEOUT_S = 60.0
 MIN_SQLITE_VERSION = (3, 33)  # the first version with UPDATE … FROM
@@ -102,8 +102,8 @@ class FairDatabase(peewee.SqliteDatabase):
                 super().begin("IMMEDIATE")
             except peewee.OperationalError as error:
                 # Also match extended codes, such as SQLITE_BUSY_RECOVERY.
-                busy = (_error_code(error) or 0) & 0xFF == sqlite3.SQLITE_BUSY
-                if not busy or time.monotonic() > deadline:
+                is_busy = (_error_code(error) or 0) & 0xFF == sqlite3.SQLITE_BUSY
+                if not is_busy or time.monotonic() > deadline:
                     raise
             else:
                 return
@@ -172,7 +172,7 @@ class SqliteDialect:
     @contextlib.contextmanager
     def migration_lock(self) -> Iterator[None]:
         """Hold a lock on a file beside the database; see `Dialect`."""
-        self._refuse_network()  # check first: file locks are unreliable on network file systems
+        self._check_local_file_system()  # first, since file locks are unreliable over a network
         path = self.path.with_name(self.path.name + ".migrate")
         try:
             lock = path.open("a")
@@ -198,7 +198,7 @@ class SqliteDialect:
                         ) from error
             yield
 
-    def _refuse_network(self) -> None:
+    def _check_local_file_system(self) -> None:
         kind = network_file_system(self.path.resolve(), read_mounts())
         if kind is not None:
             verb = "may be" if kind.startswith("fuse") else "is"
@@ -211,9 +211,9 @@ class SqliteDialect:
         rows = database.execute_sql("PRAGMA foreign_key_check")
         violation = rows.fetchone()
         if violation is not None:
-            table, row, other, _ = violation
+            table, row, parent, _ = violation
             raise StartError(
-                f"database {self.where}: row {row} of {table} refers to a row of {other} that "
+                f"database {self.where}: row {row} of {table} refers to a row of {parent} that "
                 "does not exist"
             )
 
@@ -281,7 +281,7 @@ class SqliteDialect:
         return ErrorKind.PERMANENT
 
     def is_disconnect(self, error: Exception) -> bool:
-        """Whether the file was opened read-only: after reconnecting it may be writable."""
+        """Treat a read-only file as a lost connection, since reopening it may make it writable."""
         return (_error_code(error) or 0) & 0xFF == sqlite3.SQLITE_READONLY
 
     def is_timeout(self, error: Exception) -> bool:  # noqa: ARG002 - the protocol's signature
@@ -291,20 +291,20 @@ class SqliteDialect:
 
 @contextlib.contextmanager
 def bulk_mode(database: Database) -> Iterator[None]:
-    """Keep a connection open, and tune it for large transactions if it is SQLite's.
+    """Keep a connection open and, on SQLite, tune it for large transactions.
 
-    Its commits don't wait for the disk while they hold the write lock; the next ordinary commit
-    makes them durable. It also runs checkpoints early, which needs no write lock, so that a
-    message's commit does not have to copy megabytes of the log.
+    Commits on this connection don't wait for the disk while they hold the write lock; the next
+    ordinary commit makes them durable. The connection also runs checkpoints early, without the
+    write lock, so that a message's commit does not have to copy megabytes of the write-ahead log.
     """
     pragmas = _BULK_PRAGMAS if isinstance(database, FairDatabase) else {}
     with database.connection_context():
-        usual = {name: database.execute_sql(f"PRAGMA {name}").fetchone()[0] for name in pragmas}
+        previous = {name: database.execute_sql(f"PRAGMA {name}").fetchone()[0] for name in pragmas}
         try:
             _set_pragmas(database, pragmas)
             yield
         finally:
-            _set_pragmas(database, usual)
+            _set_pragmas(database, previous)
 
 
 def _set_pragmas(database: Database, pragmas: Mapping[str, object]) -> None:

@@ -86,14 +86,14 @@ class AuthHandler(ApiHandler):
         return sign_ins
 
     def set_auth_cookie(self, purpose: Purpose, value: str, lifetime_s: int) -> None:
-        name, attributes = self._cookie(purpose)
+        name, attributes = self._cookie_options(purpose)
         self.set_cookie(name, value, max_age=lifetime_s, **attributes)
 
     def delete_cookie(self, purpose: Purpose = Purpose.COOKIE) -> None:
-        name, attributes = self._cookie(purpose)
+        name, attributes = self._cookie_options(purpose)
         self.clear_cookie(name, **attributes)
 
-    def _cookie(self, purpose: Purpose) -> tuple[str, dict[str, Any]]:
+    def _cookie_options(self, purpose: Purpose) -> tuple[str, dict[str, Any]]:
         secure = self.services.access.proxies.is_secure(self.request)
         attributes = {"path": "/", "httponly": True, "samesite": "Lax", "secure": secure}
         return cookie_name(purpose, secure=secure), attributes
@@ -130,7 +130,7 @@ class AuthHandler(ApiHandler):
         authenticator = self.sign_ins.authenticator
         sign_in = sign_in or authenticator.new_sign_in(identity)
         if identity.agent:
-            with contextlib.suppress(StoreUnavailable):  # the link or old password is already spent
+            with contextlib.suppress(StoreUnavailable):  # the credentials cannot be used again
                 await self.use_device(identity._replace(sign_in=sign_in.jti), DeviceUpdate())
         cookie = authenticator.cookie(sign_in, COOKIE_TTL_S)
         self.set_auth_cookie(Purpose.COOKIE, cookie, COOKIE_TTL_S)

@@ -1,8 +1,8 @@
-"""Records sign-ins and refusals in the audit log. Refusals also go to the node's log.
+"""Records sign-ins and rejected requests in the audit log. Rejections also go to the node's log.
 
-Rate limits prevent a client from filling the disk. Refusals are recorded once per minute for each
-action and address. Each action by an authenticated user is recorded at most `ENTRIES_PER_MIN` times
-per minute.
+Rate limits prevent a client from filling the disk. Rejections are recorded once per minute for
+each action and address. Each action by an authenticated user is recorded at most `ENTRIES_PER_MIN`
+times per minute.
 """
 
 from __future__ import annotations
@@ -45,17 +45,17 @@ class AuditTrail:
         self._throttled_log = RateLimitedLog(log)
         self._buckets = Buckets(ENTRIES_PER_MIN / 60, ENTRIES_PER_MIN)
 
-    def note(self, action: str, actor: str, request: HTTPServerRequest) -> None:
+    def record(self, action: str, actor: str, request: HTTPServerRequest) -> None:
         if self._buckets.take(f"{action} {actor}", self._now()):
-            self._spawn(action, actor, request, None)
+            self._write_in_background(action, actor, request, None)
 
-    def refused(
+    def record_rejection(
         self, action: str, request: HTTPServerRequest, reason: str, *, user: str = UNKNOWN
     ) -> None:
         if self._throttled_log.warn(action, self._proxies.client_address(request), reason):
-            self._spawn(action, user or UNKNOWN, request, reason)
+            self._write_in_background(action, user or UNKNOWN, request, reason)
 
-    def _spawn(
+    def _write_in_background(
         self, action: str, actor: str, request: HTTPServerRequest, detail: str | None
     ) -> None:
         address = self._proxies.client_address(request)

@@ -30,7 +30,7 @@ class AccountRefused(Refused):
         self.user = user
 
 
-class BadTicket(Exception):  # noqa: N818 - names the thing that is bad
+class BadTicket(Exception):  # noqa: N818 - named like `BadToken`
     """A missing or invalid ticket. The exception message gives the reason for the log."""
 
 
@@ -55,7 +55,7 @@ class ClientAuthenticator(Protocol):
     def admit(self, user: str, ticket: str | None) -> Identity:
         """Return the identity for a new WebSocket, or raise `BadTicket`."""
 
-    def renewal(self, identity: Identity) -> str | None:
+    def renewal_token(self, identity: Identity) -> str | None:
         """Return a token that authenticates an agent on other nodes, or None for customers."""
 
 
@@ -108,5 +108,5 @@ class OpenAuthenticator:
         role = Role.AGENT if user == self._desk else Role.CUSTOMER
         return Identity(user, role, self._desk, user)
 
-    def renewal(self, identity: Identity) -> str | None:  # noqa: ARG002
+    def renewal_token(self, identity: Identity) -> str | None:  # noqa: ARG002
         return None

@@ -17,8 +17,8 @@ class Nonces:
 
     def use(self, nonce: str, expires_at_ms: int, now_ms: int) -> bool:
         """Mark a nonce as used. Return False if it was already used."""
-        # Ordered by use, which is nearly the order of expiry: a nonce that expires before an
-        # earlier one is only stored a little longer.
+        # The queue is ordered by time of use, which is nearly the order of expiry. A nonce that is
+        # out of order is merely stored a little longer.
         while self._expiries and self._expiries[0][0] <= now_ms:
             self._used.discard(self._expiries.popleft()[1])
         if nonce in self._used:

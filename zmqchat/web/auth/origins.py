@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from urllib.parse import urlsplit
 
-NO_SITE = ""  # the chat that only the node's own pages may embed
+NO_SITE = ""  # without a site, only the node's own pages may embed the chat
 
 
 class FrameAncestors:

@@ -140,7 +140,7 @@ class ResetLinkHandler(AuthHandler):
             if account is not None and _state_claims(account) == (token.pv, token.jti):
                 return account
             reason = "the account has changed since the link was sent"
-        self.sign_ins.audit_trail.refused("password_reset_failed", self.request, reason)
+        self.sign_ins.audit_trail.record_rejection("password_reset_failed", self.request, reason)
         raise Refused(ErrorCode.SIGN_IN_FAILED, "the link has expired or was already used")
 
 
@@ -179,13 +179,13 @@ class PasswordResetCompletionHandler(ResetLinkHandler):
         body = self.body(ResetPassword)
         account = await self.account_for(body)
         self.sign_ins.check_local_sign_in(account, self.request)
-        check_password(body.password, account.name)  # before a recovery code is spent
+        check_password(body.password, account.name)  # before a recovery code is used up
         await self.sign_ins.factors.confirm_reset(account, body.factor, self.request)
         identity = await self.sign_ins.replace_password(
             account, body.password, "password_reset", self.request
         )
-        self.services.chat.account_changed()
-        if body.factor is None:  # the role may require adding one
+        self.services.chat.notify_account_changed()
+        if body.factor is None:  # the role may require the user to add a second factor
             await self.sign_ins.factors.check(identity, "reset", self.request)
         await self.complete_sign_in(identity)
 

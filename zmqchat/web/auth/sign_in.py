@@ -76,15 +76,15 @@ class SignIns:
         self._limiter = limiter
         self._now_ms = now_ms
         self._hash_semaphore = asyncio.Semaphore(1)  # checking a password takes 20 MiB by design
-        self._waiting = 0
+        self._queued_count = 0
 
     # Accounts.
 
     async def by_password(self, name: str, password: str, request: HTTPServerRequest) -> Identity:
         """Sign in with an account name or an e-mail address."""
         name = normalize_name(name)
-        found = await self._store.read(profiles.find_by_name_or_email, name)
-        account = await self._verify(name, found, password, request)
+        account = await self._store.read(profiles.find_by_name_or_email, name)
+        account = await self._verify_password(name, account, password, request)
         self.check_local_sign_in(account, request)
         await self._check_second_factor(account, "password", request)
         return self._complete_sign_in(account, "sign_in", request)
@@ -92,7 +92,9 @@ class SignIns:
     def check_local_sign_in(self, account: AccountRecord, request: HTTPServerRequest) -> None:
         """Raise `Refused` if the account must use single sign-on."""
         identity = self.authenticator.make_identity(account)
-        try:  # a link to a former provider counts too: the user may have been removed there
+        # An account that is linked to a former identity provider is also rejected, because the
+        # user may have been removed at that provider.
+        try:
             self.authenticator.check_local_sign_in(identity._replace(sso=bool(account.sso_issuer)))
         except Refused as refused:
             self._audit_failure(request, account.name, refused.code.text)
@@ -103,21 +105,21 @@ class SignIns:
     ) -> AccountRecord:
         """Check the password of a signed-in account, or raise `Refused`."""
         account = await self._store.read(accounts.find, name)
-        return await self._verify(name, account, password, request)
+        return await self._verify_password(name, account, password, request)
 
-    async def _verify(
+    async def _verify_password(
         self, name: str, account: AccountRecord | None, password: str, request: HTTPServerRequest
     ) -> AccountRecord:
         """Check a password; raise `Refused` without revealing whether the account exists."""
         account_key = None if name_problem(name) else name_key(name)[:MAX_NAME_CHARS]
-        device = self.authenticator.known_device(request, account)
+        device = self.authenticator.find_known_device(request, account)
         owner = account.name if account and device is None else None
         self._limiter.sign_ins.check(account_key, request, device)
         async with self._hashing_slot(device):
             # Parallel attempts may have failed while this one was waiting.
             self._limiter.sign_ins.check(account_key, request, device)
             is_delayed = self._limiter.sign_ins.is_owner_delayed(owner)
-            if not await self._matches(account, password) or account is None or is_delayed:
+            if not await self._password_matches(account, password) or account is None or is_delayed:
                 self._limiter.sign_ins.record_failure(account_key, request, device, owner)
                 user = account.name if account else name
                 self._audit_failure(request, user, "a wrong name or password")
@@ -168,7 +170,7 @@ class SignIns:
     async def replace_password(
         self, account: AccountRecord, password: str, action: str, request: HTTPServerRequest
     ) -> Identity:
-        """Set a new password for an authenticated owner; ``action`` is for the audit log."""
+        """Set a new password for an authenticated user; ``action`` is for the audit log."""
         self.check_local_sign_in(account, request)
         password_hash = await self._hash_new_password(password, account.name)
         account = await self._store.write(profiles.replace_password, account, password_hash)
@@ -183,10 +185,10 @@ class SignIns:
         """Revoke the sign-in and all tokens issued for it."""
         if identity.sign_in:
             await self._store.write(devices.sign_out, identity.sign_in)
-            self.audit_trail.note("sign_out", identity.user, request)
+            self.audit_trail.record("sign_out", identity.user, request)
 
     def _audit_failure(self, request: HTTPServerRequest, name: str, reason: str) -> None:
-        self.audit_trail.refused("sign_in_failed", request, reason, user=name)
+        self.audit_trail.record_rejection("sign_in_failed", request, reason, user=name)
 
     def _complete_sign_in(
         self, account: AccountRecord, action: str, request: HTTPServerRequest
@@ -194,22 +196,22 @@ class SignIns:
         if account.disabled:
             self._audit_failure(request, account.name, ErrorCode.DISABLED.text)
             raise Refused(ErrorCode.DISABLED)
-        self.audit_trail.note(action, account.name, request)
+        self.audit_trail.record(action, account.name, request)
         return self.authenticator.make_identity(account)
 
     @contextlib.asynccontextmanager
     async def _hashing_slot(self, device: str | None) -> AsyncIterator[None]:
         """Wait for other password checks; unknown devices are refused if the queue is full."""
-        if device is None and self._waiting >= MAX_QUEUED:
+        if device is None and self._queued_count >= MAX_QUEUED:
             raise Refused(ErrorCode.RATE_LIMITED, "too many sign-ins in progress")
-        self._waiting += 1
+        self._queued_count += 1
         try:
             async with self._hash_semaphore:
                 yield
         finally:
-            self._waiting -= 1
+            self._queued_count -= 1
 
-    async def _matches(self, account: AccountRecord | None, password: str) -> bool:
+    async def _password_matches(self, account: AccountRecord | None, password: str) -> bool:
         password_hash = None if account is None else account.password_hash
         return await asyncio.to_thread(verify_password, password_hash, password)
 
@@ -224,7 +226,9 @@ class SignIns:
         name = VISITOR_PREFIX + secrets.token_hex(VISITOR_ID_BYTES)
         if site is not None and name_problem(f"{name}@{site}") is None:
             name = f"{name}@{site}"
-        return await self._grant(name, self._check_visitor_name(display_name), VISITOR_TTL_S)
+        return await self._grant_identity(
+            name, self._check_visitor_name(display_name), VISITOR_TTL_S
+        )
 
     async def renew(self, identity: Identity, display_name: str | None) -> IdentityGrant:
         """Renew a visitor's identity for a year, optionally with a new display name."""
@@ -232,19 +236,23 @@ class SignIns:
             raise Refused(ErrorCode.FORBIDDEN, "only visitors can renew their identity")
         self._limiter.requests.check_renewal(identity.user)
         new_name = identity.display_name if display_name is None else display_name
-        return await self._grant(identity.user, self._check_visitor_name(new_name), VISITOR_TTL_S)
+        return await self._grant_identity(
+            identity.user, self._check_visitor_name(new_name), VISITOR_TTL_S
+        )
 
     async def by_site_token(self, token: str, request: HTTPServerRequest) -> IdentityGrant:
         """Exchange a site's token for an identity, or raise `Refused`."""
         try:
             claims = self._sites.read(token, self._now_ms())
         except BadToken as error:
-            self.audit_trail.refused("identity_refused", request, str(error))
+            self.audit_trail.record_rejection("identity_refused", request, str(error))
             raise Refused(ErrorCode.UNAUTHENTICATED, str(error)) from None
         name = check_name(claims.user, "the account name, made of the claims iss and sub,")
         self._customers.check(name)
         self._limiter.requests.check_new_identity(request)
-        return await self._grant(name, clean_name(str(claims.name or "")) or name, SITE_USER_TTL_S)
+        return await self._grant_identity(
+            name, clean_name(str(claims.name or "")) or name, SITE_USER_TTL_S
+        )
 
     async def by_mail(self, link: str, request: HTTPServerRequest) -> IdentityGrant:
         """Exchange a link e-mailed to a customer for an identity, or raise `Refused`."""
@@ -252,7 +260,7 @@ class SignIns:
         identity = await self.authenticator.verify_account(
             self._read_mail_token(Purpose.MAIL, link, request)
         )
-        self.audit_trail.note("opened_by_mail", identity.user, request)
+        self.audit_trail.record("opened_by_mail", identity.user, request)
         lifetime_s = VISITOR_TTL_S if identity.user.startswith(VISITOR_PREFIX) else SITE_USER_TTL_S
         return IdentityGrant(identity, *self.authenticator.customer_token(identity, lifetime_s))
 
@@ -274,7 +282,7 @@ class SignIns:
         try:
             return self.authenticator.read(purpose, link)
         except BadToken as error:
-            self.audit_trail.refused("identity_refused", request, str(error))
+            self.audit_trail.record_rejection("identity_refused", request, str(error))
             raise Refused(ErrorCode.UNAUTHENTICATED, str(error)) from None
 
     def verified_details(self, token: str, user: str) -> RawFacts | None:
@@ -292,7 +300,7 @@ class SignIns:
             raise Refused(ErrorCode.NAME_OF_THE_DESK)
         return display_name
 
-    async def _grant(self, name: str, display_name: str, lifetime_s: int) -> IdentityGrant:
+    async def _grant_identity(self, name: str, display_name: str, lifetime_s: int) -> IdentityGrant:
         account = await self._store.write(accounts.save_customer, name, display_name)
         identity = self.authenticator.make_identity(account)
         return IdentityGrant(identity, *self.authenticator.customer_token(identity, lifetime_s))

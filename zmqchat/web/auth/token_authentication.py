@@ -89,8 +89,8 @@ class TokenAuthenticator:
         authorization = request.headers.get("Authorization", "")
         try:
             if authorization:
-                token = self._bearer(authorization)
-            elif (cookie := self._cookie(request)) is not None:
+                token = self._read_bearer_token(authorization)
+            elif (cookie := self._read_cookie_with_xsrf(request)) is not None:
                 token = cookie
             else:
                 return None
@@ -100,14 +100,14 @@ class TokenAuthenticator:
             return self._customer_identity(token)
         identity = await self.verify_account(token)
         if authorization and identity.role in (Role.AGENT, Role.ADMIN):
-            await self._check_rules(token)
+            await self._check_sign_in_rules(token)
         return identity
 
-    async def _check_rules(self, token: UserToken) -> None:
-        """Check a renewal token, which the periodic check misses once its device has expired."""
+    async def _check_sign_in_rules(self, token: UserToken) -> None:
+        """Apply `sign_in_rules` to a renewal token; the periodic check skips expired devices."""
         config = self._settings.config
-        if sign_in_rules.are_active(config) and await self._store.read(
-            sign_in_rules.is_overdue, config, self._now_ms(), token.sub, token.jti
+        if sign_in_rules.any_rule_enabled(config) and await self._store.read(
+            sign_in_rules.must_expire, config, self._now_ms(), token.sub, token.jti
         ):
             raise AccountRefused(ErrorCode.UNAUTHENTICATED, token.sub, "this session has expired")
 
@@ -125,7 +125,9 @@ class TokenAuthenticator:
             return self._read_cookie(Purpose.IDENTITY, request)
         return None
 
-    def known_device(self, request: HTTPServerRequest, account: AccountRecord | None) -> str | None:
+    def find_known_device(
+        self, request: HTTPServerRequest, account: AccountRecord | None
+    ) -> str | None:
         """Return the device id if the account has signed in with this browser before.
 
         Returns None if the account is disabled or its password has changed since that sign-in.
@@ -139,7 +141,7 @@ class TokenAuthenticator:
         is_valid = (device.sub, device.pv) == (account.name, account.password_version)
         return device.jti if is_valid else None
 
-    def _bearer(self, authorization: str) -> UserToken:
+    def _read_bearer_token(self, authorization: str) -> UserToken:
         if not authorization.lower().startswith(_BEARER):
             raise BadToken("expected a Bearer token in the Authorization header")
         text = authorization[len(_BEARER) :].strip()
@@ -151,12 +153,12 @@ class TokenAuthenticator:
             except BadToken:
                 raise identity_error from None
 
-    def _cookie(self, request: HTTPServerRequest) -> UserToken | None:
+    def _read_cookie_with_xsrf(self, request: HTTPServerRequest) -> UserToken | None:
         token = self._read_cookie(Purpose.COOKIE, request)
         if token is None or request.method in _SAFE_METHODS:
             return token
-        sent = request.headers.get(XSRF_HEADER, "")
-        if not hmac.compare_digest(sent.encode(), self._tokens.xsrf(token.jti).encode()):
+        xsrf_token = request.headers.get(XSRF_HEADER, "")
+        if not hmac.compare_digest(xsrf_token.encode(), self._tokens.xsrf(token.jti).encode()):
             raise Refused(ErrorCode.FORBIDDEN, f"{XSRF_HEADER} is missing or wrong; see /api/me")
         return token
 
@@ -229,7 +231,7 @@ class TokenAuthenticator:
 
     # Issued tokens.
 
-    def _claims(self, identity: Identity, lifetime_s: int, jti: str = "") -> UserToken:
+    def _make_claims(self, identity: Identity, lifetime_s: int, jti: str = "") -> UserToken:
         now_s = self._now_ms() // 1000
         return UserToken(
             identity.user,
@@ -243,11 +245,13 @@ class TokenAuthenticator:
 
     def customer_token(self, identity: Identity, lifetime_s: int) -> tuple[str, int]:
         """Return a token and its expiry, in ms since 1970."""
-        token = self._claims(identity, lifetime_s)
+        token = self._make_claims(identity, lifetime_s)
         return self._tokens.make(Purpose.IDENTITY, token), token.exp * 1000
 
     def new_sign_in(self, identity: Identity, sign_in_id: str = "") -> UserToken:
-        return self._claims(identity, COOKIE_TTL_S, sign_in_id or secrets.token_hex(NONCE_BYTES))
+        return self._make_claims(
+            identity, COOKIE_TTL_S, sign_in_id or secrets.token_hex(NONCE_BYTES)
+        )
 
     def cookie(self, sign_in: UserToken, lifetime_s: int) -> str:
         """Return a new or renewed cookie. All cookies of a sign-in share one XSRF token."""
@@ -255,7 +259,7 @@ class TokenAuthenticator:
         return self._tokens.make(Purpose.COOKIE, claims)
 
     def device_cookie(self, identity: Identity) -> str:
-        device = self._claims(identity, DEVICE_TTL_S, secrets.token_hex(NONCE_BYTES))
+        device = self._make_claims(identity, DEVICE_TTL_S, secrets.token_hex(NONCE_BYTES))
         return self._tokens.make(Purpose.DEVICE, device)
 
     def needs_renewal(self, cookie: UserToken, lifetime_s: int) -> bool:
@@ -269,16 +273,16 @@ class TokenAuthenticator:
     def xsrf(self, cookie: UserToken) -> str:
         return self._tokens.xsrf(cookie.jti)
 
-    def renewal(self, identity: Identity) -> str | None:
+    def renewal_token(self, identity: Identity) -> str | None:
         if not identity.agent:
             return None
-        token = self._claims(identity, RENEWAL_TTL_S, identity.sign_in)
+        token = self._make_claims(identity, RENEWAL_TTL_S, identity.sign_in)
         return self._tokens.make(Purpose.RENEWAL, token)
 
     # WebSockets.
 
     def websocket_query(self, identity: Identity, user: str, node: NodeRecord) -> str:
-        """Return a ticket, only for the caller's own name."""
+        """Return a query string with a ticket. Callers get tickets only for their own name."""
         if identity.user != user:
             excerpt = user[:MAX_NAME_CHARS]
             raise Refused(ErrorCode.FORBIDDEN, f"{identity.user!r} cannot connect as {excerpt!r}")

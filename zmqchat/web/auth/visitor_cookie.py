@@ -57,7 +57,8 @@ class VisitorCookieHandler(AuthHandler):
         identity = await authenticator.identify(self.request)
         if identity is None:
             raise Refused(ErrorCode.UNAUTHENTICATED, "requires an identity")
-        if identity.user.startswith(VISITOR_PREFIX):  # others return through their site or a link
+        # Other customers need no cookie: they sign in again through their site or a link.
+        if identity.user.startswith(VISITOR_PREFIX):
             token, _ = authenticator.customer_token(identity, VISITOR_TTL_S)
             self.set_auth_cookie(Purpose.IDENTITY, token, VISITOR_TTL_S)
 

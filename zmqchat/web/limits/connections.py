@@ -47,13 +47,13 @@ class ConnectionLimiter:
         return self._all.count("")
 
     def connect(self, peer: str) -> tuple[Slot, Slot] | None:
-        """Take a connection slot and a half-open slot, or record a refusal and return None.
+        """Take a connection slot and a half-open slot, or record a rejection and return None.
 
         The half-open slot must be released when the connection's first request arrives.
         """
         slot, half_open = Slot(), Slot()
         if not slot.take(self._all, "", self._max_connections):
-            self._context.record_refusal(
+            self._context.record_rejection(
                 "connections", "reached the system's connection limit", peer
             )
             return None
@@ -70,7 +70,7 @@ class ConnectionLimiter:
             ),
         ):
             if not target.take(counter, key, maximum):
-                self._context.record_refusal(
+                self._context.record_rejection(
                     limit, f"reached the {limit} limit of {maximum} connections", key
                 )
                 slot.release()
@@ -78,7 +78,7 @@ class ConnectionLimiter:
         return slot, half_open
 
     def allows_tls(self, peer: str) -> bool:
-        """Return False, and count a refusal, if an address opens TLS connections too often."""
+        """Return False, and count a rejection, if an address opens TLS connections too often."""
         key = limit_key(peer)
         if self._context.proxies.trusts(peer) or self._tls_connections_by_address.take(
             key, self._context.now()
@@ -86,7 +86,7 @@ class ConnectionLimiter:
             return True
         rate = self._limits.tls_connections_per_address_per_s
         text = f"more than {rate:g} TLS connections per second"
-        self._context.record_refusal("tls_connections_per_address_per_s", text, key)
+        self._context.record_rejection("tls_connections_per_address_per_s", text, key)
         return False
 
     @property
@@ -103,7 +103,7 @@ class ConnectionLimiter:
         evicted = self._half_open.add(limit_key(peer), connection, self._context.now())
         if evicted is not None:
             text = f"more than {self._limits.half_open} connections without a first request"
-            self._context.record_refusal("half_open", text, "all addresses")
+            self._context.record_rejection("half_open", text, "all addresses")
             evicted.close()
 
     def remove_half_open(self, connection: IOStream) -> None:
@@ -118,7 +118,7 @@ class ConnectionLimiter:
         )
         if not self._handshakes.take(self._context.now()):
             text = f"more than {self._limits.handshakes_per_s:g} connections per second"
-            self._context.record_refusal("handshakes_per_s", text, "all addresses")
+            self._context.record_rejection("handshakes_per_s", text, "all addresses")
             raise Limited(ErrorCode.BUSY, text, self._handshakes.wait_s())
 
     def open_websocket(self, request: HTTPServerRequest, user: str, *, agent: bool) -> Slot:
@@ -154,7 +154,7 @@ class ConnectionLimiter:
         slot, key = Slot(), self._context.address_key(request)
         if key is None or slot.take(counter, key, maximum):
             return slot
-        self._context.record_refusal(
+        self._context.record_rejection(
             "slow_per_address", f"has more than {maximum} clients that read too slowly", key
         )
         return None

@@ -1,7 +1,7 @@
 """State and helpers that all limiters share.
 
-Refusals are counted per limit. Configurable limits are named after their key in the ``limits``
-section. Each refused address is logged once per minute.
+Rejections are counted per limit. Configurable limits are named after their key in the ``limits``
+section. Each rejected address is logged once per minute.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from zmqchat.web.server.proxies import Proxies, limit_key
 
 log = logging.getLogger(__name__)
 
-_NOT_COUNTED = {"customer", "agent", "idle_timeout_s"}  # every browser has idle connections
+_NOT_COUNTED = {"customer", "agent", "idle_timeout_s"}  # idle timeouts are routine
 LIMITS = (
     *(limit for limit in Limits.__struct_fields__ if limit not in _NOT_COUNTED),
     "messages_per_s",  # agents and customers share one counter
@@ -35,12 +35,12 @@ LIMITS = (
 
 
 class LimitContext:
-    """The configured limits, the clock and the refusal counters."""
+    """The configured limits, the clock and the rejection counters."""
 
     def __init__(self, limits: Limits, proxies: Proxies, now: Callable[[], float]) -> None:
         self.limits = limits
         self.now = now
-        self.counts = collections.Counter(dict.fromkeys(LIMITS, 0))  # refusals, by limit
+        self.counts = collections.Counter(dict.fromkeys(LIMITS, 0))  # rejections, by limit
         self.proxies = proxies
         self._throttled_log = RateLimitedLog(log)
 
@@ -72,6 +72,6 @@ class LimitContext:
             self.counts[limit] += 1
             raise Limited(ErrorCode.RATE_LIMITED, text, buckets.wait_s(key))
 
-    def record_refusal(self, limit: str, text: str, address: str) -> None:
+    def record_rejection(self, limit: str, text: str, address: str) -> None:
         self.counts[limit] += 1
         self._throttled_log.warn(text, address)

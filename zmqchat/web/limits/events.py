@@ -6,12 +6,12 @@ from zmqchat.errors import ErrorCode, Limited
 from zmqchat.web.limits.context import LimitContext
 from zmqchat.web.limits.rates import Allowance, Allowances
 
-# Disconnect a client once its refused events reach this multiple of its burst size.
+# Disconnect a client once its rejected events reach this multiple of its burst size.
 FLOOD_BURSTS = 10
 
 
 class EventLimiter:
-    """Gives each session an allowance, and decides when a client is flooding."""
+    """Gives each session a token bucket, its `Allowance`, and detects clients that flood."""
 
     def __init__(self, context: LimitContext) -> None:
         self._context = context
@@ -27,11 +27,11 @@ class EventLimiter:
     def end_session(self, user: str, allowance: Allowance) -> None:
         self._allowances.end(user, allowance, self._context.now())
 
-    def refuse(self, allowance: Allowance, *, agent: bool) -> Limited | None:
+    def reject(self, allowance: Allowance, *, agent: bool) -> Limited | None:
         """Return the error for a rate-limited event, or None if the client must be disconnected."""
-        refusal = self._too_many_events(agent=agent)
+        error = self._count_rejection(agent=agent)
         limits = self._context.role_limits(agent=agent)
-        return None if allowance.refused >= FLOOD_BURSTS * limits.message_burst else refusal
+        return None if allowance.rejected_count >= FLOOD_BURSTS * limits.message_burst else error
 
     def check(self, user: str, size: int, *, agent: bool) -> None:
         """Apply the session event limit to a REST request; raise `Limited` if it is exceeded."""
@@ -39,9 +39,9 @@ class EventLimiter:
         is_allowed = allowance.take(size)
         self.end_session(user, allowance)
         if not is_allowed:
-            raise self._too_many_events(agent=agent)
+            raise self._count_rejection(agent=agent)
 
-    def _too_many_events(self, *, agent: bool) -> Limited:
+    def _count_rejection(self, *, agent: bool) -> Limited:
         self._context.counts["messages_per_s"] += 1
         rate = self._context.role_limits(agent=agent).messages_per_s
         text = f"more than {rate:g} events per second; try again later"

@@ -7,10 +7,11 @@
 - Attackers cannot lock a user out of a browser they have signed in with before. A cookie identifies
   the browser as a known device, and only failures with the same cookie count against that device.
 - A successful sign-in does not reset the count, or an attacker with one account could guess other
-  passwords indefinitely. Instead it registers a new device with no failures.
+  passwords indefinitely. Instead, the sign-in registers a new device with no failures.
 - Unknown account names are throttled too, so that attackers cannot find out which accounts exist.
-- Failures with a name and with an e-mail address also add up for their owner. That delay is
-  reported as a wrong password, or it would reveal that the two belong to the same account.
+- Failures with an account's name and with its e-mail address are also counted together, under the
+  *owner* key. That delay is reported as a wrong password, so as not to reveal that the name and the
+  address belong to the same account.
 
 The most recent `MAX_KEYS` accounts, addresses and devices are tracked. Throttled entries are stored
 separately, so that a flood of made-up names cannot evict them.
@@ -49,7 +50,7 @@ class FailedSignIns:
     def owner_wait_s(self, owner: str, now: float) -> float:
         return self._owners.wait_s(owner, now)
 
-    def failed(
+    def record_failure(
         self, account: str, address: str, device: str | None, now: float, owner: str | None = None
     ) -> None:
         if owner is not None:
@@ -64,7 +65,7 @@ class FailedSignIns:
 @dataclasses.dataclass(slots=True)
 class _FailureCount:
     failures: int = 0  # reset after `FAILURE_TTL_S` without a failure
-    at: float = 0.0  # time of the last failure
+    last_failed_at: float = 0.0
 
 
 class _Failures:
@@ -78,17 +79,19 @@ class _Failures:
 
     def wait_s(self, key: str, now: float) -> float:
         count = self._over_threshold.get(key)
-        if count is None or now - count.at > FAILURE_TTL_S:
+        if count is None or now - count.last_failed_at > FAILURE_TTL_S:
             return 0.0
         doublings = min(count.failures - self._threshold, MAX_DOUBLINGS)
-        return max(0.0, count.at + min(INITIAL_DELAY_S * 2.0**doublings, MAX_DELAY_S) - now)
+        return max(
+            0.0, count.last_failed_at + min(INITIAL_DELAY_S * 2.0**doublings, MAX_DELAY_S) - now
+        )
 
     def add(self, key: str, now: float) -> None:
         count = self._below_threshold.pop(key, None) or self._over_threshold.pop(key, None)
-        if count is None or now - count.at > FAILURE_TTL_S:
+        if count is None or now - count.last_failed_at > FAILURE_TTL_S:
             count = _FailureCount()
         count.failures += 1
-        count.at = now
+        count.last_failed_at = now
         table = self._below_threshold if count.failures < self._threshold else self._over_threshold
         table[key] = count
         if len(table) > MAX_KEYS:

@@ -33,8 +33,8 @@ class HalfOpenConnections(Generic[T]):
         """Whether accepting new connections must be paused."""
         if len(self._open) < self._limit or self._busiest_address()[1] > BROWSER_CONNECTIONS:
             return False
-        _, since = next(iter(self._open.values()))
-        return now - since < GRACE_S
+        _, opened_at = next(iter(self._open.values()))
+        return now - opened_at < GRACE_S
 
     def add(self, address: str, connection: T, now: float) -> T | None:
         """Add a connection; return the one that must be closed to make room, if any."""

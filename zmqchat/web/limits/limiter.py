@@ -1,4 +1,4 @@
-"""The limiters of a node, grouped by subject."""
+"""A node's limiters: one each for connections, events, requests and sign-ins."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ class Limiter:
         context = LimitContext(limits, proxies, now)
         self.limits = limits
         self.now = now
-        self.counts = context.counts  # refusals, by limit
+        self.counts = context.counts  # rejections, by limit
         self.sockets = ConnectionLimiter(context, max_connections)
         self.events = EventLimiter(context)
         self.requests = RequestLimiter(context)

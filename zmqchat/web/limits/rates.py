@@ -1,8 +1,8 @@
 """Token buckets, by key and by session.
 
 Only the most recent `MAX_KEYS` keys are tracked. An evicted key starts again with a full bucket, so
-a separate global limit is needed. Once a session hits its limit, all its events are refused for one
-second, so that new events do not overtake those the client has to resend.
+a separate global limit is needed. Once a session hits its limit, all its events are rejected for
+one second, so that new events do not overtake those the client has to resend.
 """
 
 from __future__ import annotations
@@ -47,8 +47,8 @@ class Bucket:
 
         One second's worth of requests passes immediately; the rest are paced at the refill rate.
         """
-        ahead = self._burst - self._tokens - max(1.0, self._rate_per_s)
-        return min(MAX_DELAY_S, max(0.0, ahead / self._rate_per_s))
+        excess = self._burst - self._tokens - max(1.0, self._rate_per_s)
+        return min(MAX_DELAY_S, max(0.0, excess / self._rate_per_s))
 
 
 class Buckets:
@@ -95,7 +95,7 @@ class Allowance:
         "_resume_threshold",
         "_tokens",
         "_updated_at",
-        "refused",
+        "rejected_count",
     )
 
     def __init__(self, rate_per_s: float, burst: float, now: float) -> None:
@@ -105,7 +105,7 @@ class Allowance:
         self._required = 1.0  # tokens needed for the next event
         self._resume_threshold = max(1.0, min(burst, rate_per_s * PAUSE_S))
         self._updated_at = now
-        self.refused = 0  # events refused since the bucket was last full
+        self.rejected_count = 0  # events rejected since the bucket was last full
 
     def refill(self, now: float) -> None:
         """Add tokens for the time since the last call; call this before `take`."""
@@ -113,17 +113,17 @@ class Allowance:
         self._updated_at = now
         if tokens >= self._burst:
             tokens = self._burst
-            self.refused = 0
+            self.rejected_count = 0
         if tokens >= self._required:
             self._required = 1.0
         self._tokens = tokens
 
     def take(self, size: int = 0) -> bool:
-        """Return False for an event over the limit, and count it as refused."""
+        """Return False for an event over the limit, and count it as rejected."""
         cost = min(1 + size // EVENT_BYTES, self._burst)
         if self._tokens < self._required or self._tokens < cost:
             self._required = max(self._required, self._resume_threshold, cost)
-            self.refused += 1
+            self.rejected_count += 1
             return False
         self._tokens -= cost
         return True

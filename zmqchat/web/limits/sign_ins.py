@@ -49,7 +49,7 @@ class SignInLimiter:
         owner: str | None = None,
     ) -> None:
         keys = self._keys(account, request, device)
-        self._failed_sign_ins.failed(*keys, self._context.now(), owner)
+        self._failed_sign_ins.record_failure(*keys, self._context.now(), owner)
 
     def check_reset_request(self, request: HTTPServerRequest) -> None:
         """Count a reset request against the client address. Raises `Limited` if over the limit."""

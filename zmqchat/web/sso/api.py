@@ -46,7 +46,7 @@ class SsoHandler(AuthHandler):
             # The details of other errors may contain account names, so they are not logged.
             is_sso = refused.code in (ErrorCode.SSO_FAILED, ErrorCode.SSO_DENIED)
             reason = refused.detail if is_sso else refused.code.text
-            self.sign_ins.audit_trail.refused(action, self.request, reason)
+            self.sign_ins.audit_trail.record_rejection(action, self.request, reason)
             raise
 
     def redirect_uri(self) -> str:
@@ -118,7 +118,7 @@ class SsoCompletionHandler(SsoHandler):
             attempt = await sso.resume(cookie, response.state)
             link_to = await self._signed_in_user(attempt.linking) if attempt.linking else None
             account, sign_in = await sso.complete(attempt, response, link_to)
-        self.sign_ins.audit_trail.note("sign_in_by_sso", account.name, self.request)
+        self.sign_ins.audit_trail.record("sign_in_by_sso", account.name, self.request)
         self.delete_cookie(Purpose.SSO)
         identity = authenticator.make_identity(account)
         await self.complete_sign_in(identity, authenticator.new_sign_in(identity, sign_in))

@@ -10,15 +10,15 @@ _ORIENTATION, _SHORT = 0x0112, 3
 
 def read_orientation(tiff: bytes) -> int:
     """Return the orientation (1 to 8), or `UPRIGHT` if the tag is missing or invalid."""
-    order = {b"II*\0": "<", b"MM\0*": ">"}.get(tiff[:4])
-    if order is None:
+    byte_order = {b"II*\0": "<", b"MM\0*": ">"}.get(tiff[:4])
+    if byte_order is None:
         return UPRIGHT
     try:
-        (start,) = struct.unpack_from(f"{order}I", tiff, 4)
-        (entries,) = struct.unpack_from(f"{order}H", tiff, start)
-        for number in range(entries):
-            at = start + 2 + 12 * number
-            tag, kind, count, value = struct.unpack_from(f"{order}HHIH", tiff, at)
+        (start,) = struct.unpack_from(f"{byte_order}I", tiff, 4)
+        (entry_count,) = struct.unpack_from(f"{byte_order}H", tiff, start)
+        for index in range(entry_count):
+            offset = start + 2 + 12 * index
+            tag, kind, count, value = struct.unpack_from(f"{byte_order}HHIH", tiff, offset)
             if (tag, kind, count) == (_ORIENTATION, _SHORT, 1) and UPRIGHT <= value <= 8:
                 return int(value)
     except struct.error:  # truncated

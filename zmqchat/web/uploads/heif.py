@@ -17,13 +17,13 @@ from zmqchat.protocol.file_types import FileFormat
 from zmqchat.web.uploads.exif import UPRIGHT, build_exif
 from zmqchat.web.uploads.picture import PictureFilter
 
-_KEPT_ITEMS = frozenset(
+_IMAGE_ITEM_TYPES = frozenset(
     {b"hvc1", b"av01", b"avc1", b"jpeg", b"j2k1", b"grid", b"iovl", b"iden", b"tmap"}
 )
 _MAX_META_BYTES = 2**20
 _MAX_EXTENTS = 4096
 _HEADER_BYTES = 8
-_NO_EXIF = bytes(4) + build_exif(UPRIGHT)  # the first bytes are the offset of the TIFF header
+_EMPTY_EXIF = bytes(4) + build_exif(UPRIGHT)  # the first bytes are the offset of the TIFF header
 
 
 class _Extent(NamedTuple):
@@ -41,19 +41,19 @@ class HeifFilter(PictureFilter):
     def __init__(self) -> None:
         super().__init__()
         self._remaining = 0  # bytes left to read in the current box
-        self._is_data = False  # whether the current box may contain items
-        self._kept: list[tuple[int, int]] | None = None  # sorted byte ranges to keep
-        self._exif = (0, 0)
+        self._is_mdat = False  # whether the current box may contain items
+        self._kept_ranges: list[tuple[int, int]] | None = None  # sorted byte ranges to keep
+        self._exif_range = (0, 0)
 
     def finish(self) -> bytes:
         """Accept a truncated image, since part of it can still be displayed."""
-        if self._kept is None:
+        if self._kept_ranges is None:
             raise self._corrupt_error()
         return b""
 
-    def _next(self) -> bytes | None:
+    def _next_part(self) -> bytes | None:
         if self._remaining:
-            return self._part() if self._buffer else None
+            return self._read_box_content() if self._buffer else None
         if len(self._buffer) < _HEADER_BYTES:
             return None
         size, kind = struct.unpack_from(">I4s", self._buffer)
@@ -71,12 +71,12 @@ class HeifFilter(PictureFilter):
             return self._read_box(size, kind)
         self._count_part()
         self._remaining = size - header_bytes
-        self._is_data = kind == b"mdat"
+        self._is_mdat = kind == b"mdat"
         header = self._take(header_bytes)
-        return header if self._is_data else header[:4] + b"free" + header[8:]
+        return header if self._is_mdat else header[:4] + b"free" + header[8:]
 
     def _read_box(self, size: int, kind: bytes) -> bytes | None:
-        if size > _MAX_META_BYTES or (kind == b"meta" and self._kept is not None):
+        if size > _MAX_META_BYTES or (kind == b"meta" and self._kept_ranges is not None):
             raise self._corrupt_error()
         if len(self._buffer) < size:
             return None
@@ -95,30 +95,34 @@ class HeifFilter(PictureFilter):
             raise self._corrupt_error() from None
         if len(extents) > _MAX_EXTENTS:
             raise self._corrupt_error()
-        kept = [extent for extent in extents if kinds.get(extent.item) in _KEPT_ITEMS]
+        image_extents = [
+            extent for extent in extents if kinds.get(extent.item) in _IMAGE_ITEM_TYPES
+        ]
         exif = [
             extent
             for extent in extents
             if kinds.get(extent.item) == b"Exif" and not extent.is_in_meta
         ]
-        self._kept = _merge_ranges(
-            (extent.start, extent.end) for extent in kept if not extent.is_in_meta
+        self._kept_ranges = _merge_ranges(
+            (extent.start, extent.end) for extent in image_extents if not extent.is_in_meta
         )
-        self._exif = (exif[0].start, exif[0].end) if exif else (0, 0)
+        self._exif_range = (exif[0].start, exif[0].end) if exif else (0, 0)
         start, end = parts.get(b"idat", (0, 0))
-        inner = _merge_ranges(
-            (start + extent.start, start + extent.end) for extent in kept if extent.is_in_meta
+        idat_ranges = _merge_ranges(
+            (start + extent.start, start + extent.end)
+            for extent in image_extents
+            if extent.is_in_meta
         )
-        return box[:start] + _mask(box[start:end], start, inner) + box[end:]
+        return box[:start] + _mask(box[start:end], start, idat_ranges) + box[end:]
 
-    def _part(self) -> bytes:
-        if self._kept is None and self._is_data:  # data before meta cannot be filtered
+    def _read_box_content(self) -> bytes:
+        if self._kept_ranges is None and self._is_mdat:  # data before meta cannot be filtered
             raise self._corrupt_error()
-        at = self._offset
+        offset = self._offset
         part = self._take(min(self._remaining, len(self._buffer)))
         self._remaining -= len(part)
         # Any box before meta is non-image data, such as a uuid box with C2PA provenance.
-        return _blank_exif(_mask(part, at, self._kept or []), at, *self._exif)
+        return _blank_exif(_mask(part, offset, self._kept_ranges or []), offset, *self._exif_range)
 
 
 class AvifFilter(HeifFilter):
@@ -127,50 +131,50 @@ class AvifFilter(HeifFilter):
     file_format = FileFormat.AVIF
 
 
-def _boxes(data: bytes, at: int, end: int) -> Iterator[tuple[bytes, int, int]]:
+def _boxes(data: bytes, offset: int, end: int) -> Iterator[tuple[bytes, int, int]]:
     """Yield the kind of each box, with the start and end of its content."""
-    while at < end:
-        size, kind = struct.unpack_from(">I4s", data, at)
-        if size < _HEADER_BYTES or at + size > end:
+    while offset < end:
+        size, kind = struct.unpack_from(">I4s", data, offset)
+        if size < _HEADER_BYTES or offset + size > end:
             raise IndexError
-        yield kind, at + _HEADER_BYTES, at + size
-        at += size
+        yield kind, offset + _HEADER_BYTES, offset + size
+        offset += size
 
 
 def _item_kinds(data: bytes, start: int, end: int) -> dict[int, bytes]:
     kinds = {}
-    for _, at, _ in _boxes(data, start + (6 if data[start] == 0 else 8), end):
-        if data[at] >= 2:  # box versions before 2 have no item type
-            number, _, kind = struct.unpack_from(
-                ">HH4s" if data[at] == 2 else ">IH4s", data, at + 4
+    for _, offset, _ in _boxes(data, start + (6 if data[start] == 0 else 8), end):
+        if data[offset] >= 2:  # box versions before 2 have no item type
+            item, _, kind = struct.unpack_from(
+                ">HH4s" if data[offset] == 2 else ">IH4s", data, offset + 4
             )
-            kinds[number] = kind
+            kinds[item] = kind
     return kinds
 
 
 def _extents(data: bytes, start: int, end: int) -> Iterator[_Extent]:
     """Yield the location of each part of each item."""
-    at = start + 4
+    offset = start + 4
 
-    def number(size: int) -> int:
-        nonlocal at
-        at += size
-        if at > end:
+    def read_int(size: int) -> int:
+        nonlocal offset
+        offset += size
+        if offset > end:
             raise IndexError
-        return int.from_bytes(data[at - size : at], "big")
+        return int.from_bytes(data[offset - size : offset], "big")
 
-    version, sizes = data[start], number(2)
+    version, sizes = data[start], read_int(2)
     offset_size, length_size, base_size = sizes >> 12, sizes >> 8 & 15, sizes >> 4 & 15
     index_size = sizes & 15 if version else 0
-    for _ in range(number(2 if version < 2 else 4)):
-        item = number(2 if version < 2 else 4)
-        method = number(2) & 15 if version else 0
-        number(2)  # skip data_reference_index, since all data is in this file
-        base = number(base_size)
-        for _ in range(number(2)):
-            number(index_size)
-            first = base + number(offset_size)
-            yield _Extent(item, method == 1, first, first + number(length_size))
+    for _ in range(read_int(2 if version < 2 else 4)):
+        item = read_int(2 if version < 2 else 4)
+        method = read_int(2) & 15 if version else 0
+        read_int(2)  # skip data_reference_index, since all data is in this file
+        base = read_int(base_size)
+        for _ in range(read_int(2)):
+            read_int(index_size)
+            first = base + read_int(offset_size)
+            yield _Extent(item, method == 1, first, first + read_int(length_size))
 
 
 def _merge_ranges(parts: Iterator[tuple[int, int]]) -> list[tuple[int, int]]:
@@ -184,22 +188,22 @@ def _merge_ranges(parts: Iterator[tuple[int, int]]) -> list[tuple[int, int]]:
     return merged
 
 
-def _mask(part: bytes, at: int, kept: list[tuple[int, int]]) -> bytes:
-    """Zero all bytes outside the ``kept`` ranges; ``at`` is the file offset of ``part``."""
+def _mask(part: bytes, offset: int, ranges: list[tuple[int, int]]) -> bytes:
+    """Zero all bytes outside ``ranges``; ``offset`` is the position of ``part`` in the file."""
     masked = bytearray(len(part))
-    first = max(bisect.bisect(kept, (at, 0)) - 1, 0)
-    for start, end in itertools.islice(kept, first, None):
-        if start >= at + len(part):
+    first = max(bisect.bisect(ranges, (offset, 0)) - 1, 0)
+    for start, end in itertools.islice(ranges, first, None):
+        if start >= offset + len(part):
             break
-        begin, stop = max(start - at, 0), max(end - at, 0)
+        begin, stop = max(start - offset, 0), max(end - offset, 0)
         masked[begin:stop] = part[begin:stop]
     return bytes(masked)
 
 
-def _blank_exif(part: bytes, at: int, start: int, end: int) -> bytes:
+def _blank_exif(part: bytes, offset: int, start: int, end: int) -> bytes:
     """Write an empty Exif block, because some programs reject images with invalid Exif."""
-    if end - start < len(_NO_EXIF) or not at - len(_NO_EXIF) < start < at + len(part):
+    if end - start < len(_EMPTY_EXIF) or not offset - len(_EMPTY_EXIF) < start < offset + len(part):
         return part
-    begin = max(start - at, 0)
-    replacement = _NO_EXIF[max(at - start, 0) :][: len(part) - begin]
+    begin = max(start - offset, 0)
+    replacement = _EMPTY_EXIF[max(offset - start, 0) :][: len(part) - begin]
     return part[:begin] + replacement + part[begin + len(replacement) :]

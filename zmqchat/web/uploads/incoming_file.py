@@ -29,47 +29,47 @@ class IncomingFile:
         self._name = name
         self._allowed = allowed
         self._max_bytes = max_bytes
-        self._received = 0
-        self._head = b""
+        self._received_bytes = 0
+        self._first_bytes = b""
         self._filter: Filter | None = None
-        self._ready = bytearray()
+        self._output = bytearray()
 
     def feed(self, piece: bytes) -> Iterator[bytes]:
         """Add received bytes; yield complete chunks."""
-        self._received += len(piece)
-        if self._received > self._max_bytes:
-            raise too_large(self._received, self._max_bytes)
+        self._received_bytes += len(piece)
+        if self._received_bytes > self._max_bytes:
+            raise too_large_error(self._received_bytes, self._max_bytes)
         if self._filter is not None:
-            self._ready += self._filter.feed(piece)
+            self._output += self._filter.feed(piece)
         else:
-            self._head += piece
-            if len(self._head) < HEAD_BYTES:
+            self._first_bytes += piece
+            if len(self._first_bytes) < HEAD_BYTES:
                 return
             self._start_filter()
-        while len(self._ready) >= CHUNK_BYTES:
+        while len(self._output) >= CHUNK_BYTES:
             yield self._take(CHUNK_BYTES)
 
     def finish(self) -> Iterator[bytes]:
         """Yield the remaining chunks."""
-        if not self._received:
+        if not self._received_bytes:
             raise Refused(ErrorCode.FILE_TYPE, "the file is empty")
         file_filter = self._filter or self._start_filter()
-        self._ready += file_filter.finish()
-        while self._ready:
+        self._output += file_filter.finish()
+        while self._output:
             yield self._take(CHUNK_BYTES)
 
     def _start_filter(self) -> Filter:
         self.file_type = check_file_type(
-            self._content_type, self._name, self._head[:HEAD_BYTES], self._allowed
+            self._content_type, self._name, self._first_bytes[:HEAD_BYTES], self._allowed
         )
         self._filter = file_filter = _FILTERS.get(self.file_type.file_format, Filter)()
-        self._ready += file_filter.feed(self._head)
-        self._head = b""
+        self._output += file_filter.feed(self._first_bytes)
+        self._first_bytes = b""
         return file_filter
 
     def _take(self, size: int) -> bytes:
-        chunk = bytes(self._ready[:size])
-        del self._ready[:size]
+        chunk = bytes(self._output[:size])
+        del self._output[:size]
         self.bytes += len(chunk)
         return chunk
 
@@ -83,5 +83,5 @@ _FILTERS: dict[FileFormat, type[Filter]] = {
 }
 
 
-def too_large(size: int, max_bytes: int) -> Refused:
+def too_large_error(size: int, max_bytes: int) -> Refused:
     return Refused(ErrorCode.FILE_TOO_LARGE, f"{size} bytes; file_bytes is {max_bytes}")

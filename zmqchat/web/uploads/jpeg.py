@@ -54,19 +54,19 @@ class JpegFilter(PictureFilter):
             raise self._corrupt_error()
         return bytes(self._buffer)
 
-    def _next(self) -> bytes | None:
+    def _next_part(self) -> bytes | None:
         if self._state is _JpegState.START:
-            return self._start()
+            return self._read_start()
         if self._state is _JpegState.SEGMENT:
-            if (segment := self._segment()) is not None:
+            if (segment := self._read_segment()) is not None:
                 self._count_part()
             return segment
         if self._state is _JpegState.SCAN:
-            return self._scan()
+            return self._read_scan()
         self._buffer.clear()
         return None
 
-    def _start(self) -> bytes | None:
+    def _read_start(self) -> bytes | None:
         if len(self._buffer) < 2:
             return None
         if self._buffer[:2] != bytes((0xFF, _SOI)):
@@ -74,7 +74,7 @@ class JpegFilter(PictureFilter):
         self._state = _JpegState.SEGMENT
         return self._take(2)
 
-    def _segment(self) -> bytes | None:
+    def _read_segment(self) -> bytes | None:
         if (padding := _FILL_BYTES.match(self._buffer)) is not None and padding.end() > 1:
             del self._buffer[: padding.end() - 1]
         if len(self._buffer) < 2:
@@ -99,7 +99,7 @@ class JpegFilter(PictureFilter):
             self._state = _JpegState.SCAN
         return _filter_segment(marker, segment)
 
-    def _scan(self) -> bytes | None:
+    def _read_scan(self) -> bytes | None:
         if (end := _END_OF_SCAN.search(self._buffer)) is not None:
             self._state = _JpegState.SEGMENT
             return self._take(end.start())
@@ -112,12 +112,16 @@ def _filter_segment(marker: int, segment: bytes) -> bytes:
     content = segment[4:]
     if marker == _APP1 and content.startswith(_EXIF):
         orientation = read_orientation(content[len(_EXIF) :])
-        return b"" if orientation == UPRIGHT else _segment(_APP1, _EXIF + build_exif(orientation))
+        return (
+            b""
+            if orientation == UPRIGHT
+            else _build_segment(_APP1, _EXIF + build_exif(orientation))
+        )
     if marker == _COM or _APP0 <= marker <= _APP15:
         prefix = _ALLOWED_SEGMENTS.get(marker)
         return segment if prefix is not None and content.startswith(prefix) else b""
     return segment
 
 
-def _segment(marker: int, content: bytes) -> bytes:
+def _build_segment(marker: int, content: bytes) -> bytes:
     return bytes((0xFF, marker)) + (2 + len(content)).to_bytes(2, "big") + content

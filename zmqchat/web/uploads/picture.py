@@ -39,26 +39,26 @@ class PictureFilter(Filter, abc.ABC):
     def __init__(self) -> None:
         self._buffer = bytearray()  # bytes received but not yet processed
         self._offset = 0  # number of processed bytes
-        self._parts = 0
+        self._part_count = 0
 
     def feed(self, piece: bytes) -> bytes:
         self._buffer += piece
-        return b"".join(iter(self._next, None))
+        return b"".join(iter(self._next_part, None))
 
     @abc.abstractmethod
-    def _next(self) -> bytes | None:
+    def _next_part(self) -> bytes | None:
         """Return the next filtered part, or None if more data is needed."""
 
     def _take(self, size: int) -> bytes:
-        taken = bytes(self._buffer[:size])
+        data = bytes(self._buffer[:size])
         del self._buffer[:size]  # cheap at the start of a bytearray
         self._offset += size
-        return taken
+        return data
 
     def _count_part(self) -> None:
         """Count a part, and reject the image if it has too many parts for its size."""
-        self._parts += 1
-        if self._parts > _BASE_PART_LIMIT + self._offset // 1024:
+        self._part_count += 1
+        if self._part_count > _BASE_PART_LIMIT + self._offset // 1024:
             raise self._corrupt_error()
 
     def _corrupt_error(self) -> Refused:
@@ -81,7 +81,7 @@ class ChunkFilter(PictureFilter):
 
     def finish(self) -> bytes:
         """Accept a truncated picture: it can still be shown."""
-        if not (self._is_last and not self._remaining) and not self._has_picture():
+        if not (self._is_last and not self._remaining) and not self._is_in_pixel_data():
             raise self._corrupt_error()
         return b""
 
@@ -94,10 +94,10 @@ class ChunkFilter(PictureFilter):
         """Filter a chunk header. Must set ``_remaining`` and ``_transform`` for the chunk body."""
 
     @abc.abstractmethod
-    def _has_picture(self) -> bool:
+    def _is_in_pixel_data(self) -> bool:
         """Whether the most recent chunk contains pixel data."""
 
-    def _next(self) -> bytes | None:
+    def _next_part(self) -> bytes | None:
         if self._remaining:
             if not self._buffer:
                 return None
@@ -112,6 +112,6 @@ class ChunkFilter(PictureFilter):
         if self._start_bytes:
             start, self._start_bytes = self._take(self._start_bytes), 0
             return self._on_start(start)
-        kept = self._on_header(self._take(_HEADER_BYTES))
+        header = self._on_header(self._take(_HEADER_BYTES))
         self._count_part()
-        return kept
+        return header

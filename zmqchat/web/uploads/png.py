@@ -15,13 +15,13 @@ from zmqchat.web.uploads.exif import UPRIGHT, build_exif, read_orientation
 from zmqchat.web.uploads.picture import ChunkFilter, drop_all, keep_all
 
 _SIGNATURE = b"\x89PNG\r\n\x1a\n"
-_FIRST, _LAST, _EXIF = b"IHDR", b"IEND", b"eXIf"
+_IHDR, _IEND, _EXIF = b"IHDR", b"IEND", b"eXIf"
 _IMAGE_CHUNKS = frozenset({b"IDAT", b"fdAT"})
 _COLOURS = frozenset({b"tRNS", b"gAMA", b"cHRM", b"sRGB", b"iCCP", b"cICP", b"mDCV", b"cLLI"})
 _RENDERING = frozenset({b"PLTE", b"sBIT", b"bKGD", b"pHYs", b"acTL", b"fcTL"})
-_ALLOWED_CHUNKS = _IMAGE_CHUNKS | _COLOURS | _RENDERING | {_FIRST, _LAST}
+_ALLOWED_CHUNKS = _IMAGE_CHUNKS | _COLOURS | _RENDERING | {_IHDR, _IEND}
 _CRC_BYTES = 4  # size of the checksum after each chunk body
-_MAX_BYTES = 2**31 - 1  # maximum chunk body size
+_MAX_CHUNK_BYTES = 2**31 - 1  # maximum chunk body size
 _MAX_EXIF_BYTES = 64 * 1024  # parse at most this much Exif data, the same limit as in JPEG
 
 
@@ -43,11 +43,11 @@ class PngFilter(ChunkFilter):
     def _on_header(self, header: bytes) -> bytes:
         length, kind = struct.unpack(">I4s", header)
         is_first = not self._kind
-        if length > _MAX_BYTES or not kind.isalpha() or is_first != (kind == _FIRST):
+        if length > _MAX_CHUNK_BYTES or not kind.isalpha() or is_first != (kind == _IHDR):
             raise self._corrupt_error()
         self._kind = kind
         self._remaining = length + _CRC_BYTES
-        self._is_last = kind == _LAST
+        self._is_last = kind == _IEND
         if kind == _EXIF:
             self._exif = b""
             self._transform = self._read_exif
@@ -55,7 +55,7 @@ class PngFilter(ChunkFilter):
         self._transform = keep_all if kind in _ALLOWED_CHUNKS else drop_all
         return header if kind in _ALLOWED_CHUNKS else b""
 
-    def _has_picture(self) -> bool:
+    def _is_in_pixel_data(self) -> bool:
         return self._kind in _IMAGE_CHUNKS
 
     def _read_exif(self, part: bytes) -> bytes:
@@ -63,9 +63,9 @@ class PngFilter(ChunkFilter):
         if self._remaining:
             return b""
         orientation = read_orientation(self._exif)
-        return b"" if orientation == UPRIGHT else _chunk(_EXIF, build_exif(orientation))
+        return b"" if orientation == UPRIGHT else _build_chunk(_EXIF, build_exif(orientation))
 
 
-def _chunk(kind: bytes, body: bytes) -> bytes:
+def _build_chunk(kind: bytes, body: bytes) -> bytes:
     crc = zlib.crc32(kind + body)
     return struct.pack(">I", len(body)) + kind + body + struct.pack(">I", crc)

@@ -56,7 +56,7 @@ class WebpFilter(ChunkFilter):
         self._transform = keep_all if kind in _ALLOWED_CHUNKS else _zeros
         return header if kind in _ALLOWED_CHUNKS else _PADDING + header[4:]
 
-    def _has_picture(self) -> bool:
+    def _is_in_pixel_data(self) -> bool:
         return self._kind in _IMAGE_CHUNKS
 
     def _clear_flags(self, part: bytes) -> bytes:

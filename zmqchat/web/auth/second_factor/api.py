@@ -79,8 +79,8 @@ class EnrolmentHandler(AuthHandler):
     async def post(self) -> None:
         """Use this if the refused sign-in also has `data.setup`. The response sets a cookie."""
         identity, codes = await self.sign_ins.factors.add(self.body(FactorAnswer), self.request)
-        self.sign_ins.audit_trail.note("sign_in", identity.user, self.request)
-        self.services.chat.account_changed()
+        self.sign_ins.audit_trail.record("sign_in", identity.user, self.request)
+        self.services.chat.notify_account_changed()
         await self.set_sign_in_cookies(identity)
         self.respond(RecoveryCodes(codes))
 
@@ -185,7 +185,7 @@ class FactorsHandler(FactorOwnerHandler):
         """Only the first factor returns recovery codes, and signs out your other devices."""
         answer = self.body(FactorAnswer)
         _, codes = await self.sign_ins.factors.add(answer, self.request, self.caller)
-        self.services.chat.account_changed()
+        self.services.chat.notify_account_changed()
         self.respond(RecoveryCodes(codes))
 
 

@@ -117,7 +117,7 @@ class SecondFactors:
             challenge = await self.begin_setup(Purpose.ENROLMENT, identity, request)
         else:
             return
-        self._audit_trail.note(f"factor_requested_after_{method}", identity.user, request)
+        self._audit_trail.record(f"factor_requested_after_{method}", identity.user, request)
         raise FactorRequired(challenge)
 
     def begin_passkey_sign_in(self, request: HTTPServerRequest) -> FactorChallenge:
@@ -186,7 +186,7 @@ class SecondFactors:
             else:
                 factor = await self._check_recovery_code(token.sub, answer.code)
             await self._store.write(factors.use, factor, token.jti)
-        self._audit_trail.note(f"sign_in_by_{factor.kind}", token.sub, request)
+        self._audit_trail.record(f"sign_in_by_{factor.kind}", token.sub, request)
         return identity
 
     async def verify_passkey(
@@ -228,7 +228,9 @@ class SecondFactors:
             raise
         except Refused as error:
             self._limiter.record_failure(None, request, device)
-            self._audit_trail.refused("factor_failed", request, error.detail, user=user or UNKNOWN)
+            self._audit_trail.record_rejection(
+                "factor_failed", request, error.detail, user=user or UNKNOWN
+            )
             raise
 
     async def _check_passkey(
