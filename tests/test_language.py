@@ -9,7 +9,16 @@ import pytest
 
 ROOT = Path(__file__).parent.parent
 
-CHECKED = ["zmqchat", "tests", "scripts", "docs", "README.md", "CONTRIBUTING.md", "CHANGELOG.md"]
+CHECKED = [
+    "zmqchat",
+    "tests",
+    "scripts",
+    "docs",
+    "README.md",
+    "ARCHITECTURE.md",
+    "CONTRIBUTING.md",
+    "CHANGELOG.md",
+]
 SUFFIXES = {".py", ".js", ".css", ".html", ".md", ".yaml", ".sh", ".conf", ".cnf", ".service"}
 EXEMPT = (
     "zmqchat/store/migrations/0",  # published migrations never change
