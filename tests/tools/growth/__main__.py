@@ -59,15 +59,21 @@ def search(folder: Path, stored: int, mariadb: bool, runs: int) -> None:
 @_folder
 @_stored
 @click.option("--batches", type=click.IntRange(1), default=200, help=f"Of {BATCH} messages each.")
-def count_instructions(folder: Path, stored: int, batches: int) -> None:
-    """Count instructions per message on SQLite; fail if the stored messages add more than 5%."""
+@click.option("--returning", is_flag=True, help="Write to stored conversations, not to new ones.")
+def count_instructions(folder: Path, stored: int, batches: int, returning: bool) -> None:
+    """Count instructions per message on SQLite; fail if the stored messages add more than 5%.
+
+    The run is too short to include the search index's large merges, which come every 200,000
+    messages.
+    """
     if shutil.which("valgrind") is None:
         raise click.ClickException("needs valgrind; on Debian: apt-get install valgrind")
     original = _file(folder, stored)
     with tempfile.TemporaryDirectory(dir=original.parent) as name:
         empty = instructions.count(Path(name, "empty.db"), 0, batches * BATCH)
         copy = shutil.copyfile(original, Path(name, "large.db"))
-        large = instructions.count(copy, stored // MESSAGES_PER_CONVERSATION, batches * BATCH)
+        reused = stored // MESSAGES_PER_CONVERSATION if returning else 0
+        large = instructions.count(copy, reused, batches * BATCH)
     click.echo(f"{'stored messages':26}{0:12}{stored:12,}")
     for label, before, after in (
         ("delivery, per message", empty.delivery, large.delivery),

@@ -100,8 +100,9 @@ async def _main(path: str, conversations: int, messages: int) -> None:
     tasks = _capture_periodic_tasks()
     own = {"database": f"sqlite:///{path}", "nodes": [{"name": "n1", "http": "127.0.0.1:0"}]}
     config = msgspec.convert(DEFAULTS | own, Config)
-    apart = max(1, conversations // CUSTOMERS)
-    load = _Load([f"old{1 + n * apart}" for n in range(CUSTOMERS)], WARM_UP + messages)
+    apart = conversations // CUSTOMERS
+    users = [f"old{1 + n * apart}" if apart else f"new{n:06}" for n in range(CUSTOMERS)]
+    load = _Load(users, WARM_UP + messages)
     async with node.running(config, config.nodes[0]) as running:
         await running.join()
         store = running.services.store

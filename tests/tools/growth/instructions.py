@@ -26,7 +26,10 @@ class Counts(NamedTuple):
 
 
 def count(database: Path, conversations: int, messages: int) -> Counts:
-    """Add messages to a database, which is created if it is missing."""
+    """Add messages to a database, which is created if it is missing.
+
+    The customers are spread over this many stored ``conversations``; with 0, they are new.
+    """
     out = database.with_suffix(".cachegrind")
     argv = (
         *("valgrind", "--tool=cachegrind", "--cache-sim=no", f"--cachegrind-out-file={out}.%p"),
