@@ -131,7 +131,7 @@ class _Filler:
         self._insert(_TOKENS, 0, in_bulk, self._texts)
         if in_bulk:
             batches = max(1, min(in_bulk, self._texts) / BATCH_MESSAGES)  # per segment
-            self._raise_segments(math.ceil(math.log(batches, own["automerge"])))
+            self._raise_segments(round(math.log(batches, own["automerge"])))
         self._configure(hashsize=1 << 20, automerge=own["automerge"])  # the default size
         self._insert(_TOKENS, in_bulk, self._messages, BATCH_MESSAGES)
 

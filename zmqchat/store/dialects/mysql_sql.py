@@ -216,7 +216,7 @@ class MysqlSearch:
     """See `zmqchat.store.dialects.base.SearchStatements`."""
 
     duty_cycle = 0.25  # writers don't block each other
-    lookup_cost = 5.0
+    lookup_cost = 2.0
     max_lookup_share = 0.02
 
     def lookup(self, grams: Sequence[Gram], condition: str) -> tuple[str, str]:
