@@ -248,7 +248,7 @@ async def test_full_write_queue_is_reported_as_busy(
         customer = await here.enter("u1")
         monkeypatch.setattr(here.store, "append", lambda _draft, _done: False)
         with pytest.raises(Refused) as refused:
-            here.delivery.send(customer.session, Send("x", "u1", DESK, "c1"))
+            here.delivery.handle_send(customer.session, Send("x", "u1", DESK, "c1"))
         assert refused.value.code is ErrorCode.BUSY
         assert refused.value.code.retryable
         assert refused.value.client_id == "c1"

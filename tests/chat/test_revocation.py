@@ -149,7 +149,7 @@ async def test_write_by_a_disabled_user_triggers_a_recheck(tmp_path: Path) -> No
         customer = await site.here.enter("u1")
         with open_database(site._url) as transactions:
             accounts.disable_user(transactions, "u1")
-        site.here.delivery.send(customer.session, _send("hello", "u1"))
+        site.here.delivery.handle_send(customer.session, _send("hello", "u1"))
         await wait_closed(customer, CloseCode.BANNED)
         (error,) = [event for event in customer.events if event["key"] == 6]
         assert error["data"]["code"] == "disabled"
@@ -321,7 +321,7 @@ async def test_late_frame_about_an_erased_user_is_dropped(tmp_path: Path) -> Non
         await site.erase("u1")
         await until("the ERASED event", lambda: erased(desk) != [], lambda: desk.events)
         for seq in (1, 2):
-            site.there.delivery.on_chat(_chat("u1", seq))
+            site.there.delivery.on_chat_frame(_chat("u1", seq))
         await site.rechecked()
         assert desk.texts() == ["one"]
         assert site.there.feeds.conversations() == []

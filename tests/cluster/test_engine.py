@@ -25,10 +25,10 @@ from zmqchat.cluster.online import (
     OnlineStatus,
 )
 from zmqchat.protocol.mesh_frames import (
-    Beat,
     Control,
     Delta,
     Header,
+    Heartbeat,
     Probe,
     ProbeAck,
     SessionEntry,
@@ -52,9 +52,9 @@ def entry(session: int, user: str) -> SessionEntry:
     return SessionEntry(session, user, agent=False)
 
 
-def beat(number: int, *, version: int = 0, state: State = State.UP, log_hash: int = 0) -> Beat:
+def beat(number: int, *, version: int = 0, state: State = State.UP, log_hash: int = 0) -> Heartbeat:
     """A beat with an interval of 0.5 s."""
-    return Beat(500, number, version, 0, state, 0, log_hash)
+    return Heartbeat(500, number, version, 0, state, 0, log_hash)
 
 
 def published(effects: Iterable[Effect]) -> list[tuple[Control, int | None]]:
@@ -98,7 +98,7 @@ def test_first_beats_have_shorter_intervals() -> None:
     times = []
     while one.next_wakeup < 3.0:
         now = one.next_wakeup
-        if any(isinstance(control, Beat) for control, _ in published(one.on_tick(now))):
+        if any(isinstance(control, Heartbeat) for control, _ in published(one.on_tick(now))):
             times.append(now)
     assert times[:3] == [0.0, 0.1, 0.5]
     pauses = [later - earlier for earlier, later in itertools.pairwise(times[2:])]
@@ -114,7 +114,7 @@ def test_changes_are_batched_for_peers_and_then_agents() -> None:
     deltas = [control for control, _ in published(effects) if isinstance(control, Delta)]
     assert [delta.opened for delta in deltas] == [[entry(1, "u1"), entry(2, "u2")]]
     assert changes(effects) == [OnlineChange(["u1", "u2"], [], [], 1, list_changed=True)]
-    beats = [control for control, _ in published(run(one, 1.0)) if isinstance(control, Beat)]
+    beats = [control for control, _ in published(run(one, 1.0)) if isinstance(control, Heartbeat)]
     assert (beats[-1].version, beats[-1].hash) == (2, deltas[0].hash)
 
 
@@ -164,7 +164,7 @@ def test_chat_probe_gets_a_chat_ack_and_a_beat() -> None:
         make_engine().on_frame(PEER, Probe(9, with_chat=True), 0.0)
     )
     assert (ack, to, also_to) == (ProbeAck(9, with_chat=True), 7, 7)
-    assert isinstance(news, Beat)
+    assert isinstance(news, Heartbeat)
 
 
 def test_node_reports_joining_until_it_is_up() -> None:
@@ -177,7 +177,7 @@ def test_node_reports_joining_until_it_is_up() -> None:
         one.on_tick(0.27),
     ]
     frames = [frame for effects in said for frame, _ in published(effects)]
-    states = [frame.state for frame in frames if isinstance(frame, Beat)]
+    states = [frame.state for frame in frames if isinstance(frame, Heartbeat)]
     assert states == [State.JOINING, State.UP, State.UP, State.UP]
 
 
@@ -189,7 +189,7 @@ def test_suspected_node_beats_at_once() -> None:
     for step in range(100):
         now = 2.0 + step / 100
         one.on_frame(PEER, Suspicion(1, 50, 3), now)
-        beats += sum(isinstance(control, Beat) for control, _ in published(run(one, now)))
+        beats += sum(isinstance(control, Heartbeat) for control, _ in published(run(one, now)))
     assert 9 <= beats <= 11
 
 
@@ -207,7 +207,9 @@ def test_new_node_gets_a_direct_beat() -> None:
     one = make_engine()
     run(one, 10.0)
     answers = [
-        item for item in published(one.on_frame(PEER, beat(1), 10.0)) if isinstance(item[0], Beat)
+        item
+        for item in published(one.on_frame(PEER, beat(1), 10.0))
+        if isinstance(item[0], Heartbeat)
     ]
     assert [to for _, to in answers] == [7]
 
@@ -246,12 +248,12 @@ def test_draining_is_repeated_and_leaving_is_sent_last() -> None:
     one = make_engine()
     run(one, 2.0)
     effects = [*one.change_state(State.DRAINING, 2.0), *run(one, 2.3)]
-    states = [control.state for control, _ in published(effects) if isinstance(control, Beat)]
+    states = [control.state for control, _ in published(effects) if isinstance(control, Heartbeat)]
     assert states == [State.DRAINING] * 3
     one.open(entry(1, "u1"), 2.3)
     farewell = [control for control, _ in published(one.leave(2.31))]
     assert isinstance(farewell[0], Delta)
-    assert [control.state for control in farewell[1:] if isinstance(control, Beat)] == [
+    assert [control.state for control in farewell[1:] if isinstance(control, Heartbeat)] == [
         State.LEAVING
     ] * LEAVING_BEATS
 

@@ -7,10 +7,10 @@ import itertools
 import pytest
 
 from zmqchat.cluster.joining import MAX_DELAY_S, TIMEOUT_S, JoinState
-from zmqchat.protocol.mesh_frames import Beat, Control, Header, Probe, ProbeAck, State
+from zmqchat.protocol.mesh_frames import Control, Header, Heartbeat, Probe, ProbeAck, State
 
 INCARNATION = 100  # also the number of the joining node's probes
-BEAT = Beat(500, 1, 0, 0, State.UP, 0)
+BEAT = Heartbeat(500, 1, 0, 0, State.UP, 0)
 CONTROL_ACK = ProbeAck(INCARNATION)
 CHAT_ACK = ProbeAck(INCARNATION, with_chat=True)
 ALL: tuple[Control, ...] = (BEAT, CONTROL_ACK, CHAT_ACK)

@@ -12,16 +12,16 @@ from zmqchat.cluster.members import (
     Members,
     Transition,
 )
-from zmqchat.protocol.mesh_frames import Beat, Relay, State, Suspicion
+from zmqchat.protocol.mesh_frames import Heartbeat, Relay, State, Suspicion
 
 D = 5.0  # of a node that beats every half second
 
 
 def beat(
     number: int, *, sessions: int = 0, state: State = State.UP, relays: tuple[Relay, ...] = ()
-) -> Beat:
+) -> Heartbeat:
     """A beat with an interval of 0.5 s."""
-    return Beat(500, number, 0, sessions, state, 0, relays=list(relays))
+    return Heartbeat(500, number, 0, sessions, state, 0, relays=list(relays))
 
 
 def cluster(*nodes: int, now: float = 0.0) -> Members:
@@ -170,7 +170,7 @@ def test_late_beat_is_ignored() -> None:
 
 def test_timeout_scales_with_the_reported_interval() -> None:
     members = Members()
-    members.on_beat(7, 100, Beat(4000, 1, 0, 0, State.UP, 0), 0.0)
+    members.on_beat(7, 100, Heartbeat(4000, 1, 0, 0, State.UP, 0), 0.0)
     members.on_tick(3.0)
     members.on_tick(8.3)
     assert health(members, 7) is Health.ALIVE

@@ -13,7 +13,7 @@ from zmqchat.cluster.members import FORGET_AFTER_S, Members
 from zmqchat.cluster.peers import Peers
 from zmqchat.mesh.bus import Bus, Peer
 from zmqchat.protocol.mesh_codec import Codec
-from zmqchat.protocol.mesh_frames import Beat, State
+from zmqchat.protocol.mesh_frames import Heartbeat, State
 from zmqchat.store import nodes
 from zmqchat.store.database import Store
 from zmqchat.store.records import NodeRecord
@@ -58,7 +58,7 @@ class Registry:
 
     def hear(self, state: State, number: int) -> None:
         """Receive a beat of n2."""
-        beat = Beat(500, number, 0, 0, state, 0)
+        beat = Heartbeat(500, number, 0, 0, state, 0)
         self.members.on_beat(self.other.number, self.other.incarnation, beat, self.now)
 
     async def http_of(self, number: int) -> str:

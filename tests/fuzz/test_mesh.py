@@ -25,11 +25,11 @@ from zmqchat.protocol.mesh_frames import (
     AccountChanged,
     Announced,
     Audience,
-    Beat,
     ChatFrame,
     ChatKind,
     Control,
     Delta,
+    Heartbeat,
     Probe,
     ProbeAck,
     SessionEntry,
@@ -54,7 +54,7 @@ many_entries = st.builds(
 some_entries = st.lists(entries, max_size=4) | many_entries
 relays = st.lists(st.tuples(numbers, counts, counts, counts), max_size=MAX_RELAYS)
 beats = st.builds(
-    Beat,
+    Heartbeat,
     st.integers(0, MAX_INTERVAL_MS),
     counts,
     counts,

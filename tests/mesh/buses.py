@@ -24,11 +24,11 @@ from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
 from zmqchat.protocol.mesh_codec import Codec
 from zmqchat.protocol.mesh_frames import (
     Audience,
-    Beat,
     ChatFrame,
     ChatKind,
     Control,
     Header,
+    Heartbeat,
     State,
     SyncRequest,
 )
@@ -45,9 +45,9 @@ def chat(number: int, body: bytes = b"{}") -> ChatFrame:
     return ChatFrame(ChatKind.MESSAGE, Audience.ALL, "customer", number, body)
 
 
-def beat(number: int) -> Beat:
+def beat(number: int) -> Heartbeat:
     """A numbered control frame for all nodes."""
-    return Beat(500, number, 1, 0, State.UP, 0)
+    return Heartbeat(500, number, 1, 0, State.UP, 0)
 
 
 def request(number: int) -> SyncRequest:
@@ -78,11 +78,11 @@ class Recorder:
         self.on_event()
 
     def on_control(self, header: Header, control: Control) -> None:
-        if isinstance(control, Beat):
+        if isinstance(control, Heartbeat):
             if control.interval_ms == _WARM_UP_INTERVAL_MS:
-                self.warm_ups.append((header.node, control.number, Beat))
+                self.warm_ups.append((header.node, control.number, Heartbeat))
                 return
-            self._numbers.setdefault((header.node, Beat), {})[control.number] = None
+            self._numbers.setdefault((header.node, Heartbeat), {})[control.number] = None
         self.controls.append((header.node, control))
         self.on_event()
 
@@ -101,7 +101,7 @@ class Recorder:
 
     def beat_numbers(self, origin: int) -> list[int]:
         """Like `chat_numbers`, for beats."""
-        return list(self._numbers.get((origin, Beat), ()))
+        return list(self._numbers.get((origin, Heartbeat), ()))
 
 
 class Node:
@@ -121,7 +121,7 @@ class Node:
     def warm_up(self, number: int = 0) -> None:
         """Publish something that shows which links are up."""
         self.bus.publish_chat(ChatFrame(ChatKind.READ, Audience.ALL, _WARM_UP, number, b""))
-        self.bus.publish_control(Beat(_WARM_UP_INTERVAL_MS, number, 0, 0, State.UP, 0))
+        self.bus.publish_control(Heartbeat(_WARM_UP_INTERVAL_MS, number, 0, 0, State.UP, 0))
 
     async def gets_chat(self, origin: Node, count: int) -> None:
         """Wait for this many distinct chat frames of an origin."""
@@ -191,7 +191,7 @@ class Mesh:
                 (node.number, other.number, kind)
                 for node in nodes
                 for other in nodes
-                for kind in (ChatFrame, Beat)
+                for kind in (ChatFrame, Heartbeat)
                 if other is not node
                 and not any(
                     node.sink.warm_ups.count((other.number, number, kind)) >= self.copies

@@ -43,23 +43,23 @@ class Listener:
         self.socket.setsockopt(zmq.SUBSCRIBE, TOPIC)
         receive = functools.partial(self.socket.recv, zmq.DONTWAIT)
         self.reader = SocketReader(self.socket, receive, self.taken.append)
-        self.names = HostResolver()
+        self.resolver = HostResolver()
         self.links = Links(
             self.socket,
             self.counts,
             on_socket_call=self.reader.schedule,
             on_change=lambda _, link: self.changes.append(link),
-            names=self.names,
+            resolver=self.resolver,
         )
         self._listening = contextlib.ExitStack()
         self._listening.callback(self.links.close)
         self._listening.callback(self.reader.stop)
-        self._listening.callback(self.names.close)
+        self._listening.callback(self.resolver.close)
 
     def start(self, *endpoints: str) -> None:
         """Follow endpoints in the running loop."""
         self.links.follow(endpoints)
-        self.names.start()
+        self.resolver.start()
         self.links.start()
         self.reader.start()
 

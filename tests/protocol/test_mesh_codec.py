@@ -31,12 +31,12 @@ from zmqchat.protocol.mesh_frames import (
     AccountChanged,
     Announced,
     Audience,
-    Beat,
     ChatFrame,
     ChatKind,
     Control,
     Delta,
     Header,
+    Heartbeat,
     Probe,
     ProbeAck,
     SessionEntry,
@@ -71,7 +71,7 @@ chats = st.builds(
 )
 controls: st.SearchStrategy[Control] = st.one_of(
     st.builds(
-        Beat,
+        Heartbeat,
         st.integers(0, MAX_INTERVAL_MS),
         u64,
         u64,
@@ -105,7 +105,7 @@ def _sent(event: ChatFrame | Control) -> Sent:
     codec = Codec("c", 7, 3)
     if isinstance(event, ChatFrame):
         return Sent(codec.encode_chat(event), event)
-    to_node = None if isinstance(event, Beat | Delta | Suspicion) else 1
+    to_node = None if isinstance(event, Heartbeat | Delta | Suspicion) else 1
     return Sent(codec.encode_control(event, to_node), event)
 
 
@@ -163,7 +163,7 @@ def test_control_frame_round_trip(events: list[Control], node: int, incarnation:
 
 def test_broadcast_topics() -> None:
     codec = Codec("c", 7, 3)
-    assert codec.encode_control(Beat(1, 1, 1, 1, State.UP, 1)).startswith(TOPIC_BEAT)
+    assert codec.encode_control(Heartbeat(1, 1, 1, 1, State.UP, 1)).startswith(TOPIC_BEAT)
     assert codec.encode_control(Delta(1, 2, [], [])).startswith(TOPIC_PRESENCE)
     assert codec.encode_control(Takeover("u1", 2, "s")).startswith(TOPIC_TAKEOVER)
 
@@ -269,7 +269,7 @@ def test_other_cluster_is_rejected(event: ChatFrame, cluster: str) -> None:
 
 
 PLAIN = _sent(ChatFrame(ChatKind.MESSAGE, Audience.ALL, "customer", 1, b"{}")).frame
-BEAT = _sent(Beat(500, 1, 1, 0, State.UP, 0)).frame
+BEAT = _sent(Heartbeat(500, 1, 1, 0, State.UP, 0)).frame
 _HEADER_END = len(TOPIC_CHAT) + 26
 
 

@@ -17,11 +17,11 @@ from zmqchat.protocol.mesh_frames import (
     MAX_INTERVAL_MS,
     MAX_NODE,
     MAX_RELAYS,
-    Beat,
     ChatFrame,
     Control,
     Delta,
     Header,
+    Heartbeat,
     Probe,
     ProbeAck,
     SessionEntry,
@@ -41,7 +41,7 @@ RELAYS = [(MAX_NODE, INCARNATION, BIG, 65_535)] * MAX_RELAYS
 @pytest.mark.parametrize(
     "control",
     [
-        Beat(500, 1, BIG, 3, State.DRAINING, 9, BIG, RELAYS),
+        Heartbeat(500, 1, BIG, 3, State.DRAINING, 9, BIG, RELAYS),
         Delta(1, 3, [ENTRY], [1, 2], BIG),
         SyncRequest(INCARNATION, 3, BIG),
         Snapshot(BIG, 0, MAX_CHUNKS, [ENTRY] * 1000, BIG),
@@ -61,7 +61,7 @@ def test_control_frame_round_trip(control: Control) -> None:
 def test_typical_beat_is_small() -> None:
     """At most 250 bytes with eight relays, since every node receives every beat."""
     relays = [(node, INCARNATION + node, 100_000, 900) for node in range(900, 908)]
-    beat = Beat(4000, 100_000, 100_000, 500, State.UP, 10**6, BIG, relays)
+    beat = Heartbeat(4000, 100_000, 100_000, 500, State.UP, 10**6, BIG, relays)
     frame = SENDER.encode_control(beat)
     assert frame.startswith(TOPIC_BEAT)
     assert len(frame) <= 250

@@ -108,4 +108,4 @@ def test_code_cache_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ngrams, "_MAX_CACHED_CHARS", 50)
     for start in range(0x4E00, 0x4F00):
         assert tokenize(chr(start)) == f" 0_{start:x}"
-    assert len(ngrams._codes) <= 50
+    assert len(ngrams._ascii_codes) <= 50

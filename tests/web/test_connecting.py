@@ -135,7 +135,7 @@ async def test_abandoned_attempt_does_not_replace_the_next_one(tmp_path: Path) -
             _, abandoned = await raw_connection(url, DESK)
             await reached
             abandoned.close()
-            closes = node._sockets.closes
+            closes = node._sockets.close_counts
             await until("the node sees the close", lambda: bool(closes), lambda: closes)
             desk = await V1Client(DESK).start(url)
         await until("one session is left", lambda: len(chat.hub) == 1, lambda: chat.hub.sessions)

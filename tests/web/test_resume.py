@@ -289,7 +289,7 @@ async def test_without_paging_a_slow_reader_would_be_closed(
         await store(node, TOO_MANY, LARGE)
         async with reading_slowly(node, TOO_MANY):
             await until("it is sent away", lambda: not node._sockets, lambda: node._sockets)
-        closes = node._sockets.closes
+        closes = node._sockets.close_counts
         too_slow = str(int(CloseCode.TOO_SLOW))
         await until("it is closed", lambda: closes[too_slow] == 1, lambda: closes)
 

@@ -12,7 +12,7 @@ from zmqchat.chat.assignment import Assigner
 from zmqchat.chat.availability import AgentAvailability
 from zmqchat.chat.bell import Bell
 from zmqchat.chat.cases import Cases
-from zmqchat.chat.delivery import Delivery, write_refusal
+from zmqchat.chat.delivery import Delivery, write_denied_error
 from zmqchat.chat.desk_presence import DeskPresence
 from zmqchat.chat.edits import MessageEdits
 from zmqchat.chat.event_filter import EventFilter
@@ -27,7 +27,7 @@ from zmqchat.chat.resume import ResumeService
 from zmqchat.chat.revocation import Revocation
 from zmqchat.chat.scheduled import MessageScheduler
 from zmqchat.chat.single_session import SingleSession
-from zmqchat.chat.trace import HEARD, Trace
+from zmqchat.chat.trace import RECEIVED_FROM_NODE, Trace
 from zmqchat.chat.typing_status import TypingRelay
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.cluster.members import Transition
@@ -48,11 +48,11 @@ from zmqchat.protocol.client_frames import PING_FRAME, hidden_frame
 from zmqchat.protocol.mesh_frames import (
     AccountChanged,
     Announced,
-    Beat,
     ChatFrame,
     ChatKind,
     Control,
     Header,
+    Heartbeat,
     SessionEntry,
     State,
     Takeover,
@@ -118,7 +118,7 @@ class Chat:
             self.feeds,
             self.cases,
             self.trace,
-            on_refusal={
+            refresh_on_error={
                 ErrorCode.SUPERSEDED: self.single_session.recheck.run_soon,
                 ErrorCode.DISABLED: self.revocation.recheck.run_soon,
                 ErrorCode.ERASED: self.revocation.recheck.run_soon,
@@ -134,7 +134,7 @@ class Chat:
             rng,
         )
         self._handlers: dict[type, Callable[[Session, Any], None]] = {
-            Send: self.delivery.send,
+            Send: self.delivery.handle_send,
             MarkRead: self.delivery.mark_read,
             Typing: self.typing.on_typing,
             Resume: self.resumes.request,
@@ -236,7 +236,7 @@ class Chat:
             if is_allowed:
                 self._handlers[type(event)](session, event)
             elif isinstance(event, Send):
-                raise write_refusal(session.viewer, client_id)
+                raise write_denied_error(session.viewer, client_id)
 
         self.filter.filter_incoming(session, conversation, handle, client_id)
 
@@ -292,8 +292,10 @@ class Chat:
             return
         if chat.kind is _MESSAGE:
             seq = chat.seq
-            self.trace.record((self._now(), HEARD, chat.conversation, seq, seq, header.node))
-        self.delivery.on_chat(chat)
+            self.trace.record(
+                (self._now(), RECEIVED_FROM_NODE, chat.conversation, seq, seq, header.node)
+            )
+        self.delivery.on_chat_frame(chat)
 
     def on_control(self, header: Header, control: Control) -> None:
         if isinstance(control, Takeover):
@@ -309,7 +311,7 @@ class Chat:
             self.edits.recheck.run_soon()
             self._settings.recheck.run_soon()
             return
-        if isinstance(control, Beat) and control.state is not State.LEAVING:
+        if isinstance(control, Heartbeat) and control.state is not State.LEAVING:
             self.recovery.on_beat(header.node, header.incarnation, control.chat_oseq)
         self.cluster.on_control(header, control)
 

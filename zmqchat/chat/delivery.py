@@ -40,7 +40,7 @@ _MESSAGE, _ALL, _BOT = ChatKind.MESSAGE, Audience.ALL, Role.BOT
 class Delivery:
     """Stores messages and read marks, and delivers them to local sessions from any node.
 
-    ``on_refusal`` maps error codes to callbacks that refresh this node's outdated state.
+    ``refresh_on_error`` maps error codes to callbacks that refresh this node's outdated state.
     """
 
     def __init__(
@@ -51,7 +51,7 @@ class Delivery:
         feeds: Feeds,
         cases: Cases,
         trace: Trace,
-        on_refusal: Mapping[ErrorCode, Callable[[], None]],
+        refresh_on_error: Mapping[ErrorCode, Callable[[], None]],
     ) -> None:
         self.latency_histogram = Histogram(
             "zmqchat_delivery_seconds",
@@ -65,17 +65,17 @@ class Delivery:
         self._feeds = feeds
         self._cases = cases
         self._trace = trace.record
-        self._on_refusal = on_refusal
+        self._refresh_on_error = refresh_on_error
         self._now = asyncio.get_running_loop().time
         self._unsampled_count = 0
         self._sampled_at = -math.inf
 
-    def send(self, session: Session, send: Send) -> None:
+    def handle_send(self, session: Session, event: Send) -> None:
         """Store a message, then deliver and acknowledge it; raise `Refused` if it is not allowed.
 
         If the store rejects it later, the session gets an ERROR event.
         """
-        draft = make_draft(send, session.identity, session.login_epoch)
+        draft = make_draft(event, session.identity, session.login_epoch)
         if not self._store.append(draft, functools.partial(self._on_sent, session, self._now())):
             raise _busy_error(draft.client_id)
 
@@ -95,12 +95,12 @@ class Delivery:
         result: asyncio.Future[Outcome] = asyncio.get_running_loop().create_future()
         received_at = self._now()
 
-        def done(outcome: Outcome) -> None:
+        def on_stored(outcome: Outcome) -> None:
             self._on_outcome(received_at, outcome)
             if not result.done():
                 result.set_result(outcome)
 
-        if not self._store.append(draft, done):
+        if not self._store.append(draft, on_stored):
             raise _busy_error(draft.client_id)
         try:
             async with asyncio.timeout(WRITE_TIMEOUT_S):
@@ -120,38 +120,38 @@ class Delivery:
         check_may_read(conversation, session.identity)
         side = Side.DESK if session.agent else Side.CUSTOMER
 
-        def done(seq: int | None) -> None:
+        def on_stored(seq: int | None) -> None:
             if seq is not None:
                 body = encode_read(conversation, seq, session.identity.sender_name)
-                chat = ChatFrame(ChatKind.READ, Audience.ALL, conversation, seq, body)
-                self._bus.publish_chat(chat)
-                self.on_chat(chat)
+                frame = ChatFrame(ChatKind.READ, Audience.ALL, conversation, seq, body)
+                self._bus.publish_chat(frame)
+                self.on_chat_frame(frame)
 
-        if not self._store.mark_read(conversation, side, mark.seq, done):
+        if not self._store.mark_read(conversation, side, mark.seq, on_stored):
             raise _busy_error(None)
 
-    def on_chat(self, chat: ChatFrame) -> None:
-        conversation = chat.conversation
+    def on_chat_frame(self, frame: ChatFrame) -> None:
+        conversation = frame.conversation
         if not self._hub.follows(conversation):
             return
-        event = text_frame(chat.body)
-        if chat.kind is not _MESSAGE:
-            self._hub.broadcast(conversation, event, chat.audience)
+        event = text_frame(frame.body)
+        if frame.kind is not _MESSAGE:
+            self._hub.broadcast(conversation, event, frame.audience)
             return
-        self._feeds.on_message(chat, event)
+        self._feeds.on_message(frame, event)
 
     def _on_outcome(self, received_at: float, outcome: Outcome) -> None:
         if isinstance(outcome, Refused):
-            if (on_refusal := self._on_refusal.get(outcome.code)) is not None:
-                on_refusal()
+            if (refresh := self._refresh_on_error.get(outcome.code)) is not None:
+                refresh()
             return
         message, is_duplicate, now = outcome.message, outcome.duplicate, self._now()
         conversation, seq = message.conversation, message.seq
-        chat = ChatFrame(_MESSAGE, _ALL, conversation, seq, encode_message(message), is_duplicate)
+        frame = ChatFrame(_MESSAGE, _ALL, conversation, seq, encode_message(message), is_duplicate)
         step = REPEATED if is_duplicate else STORED
         self._trace((now, step, conversation, seq, seq, received_at))
-        self._bus.publish_chat(chat)
-        self.on_chat(chat)
+        self._bus.publish_chat(frame)
+        self.on_chat_frame(frame)
         if outcome.case is not None:
             self._cases.publish(conversation, outcome.case)
         self._sample_latency(received_at, now)
@@ -167,14 +167,14 @@ class Delivery:
 def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -> Draft:
     """Create the draft of a message; raise `Refused` if the sender is not allowed to send it."""
     conversation = check_may_write(send, identity)
-    agent = identity.role.is_agent
+    is_agent = identity.role.is_agent
     return Draft(
         conversation=conversation,
         author=identity.user,
-        by_desk=agent,
+        by_desk=is_agent,
         sender=identity.sender_name,
         receiver=send.receiver,
-        agent=identity.display_name if agent else None,
+        agent=identity.display_name if is_agent else None,
         msg=send.msg,
         client_id=send.client_id,
         login_epoch=login_epoch,
@@ -185,7 +185,7 @@ def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -
     )
 
 
-def write_refusal(viewer: Viewer, client_id: str | None) -> Refused:
+def write_denied_error(viewer: Viewer, client_id: str | None) -> Refused:
     """Return the error for a write by an auditor, or to a hidden or missing conversation."""
     if viewer.auditor:
         return Refused(ErrorCode.FORBIDDEN, "auditors have read-only access", client_id)

@@ -49,7 +49,7 @@ class MessageEdits:
     ) -> Message:
         """Replace a message's text, or withdraw it if ``text`` is None. May raise `Refused`."""
         check_may_read(conversation, author)
-        viewer = self._hub.get_viewer(author) if author.agent else UNRESTRICTED
+        viewer = self._hub.get_viewer(author) if author.is_agent else UNRESTRICTED
         result = await self._store.write(edits.change, conversation, seq, author.user, text, viewer)
         self.recheck.run_soon()
         self._bus.publish_control(Announced())

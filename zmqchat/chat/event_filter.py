@@ -31,8 +31,8 @@ log = logging.getLogger(__name__)
 
 MAX_QUEUED = 4000  # events from agents may fill only half of the queue
 MAX_KNOWN_OWNERS = 10_000  # less recently used conversations are hidden without a HIDDEN event
-# A query costs as much as dozens of events. So after a large batch, which means heavy load, events
-# are collected for a moment.
+# A query costs as much as delivering dozens of events. A large batch indicates heavy load, so the
+# filter then waits `COLLECT_S` to collect more events for the next query.
 LARGE_BATCH = 16
 COLLECT_S = 0.025
 
@@ -43,7 +43,7 @@ class _Request(NamedTuple):
     session: Session
     handle: Callable[[bool], None]
 
-    def answer(self, owner: Owner | None) -> None:
+    def resolve(self, owner: Owner | None) -> None:
         viewer = self.session.viewer
         try:
             self.handle(not viewer.auditor and is_visible(viewer, owner))
@@ -51,15 +51,15 @@ class _Request(NamedTuple):
             self.session.push(error_frame(refused))
 
 
-_Queued = tuple[str, Push | _Request]  # with its conversation
+_QueueEntry = tuple[str, Push | _Request]  # a conversation and one of its events
 
 
 async def may_access(store: Store, viewer: Viewer, conversation: str) -> bool:
     """Check access to one conversation, without queueing; may raise `StoreUnavailable`."""
     if not viewer.restricted:
         return True
-    found = await store.read(owners.read, [conversation])
-    return is_visible(viewer, found.get(conversation))
+    current_owners = await store.read(owners.read, [conversation])
+    return is_visible(viewer, current_owners.get(conversation))
 
 
 class EventFilter:
@@ -69,9 +69,9 @@ class EventFilter:
         self._store = store
         self._hub = hub
         self._on_moved = on_moved
-        self._queue: list[_Queued] = []
-        self._known: collections.OrderedDict[str, Owner] = collections.OrderedDict()
-        self._is_tracking = False  # whether `_known` has been loaded and kept up to date
+        self._queue: list[_QueueEntry] = []
+        self._known_owners: collections.OrderedDict[str, Owner] = collections.OrderedDict()
+        self._is_tracking = False  # whether `_known_owners` has been loaded and kept up to date
         self._tasks = Tasks()
         self.busy = False
         hub.push_filtered = self._filter_outgoing
@@ -79,13 +79,13 @@ class EventFilter:
     @property
     def conversations(self) -> Collection[str]:
         """The conversations whose last owner is known."""
-        return self._known.keys()
+        return self._known_owners.keys()
 
     def was_visible(self, viewer: Viewer, conversation: str) -> bool:
-        return is_visible(viewer, self._known.get(conversation))
+        return is_visible(viewer, self._known_owners.get(conversation))
 
     def forget(self, conversation: str) -> None:
-        self._known.pop(conversation, None)
+        self._known_owners.pop(conversation, None)
 
     def on_agents_changed(self) -> None:
         """Start or stop tracking owners, depending on whether a restricted agent is connected."""
@@ -93,7 +93,7 @@ class EventFilter:
             self._start()
         else:
             self._is_tracking = False
-            self._known.clear()
+            self._known_owners.clear()
 
     def filter_incoming(
         self,
@@ -148,42 +148,42 @@ class EventFilter:
         """Load the conversations that desks are likely to list, so that moves can be reported."""
         self._is_tracking = True
         read = functools.partial(self._store.read, owners.read_recent, MAX_KNOWN_OWNERS)
-        self._known = collections.OrderedDict(await read_with_retry(read))
+        self._known_owners = collections.OrderedDict(await read_with_retry(read))
 
     async def _process_batch(self) -> None:
         batch, self._queue = self._queue, []
         names = {conversation for conversation, _ in batch}
-        found = await read_with_retry(lambda: self._store.read(owners.read, names))
-        for conversation, owner in found.items():
+        current_owners = await read_with_retry(lambda: self._store.read(owners.read, names))
+        for conversation, owner in current_owners.items():
             self._track(conversation, owner)
-        self._dispatch(batch, found)
+        self._dispatch(batch, current_owners)
         if len(batch) >= LARGE_BATCH:
             await asyncio.sleep(COLLECT_S)
 
-    def _dispatch(self, batch: list[_Queued], found: dict[str, Owner]) -> None:
+    def _dispatch(self, batch: list[_QueueEntry], current_owners: dict[str, Owner]) -> None:
         hub = self._hub
         agents = hub.restricted
         allowed: dict[Owner | None, list[Session]] = {}
-        for conversation, step in batch:
-            owner = found.get(conversation)
-            if isinstance(step, _Request):
-                step.answer(owner)
+        for conversation, entry in batch:
+            owner = current_owners.get(conversation)
+            if isinstance(entry, _Request):
+                entry.resolve(owner)
                 continue
-            if hub.restricted is not agents:  # the previous step has closed a session
+            if hub.restricted is not agents:  # the previous entry has closed a session
                 agents, allowed = hub.restricted, {}
             if (sessions := allowed.get(owner)) is None:
                 sessions = allowed[owner] = self._allowed_sessions(owner)
-            step(sessions)
+            entry(sessions)
 
     def _track(self, conversation: str, owner: Owner) -> None:
-        previous = self._known.get(conversation)
+        previous = self._known_owners.get(conversation)
         if previous is not None:
-            self._known.move_to_end(conversation)
+            self._known_owners.move_to_end(conversation)
         if owner == previous:
             return
-        self._known[conversation] = owner
-        if len(self._known) > MAX_KNOWN_OWNERS:
-            self._known.popitem(last=False)
+        self._known_owners[conversation] = owner
+        if len(self._known_owners) > MAX_KNOWN_OWNERS:
+            self._known_owners.popitem(last=False)
         for session in self._allowed_sessions(previous):
             if session.v1 and not is_visible(session.viewer, owner):
                 session.push(hidden_frame(conversation))

@@ -66,7 +66,7 @@ class Feeds:
         return self._gap_reader.count
 
     @property
-    def idle(self) -> bool:
+    def is_idle(self) -> bool:
         return not len(self._hub)
 
     def delivery_start_ms(self, now_ms: int) -> int:
@@ -78,10 +78,10 @@ class Feeds:
 
     # Sessions.
 
-    async def open(self, session: Session, check: Callable[[Session, Access], None]) -> None:
+    async def open(self, session: Session, check_access: Callable[[Session, Access], None]) -> None:
         """Subscribe a customer to their own conversation, or an agent to all conversations.
 
-        ``check`` is called with the customer's access status, and raises `Refused` if they are not
+        ``check_access`` gets the access status, and raises `Refused` if the customer is not
         allowed to connect. Raise `StoreUnavailable` if the database cannot be read.
         """
         if session.agent and not self._hub.agents:
@@ -92,7 +92,7 @@ class Feeds:
         if session.agent:
             return
         try:
-            await with_open_timeout(self._admit(session, check))
+            await with_open_timeout(self._admit(session, check_access))
         except BaseException:
             self.close(session)
             raise
@@ -102,11 +102,13 @@ class Feeds:
         _, access = await with_open_timeout(read_with_retry(lambda: self.heads.read(customer)))
         return access
 
-    async def _admit(self, session: Session, check: Callable[[Session, Access], None]) -> None:
+    async def _admit(
+        self, session: Session, check_access: Callable[[Session, Access], None]
+    ) -> None:
         user = session.user
         start_task = None if self._buffers.has_started(user) else self._follow(user)
         _, access = await read_with_retry(lambda: self.heads.read(user))
-        check(session, access)
+        check_access(session, access)
         if start_task is not None:
             await asyncio.shield(start_task)
 
@@ -147,17 +149,17 @@ class Feeds:
 
     # Messages.
 
-    def on_message(self, chat: ChatFrame, event: bytes) -> None:
+    def on_message(self, frame: ChatFrame, event: bytes) -> None:
         """Deliver a message in sequence order.
 
         ``event`` is the encoded message. This node must be following the conversation.
         """
-        buffers, conversation = self._buffers, chat.conversation
-        if not buffers.has_started(conversation) and not self._start_at(chat):
+        buffers, conversation = self._buffers, frame.conversation
+        if not buffers.has_started(conversation) and not self._start_feed(frame):
             return
-        ready = buffers.offer(conversation, chat.seq, event, self._now())
+        ready = buffers.offer(conversation, frame.seq, event, self._now())
         if ready:
-            self._deliver(conversation, chat.seq, chat.seq + len(ready) - 1, ready)
+            self._deliver(conversation, frame.seq, frame.seq + len(ready) - 1, ready)
         if len(ready) != 1:
             self._arm_timer()
 
@@ -174,41 +176,43 @@ class Feeds:
             self._buffers.on_head(conversation, state.last_seq, self._now())
         self._arm_timer()
 
-    def _deliver(self, conversation: str, first: int, last: int, events: Sequence[bytes]) -> None:
-        """Deliver the available messages from ``first`` to ``last``."""
+    def _deliver(
+        self, conversation: str, first_seq: int, last: int, events: Sequence[bytes]
+    ) -> None:
+        """Deliver the available messages from ``first_seq`` to ``last``."""
         if events:
             sessions = self._hub.session_numbers(conversation)
-            self._trace((self._now(), DELIVERED, conversation, first, last, sessions))
+            self._trace((self._now(), DELIVERED, conversation, first_seq, last, sessions))
             if self._hub.restricted:
-                record = functools.partial(self._trace_filtered, conversation, first, last)
+                record = functools.partial(self._trace_filtered, conversation, first_seq, last)
                 self._hub.push_filtered(conversation, record)
         for event in events:
             self._hub.deliver(conversation, event)
 
     def _trace_filtered(
-        self, conversation: str, first: int, last: int, sessions: Sequence[Session]
+        self, conversation: str, first_seq: int, last: int, sessions: Sequence[Session]
     ) -> None:
         if numbers := tuple(map(_get_number, sessions)):
-            self._trace((self._now(), DELIVERED, conversation, first, last, (numbers,)))
+            self._trace((self._now(), DELIVERED, conversation, first_seq, last, (numbers,)))
 
     # Starting a feed.
 
-    def _start_at(self, chat: ChatFrame) -> bool:
+    def _start_feed(self, frame: ChatFrame) -> bool:
         """Start a feed with a message; return False if the message must be ignored.
 
         A republished message may be old, so it does not determine the start of the feed.
         """
-        conversation = chat.conversation
+        conversation = frame.conversation
         if conversation not in self._buffers:
             if name_problem(conversation) is not None or self._is_erased(conversation):
                 return False
-            if chat.seq == 1 and not chat.republished:
+            if frame.seq == 1 and not frame.republished:
                 self._buffers.start(conversation, 0, self._now())
                 return True
         self._follow(conversation)
-        if not chat.republished:
-            lowest = self._lowest_received.get(conversation, chat.seq)
-            self._lowest_received[conversation] = min(lowest, chat.seq)
+        if not frame.republished:
+            lowest = self._lowest_received.get(conversation, frame.seq)
+            self._lowest_received[conversation] = min(lowest, frame.seq)
         return True
 
     def _follow(self, conversation: str) -> asyncio.Task[None]:
@@ -249,7 +253,7 @@ class Feeds:
 
     def _arm_timer(self) -> None:
         if self._timer is not None:
-            # A new gap is due one window from now; usually the timer is earlier.
+            # A new gap is due after one reorder window, so keep a timer that fires before then.
             if self._timer_due <= self._now() + REORDER_WINDOW_S:
                 return
             self._timer.cancel()

@@ -121,7 +121,7 @@ class Session:
 
     def __post_init__(self) -> None:
         self.user = self.identity.user
-        self.agent = self.identity.agent
+        self.agent = self.identity.is_agent
 
     @property
     def waiting_bytes(self) -> int:

@@ -28,13 +28,14 @@ class Identity(NamedTuple):
     sign_in: str = ""  # sign-in id, or "" if not signed in
     has_password: bool = False
     picture: str | None = None  # avatar URL; not set for WebSocket sessions
-    # Set for REST requests only; WebSocket sessions outlive changes, and use `TeamDirectory`.
-    auditor: bool = False
-    lead: bool = False
-    sso: bool = False  # the account is linked to the current identity provider
+    # Set for REST requests only. These can change while a WebSocket is open, so sessions look them
+    # up in `TeamDirectory`.
+    is_auditor: bool = False
+    is_team_lead: bool = False
+    is_sso_linked: bool = False  # the account is linked to the current identity provider
 
     @property
-    def agent(self) -> bool:
+    def is_agent(self) -> bool:
         return self.role.is_agent
 
     @property
@@ -70,7 +71,7 @@ def _quote(name: str) -> str:
 
 
 def check_may_read(conversation: str, identity: Identity) -> None:
-    if not identity.agent and conversation != identity.user:
+    if not identity.is_agent and conversation != identity.user:
         raise Refused(ErrorCode.FORBIDDEN, f"{identity.user!r} cannot access {conversation!r}")
 
 
@@ -78,7 +79,7 @@ def check_may_type(typing: Typing, identity: Identity) -> str:
     """Return the conversation in which a user is typing, or raise `Refused`."""
     conversation = typing.conversation
     if conversation is None:
-        if identity.agent:
+        if identity.is_agent:
             raise Refused(ErrorCode.BAD_EVENT, "agents must specify the `conversation`")
         return identity.user
     check_may_read(conversation, identity)
@@ -86,5 +87,5 @@ def check_may_type(typing: Typing, identity: Identity) -> str:
 
 
 def check_is_agent(identity: Identity) -> None:
-    if not identity.agent:
+    if not identity.is_agent:
         raise Refused(ErrorCode.FORBIDDEN, f"{identity.user!r} is not an agent")

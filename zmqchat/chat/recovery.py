@@ -178,7 +178,7 @@ class Recovery:
             self._follow_up_timer = loop.call_later(QUICK_RECHECK_S, self.recheck.run_soon)
 
     async def _recheck(self) -> None:
-        if self._feeds.idle:
+        if self._feeds.is_idle:
             self._checked_ms = None  # new feeds start at the latest message
             return
         self.rechecks += 1

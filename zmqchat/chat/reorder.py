@@ -1,7 +1,7 @@
 """Reorder buffers: put messages in order, and find missing ones.
 
 - A conversation is tracked from `expect` or `start` until `forget`. Between `expect` and `start`,
-  its items are held back. Every seq after the start is returned in order and at most once, and is
+  its items are buffered. Every seq after the start is returned in order and at most once, and is
   skipped only if it is not in the store.
 - Nodes publish to one conversation over different links, so frames may arrive out of order: a gap
   is read from the store only when it is older than the reorder window.
@@ -29,12 +29,12 @@ class Gap(NamedTuple):
 
 
 class _Buffer(Generic[T]):  # not a dataclass: mypyc cannot compile generic ones
-    __slots__ = ("held", "highest", "highest_at_read", "next", "pending_read")
+    __slots__ = ("buffered", "highest", "highest_at_read", "next", "pending_read")
 
     def __init__(self) -> None:
         self.next = 0  # the next seq to deliver, or 0 if the start is not known yet
-        self.held: dict[int, T] = {}
-        self.highest = 0  # the highest known seq, held or not
+        self.buffered: dict[int, T] = {}
+        self.highest = 0  # the highest known seq, buffered or not
         self.pending_read: Gap | None = None
         self.highest_at_read = 0  # `highest` when the last read began
 
@@ -68,17 +68,17 @@ class ReorderBuffers(Generic[T]):
         """Track a conversation whose start is still being looked up."""
         self._buffers.setdefault(conversation, _Buffer())
 
-    def start(self, conversation: str, after: int, now: float) -> Sequence[T]:
-        """Start delivery after seq ``after``; return the held items that are now ready.
+    def start(self, conversation: str, after_seq: int, now: float) -> Sequence[T]:
+        """Start delivery after seq ``after_seq``; return the buffered items that are now ready.
 
         Has no effect on a conversation that has already started.
         """
         buffer = self._buffers.setdefault(conversation, _Buffer())
         if buffer.next:
             return ()
-        buffer.next = after + 1
-        for seq in [seq for seq in buffer.held if seq <= after]:
-            del buffer.held[seq]
+        buffer.next = after_seq + 1
+        for seq in [seq for seq in buffer.buffered if seq <= after_seq]:
+            del buffer.buffered[seq]
         return self._release(conversation, buffer, now)
 
     def forget(self, conversation: str) -> None:
@@ -90,15 +90,15 @@ class ReorderBuffers(Generic[T]):
         buffer = self._buffers[conversation]
         if seq == buffer.next:
             buffer.next += 1
-            if not buffer.held and not buffer.highest > seq:
+            if not buffer.buffered and not buffer.highest > seq:
                 return (item,)
-            buffer.held.pop(seq, None)
+            buffer.buffered.pop(seq, None)
             return (item, *self._release(conversation, buffer, now))
         if seq < buffer.next:
             return ()
         buffer.highest = max(buffer.highest, seq)
-        if len(buffer.held) < self._hold_limit:
-            buffer.held.setdefault(seq, item)
+        if len(buffer.buffered) < self._hold_limit:
+            buffer.buffered.setdefault(seq, item)
         if buffer.next:
             self._due.setdefault(conversation, now + self._window_s)
         return ()
@@ -119,20 +119,20 @@ class ReorderBuffers(Generic[T]):
 
     def gaps(self, now: float) -> list[Gap]:
         """Return gaps older than the reorder window, except those awaiting `fill` or `retry`."""
-        found = []
+        due_gaps = []
         for conversation, due in self._due.items():
             buffer = self._buffers[conversation]
             if due <= now and not buffer.pending_read:
                 last = min(self._end_of_gap(buffer), buffer.next + READ_LIMIT - 1)
                 buffer.pending_read = Gap(conversation, buffer.next, last)
                 buffer.highest_at_read = buffer.highest
-                found.append(buffer.pending_read)
-        return found
+                due_gaps.append(buffer.pending_read)
+        return due_gaps
 
     def fill(
         self,
         gap: Gap,
-        found: Iterable[tuple[int, T]],
+        stored_items: Iterable[tuple[int, T]],
         now: float,
         *,
         head: int | None = None,
@@ -152,35 +152,37 @@ class ReorderBuffers(Generic[T]):
         if head is not None:
             if buffer.highest <= buffer.highest_at_read:
                 buffer.highest = min(buffer.highest, head)
-            for seq in [seq for seq in buffer.held if head < seq <= buffer.highest_at_read]:
-                del buffer.held[seq]
+            for seq in [seq for seq in buffer.buffered if head < seq <= buffer.highest_at_read]:
+                del buffer.buffered[seq]
         last = min(seq for seq in (gap.last, head, last) if seq is not None)
-        ready = [item for seq, item in sorted(found, key=itemgetter(0)) if seq >= buffer.next]
+        ready = [
+            item for seq, item in sorted(stored_items, key=itemgetter(0)) if seq >= buffer.next
+        ]
         buffer.next = max(buffer.next, last + 1)
-        for seq in [seq for seq in buffer.held if seq < buffer.next]:
-            del buffer.held[seq]
+        for seq in [seq for seq in buffer.buffered if seq < buffer.next]:
+            del buffer.buffered[seq]
         ready.extend(self._release(gap.conversation, buffer, now))
         return ready
 
-    def retry(self, gap: Gap, at: float) -> None:
+    def retry(self, gap: Gap, retry_at: float) -> None:
         """Schedule another read of a gap, since the store was unavailable."""
         buffer = self._buffers.get(gap.conversation)
         if buffer is None or buffer.pending_read != gap:
             return
         buffer.pending_read = None
         if buffer.highest >= buffer.next:
-            self._due[gap.conversation] = at
+            self._due[gap.conversation] = retry_at
         else:  # the missing items have arrived
             del self._due[gap.conversation]
 
     def _end_of_gap(self, buffer: _Buffer[T]) -> int:
-        return min(buffer.held, default=buffer.highest + 1) - 1
+        return min(buffer.buffered, default=buffer.highest + 1) - 1
 
     def _release(self, conversation: str, buffer: _Buffer[T], now: float) -> list[T]:
         """Pop the next items, and set or clear the time of the next read."""
         ready = []
-        while buffer.next in buffer.held:
-            ready.append(buffer.held.pop(buffer.next))
+        while buffer.next in buffer.buffered:
+            ready.append(buffer.buffered.pop(buffer.next))
             buffer.next += 1
         if buffer.pending_read:
             return ready  # `fill` or `retry` handles the rest

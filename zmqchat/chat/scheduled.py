@@ -15,7 +15,7 @@ import time
 import msgspec
 
 from zmqchat.chat.cases import Cases
-from zmqchat.chat.delivery import Delivery, make_draft, write_refusal
+from zmqchat.chat.delivery import Delivery, make_draft, write_denied_error
 from zmqchat.chat.event_filter import may_access
 from zmqchat.chat.permissions import Identity
 from zmqchat.config import Limits
@@ -78,7 +78,7 @@ class MessageScheduler:
         await self._check_access(identity, draft)
         pending = None
         if due_at is not None:
-            limits = self._limits.agent if identity.agent else self._limits.customer
+            limits = self._limits.agent if identity.is_agent else self._limits.customer
             limit = limits.scheduled_messages
             pending = await self._store.write(
                 scheduled.add, draft, due_at, is_held=is_held, node=self._node, max_scheduled=limit
@@ -107,10 +107,10 @@ class MessageScheduler:
         return Receipt(client_id)
 
     async def _check_access(self, identity: Identity, draft: Draft) -> None:
-        if identity.agent:
+        if identity.is_agent:
             viewer = self._teams.viewer(identity)
             if viewer.auditor or not await may_access(self._store, viewer, draft.conversation):
-                raise write_refusal(viewer, draft.client_id)
+                raise write_denied_error(viewer, draft.client_id)
 
     async def _poll(self) -> None:
         self._next_due_in_s = math.inf  # fall back to the regular interval if the query fails

@@ -17,23 +17,24 @@ MAX_STEPS = 20_000  # about 5 MB
 class Step(enum.StrEnum):
     """A step in the delivery of a message."""
 
-    TAKEN = "taken"  # received from the sender
+    RECEIVED_FROM_SENDER = "taken"
     STORED = "stored"  # committed, acknowledged, and sent to other nodes
     REPEATED = "repeated"  # a duplicate, sent to other nodes again
-    HEARD = "heard"  # received from another node
+    RECEIVED_FROM_NODE = "heard"
     READ = "read"  # read from the database, since it was missing
     DELIVERED = "delivered"  # pushed to local sessions
     RESUMED = "resumed"  # sent to a session that had missed it
 
 
 # Cached, because an enum lookup per message would double the cost of a trace entry.
-STORED, REPEATED, HEARD, DELIVERED = Step.STORED, Step.REPEATED, Step.HEARD, Step.DELIVERED
+STORED, REPEATED, DELIVERED = Step.STORED, Step.REPEATED, Step.DELIVERED
+RECEIVED_FROM_NODE = Step.RECEIVED_FROM_NODE
 
 SessionGroups = tuple[Sequence[int], ...]  # as returned by `Hub.session_numbers`
 
 # Fields: event-loop time, step, conversation, first seq, last seq, detail. The detail is:
 # - for STORED and REPEATED, the time at which the message was received;
-# - for HEARD, the number of the node that sent the frame;
+# - for RECEIVED_FROM_NODE, the number of the node that sent the frame;
 # - for DELIVERED and RESUMED, the sessions.
 TraceEntry = tuple[float, Step, str, int, int, float | int | SessionGroups]
 
@@ -66,10 +67,10 @@ class Trace:
                         at_s, step, sessions=[number for group in detail for number in group]
                     )
                 )
-            elif step is HEARD:
+            elif step is RECEIVED_FROM_NODE:
                 steps.append(StepRecord(at_s, step, node=int(detail)))
             else:
-                steps += [StepRecord(detail, Step.TAKEN), StepRecord(at_s, step)]
+                steps += [StepRecord(detail, Step.RECEIVED_FROM_SENDER), StepRecord(at_s, step)]
         return steps
 
     @property

@@ -127,7 +127,7 @@ def _describe_step(step: TracedStep, steps: Sequence[TracedStep]) -> str:
     from zmqchat.chat.trace import Step
 
     if step.step is Step.READ:
-        received_at = [other.at_ms for other in steps if other.step is Step.HEARD]
+        received_at = [other.at_ms for other in steps if other.step is Step.RECEIVED_FROM_NODE]
         if not received_at:
             return "read from the database: its frame was lost"
         is_late = min(received_at) > step.at_ms
@@ -141,10 +141,10 @@ def _describe_step(step: TracedStep, steps: Sequence[TracedStep]) -> str:
         if step.step is Step.RESUMED or recipient.session not in resumed
     )
     return {
-        Step.TAKEN: "received from its sender",
+        Step.RECEIVED_FROM_SENDER: "received from its sender",
         Step.STORED: "committed, and published to the other nodes",
         Step.REPEATED: "already stored; published again",
-        Step.HEARD: f"received from {step.by}",
+        Step.RECEIVED_FROM_NODE: f"received from {step.by}",
         Step.DELIVERED: f"sent to {recipients or 'no session'}",
         Step.RESUMED: f"read from the database for {recipients}, after a reconnect",
     }[step.step]

@@ -36,10 +36,10 @@ from zmqchat.cluster.presence import ClusterPresence
 from zmqchat.cluster.session_log import PeerLogs, SessionLog
 from zmqchat.cluster.sync import LogSync
 from zmqchat.protocol.mesh_frames import (
-    Beat,
     Control,
     Delta,
     Header,
+    Heartbeat,
     Probe,
     ProbeAck,
     SessionEntry,
@@ -160,7 +160,7 @@ class Engine:
 
     def on_frame(self, header: Header, control: Control, now: float) -> Sequence[Effect]:
         node, incarnation = header.node, header.incarnation
-        if type(control) is not Beat:
+        if type(control) is not Heartbeat:
             if not self.members.on_frame(node, incarnation, now):
                 return ()
             self._handle_member_events(now)
@@ -285,9 +285,9 @@ class Engine:
     def _send_beat(self, node: int, now: float) -> None:
         self._effects.append(Publish(self._make_beat(now), node))
 
-    def _make_beat(self, now: float) -> Beat:
+    def _make_beat(self, now: float) -> Heartbeat:
         self._beats.number += 1
-        return Beat(
+        return Heartbeat(
             interval_ms=int(self._beats.interval_s * 1000),
             number=self._beats.number,
             version=self.own_log.version,

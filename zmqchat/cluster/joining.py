@@ -16,7 +16,15 @@ import enum
 from collections.abc import Callable, Iterable
 
 from zmqchat.mesh.bus import Bus
-from zmqchat.protocol.mesh_frames import Beat, Control, Delta, Header, Probe, ProbeAck, Snapshot
+from zmqchat.protocol.mesh_frames import (
+    Control,
+    Delta,
+    Header,
+    Heartbeat,
+    Probe,
+    ProbeAck,
+    Snapshot,
+)
 
 TIMEOUT_S = 3.0
 INITIAL_DELAY_S = 0.02  # initial delay between probe rounds; doubles each time
@@ -60,7 +68,7 @@ class JoinState:
 
     def on_control(self, header: Header, control: Control) -> bool:
         """Handle a frame from any node; return whether it was required and new."""
-        reply = JoinReply.BEAT if isinstance(control, Beat) else None
+        reply = JoinReply.BEAT if isinstance(control, Heartbeat) else None
         if isinstance(control, ProbeAck):
             reply = self._reply_by_ack.get(control)
         if reply is None or reply in (received := self._replies_from(header)):

@@ -18,7 +18,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from zmqchat.cluster.deadlines import Deadlines
-from zmqchat.protocol.mesh_frames import MAX_NODE, Beat, Relay, State, Suspicion
+from zmqchat.protocol.mesh_frames import MAX_NODE, Heartbeat, Relay, State, Suspicion
 
 MIN_DOWN_S = 5.0  # lower bound for the timeout D
 DOWN_INTERVALS = 3.5
@@ -34,7 +34,7 @@ ISOLATION_FRACTION = 0.3  # fraction of peers under unconfirmed suspicion that i
 ISOLATION_GRACE_S = 10.0  # how long an isolated node waits before marking peers as down
 RELAYS = 8  # number of other nodes' heartbeats that each heartbeat relays
 URGENT_RELAYS = 8  # additional relays, for nodes that others suspect
-PLACEHOLDER_BEAT = Beat(1000, 0, 0, 0, State.JOINING, 0)  # until a node's first heartbeat
+PLACEHOLDER_BEAT = Heartbeat(1000, 0, 0, 0, State.JOINING, 0)  # until a node's first heartbeat
 MAX_NUMBER = 2**64 - 1  # upper bound for heartbeat numbers
 
 
@@ -156,7 +156,7 @@ class Members:
         self._mark_seen(node, member, now, now)
         return True
 
-    def on_beat(self, node: int, incarnation: int, beat: Beat, now: float) -> bool:
+    def on_beat(self, node: int, incarnation: int, beat: Heartbeat, now: float) -> bool:
         """Handle a heartbeat and its relayed heartbeats.
 
         Returns False if the sender's incarnation has ended.

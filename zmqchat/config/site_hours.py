@@ -37,6 +37,3 @@ def is_open(config: Config, site: str, at_ms: int) -> bool:
         return True
     day_ms = at_ms - at_ms % 86_400_000  # one cache entry per day
     return any(start <= at_ms < end for start, end in site_open_periods(config, site, day_ms))
-
-
-site_openings = site_open_periods  # the name that `outbound.alert_mail` imports

@@ -33,7 +33,7 @@ log = logging.getLogger(__name__)
 
 ZAP_ENDPOINT = "inproc://zeromq.zap.01"
 
-_REASONS = {
+_REJECTION_MESSAGES = {
     NO_KEY: "rejected a connection without a mesh key",
     WRONG_KEY: "rejected a connection with an unknown mesh key",
 }
@@ -69,11 +69,11 @@ class Authenticator:
         self._throttled_log = RateLimitedLog(log)
         self._zap: zmq.SyncSocket = context.socket(zmq.ROUTER)
         self._zap.bind(ZAP_ENDPOINT)
-        stop = f"inproc://authenticator-{id(self)}"
+        stop_endpoint = f"inproc://authenticator-{id(self)}"
         self._stop_receiver: zmq.SyncSocket = context.socket(zmq.PAIR)
-        self._stop_receiver.bind(stop)
+        self._stop_receiver.bind(stop_endpoint)
         self._stop_sender: zmq.SyncSocket = context.socket(zmq.PAIR)
-        self._stop_sender.connect(stop)
+        self._stop_sender.connect(stop_endpoint)
         self._monitors = {}
         for socket in server_sockets:
             keys.configure_server(socket)
@@ -113,14 +113,14 @@ class Authenticator:
     def _on_request(self, parts: list[bytes]) -> None:
         if len(parts) < _ZAP_FIELDS:
             return
-        sender, empty, version, number, domain, address, _, mechanism, *credentials = parts
+        sender, empty, version, request_id, domain, address, _, mechanism, *credentials = parts
         if (empty, version, domain, mechanism) != (b"", _ZAP_VERSION, ZAP_DOMAIN, b"CURVE"):
             return
         is_allowed = len(credentials) == 1 and credentials[0] in self._allowed_keys
         if not is_allowed:
             self._record_rejection(WRONG_KEY, address.decode(errors="replace"))
         status = (b"200", b"OK") if is_allowed else (b"300", b"unknown key")
-        self._zap.send_multipart([sender, b"", _ZAP_VERSION, number, *status, b"", b""])
+        self._zap.send_multipart([sender, b"", _ZAP_VERSION, request_id, *status, b"", b""])
 
     # -- failed handshakes ----------------------------------------------------------------------
 
@@ -148,7 +148,7 @@ class Authenticator:
 
     def _record_rejection(self, reason: str, address: str) -> None:
         self._counts.refused[reason] += 1
-        self._throttled_log.warn(_REASONS[reason], address)
+        self._throttled_log.warn(_REJECTION_MESSAGES[reason], address)
 
 
 class _MonitorState:

@@ -8,10 +8,10 @@ Guarantees, which the contract tests check for every implementation:
 - **Loss.** A frame may be lost silently while a link is down or has just connected, or when a queue
   reaches its high-water mark. Partial frames are never delivered.
 - **Duplicates** are not removed. Every frame is idempotent: it carries a number (seq, presence
-  version, beat number, login epoch, watermark, typing counter).
+  version, heartbeat number, login epoch, watermark, typing counter).
 - **Own frames** never reach the node's own sink.
 - **Classes.** Control and chat have separate queues: a burst of chat neither drops nor
-  delays a beat.
+  delays a heartbeat.
 - **Invalid frames** are dropped and counted by reason; they never reach the sink.
 - No method blocks. The sink is called only from the event loop's thread, for at most
   `DRAIN_LIMIT` frames before the loop continues with other work.
@@ -31,7 +31,7 @@ DRAIN_LIMIT = 256  # maximum number of frames read from a socket per wake-up
 NO_KEY = "no_key"
 WRONG_KEY = "wrong_key"
 UNFINISHED = "unfinished"  # the handshake timed out or was aborted by the peer
-REFUSALS = (NO_KEY, WRONG_KEY, UNFINISHED)
+REJECTION_REASONS = (NO_KEY, WRONG_KEY, UNFINISHED)
 
 
 class Peer(NamedTuple):

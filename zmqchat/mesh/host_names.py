@@ -46,7 +46,7 @@ class _Host:
         self.address: str | None = None  # the IP address currently in use
         self.connected: dict[str, bool] = {}  # endpoint -> whether its link is up
         self.down_since = now
-        self.resolving = False
+        self.is_resolving = False
         self.problem = ""  # why the last lookup failed
         self.timer: asyncio.TimerHandle | None = None
 
@@ -123,9 +123,9 @@ class HostResolver:
 
     def _resolve(self, name: str) -> None:
         host = self._hosts.get(name)
-        if self._loop is None or host is None or host.resolving:
+        if self._loop is None or host is None or host.is_resolving:
             return
-        host.resolving = True
+        host.is_resolving = True
         if host.timer is not None:
             host.timer.cancel()
         # Use a daemon thread, so that a hanging lookup does not prevent the process from exiting.
@@ -151,35 +151,39 @@ class HostResolver:
     def _on_result(self, name: str, host: _Host, addresses: Sequence[str], problem: str) -> None:
         if self._loop is None or self._hosts.get(name) is not host:
             return
-        host.resolving = False
-        up = all(host.connected.values())
-        before = host.address
+        host.is_resolving = False
+        is_up = all(host.connected.values())
+        previous = host.address
         if addresses:
             if host.problem:
                 log.info("DNS lookup for %s recovered", name)
             host.problem = ""
-            host.address = self._choose_address(host, addresses, up=up)
+            host.address = self._choose_address(host, addresses, is_up=is_up)
         elif not host.problem:
             host.problem = problem
-            last = f"using its last address {before}, and " if before else ""
+            fallback_note = f"using its last address {previous}, and " if previous else ""
             log.warning(
-                "cannot resolve %s: %s; %sretrying every %g s", name, problem, last, RETRY_S
+                "cannot resolve %s: %s; %sretrying every %g s",
+                name,
+                problem,
+                fallback_note,
+                RETRY_S,
             )
-        delay_s = REFRESH_S if up and addresses else RETRY_S
+        delay_s = REFRESH_S if is_up and addresses else RETRY_S
         host.timer = self._loop.call_later(delay_s, self._resolve, name)
-        if host.address != before:
+        if host.address != previous:
             # Do not log ordinary address rotation.
-            if before is not None and before not in addresses:
-                log.info("%s: connecting to %s instead of %s", name, host.address, before)
+            if previous is not None and previous not in addresses:
+                log.info("%s: connecting to %s instead of %s", name, host.address, previous)
             host.down_since = self._now()
             for callback in self._callbacks:
                 callback()
 
-    def _choose_address(self, host: _Host, addresses: Sequence[str], *, up: bool) -> str:
+    def _choose_address(self, host: _Host, addresses: Sequence[str], *, is_up: bool) -> str:
         current = host.address
         if current is None or current not in addresses:
             return addresses[0]
-        if up or self._now() < host.down_since + RETRY_S:
+        if is_up or self._now() < host.down_since + RETRY_S:
             return current
         ordered = sorted(addresses)  # DNS may return them in a different order each time
         return ordered[(ordered.index(current) + 1) % len(ordered)]

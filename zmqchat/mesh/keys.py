@@ -16,7 +16,7 @@ from typing import NamedTuple, Self
 import zmq
 import zmq.utils.z85
 
-MAX_FAILURES = 2  # failed handshakes before switching keys; one may just mean that the peer stopped
+MAX_FAILURES = 2  # failed handshakes before switching keys; one may be due to a peer restart
 ZAP_DOMAIN = b"zmqchat"
 
 
@@ -83,11 +83,11 @@ class ServerKeys:
     def record_failure(self, endpoint: str) -> bool:
         """Count a failed handshake; return True if the next attempt must use another key."""
         failures = self._failures.get(endpoint, 0) + 1
-        switch = failures >= MAX_FAILURES and len(self._keys) > 1
-        self._failures[endpoint] = 0 if switch else failures
-        if switch:
+        should_switch = failures >= MAX_FAILURES and len(self._keys) > 1
+        self._failures[endpoint] = 0 if should_switch else failures
+        if should_switch:
             self._expected[endpoint] = (self._expected.get(endpoint, 0) + 1) % len(self._keys)
-        return switch
+        return should_switch
 
     def forget(self, endpoint: str) -> None:
         self._failures.pop(endpoint, None)

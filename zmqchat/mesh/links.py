@@ -1,7 +1,7 @@
 """Connects a socket to its peers, and reconnects links that libzmq has abandoned.
 
 libzmq reconnects after a lost connection, but not after a protocol error. In that case it silently
-closes the connection for good, and ignores further connect() calls for the same endpoint. Its
+closes the connection permanently, and ignores further connect() calls for the same endpoint. Its
 monitor emits these events (observed with 4.3.5):
 
 ====================================  ==========================================================
@@ -94,7 +94,7 @@ class Links:
         counts: BusCounts,
         on_socket_call: Callable[[], None],
         on_change: Callable[[str, Link], None],
-        names: HostResolver,
+        resolver: HostResolver,
         keys: Keys = NO_KEYS,
     ) -> None:
         self.socket = socket
@@ -103,9 +103,9 @@ class Links:
         self._on_change = on_change
         self._server_keys = ServerKeys(keys)
         self._throttled_log = RateLimitedLog(log)
-        self._events = Monitor(socket, _MONITORED_EVENTS, self._on_event)
-        self._resolver = names
-        names.on_change(self._connect_resolved)
+        self._event_monitor = Monitor(socket, _MONITORED_EVENTS, self._on_event)
+        self._resolver = resolver
+        resolver.on_change(self._connect_resolved)
         self._requested: frozenset[str] = frozenset()  # unresolved endpoints passed to `follow`
         self._resolved: dict[str, str] = {}  # resolved endpoint -> unresolved endpoint
         self._states: dict[str, Link] = {}  # omits links that have never been up
@@ -114,7 +114,7 @@ class Links:
         self._last_lost: str | None = None
 
     def start(self) -> None:
-        self._events.start()
+        self._event_monitor.start()
 
     def follow(self, endpoints: Iterable[str]) -> None:
         """Connect to exactly these endpoints, once their host names are resolved."""
@@ -131,13 +131,13 @@ class Links:
         for requested in sorted(self._requested):
             if (endpoint := self._resolver.resolved(requested)) is not None:
                 resolved_endpoints.setdefault(endpoint, requested)
-        before, self._resolved = self._resolved, resolved_endpoints
-        for endpoint, requested in before.items() - resolved_endpoints.items():
+        previous, self._resolved = self._resolved, resolved_endpoints
+        for endpoint, requested in previous.items() - resolved_endpoints.items():
             if requested in self._requested:  # its host's address has changed
                 self._set_state(endpoint, Link.LOST, requested)
             self._forget(endpoint)
             self._disconnect(endpoint)
-        for endpoint, _ in resolved_endpoints.items() - before.items():
+        for endpoint, _ in resolved_endpoints.items() - previous.items():
             self._connect(endpoint)
         self._on_socket_call()
 
@@ -145,7 +145,7 @@ class Links:
         """Call this before the socket is closed."""
         for timer in self._watchdogs.values():
             timer.cancel()
-        self._events.close()
+        self._event_monitor.close()
 
     def _connect(self, endpoint: str) -> None:
         self._server_keys.prepare(self.socket, endpoint)
@@ -172,7 +172,7 @@ class Links:
     def _on_event(self, parts: list[bytes]) -> None:
         event, _ = EVENT.unpack(parts[0])
         endpoint = parts[1].decode()
-        before, self._last_lost = self._last_lost, None
+        just_lost, self._last_lost = self._last_lost, None
         if endpoint not in self._resolved:
             return
         if event == zmq.Event.DISCONNECTED:
@@ -182,7 +182,7 @@ class Links:
         self._cancel_watchdog(endpoint)
         if event == zmq.Event.HANDSHAKE_SUCCEEDED:
             self._on_up(endpoint)
-        elif before != endpoint:
+        elif just_lost != endpoint:
             self._set_state(endpoint, Link.REFUSED, self._resolved[endpoint])
 
     def _on_lost(self, endpoint: str) -> None:
@@ -215,7 +215,7 @@ class Links:
             timer.cancel()
 
     def _on_watchdog(self, endpoint: str) -> None:
-        self._events.run()  # after a process pause, a queued event may cancel the watchdog
+        self._event_monitor.run()  # after a process pause, a queued event may cancel the watchdog
         if self._watchdogs.pop(endpoint, None) is None:
             return
         self._throttled_log.warn(

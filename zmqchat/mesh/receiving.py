@@ -47,7 +47,7 @@ class SocketReader(Generic[T]):
         self._receive = receive
         self._handle = handle
         self._loop: asyncio.AbstractEventLoop | None = None
-        self._scheduled = False
+        self._is_scheduled = False
 
     def start(self) -> None:
         self._loop = asyncio.get_running_loop()
@@ -56,20 +56,20 @@ class SocketReader(Generic[T]):
 
     def schedule(self) -> None:
         """Read soon even if the descriptor is not readable; needed after any call on the socket."""
-        if self._loop is not None and not self._scheduled:
-            self._scheduled = True
+        if self._loop is not None and not self._is_scheduled:
+            self._is_scheduled = True
             self._loop.call_soon(self.run)
 
     def run(self) -> None:
         """Read up to `DRAIN_LIMIT` items now, and schedule another read if any remain."""
         if self._loop is None:
             return
-        empty = False
+        is_drained = False
         try:
-            empty = self._read_batch()
+            is_drained = self._read_batch()
         finally:  # the remaining items must be read even if `handle` raises
-            self._scheduled = False
-            if not empty:
+            self._is_scheduled = False
+            if not is_drained:
                 self.schedule()
 
     def stop(self) -> None:
@@ -78,7 +78,7 @@ class SocketReader(Generic[T]):
             self._loop = None
 
     def _on_readable(self) -> None:
-        if not self._scheduled:
+        if not self._is_scheduled:
             self.run()
 
     def _read_batch(self) -> bool:

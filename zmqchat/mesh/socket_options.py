@@ -12,7 +12,7 @@ Reasons for the options:
 - HANDSHAKE_IVL is the timeout for a peer that accepts and sends nothing; the default is 30 s.
 - BACKLOG is the number of connections that may wait to be accepted: with the default of 100 a
   burst of other connections would delay peers by a second or more.
-- IMMEDIATE: without it a node's XPUB would keep the subscriptions of a forwarder that is gone.
+- IMMEDIATE: without it a node's XPUB would keep the subscriptions of a disconnected forwarder.
 - XPUB_NODROP is never set, because one frozen subscriber would block all others. Nor is CONFLATE.
 """
 

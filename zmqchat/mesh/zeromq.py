@@ -190,8 +190,8 @@ class DirectBus(_ZeroMqBus):
             self._peer_monitor.start()
 
     def follow(self, peers: Iterable[Peer]) -> None:
-        own = self._codec.node
-        self._peers = tuple(peer for peer in peers if peer.mesh and peer.node != own)
+        own_node = self._codec.node
+        self._peers = tuple(peer for peer in peers if peer.mesh and peer.node != own_node)
         endpoints = {peer.mesh for peer in self._peers}
         for subscriber in self._subscribers:
             subscriber.links.follow(endpoints)
@@ -284,12 +284,12 @@ class ForwardedBus(_ZeroMqBus):
             self._up_endpoints.add(endpoint)
         else:
             self._up_endpoints.discard(endpoint)
-        complete = any(
+        has_complete_link = any(
             self._up_endpoints.issuperset(endpoint_pair) for endpoint_pair in self._forwarders
         )
-        if complete is not self._any_forwarder_up and self._sink is not None:
-            self._any_forwarder_up = complete
-            self._sink.on_forwarders(up=complete)
+        if has_complete_link is not self._any_forwarder_up and self._sink is not None:
+            self._any_forwarder_up = has_complete_link
+            self._sink.on_forwarders(up=has_complete_link)
 
     def _on_subscription(self, message: zmq.Frame) -> None:
         node = _NODE_BY_TOPIC.get(message.bytes[1:])
@@ -305,13 +305,15 @@ class ForwardedBus(_ZeroMqBus):
         echo = self._codec.encode_control(SyncRequest(self._codec.incarnation, 0), self._codec.node)
         for send in (self._send_control, self._send_chat):
             send(echo, zmq.DONTWAIT)
-        missing = 2 * len(self._forwarders)
+        pending_echoes = 2 * len(self._forwarders)
         socket = self._control.links.socket
-        end = time.monotonic() + LINGER_MS / 1000
+        deadline = time.monotonic() + LINGER_MS / 1000
         while (
-            missing and (left_s := end - time.monotonic()) > 0 and socket.poll(int(left_s * 1000))
+            pending_echoes
+            and (remaining_s := deadline - time.monotonic()) > 0
+            and socket.poll(int(remaining_s * 1000))
         ):
-            missing -= socket.recv(zmq.DONTWAIT) == echo
+            pending_echoes -= socket.recv(zmq.DONTWAIT) == echo
 
 
 def _skip_read() -> None:

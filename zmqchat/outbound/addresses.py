@@ -33,7 +33,7 @@ class CheckedResolver(Resolver):
 
     def initialize(self, *, internal: bool) -> None:
         """``internal`` allows addresses that are not public."""
-        self._internal = internal
+        self._allows_internal = internal
         self._pool = concurrent.futures.ThreadPoolExecutor(1, "outbound-names")
         self._lookup: asyncio.Future[list[Any]] | None = None
 
@@ -55,12 +55,12 @@ class CheckedResolver(Resolver):
         except UnicodeError:
             raise OSError(f"{host} is not a valid host name") from None
         addresses = [(entry[0], entry[4]) for entry in results]
-        allowed = [entry for entry in addresses if self._internal or is_public(entry[1][0])]
+        allowed = [entry for entry in addresses if self._allows_internal or is_public(entry[1][0])]
         if not allowed:
             resolved = ", ".join(sorted({address[0] for _, address in addresses}))
-            where = "" if resolved == host else f" is {resolved}, which"
+            resolution_note = "" if resolved == host else f" is {resolved}, which"
             raise NotPublicError(
-                f"{host}{where} is not public; allow it with internal: true in nodes.yaml"
+                f"{host}{resolution_note} is not public; allow it with internal: true in nodes.yaml"
             )
         return allowed
 
@@ -79,9 +79,9 @@ def is_public(address: str) -> bool:
     """
     ip = ipaddress.ip_address(address.partition("%")[0])
     if isinstance(ip, ipaddress.IPv6Address):
-        inner = ip.ipv4_mapped or ip.sixtofour
+        embedded_ipv4 = ip.ipv4_mapped or ip.sixtofour
         if ip in _NAT64:
-            inner = ipaddress.IPv4Address(int(ip) & 0xFFFF_FFFF)
-        if inner is not None:
-            return is_public(str(inner))
+            embedded_ipv4 = ipaddress.IPv4Address(int(ip) & 0xFFFF_FFFF)
+        if embedded_ipv4 is not None:
+            return is_public(str(embedded_ipv4))
     return ip.is_global and not ip.is_multicast

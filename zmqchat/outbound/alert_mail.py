@@ -6,7 +6,7 @@ import datetime
 import zoneinfo
 
 from zmqchat.config import Config
-from zmqchat.config.site_hours import site_hours, site_openings
+from zmqchat.config.site_hours import site_hours, site_open_periods
 from zmqchat.i18n.translator import StaffTranslator, Translator
 from zmqchat.outbound.desk_links import DESK_PATH, conversation_path
 from zmqchat.outbound.email_templates import MailContent, MailLinks, MailQuote, render_email
@@ -50,7 +50,7 @@ class AlertMailer:
         return SendResult(ok=is_sent, status=None, response="" if is_sent else mailer.problem)
 
     def _stop_token(self, alert: Alert) -> str:
-        """Return "" for a team's address, which one of its readers must not turn off for all."""
+        """Return an unsubscribe token, or "" for a team: one member must not unsubscribe all."""
         if alert.agent is None:
             return ""
         at_s = alert.at_ms // 1000
@@ -59,8 +59,8 @@ class AlertMailer:
 
 
 def _team_address(config: Config, team_id: str) -> str | None:
-    own = next((team.email for team in config.teams if team.id == team_id), None)
-    return own or config.alerts.team.email
+    team_email = next((team.email for team in config.teams if team.id == team_id), None)
+    return team_email or config.alerts.team.email
 
 
 def describe_alert(
@@ -106,7 +106,7 @@ def _describe_customer(customer: WaitingCustomer, t: Translator, config: Config)
     lines.append(t("alert_mail.since", time=_format_time(customer.since_ms, zone, t)))
     if page := customer.page_title or customer.page:
         lines.append(t("alert_mail.page", page=page))
-    periods = site_openings(config, customer.site, customer.since_ms)
+    periods = site_open_periods(config, customer.site, customer.since_ms)
     if periods and periods[0][0] > customer.since_ms:
         lines.append(t("alert_mail.back_at", time=_format_time(periods[0][0], zone, t)))
     return "\n".join(lines)

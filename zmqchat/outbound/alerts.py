@@ -74,14 +74,14 @@ class AlertSender(DeliveryStats):
 
     async def poll(self) -> None:
         """Start the deliveries that are due."""
-        # Before the read, which may still return a delivery that finishes meanwhile.
+        # Remove finished tasks first: the read may return a delivery that finishes while it runs.
         self._in_flight = {key: task for key, task in self._in_flight.items() if not task.done()}
         queue = await self._store.read(alert_queue.read, self._medium)
         due = [queued for queued in queue if queued.due_at_ms <= self._now_ms()]
-        # The holder keeps the lease between retries, so that it can report lasting failures.
+        # Keep the lease between retries, so that this node can report persistent failures.
         if (due or (queue and self._lease.is_held)) and await self._may_send():
             self.waiting = len(queue)
-            self._start(due)
+            self._start_deliveries(due)
         else:
             self.waiting, self._failing_since = 0, None
         self._pause_s = POLL_INTERVAL_S if queue or self._lease.is_held else IDLE_INTERVAL_S
@@ -89,7 +89,7 @@ class AlertSender(DeliveryStats):
     async def _may_send(self) -> bool:
         return not await self._store.read(restore_hold.is_held) and await self._lease.hold()
 
-    def _start(self, due: list[QueuedAlert]) -> None:
+    def _start_deliveries(self, due: list[QueuedAlert]) -> None:
         for queued in due:
             # An e-mail to an agent has no target, and is independent of all others.
             key = queued.target or f"#{queued.row}"
@@ -100,7 +100,7 @@ class AlertSender(DeliveryStats):
         with contextlib.suppress(StoreUnavailable):  # the next poll logs the outage
             result = await self._try_to_send(queued)
             if result is not None:
-                self._record(queued, result)
+                self._record_result(queued, result)
             if result is None or result.ok:
                 await self._store.write(alert_queue.delete, queued)
             else:
@@ -125,7 +125,7 @@ class AlertSender(DeliveryStats):
             log.exception("%s: unexpected error", self.label)
             return SendResult(ok=False, status=None, response=type(error).__name__)
 
-    def _record(self, queued: QueuedAlert, result: SendResult) -> None:
+    def _record_result(self, queued: QueuedAlert, result: SendResult) -> None:
         if result.ok:
             self.problem = ""
             self.count_sent(1)

@@ -14,11 +14,11 @@ import msgspec
 
 from zmqchat.config.channels import ChannelSecret, ChatService
 
-# The services share no escape syntax, and some have none. Full-width forms are inert in all.
+# The services have no common escape syntax, but none treats full-width characters as markup.
 _FULL_WIDTH = {ord(character): ord(character) + 0xFEE0 for character in "@#&<>[]{}*_~`|\\"}
 _SPACES_AND_CONTROLS = re.compile(r"[\s\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]+")
 # These services report errors with status 200, as a non-zero number in this field.
-_ERROR_CODE = {
+_ERROR_CODE_FIELDS = {
     ChatService.FEISHU: "code",
     ChatService.DINGTALK: "errcode",
     ChatService.WECOM: "errcode",
@@ -65,23 +65,23 @@ def is_accepted(service: ChatService, status: int | None, response: str) -> bool
         fields = msgspec.json.decode(response, type=dict[str, object])
     except (msgspec.DecodeError, RecursionError):
         fields = {}
-    if service in _ERROR_CODE:
-        return fields.get(_ERROR_CODE[service]) == 0
+    if service in _ERROR_CODE_FIELDS:
+        return fields.get(_ERROR_CODE_FIELDS[service]) == 0
     is_web_page = response.startswith("<")  # the channel's URL was entered, not the webhook's
     return not is_web_page and False not in (fields.get("ok"), fields.get("success"))
 
 
-def _slack(secret: ChannelSecret, message: ChannelMessage, _now_ms: int) -> ChannelRequest:
+def _build_slack(secret: ChannelSecret, message: ChannelMessage, _now_ms: int) -> ChannelRequest:
     return ChannelRequest(secret.url, {"text": message.text})
 
 
-def _discord(secret: ChannelSecret, message: ChannelMessage, now_ms: int) -> ChannelRequest:
+def _build_discord(secret: ChannelSecret, message: ChannelMessage, now_ms: int) -> ChannelRequest:
     url = urlsplit(secret.url)
     path = url.path.removesuffix("/").removesuffix("/slack") + "/slack"
-    return _slack(ChannelSecret(url._replace(path=path).geturl()), message, now_ms)
+    return _build_slack(ChannelSecret(url._replace(path=path).geturl()), message, now_ms)
 
 
-def _teams(secret: ChannelSecret, message: ChannelMessage, _now_ms: int) -> ChannelRequest:
+def _build_teams(secret: ChannelSecret, message: ChannelMessage, _now_ms: int) -> ChannelRequest:
     block = {"type": "TextBlock", "wrap": True}
     card = {
         "$schema": "http://adaptivecards.io/schemas/adaptive-card.json",
@@ -101,7 +101,7 @@ def _teams(secret: ChannelSecret, message: ChannelMessage, _now_ms: int) -> Chan
     return ChannelRequest(secret.url, {"type": "message", "attachments": [attachment]})
 
 
-def _feishu(secret: ChannelSecret, message: ChannelMessage, now_ms: int) -> ChannelRequest:
+def _build_feishu(secret: ChannelSecret, message: ChannelMessage, now_ms: int) -> ChannelRequest:
     body = {"msg_type": "text", "content": {"text": message.text}}
     if secret.signing_secret:
         seconds = str(now_ms // 1000)
@@ -110,7 +110,7 @@ def _feishu(secret: ChannelSecret, message: ChannelMessage, now_ms: int) -> Chan
     return ChannelRequest(secret.url, body)
 
 
-def _dingtalk(secret: ChannelSecret, message: ChannelMessage, now_ms: int) -> ChannelRequest:
+def _build_dingtalk(secret: ChannelSecret, message: ChannelMessage, now_ms: int) -> ChannelRequest:
     url = secret.url
     if secret.signing_secret:
         signature = _sign(key=secret.signing_secret, text=f"{now_ms}\n{secret.signing_secret}")
@@ -118,7 +118,7 @@ def _dingtalk(secret: ChannelSecret, message: ChannelMessage, now_ms: int) -> Ch
     return ChannelRequest(url, {"msgtype": "text", "text": {"content": message.text}})
 
 
-def _wecom(secret: ChannelSecret, message: ChannelMessage, _now_ms: int) -> ChannelRequest:
+def _build_wecom(secret: ChannelSecret, message: ChannelMessage, _now_ms: int) -> ChannelRequest:
     return ChannelRequest(secret.url, {"msgtype": "text", "text": {"content": message.text}})
 
 
@@ -127,10 +127,10 @@ def _sign(*, key: str, text: str) -> str:
 
 
 _BUILDERS: dict[ChatService, Callable[[ChannelSecret, ChannelMessage, int], ChannelRequest]] = {
-    ChatService.SLACK: _slack,
-    ChatService.DISCORD: _discord,
-    ChatService.TEAMS: _teams,
-    ChatService.FEISHU: _feishu,
-    ChatService.DINGTALK: _dingtalk,
-    ChatService.WECOM: _wecom,
+    ChatService.SLACK: _build_slack,
+    ChatService.DISCORD: _build_discord,
+    ChatService.TEAMS: _build_teams,
+    ChatService.FEISHU: _build_feishu,
+    ChatService.DINGTALK: _build_dingtalk,
+    ChatService.WECOM: _build_wecom,
 }

@@ -36,11 +36,11 @@ class ChannelTransport:
         self._settings = settings
         self._base_url = base_url
         self._now_ms = now_ms
-        self._public = CheckedHttpClient(internal=False)
-        self._internal = CheckedHttpClient(internal=True)
+        self._public_client = CheckedHttpClient(internal=False)
+        self._internal_client = CheckedHttpClient(internal=True)
 
     async def send(self, alert: Alert, target: str) -> SendResult | None:
-        """Post an alert; return None if the channel has been deleted or switched off."""
+        """Post an alert; return None if the channel has been deleted or disabled."""
         channel = self._find(target)
         if channel is None or not channel.enabled:
             return None
@@ -48,7 +48,7 @@ class ChannelTransport:
         return replace(result, response=f"{channel.name or channel.id}: {_summarize(result)}")
 
     async def send_test(self, channel_id: str) -> SendResult:
-        """Post a test message, even if the channel is switched off."""
+        """Post a test message, even if the channel is disabled."""
         channel = self._find(channel_id)
         if channel is None:
             return SendResult.not_sent(NotSent.INCOMPLETE, "the channel has no address")
@@ -60,8 +60,8 @@ class ChannelTransport:
         )
 
     def close(self) -> None:
-        self._public.close()
-        self._internal.close()
+        self._public_client.close()
+        self._internal_client.close()
 
     def _find(self, channel_id: str) -> ChannelConfig | None:
         channels = self._settings.config.channels
@@ -73,10 +73,10 @@ class ChannelTransport:
         listed, lines = alert.customers[:MAX_LINES], []
         for customer in listed:
             minutes = max(1, round((self._now_ms() - customer.since_ms) / 60_000))
-            has_words = config.show_content and customer.words
+            shows_excerpt = config.show_content and customer.words
             lines.append(
                 t(
-                    "channel.customer_with_words" if has_words else "channel.customer",
+                    "channel.customer_with_words" if shows_excerpt else "channel.customer",
                     name=neutralize(customer.name, MAX_NAME_BYTES),
                     minutes=minutes,
                     words=neutralize(customer.words, MAX_WORDS_BYTES // len(listed)),
@@ -91,7 +91,7 @@ class ChannelTransport:
     async def _post(self, channel: ChannelConfig, message: ChannelMessage) -> SendResult:
         secret = self._settings.merged.channel_secrets[channel.id]
         url, body = build_request(secret, message, self._now_ms())
-        client = self._internal if channel.internal else self._public
+        client = self._internal_client if channel.internal else self._public_client
         result = await client.post(url, msgspec.json.encode(body), _HEADERS, MAX_RESPONSE_BYTES)
         ok = result.ok and is_accepted(secret.service, result.status, result.response)
         return replace(result, ok=ok)

@@ -104,7 +104,7 @@ def build_email(
     """
     name = branding.display_name(t)
     quotes = [_quote_answer(t, answer, name) for answer in answers]
-    content = _content(t, "answer", {"name": name}, links, quotes)
+    content = _translate_content(t, "answer", {"name": name}, links, quotes)
     return render_email(content, t, branding, sender=sender, to=to, message_id=message_id)
 
 
@@ -119,12 +119,14 @@ def build_notice(
     url: str,
 ) -> EmailMessage:
     """Build an e-mail with one link for a team member; ``values`` fill the placeholders."""
-    content = _content(t, kind, {"name": branding.display_name(t), **values}, MailLinks(url))
+    content = _translate_content(
+        t, kind, {"name": branding.display_name(t), **values}, MailLinks(url)
+    )
     message_id = secrets.token_hex(16)
     return render_email(content, t, branding, sender=sender, to=to, message_id=message_id)
 
 
-def _content(
+def _translate_content(
     t: Translator,
     kind: str,
     values: Mapping[str, str],
@@ -223,8 +225,8 @@ def _encode_display_name(name: str) -> str:
     return Header(name, "utf-8", maxlinelen=_LINE_CHARS, header_name="From").encode(linesep="\r\n")
 
 
-def _quote_answer(t: Translator, answer: Message, shop: str) -> MailQuote:
-    author = answer.agent or shop
+def _quote_answer(t: Translator, answer: Message, desk_name: str) -> MailQuote:
+    author = answer.agent or desk_name
     heading = t("answer_mail.edited", author=author) if answer.version else author
     return MailQuote(heading, _truncate(answer.msg))
 

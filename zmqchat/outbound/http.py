@@ -28,7 +28,7 @@ class CheckedHttpClient:
     """Connects to any public host; ``internal`` also allows this machine and private networks."""
 
     def __init__(self, *, internal: bool) -> None:
-        self._internal = internal
+        self._allows_internal = internal
         self._resolvers: dict[tuple[str, str], CheckedResolver] = {}  # least recently used first
 
     async def post(
@@ -71,13 +71,17 @@ class CheckedHttpClient:
         return SendResult(is_accepted(response.code), response.code, text, retry_after_s=delay_s)
 
     async def _fetch(self, request: HTTPRequest) -> HTTPResponse:
-        client = SimpleAsyncHTTPClient(force_instance=True, resolver=self._resolver(request.url))
+        client = SimpleAsyncHTTPClient(
+            force_instance=True, resolver=self._get_resolver(request.url)
+        )
         with contextlib.closing(client):
             return await client.fetch(request, raise_error=False)
 
-    def _resolver(self, url: str) -> CheckedResolver:
+    def _get_resolver(self, url: str) -> CheckedResolver:
         origin = urlsplit(url)[:2]
-        resolver = self._resolvers.pop(origin, None) or CheckedResolver(internal=self._internal)
+        resolver = self._resolvers.pop(origin, None) or CheckedResolver(
+            internal=self._allows_internal
+        )
         self._resolvers[origin] = resolver
         if len(self._resolvers) > MAX_RESOLVERS:
             self._resolvers.pop(next(iter(self._resolvers))).close()

@@ -1,4 +1,4 @@
-"""Sends unread answers by e-mail to customers who have closed the page.
+"""Sends unread replies by e-mail to customers who have closed the page.
 
 Each reply is queued as an event. When the oldest unread reply is due, it is sent in one e-mail
 together with all later replies.
@@ -106,9 +106,9 @@ class Mailer:
         answers = await self._unread_answers(payloads)
         if not answers:
             return len(events)
-        first = [event.event and event.event.message for event in events].index(answers[0])
-        if first:  # an old answer that was read does not make newer ones due
-            return first
+        first_unread = [event.event and event.event.message for event in events].index(answers[0])
+        if first_unread:  # skip the replies that were read; the later ones may not be due yet
+            return first_unread
         now_ms = self._now_ms()
         customer = payloads[0].conversation
         is_online = customer in self._cluster.online.users or self._cluster.problem() is not None
@@ -126,7 +126,7 @@ class Mailer:
         if not payloads:
             return []
         (state,) = await self._store.read(conversations.get_states, [payloads[0].conversation])
-        # Each edit queues the answer again.
+        # Each edit queues the reply again.
         answers = dict.fromkeys(event.message for event in payloads if event.message is not None)
         unread = (answer for answer in answers if answer.seq > state.customer_read_seq)
         return [answer for answer in unread if not answer.withdrawn]
@@ -145,16 +145,17 @@ class Mailer:
             log.warning("cannot send mail to %s: the e-mail address is not valid", customer)
             return None
         current_key = customer_profile.address_key(self._store.name_hash, to)
-        legacy_key = customer_profile.address_key(
-            self._store.name_hash, profile.preferred_email
-        )  # as stored by release 0.2
+        # Release 0.2 hashed the address without normalizing it.
+        legacy_key = customer_profile.address_key(self._store.name_hash, profile.preferred_email)
         for key in {current_key, legacy_key}:
             if await self._store.read(customer_profile.is_unsubscribed, key):
                 return None
-        open_token = self._token(
+        open_token = self._make_token(
             Purpose.MAIL, customer, OPEN_LINK_LIFETIME_S, name=first.display_name
         )
-        stop_token = self._token(Purpose.MAIL_STOP, customer, STOP_LINK_LIFETIME_S, jti=current_key)
+        stop_token = self._make_token(
+            Purpose.MAIL_STOP, customer, STOP_LINK_LIFETIME_S, jti=current_key
+        )
         config = self._settings.config
         fallbacks = config.site_languages(get_customer_site(customer) or profile.visit.site)
         language = profile.visit.used_language
@@ -176,7 +177,7 @@ class Mailer:
         )
         return OutgoingMail(to, mail.as_bytes())
 
-    def _token(
+    def _make_token(
         self, purpose: Purpose, user: str, lifetime_s: int, name: str = "", jti: str = ""
     ) -> str:
         now_s = self._now_ms() // 1000

@@ -33,7 +33,9 @@ __all__ = ["CheckedHttpClient", "Outbound", "SendResult"]
 CLEANUP_INTERVAL_S = 300.0
 LOG_INTERVAL_S = 1.0
 
-_HELD = SendResult.not_sent(NotSent.RESTORE_HOLD, "nothing is sent until the restore is confirmed")
+_RESTORE_HOLD_RESULT = SendResult.not_sent(
+    NotSent.RESTORE_HOLD, "nothing is sent until the restore is confirmed"
+)
 
 
 class Outbound:
@@ -69,7 +71,7 @@ class Outbound:
         self._clients: dict[str, WebhookClient] = {}
         self._senders: dict[str, Sender] = {}
         self._update_task = PeriodicTask(
-            "update the senders", self._update, lambda: CLEANUP_INTERVAL_S
+            "update the senders", self._update_senders, lambda: CLEANUP_INTERVAL_S
         )
         self.periodic_tasks = (
             self._update_task,
@@ -108,7 +110,7 @@ class Outbound:
     # Settings changes.
 
     def _on_settings(self) -> None:
-        """Apply the settings immediately; `_update` starts and stops the senders afterwards."""
+        """Apply the settings now; `_update_senders` starts and stops the senders later."""
         receivers: list[Receiver] = []
         clients: dict[str, WebhookClient] = {}
         for item, webhook in self._settings.webhooks.items():
@@ -138,7 +140,7 @@ class Outbound:
         if receiver in self._senders:
             self._senders[receiver].retry_soon()
 
-    async def _update(self) -> None:
+    async def _update_senders(self) -> None:
         channels: dict[str, Channel] = {**self._clients}
         if self._settings.config.mail.server:
             channels[mail.RECEIVER] = self._mailer
@@ -157,7 +159,7 @@ class Outbound:
         if CardId("channel", item) not in self._settings.merged.cards:
             raise Refused(ErrorCode.NOT_FOUND, "unknown channel")
         if await self._store.read(restore_hold.is_held):
-            return _HELD
+            return _RESTORE_HOLD_RESULT
         return await self._channels.send_test(item)
 
     # Webhooks.
@@ -169,7 +171,7 @@ class Outbound:
         """
         receiver = self._receiver_name(item)
         if await self._store.read(restore_hold.is_held):
-            return _HELD
+            return _RESTORE_HOLD_RESULT
         if receiver not in self._clients:
             return SendResult.not_sent(NotSent.INCOMPLETE, "the webhook has no secret")
         result = await self._clients[receiver].send_test(self._settings.config.support.account)
@@ -203,7 +205,7 @@ class Outbound:
 
     async def test_push(self, device: Device) -> SendResult:
         if await self._store.read(restore_hold.is_held):
-            return _HELD
+            return _RESTORE_HOLD_RESULT
         return await self._push.send_test(device)
 
     # E-mails to the team.
@@ -215,7 +217,7 @@ class Outbound:
     async def test_mail(self, to: str, language: str) -> SendResult:
         """Send a test e-mail to an address in the form that `smtp_address` returns."""
         if await self._store.read(restore_hold.is_held):
-            return _HELD
+            return _RESTORE_HOLD_RESULT
         return await self._staff_mailer.send_test(to, language)
 
     def send_password_reset(

@@ -25,9 +25,11 @@ from zmqchat.store.devices import Device, PushSubscription
 
 TEST_TTL_S = 60
 MAX_NAMES = 3  # in a summary
-_GONE = (HTTPStatus.NOT_FOUND, HTTPStatus.GONE)
-_NO_CONTACT = "mailto:zmqchat@example.com"  # Apple requires a contact, and rejects localhost
-_NOT_PUBLIC = "the push service is not public; allow it with alerts.internal_push in nodes.yaml"
+_EXPIRED_STATUSES = (HTTPStatus.NOT_FOUND, HTTPStatus.GONE)
+_FALLBACK_CONTACT = "mailto:zmqchat@example.com"  # Apple requires a contact, and rejects localhost
+_NOT_PUBLIC_ERROR = (
+    "the push service is not public; allow it with alerts.internal_push in nodes.yaml"
+)
 
 
 class PushTransport:
@@ -62,7 +64,7 @@ class PushTransport:
         result = await self._post(subscription, message, ttl_s)
         if result.status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE and options.show_content:
             result = await self._post(subscription, render(alert, t, show_content=False), ttl_s)
-        return None if result.status in _GONE else result
+        return None if result.status in _EXPIRED_STATUSES else result
 
     async def send_test(self, device: Device) -> SendResult:
         if device.subscription is None:
@@ -87,8 +89,8 @@ class PushTransport:
             del headers["Topic"]  # it is optional, and Apple is reported to reject valid ones
             result = await self._client.post(to.endpoint, body, headers)
         if result.reason is NotSent.NOT_PUBLIC:  # do not reveal internal addresses to agents
-            return SendResult.not_sent(NotSent.NOT_PUBLIC, _NOT_PUBLIC)
-        if result.status in _GONE:
+            return SendResult.not_sent(NotSent.NOT_PUBLIC, _NOT_PUBLIC_ERROR)
+        if result.status in _EXPIRED_STATUSES:
             await self._store.write(devices.remove_endpoint, to.endpoint)
         return result
 
@@ -99,7 +101,7 @@ class PushTransport:
         """Return the address at which a push service can reach the operator."""
         if sender := self._settings.config.mail.sender:
             return f"mailto:{sender}"
-        return self._base_url() if self._base_url().startswith("https:") else _NO_CONTACT
+        return self._base_url() if self._base_url().startswith("https:") else _FALLBACK_CONTACT
 
     def close(self) -> None:
         self._client.close()

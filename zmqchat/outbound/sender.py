@@ -81,7 +81,7 @@ class Channel(Protocol):
 
 
 class DeliveryStats:
-    """What a sender reports in the metrics and the node status."""
+    """A sender's statistics for the metrics and the node status."""
 
     def __init__(self) -> None:
         self.sent = 0
@@ -123,13 +123,13 @@ class Sender(DeliveryStats):
         self._lease = leases.Lease(store, leases.RECEIVER_PREFIX + receiver, owner)
         self._now_ms = now_ms
         self._tasks = Tasks()
-        self._busy: set[int] = set()  # conversations in flight or with an unsaved result
+        self._active_conversations: set[int] = set()  # in flight, or with an unsaved result
         self._finished: list[int] = []  # conversations whose result is not stored yet
         self._delivered: list[int] = []  # rows of delivered events
         self._failures: list[DeliveryFailure] = []
         # Timestamps from time.monotonic:
-        self._discard_at = 0.0
-        self._count_at = 0.0
+        self._next_discard_at = 0.0
+        self._next_count_at = 0.0
 
     @property
     def problem(self) -> str:
@@ -145,7 +145,7 @@ class Sender(DeliveryStats):
     def retry_soon(self) -> None:
         """End the backoff of failed events, since changed settings may have fixed the cause."""
         self._retry_requested = True
-        self._discard_at = 0.0
+        self._next_discard_at = 0.0
         self._poll_task.run_soon()
 
     async def _poll(self) -> None:
@@ -153,12 +153,12 @@ class Sender(DeliveryStats):
         if not await self._hold_lease():
             self.waiting, self._failing_since = 0, None
             return
-        if time.monotonic() >= self._count_at:
-            self._count_at = time.monotonic() + COUNT_INTERVAL_S
+        if time.monotonic() >= self._next_count_at:
+            self._next_count_at = time.monotonic() + COUNT_INTERVAL_S
             self.waiting = await self._store.read(event_queue.count, self._receiver)
             if not self.waiting:
                 self._failing_since = None
-        if time.monotonic() >= self._discard_at:
+        if time.monotonic() >= self._next_discard_at:
             await self._discard_expired()
         if self.channel.paused:
             self._failing_since = None
@@ -166,15 +166,19 @@ class Sender(DeliveryStats):
         if self._retry_requested:
             self._retry_requested = False
             await self._store.write(event_queue.retry_now, self._receiver)
-        if free := MAX_CONCURRENT - len(self._busy):
-            await self._start_deliveries(free)
+        if free_slots := MAX_CONCURRENT - len(self._active_conversations):
+            await self._start_deliveries(free_slots)
 
     async def _start_deliveries(self, limit: int) -> None:
         conversations = await self._store.read(
-            event_queue.due_conversations, self._receiver, self._now_ms(), self._busy, limit
+            event_queue.due_conversations,
+            self._receiver,
+            self._now_ms(),
+            self._active_conversations,
+            limit,
         )
         if conversations and not await self._store.read(restore_hold.is_held):
-            self._busy.update(conversations)
+            self._active_conversations.update(conversations)
             for conversation in conversations:
                 self._tasks.spawn(self._deliver(conversation))
 
@@ -182,17 +186,17 @@ class Sender(DeliveryStats):
         try:
             events = await self._store.read(event_queue.read_oldest, self._receiver, conversation)
             while events and self._may_send():
-                if (done := await self._try_to_send(events)) <= 0:
+                if (handled := await self._try_to_send(events)) <= 0:
                     row, tries = events[0].row, events[0].tries + 1
-                    if done == DEFERRED:
+                    if handled == DEFERRED:
                         tries = min(tries, MAX_DEFERRED_TRIES)
                     else:
                         self.count_failure()
                     self._failures.append(DeliveryFailure(conversation, row, tries))
                     return
-                self.count_sent(done)
-                self._delivered += [event.row for event in events[:done]]
-                events = events[done:]
+                self.count_sent(handled)
+                self._delivered += [event.row for event in events[:handled]]
+                events = events[handled:]
         except StoreUnavailable:
             pass  # the next poll logs the outage
         finally:
@@ -222,7 +226,7 @@ class Sender(DeliveryStats):
                 self._failures += failures
                 self._finished += finished
                 raise
-        self._busy.difference_update(finished)
+        self._active_conversations.difference_update(finished)
 
     def _may_send(self) -> bool:
         return self._lease.is_held and not self._is_stopping and not self.channel.paused
@@ -236,7 +240,7 @@ class Sender(DeliveryStats):
         return is_held
 
     async def _discard_expired(self) -> None:
-        self._discard_at = time.monotonic() + DISCARD_INTERVAL_S
+        self._next_discard_at = time.monotonic() + DISCARD_INTERVAL_S
         if self.channel.paused:
             await self._store.write(event_queue.postpone_expiry, self._receiver)
             return

@@ -26,8 +26,12 @@ log = logging.getLogger(__name__)
 
 
 def make_receiver(item: str, webhook: Webhook) -> Receiver:
-    in_file = bool(webhook.secret_file)
-    name = deliveries.file_receiver(webhook.url) if in_file else deliveries.stored_receiver(item)
+    is_in_config_file = bool(webhook.secret_file)
+    name = (
+        deliveries.file_receiver(webhook.url)
+        if is_in_config_file
+        else deliveries.stored_receiver(item)
+    )
     kinds = frozenset(map(EventKind, webhook.events))
     return Receiver(name, kinds, teams=frozenset(webhook.teams))
 
@@ -78,13 +82,13 @@ class WebhookClient:
         return attempts
 
     async def _post(self, event: Event) -> SendResult:
-        at, started = self._now_ms(), time.monotonic()
+        sent_at_ms, started = self._now_ms(), time.monotonic()
         result = await self._request(event)
         duration_ms = round((time.monotonic() - started) * 1000)
         kind = "test" if event.test else event.kind
         response = result.response[:MAX_RESPONSE_CHARS]
         self._attempts.append(
-            WebhookDelivery(at, kind, result.ok, result.status, response, duration_ms)
+            WebhookDelivery(sent_at_ms, kind, result.ok, result.status, response, duration_ms)
         )
         return result
 

@@ -95,7 +95,7 @@ class Message(msgspec.Struct, frozen=True, rename="camel", gc=False, omit_defaul
     create_time: str  # ISO 8601 with milliseconds and Z
     client_id: str | None
     kind: str  # "text" or "file"
-    file: File | None = None  # left out if there is none
+    file: File | None = None  # omitted if there is none
     reply_to: int | None = None  # seq of the quoted message
     version: int = 0  # incremented by each edit; the highest one wins
     edit_time: str | None = None  # ISO 8601, of the last edit or the withdrawal

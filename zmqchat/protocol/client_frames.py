@@ -43,7 +43,7 @@ class Head(msgspec.Struct, frozen=True, rename="camel", gc=False):
     seq: int  # seq of the newest message
     customer_read: int
     desk_read: int
-    updated_at: str  # when it last changed, ISO 8601
+    updated_at: str  # when the conversation last changed, ISO 8601
     case: Case
 
 
@@ -73,7 +73,7 @@ class Receipt(msgspec.Struct, frozen=True, rename="camel"):
     client_id: str
     message: Message | None = None  # set once the message has been delivered
     due_at: str | None = None  # ISO 8601, if it is scheduled
-    held_until: str | None = None  # ISO 8601; it expires unless the sender releases it by then
+    held_until: str | None = None  # ISO 8601; when a held message expires unless it is released
     duplicate: bool = False  # whether this client id had already been submitted
 
 

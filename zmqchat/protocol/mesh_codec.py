@@ -30,12 +30,12 @@ from zmqchat.protocol.mesh_frames import (
     AccountChanged,
     Announced,
     Audience,
-    Beat,
     ChatFrame,
     ChatKind,
     Control,
     Delta,
     Header,
+    Heartbeat,
     Probe,
     ProbeAck,
     Snapshot,
@@ -84,7 +84,7 @@ class FrameType(enum.IntEnum):
 
 
 _FRAME_TYPES: dict[type, FrameType] = {
-    Beat: FrameType.BEAT,
+    Heartbeat: FrameType.BEAT,
     Delta: FrameType.DELTA,
     SyncRequest: FrameType.SYNC_REQUEST,
     Snapshot: FrameType.SNAPSHOT,
@@ -99,7 +99,7 @@ _CONTROL_DECODERS: dict[int, msgspec.msgpack.Decoder[Any]] = {
     frame_type: msgspec.msgpack.Decoder(body_type) for body_type, frame_type in _FRAME_TYPES.items()
 }
 _TOPICS: dict[type, bytes] = {
-    Beat: TOPIC_BEAT,
+    Heartbeat: TOPIC_BEAT,
     Suspicion: TOPIC_BEAT,
     Delta: TOPIC_PRESENCE,
     Takeover: TOPIC_TAKEOVER,
@@ -113,7 +113,7 @@ _CHAT = struct.Struct(">BBQH")
 _COMPRESSED = 1
 _REPUBLISHED = 2
 
-_UNCOUNTED, _CHAT_TYPE = ChatKind.TYPING, FrameType.CHAT
+_UNNUMBERED_KIND, _CHAT_TYPE = ChatKind.TYPING, FrameType.CHAT
 _KINDS: dict[int, ChatKind] = {kind.value: kind for kind in ChatKind}
 _AUDIENCES: dict[int, Audience] = {audience.value: audience for audience in Audience}
 
@@ -140,7 +140,7 @@ class Codec:
         body = chat.body
         if len(body) > COMPRESS_OVER_BYTES:
             body, flags = _compress(body, flags)
-        if chat.kind is _UNCOUNTED:
+        if chat.kind is _UNNUMBERED_KIND:
             oseq = 0
         else:
             oseq = self.chat_oseq = self.chat_oseq + 1
@@ -231,13 +231,13 @@ def _read_body(frame: bytes, start: int, flags: int) -> bytes:
         if len(frame) - start > MAX_FRAME_BYTES:
             raise BadFrame("too_large")
         return frame[start:]
-    inflator = zlib.decompressobj()
+    decompressor = zlib.decompressobj()
     try:
-        body = inflator.decompress(memoryview(frame)[start:], MAX_FRAME_BYTES)
+        body = decompressor.decompress(memoryview(frame)[start:], MAX_FRAME_BYTES)
     except zlib.error:
         raise BadFrame("malformed") from None
-    if inflator.unconsumed_tail:
+    if decompressor.unconsumed_tail:
         raise BadFrame("too_large")
-    if not inflator.eof or inflator.unused_data:
+    if not decompressor.eof or decompressor.unused_data:
         raise BadFrame("malformed")
     return body

@@ -74,7 +74,7 @@ class State(enum.IntEnum):
 Relay = tuple[Node, Count, Count, Count]
 
 
-class Beat(msgspec.Struct, frozen=True, array_like=True):
+class Heartbeat(msgspec.Struct, frozen=True, array_like=True):
     """A heartbeat, sent every ``interval_ms``."""
 
     interval_ms: Annotated[int, msgspec.Meta(ge=0, le=MAX_INTERVAL_MS)]
@@ -170,7 +170,7 @@ class Announced(msgspec.Struct, frozen=True, array_like=True):
 
 
 Control = (
-    Beat
+    Heartbeat
     | Delta
     | SyncRequest
     | Snapshot

@@ -289,7 +289,7 @@ def get_or_create(
 
     Raises `Refused` if the name is invalid or was erased.
     """
-    database, names = transactions.database, transactions.names
+    database, names = transactions.database, transactions.erased_names
     check_name(name)
     check_name(display_name, "display name")
     if names.is_erased(database, name):

@@ -100,7 +100,7 @@ def _involves_erased(transactions: Transactions, decision: AlertDecision) -> boo
     )
     agents = {item.agent for item in planned if item.agent}
     return existing_count < len(conversation_ids) or any(
-        transactions.names.is_erased(database, agent) for agent in agents
+        transactions.erased_names.is_erased(database, agent) for agent in agents
     )
 
 

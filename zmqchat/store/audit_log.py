@@ -45,7 +45,7 @@ def _decode(text: str | None) -> dict[str, Any] | None:
 
 
 def _name_or_pseudonym(transactions: Transactions, name: str) -> str:
-    names = transactions.names
+    names = transactions.erased_names
     return names.pseudonym(name) if names.is_erased(transactions.database, name) else name
 
 

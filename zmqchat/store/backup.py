@@ -321,7 +321,7 @@ def _reapply_erasures(transactions: Transactions, revocations: _Revocations, des
         for sign_in, at_ms in revocations.signed_out:
             SignOutTable.insert(sign_in=sign_in, at=at_ms).on_conflict_ignore().execute(database)
         # Also copy the erasures of people who are not in the backup, provided the hash keys match.
-        if revocations.names.hash_name("") == transactions.names.hash_name(""):
+        if revocations.names.hash_name("") == transactions.erased_names.hash_name(""):
             for name_hash, at_ms in revocations.erased.items():
                 row = ErasureTable.insert(name_hash=name_hash, erased_at=at_ms)
                 row.on_conflict_ignore().execute(database)

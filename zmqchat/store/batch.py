@@ -111,11 +111,13 @@ class Batch:
             statements.lock_conversations(cursor, customers)
         heads_before: dict[str, HeadRow] = {}
         if updates:
-            heads_before = {} if self._events is None else self._events.before(cursor, customers)
+            heads_before = (
+                {} if self._events is None else self._events.lock_heads(cursor, customers)
+            )
             if self._router is not None:
                 self._router.requeue_reopened(cursor, statements, updates)
             statements.advance_heads(cursor, updates)
-        heads = {head.customer: head for head in statements.heads(cursor, customers)}
+        heads = {head.customer: head for head in statements.read_heads(cursor, customers)}
         self._refuse_erased(cursor, statements, heads)
         self._assign_teams(cursor, statements, heads)
         self._insert(cursor, statements, heads, now_ms)
@@ -141,7 +143,8 @@ class Batch:
         A matching id is not enough: another instance of this node may have used the same one.
         """
         rows = {
-            row.id: row for row in statements.by_id(cursor, [job.id for _, job in self._pending])
+            row.id: row
+            for row in statements.messages_by_id(cursor, [job.id for _, job in self._pending])
         }
         for index, job in self._pending:
             row, draft = rows.get(job.id), job.draft
@@ -169,7 +172,7 @@ class Batch:
         agents = {job.draft.author for _, job in self._pending if job.draft.by_desk}
         users = {job.user for _, job in self._logins}
         hashes = {self._name_hash(name): name for name in agents | users}
-        blocked = statements.disabled_or_erased(cursor, sorted(authors | users), sorted(hashes))
+        blocked = statements.find_blocked_names(cursor, sorted(authors | users), sorted(hashes))
         if not blocked:
             return
         codes = {hashes[digest]: ErrorCode.ERASED for digest in blocked & hashes.keys()}
@@ -201,11 +204,13 @@ class Batch:
         if not created:
             return
         hashes = {self._name_hash(customer): customer for customer in created}
-        blocked = statements.disabled_or_erased(cursor, (), sorted(hashes))
+        blocked = statements.find_blocked_names(cursor, (), sorted(hashes))
         if not blocked:
             return
         erased = {hashes[digest] for digest in blocked}
-        statements.drop(cursor, [heads.pop(customer).id for customer in erased])
+        statements.delete_empty_conversations(
+            cursor, [heads.pop(customer).id for customer in erased]
+        )
         for customer in erased:
             del self._added[customer]
         for index, job in self._pending:
@@ -251,7 +256,7 @@ class Batch:
             self._pending.append((index, job))
 
     def _find_existing(self, cursor: Cursor, statements: Statements) -> None:
-        rows = statements.by_key(cursor, list(self._first_index))
+        rows = statements.messages_by_key(cursor, list(self._first_index))
         if not rows:
             return
         for row in rows:
@@ -265,7 +270,7 @@ class Batch:
 
     def _find_files(self, cursor: Cursor, statements: Statements) -> None:
         keys = sorted({job.draft.file for _, job in self._pending if job.draft.file is not None})
-        files_by_key = {row.key: row for row in statements.files(cursor, keys)}
+        files_by_key = {row.key: row for row in statements.lock_files(cursor, keys)}
         for index, job in self._pending:
             draft = job.draft
             if draft.file is None:
@@ -291,7 +296,7 @@ class Batch:
         # Lock all of the batch's rows, to preserve the lock order.
         marked = {mark.conversation for _, mark in self._marks}
         statements.lock_conversations(cursor, sorted(marked | {d.conversation for d in drafts}))
-        heads = {head.customer: head for head in statements.heads(cursor, sorted(names))}
+        heads = {head.customer: head for head in statements.read_heads(cursor, sorted(names))}
         for index, job in self._pending:
             head = heads.get(job.draft.conversation)
             if is_outdated(job.draft, drafts, heads):
@@ -322,7 +327,7 @@ class Batch:
             if file is not None:
                 attachments.append(FileAttachment(job.id, file.id))
             self.results[index] = Stored(message, False)
-        statements.insert(cursor, rows)
+        statements.insert_messages(cursor, rows)
         statements.attach_files(cursor, attachments)
         self.stored += len(self._pending)
 

@@ -68,7 +68,7 @@ def act(
     with transactions.exclusive() if act is Act.BLOCK else transactions.write() as now_ms:
         database, events = transactions.database, transactions.events
         check_access(database, viewer, conversation)
-        state_before = events.before(database.cursor(), [conversation])
+        state_before = events.lock_heads(database.cursor(), [conversation])
         if act in _BLOCK_ACTS:
             is_block = act is Act.BLOCK
             accounts.set_blocked(transactions, now_ms, conversation, agent[0], blocked=is_block)

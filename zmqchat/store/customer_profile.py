@@ -36,7 +36,7 @@ def update(
         return current, False  # the usual case, without a write transaction
     with transactions.write() as now_ms:
         database = transactions.database
-        if transactions.names.is_erased(database, customer):
+        if transactions.erased_names.is_erased(database, customer):
             raise Refused(ErrorCode.ERASED, repr(customer))
         row = {"customer": customer, "told": "{}", "changed_at": now_ms}
         CustomerDetailsTable.insert(row).on_conflict_ignore().execute(database)

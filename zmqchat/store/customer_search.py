@@ -50,15 +50,15 @@ def extract_words(text: str) -> set[str]:
     ['a.com', 'com', 'meier@a.com', 't.meier@a.com', 'zoe']
     """
     parts = fold(text).split()
-    found = [part[at:][:MAX_WORD_CHARS] for part in parts for at in _word_starts(part)]
-    return set(found[:MAX_WORDS])
+    words = [part[start:][:MAX_WORD_CHARS] for part in parts for start in _word_starts(part)]
+    return set(words[:MAX_WORDS])
 
 
 def _word_starts(part: str) -> Iterator[int]:
     in_word = False
-    for at, char in enumerate(part):
+    for start, char in enumerate(part):
         if unicodedata.category(char) == "Lo" or (is_searchable(char) and not in_word):
-            yield at
+            yield start
         in_word = is_searchable(char)
 
 

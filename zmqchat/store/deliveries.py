@@ -92,7 +92,7 @@ def delete_orphans(transactions: Transactions) -> None:
     table, reader = WebhookDeliveryTable, transactions.reader
     names = event_queue.list_receivers(reader)
     names |= {name for (name,) in fetch_rows(reader, table.select(table.receiver).distinct())}
-    # Read last, so that a webhook that was just added is not taken for an orphan.
+    # Read last, so that a webhook that was just added is not mistaken for an orphan.
     cards = ShopSettingTable.select(ShopSettingTable.item)
     cards = cards.where(ShopSettingTable.section == "webhook")
     for name in names - {stored_receiver(item) for (item,) in fetch_rows(reader, cards)}:

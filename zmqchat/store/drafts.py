@@ -1,4 +1,4 @@
-"""Converts drafts to messages and rows, and compares them with stored data; no I/O."""
+"""Converts drafts (messages not yet stored) to rows, and compares them with stored data."""
 
 from __future__ import annotations
 
@@ -60,25 +60,25 @@ def build_row(job: Append, message: Message, conversation: int, now_ms: int) -> 
 
 def plan_head_updates(
     jobs: Sequence[tuple[int, Append]],
-    added: dict[str, list[int]],
-    kept_done: set[str],
+    message_counts: dict[str, list[int]],
+    staying_closed: set[str],
     now_ms: int,
 ) -> list[HeadUpdate]:
     """Build a head update for each run of consecutive messages from the same side.
 
     The result is sorted by conversation, so that all nodes lock the rows in the same order.
-    Fills ``added`` with the message counts of each conversation: in total, and from the desk.
+    Fills ``message_counts`` for each conversation: all messages, and those from the desk.
     """
     drafts: dict[str, list[Draft]] = {}
     for _, job in jobs:
         drafts.setdefault(job.draft.conversation, []).append(job.draft)
     updates: list[HeadUpdate] = []
     for customer in sorted(drafts):
-        own, since = drafts[customer], None if customer in kept_done else now_ms
-        count, answers = len(own), [draft for draft in own if draft.by_desk]
-        added[customer] = [count, len(answers)]
+        customer_drafts, since = drafts[customer], None if customer in staying_closed else now_ms
+        count, answers = len(customer_drafts), [draft for draft in customer_drafts if draft.by_desk]
+        message_counts[customer] = [count, len(answers)]
         if answers:
-            updates += _plan_runs(customer, own, since, now_ms)
+            updates += _plan_runs(customer, customer_drafts, since, now_ms)
         else:  # the usual case
             updates.append(_customer_update(customer, count, since, now_ms))
     return updates
@@ -96,8 +96,10 @@ def _plan_runs(
             continue
         agent = next((draft.author for draft in run if draft.assigns_case), None)
         # Sides alternate: before the desk's first answer there is at most one update.
-        waited = 0 if len(updates) < 2 else None
-        updates.append(HeadUpdate(customer, count, 0, count, now_ms, None, agent, now_ms, waited))
+        waited_since = 0 if len(updates) < 2 else None
+        updates.append(
+            HeadUpdate(customer, count, 0, count, now_ms, None, agent, now_ms, waited_since)
+        )
     return updates
 
 
@@ -115,7 +117,7 @@ def depends_on_case(draft: Draft) -> bool:
 
 
 def is_outdated(draft: Draft, batch: Sequence[Draft], heads: Mapping[str, HeadRow]) -> bool:
-    """Whether the revision that a draft requires is gone, or is changed by the same batch."""
+    """Whether the conversation has changed since the required revision, or does in this batch."""
     if draft.requires is None:
         return False
     head = heads.get(draft.conversation)

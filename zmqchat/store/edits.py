@@ -118,7 +118,7 @@ def _start_wait(
 ) -> tuple[Case, Entry] | None:
     """Put a customer into the queue, unless they are waiting already."""
     database, events, table = transactions.database, transactions.events, ConversationTable
-    before = events.before(database.cursor(), [customer])
+    before = events.lock_heads(database.cursor(), [customer])
     where = (table.customer == customer) & table.waiting_since.is_null()
     if not update_case(
         database, now_ms, where, {table.is_done: False, table.waiting_since: now_ms}

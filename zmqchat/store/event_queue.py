@@ -38,7 +38,7 @@ MAX_BACKOFF_MS = 10 * 60 * 1000
 BATCH_EVENTS = 20  # events read per conversation; kept small, since messages may be long
 _PAUSE_PREFIX = "paused_"
 _DELETE_ROWS = 500  # per transaction
-_STATE = (ConversationTable.customer, *CASE_ROW)
+_CONVERSATION_COLUMNS = (ConversationTable.customer, *CASE_ROW)
 _MESSAGE_KINDS = (EventKind.MESSAGE, EventKind.EDITED, EventKind.ANSWER)
 
 
@@ -60,11 +60,11 @@ class DeliveryFailure(NamedTuple):
 
 
 def due_conversations(
-    database: Database, receiver: str, now_ms: int, busy: Collection[int], limit: int
+    database: Database, receiver: str, now_ms: int, in_flight: Collection[int], limit: int
 ) -> list[int]:
     """List conversations with events that are due, by row id.
 
-    Conversations that are ``busy``, or backing off after a failure, are omitted.
+    Conversations that are ``in_flight``, or backing off after a failure, are omitted.
     """
     other = EventTable.alias()
     in_backoff = other.select(other.id).where(
@@ -77,7 +77,7 @@ def due_conversations(
     query = query.where(
         EventTable.receiver == receiver, EventTable.due_at <= now_ms, ~fn.EXISTS(in_backoff)
     )
-    query = query.where(EventTable.conversation.not_in(list(busy))).limit(limit)
+    query = query.where(EventTable.conversation.not_in(list(in_flight))).limit(limit)
     return [conversation for (conversation,) in fetch_rows(database, query)]
 
 
@@ -95,40 +95,40 @@ def read_oldest(database: Database, receiver: str, conversation: int) -> list[Qu
         EventTable.kind,
         EventTable.about,
         UserTable.display_name,
-        *_STATE,
+        *_CONVERSATION_COLUMNS,
     )
     query = query.join(ConversationTable).join(UserTable, peewee.JOIN.LEFT_OUTER, on=customer)
     query = query.where(EventTable.conversation == conversation, EventTable.receiver == receiver)
     results = fetch_rows(database, query.order_by(EventTable.id).limit(BATCH_EVENTS))
-    messages = _messages(database, [row[4] for row in results if row[3] in _MESSAGE_KINDS])
-    ratings = _ratings(database, [row[4] for row in results if row[3] == EventKind.RATED])
+    messages = _read_messages(database, [row[4] for row in results if row[3] in _MESSAGE_KINDS])
+    ratings = _read_ratings(database, [row[4] for row in results if row[3] == EventKind.RATED])
     queued = []
-    for row_id, at, tries, kind, about, display_name, name, *case in results:
-        message = messages.get(about) if kind in _MESSAGE_KINDS else None
-        rating = ratings.get(about) if kind == EventKind.RATED else None
+    for row_id, at_ms, tries, kind, subject_id, display_name, name, *case in results:
+        message = messages.get(subject_id) if kind in _MESSAGE_KINDS else None
+        rating = ratings.get(subject_id) if kind == EventKind.RATED else None
         event = webhooks.Event(
-            id=f"{at:x}-{row_id}",
+            id=f"{at_ms:x}-{row_id}",
             kind=kind,
-            time=iso_time(at),
+            time=iso_time(at_ms),
             conversation=name,
             display_name=display_name or name,
             message=message,
-            case=make_case(*case) if about is None else None,
+            case=make_case(*case) if subject_id is None else None,
             rating=rating,
         )
-        is_complete = about is None or message is not None or rating is not None
-        queued.append(QueuedEvent(row_id, at, tries, event if is_complete else None))
+        is_complete = subject_id is None or message is not None or rating is not None
+        queued.append(QueuedEvent(row_id, at_ms, tries, event if is_complete else None))
     return queued
 
 
-def _messages(database: Database, ids: Sequence[int]) -> dict[int, Any]:
+def _read_messages(database: Database, ids: Sequence[int]) -> dict[int, Any]:
     if not ids:
         return {}
     rows = conversations.message_rows(database, MessageTable.id.in_(ids), MessageTable.id)
     return {row.id: row.to_message() for row in rows}
 
 
-def _ratings(database: Database, ids: Sequence[int]) -> dict[int, Rated]:
+def _read_ratings(database: Database, ids: Sequence[int]) -> dict[int, Rated]:
     if not ids:
         return {}
     query = CaseEntryTable.select(
@@ -150,8 +150,8 @@ def record_results(
         for batch in batched(delivered):
             EventTable.delete().where(EventTable.id.in_(batch)).execute(database)
         for conversation, row, tries in failures:
-            failed = peewee.Case(None, [(EventTable.id == row, tries)], EventTable.tries)
-            update = EventTable.update(due_at=now_ms + backoff_ms(tries), tries=failed)
+            new_tries = peewee.Case(None, [(EventTable.id == row, tries)], EventTable.tries)
+            update = EventTable.update(due_at=now_ms + backoff_ms(tries), tries=new_tries)
             affected = (EventTable.conversation == conversation) & (EventTable.receiver == receiver)
             update.where(affected).execute(database)
 
@@ -168,8 +168,8 @@ def backoff_ms(tries: int) -> int:
 def retry_now(transactions: Transactions, receiver: str) -> None:
     """Make all of a receiver's events due now, cancelling any backoff."""
     with transactions.write() as now_ms:
-        later = (EventTable.receiver == receiver) & (EventTable.due_at > now_ms)
-        EventTable.update(due_at=now_ms).where(later).execute(transactions.database)
+        is_postponed = (EventTable.receiver == receiver) & (EventTable.due_at > now_ms)
+        EventTable.update(due_at=now_ms).where(is_postponed).execute(transactions.database)
 
 
 def postpone_expiry(transactions: Transactions, receiver: str) -> None:
@@ -230,8 +230,8 @@ def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]
         .join(ConversationTable)
         .order_by(EventTable.id)
     )
-    for kind, at in fetch_rows(database, query.where(ConversationTable.customer == name)):
-        yield {"conversation": name, "type": kind, "createTime": iso_time(at)}
+    for kind, at_ms in fetch_rows(database, query.where(ConversationTable.customer == name)):
+        yield {"conversation": name, "type": kind, "createTime": iso_time(at_ms)}
 
 
 def delete_for_person(database: Database, name: str) -> int:

@@ -15,7 +15,7 @@ from zmqchat.store.dialects.base import Cursor, HeadRow, NewEvent, Statements
 from zmqchat.store.queue import Append
 from zmqchat.store.rows import MessageRow
 
-_CHANGES = {EventKind.OPENED, EventKind.WAITING, EventKind.DONE}
+_CASE_CHANGE_KINDS = {EventKind.OPENED, EventKind.WAITING, EventKind.DONE}
 
 
 class Receiver(NamedTuple):
@@ -44,9 +44,11 @@ class Events:
             kind: [receiver for receiver in receivers if kind in receiver.kinds]
             for kind in EventKind
         }
-        self._change_receivers = [receiver for receiver in receivers if receiver.kinds & _CHANGES]
+        self._change_receivers = [
+            receiver for receiver in receivers if receiver.kinds & _CASE_CHANGE_KINDS
+        ]
 
-    def before(self, cursor: Cursor, customers: Sequence[str]) -> dict[str, HeadRow]:
+    def lock_heads(self, cursor: Cursor, customers: Sequence[str]) -> dict[str, HeadRow]:
         """Lock conversations that are about to change, and return their heads.
 
         Returns an empty dict if no receiver subscribes to case changes.
@@ -54,7 +56,7 @@ class Events:
         if not self._change_receivers:
             return {}
         self._statements.lock_conversations(cursor, customers)
-        return {head.customer: head for head in self._statements.heads(cursor, customers)}
+        return {head.customer: head for head in self._statements.read_heads(cursor, customers)}
 
     def add_messages(
         self,
@@ -76,11 +78,11 @@ class Events:
                 old = before.get(customer)
                 if old is None or old.is_done or old.waiting_since != head.waiting_since:
                     old_case = None if old is None else old.to_case()
-                    rows += self._changed(head.id, old_case, head.to_case(), now_ms)
+                    rows += self._case_change_rows(head.id, old_case, head.to_case(), now_ms)
             if reports_messages:
-                rows += self._rows(EventKind.MESSAGE, head, now_ms, job.id)
+                rows += self._event_rows(EventKind.MESSAGE, head, now_ms, job.id)
             if job.draft.by_desk:
-                rows += self._rows(EventKind.ANSWER, head, now_ms, job.id)
+                rows += self._event_rows(EventKind.ANSWER, head, now_ms, job.id)
         self._statements.add_events(cursor, rows)
 
     def add_change(
@@ -89,26 +91,26 @@ class Events:
         """Queue the events for an agent's change to a case."""
         if customer in before:
             head = before[customer]
-            rows = self._changed(head.id, head.to_case(), case, now_ms)
+            rows = self._case_change_rows(head.id, head.to_case(), case, now_ms)
             self._statements.add_events(cursor, list(rows))
 
     def add_rating(self, cursor: Cursor, customer: str, entry: int, now_ms: int) -> None:
         """Queue a rating event; ``entry`` is the id of the rating's case entry."""
         if self._receivers[EventKind.RATED]:
-            (head,) = self._statements.heads(cursor, [customer])
-            rows = self._rows(EventKind.RATED, head, now_ms, entry)
+            (head,) = self._statements.read_heads(cursor, [customer])
+            rows = self._event_rows(EventKind.RATED, head, now_ms, entry)
             self._statements.add_events(cursor, list(rows))
 
     def add_edit(self, cursor: Cursor, message: MessageRow, now_ms: int) -> None:
-        """Queue an edit event. A corrected answer is also queued for e-mail again."""
+        """Queue an edit event. An edited agent reply is also queued for e-mail again."""
         is_answer = message.author != message.conversation and not message.is_withdrawn
         for kind in (EventKind.EDITED, EventKind.ANSWER) if is_answer else (EventKind.EDITED,):
             if self._receivers[kind]:
-                (head,) = self._statements.heads(cursor, [message.conversation])
-                rows = self._rows(kind, head, now_ms, message.id)
+                (head,) = self._statements.read_heads(cursor, [message.conversation])
+                rows = self._event_rows(kind, head, now_ms, message.id)
                 self._statements.add_events(cursor, list(rows))
 
-    def _changed(
+    def _case_change_rows(
         self, conversation: int, before: Case | None, after: Case, now_ms: int
     ) -> Iterator[NewEvent]:
         for receiver in self._change_receivers:
@@ -120,7 +122,7 @@ class Events:
                 if kind in receiver.kinds:
                     yield receiver.event(kind, conversation, now_ms)
 
-    def _rows(
+    def _event_rows(
         self, kind: EventKind, head: HeadRow, now_ms: int, about: int | None
     ) -> Iterator[NewEvent]:
         for receiver in self._receivers[kind]:

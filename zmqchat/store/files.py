@@ -58,7 +58,7 @@ def begin_upload(transactions: Transactions, conversation: str, uploader: str) -
     database = transactions.database
     with transactions.write() as now_ms:
         for name in (conversation, uploader):
-            if transactions.names.is_erased(database, name):
+            if transactions.erased_names.is_erased(database, name):
                 raise Refused(ErrorCode.ERASED, repr(name))
         account = accounts.find(database, uploader)
         if account is not None and account.disabled:

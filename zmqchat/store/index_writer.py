@@ -21,8 +21,8 @@ class IndexWriter:
 
     def __init__(self, transactions: Transactions) -> None:
         self._transactions = transactions
-        self.held_s = 0.0  # total time spent inside write transactions
-        self._connection: contextlib.ExitStack | None = None  # SQLite's, used by the thread only
+        self.lock_time_s = 0.0  # total time spent inside write transactions
+        self._connection: contextlib.ExitStack | None = None  # SQLite only; used by the worker
         # Threads inherit their creator's priority, so start the worker thread now.
         self._thread = ThreadPoolExecutor(1, "index")
         self._thread.submit(int).result()
@@ -45,7 +45,7 @@ class IndexWriter:
                 try:
                     return change()
                 finally:
-                    self.held_s += time.monotonic() - started
+                    self.lock_time_s += time.monotonic() - started
         except Exception:
             self._disconnect()  # a file that was opened read-only may be writable next time
             raise

@@ -18,7 +18,7 @@ from zmqchat.store.records import Login
 def lock_latest(cursor: Cursor, statements: Statements, users: Iterable[str]) -> dict[str, Login]:
     """Read the newest logins of users, and lock them until the end of the transaction."""
     names = sorted(set(users))
-    return {login.user: login for login in statements.logins(cursor, names)} if names else {}
+    return {login.user: login for login in statements.lock_logins(cursor, names)} if names else {}
 
 
 def assign_epochs(

@@ -24,7 +24,7 @@ def replace(transactions: Transactions, node: int, agents: Collection[str]) -> N
         for (row_id,) in fetch_rows(database, stale.order_by(table.id)):
             table.delete().where(table.id == row_id).execute(database)
         for agent in agents:
-            if not transactions.names.is_erased(database, agent):
+            if not transactions.erased_names.is_erased(database, agent):
                 table.insert(node=node, agent=agent, expires_at=now_ms + TTL_MS).execute(database)
 
 

@@ -2,10 +2,10 @@
 
 A *run* is a sequence of characters without separators. A token starts at every position of a run,
 so any part of a word is the prefix of a token, and Chinese needs no spaces. Tokens are long enough
-for a rare word to have rare tokens: six letters, or two Chinese characters. Shorter ones would be
-in so many messages that every search read a large part of the index.
+for a rare word to have rare tokens: six letters, or two Chinese characters. Shorter tokens would
+occur in so many messages that every search would read a large part of the index.
 
-Other characters than ASCII are written as hex code points, and every token starts with 0. Such
+Non-ASCII characters are written as hex code points, and every token starts with 0. Such
 tokens are unaffected by database rules about short words, stop words or scripts.
 
 This module must not depend on the database. After folding by `search_text`, letters, digits, marks
@@ -23,7 +23,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.search_text import fold, fold_letters
 
 MAX_CHARS = 100  # maximum query length
-MAX_GRAMS = 12  # of a query; more would cost time but barely narrow the result
+MAX_GRAMS = 12  # per query; more would be slower and barely narrow the result
 
 _LETTERS = 6  # characters per token
 _IDEOGRAPHS = 2  # characters per token that starts with a Chinese or Korean character or an emoji
@@ -31,17 +31,17 @@ _FIRST_IDEOGRAPH = "\u3400"
 _MAX_CACHED_CHARS = 65_536
 
 
-class _Table(dict[int, str]):
+class _TranslationCache(dict[int, str]):
     """A table for `str.translate` that caches the results of a function."""
 
     def __init__(self, translate: Callable[[str], str]) -> None:
         super().__init__()
         self._translate = translate
 
-    def __missing__(self, point: int) -> str:
+    def __missing__(self, code_point: int) -> str:
         if len(self) >= _MAX_CACHED_CHARS:
             self.clear()
-        result = self[point] = self._translate(chr(point))
+        result = self[code_point] = self._translate(chr(code_point))
         return result
 
 
@@ -57,12 +57,12 @@ def _encode(char: str) -> str:
     return f"_{ord(char):04x}" if char <= "\uffff" else f"__{ord(char):05x}"
 
 
-_spaces = _Table(lambda char: char if is_searchable(char) else " ")
-_codes = _Table(_encode)
+_separators_to_spaces = _TranslationCache(lambda char: char if is_searchable(char) else " ")
+_ascii_codes = _TranslationCache(_encode)
 
 
 def split_runs(folded: str) -> list[str]:
-    return folded.translate(_spaces).split()
+    return folded.translate(_separators_to_spaces).split()
 
 
 def tokenize(text: str) -> str:
@@ -73,23 +73,23 @@ def tokenize(text: str) -> str:
     """
     grams = [gram for run in split_runs(fold(text)) for gram in _grams(run)]
     tokens = " 0".join(["", *dict.fromkeys(grams)])
-    return tokens if tokens.isascii() else tokens.translate(_codes)
+    return tokens if tokens.isascii() else tokens.translate(_ascii_codes)
 
 
 def _grams(run: str) -> list[str]:
-    """Return the n-gram at each position, except for a last one that is not selective."""
+    """Return the n-gram at each position, except for a final single ASCII character."""
     if run.isascii():
         return [run[start : start + _LETTERS] for start in range(len(run) - 1)]
     starts = run[:-1] if run[-1].isascii() else run
-    return [run[start : start + _length(char)] for start, char in enumerate(starts)]
+    return [run[start : start + _gram_length(char)] for start, char in enumerate(starts)]
 
 
-def _length(first: str) -> int:
+def _gram_length(first: str) -> int:
     return _LETTERS if first < _FIRST_IDEOGRAPH else _IDEOGRAPHS
 
 
 class Gram(NamedTuple):
-    """A token that every match has, or else the prefix of one."""
+    """A token, or a token prefix, that every matching message contains."""
 
     token: str
     is_prefix: bool
@@ -119,9 +119,9 @@ class SearchQuery(NamedTuple):
 
     @property
     def grams(self) -> list[Gram]:
-        """What to look up in the index, taken from all runs in turn; never empty."""
-        turns = itertools.zip_longest(*map(_query_grams, self.selective_runs))
-        grams = dict.fromkeys(gram for turn in turns for gram in turn if gram)
+        """The n-grams to look up, taken round-robin from all runs; never empty."""
+        rounds = itertools.zip_longest(*map(_query_grams, self.selective_runs))
+        grams = dict.fromkeys(gram for round_grams in rounds for gram in round_grams if gram)
         return list(grams)[:MAX_GRAMS]
 
     def matches(self, text: str) -> bool:
@@ -136,7 +136,9 @@ def _query_grams(run: str) -> Iterator[Gram]:
     for start, gram in enumerate(_grams(run)):
         if start + len(gram) > end:
             end = start + len(gram)
-            yield Gram(f"0{gram}".translate(_codes), is_prefix=len(gram) < _length(gram[0]))
+            yield Gram(
+                f"0{gram}".translate(_ascii_codes), is_prefix=len(gram) < _gram_length(gram[0])
+            )
 
 
 def _is_selective(run: str) -> bool:

@@ -42,10 +42,11 @@ def extract_words(text: str) -> set[str]:
     """
     runs = split_runs(fold(text))
     words = dict.fromkeys(
-        run[at : at + WORD_CHARS]
+        run[start : start + WORD_CHARS]
         for run in runs
-        for at in range(len(run))
-        if at == 0 or any(unicodedata.category(char) not in _CASED for char in run[at - 1 : at + 1])
+        for start in range(len(run))
+        if start == 0
+        or any(unicodedata.category(char) not in _CASED for char in run[start - 1 : start + 1])
     )
     return set(itertools.islice(words, MAX_WORDS))
 
@@ -73,13 +74,13 @@ def find(
     indexed = _read(database, viewer, *lookups)
     newest = entry.select(entry.id, entry.kind).order_by(entry.id.desc()).limit(NEWEST_ENTRIES)
     ids = [entry_id for entry_id, kind in fetch_rows(database, newest) if kind in _KINDS]
-    found = {note for note in indexed if terms.matches(note.msg)}
-    found |= {
+    matches = {note for note in indexed if terms.matches(note.msg)}
+    matches |= {
         note
         for note in _read(database, viewer, entry.id.in_(ids))
-        if note not in found and terms.matches(note.msg) and _has_prefixes(note.msg, prefixes)
+        if note not in matches and terms.matches(note.msg) and _has_prefixes(note.msg, prefixes)
     }
-    page, has_more = first_page(sorted(found, key=lambda note: note.id, reverse=True), limit)
+    page, has_more = first_page(sorted(matches, key=lambda note: note.id, reverse=True), limit)
     return page, has_more or len(indexed) == MAX_CANDIDATES
 
 
@@ -100,6 +101,6 @@ def _read(database: Database, viewer: Viewer, *conditions: Any) -> list[FoundNot
         .limit(MAX_CANDIDATES)
     )
     return [
-        FoundNote(entry_id, customer, agent, msg, iso_time(at))
-        for entry_id, customer, agent, msg, at in fetch_rows(database, query)
+        FoundNote(entry_id, customer, agent, msg, iso_time(created_ms))
+        for entry_id, customer, agent, msg, created_ms in fetch_rows(database, query)
     ]

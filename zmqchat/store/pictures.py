@@ -37,7 +37,7 @@ def add(transactions: Transactions, picture: Picture, uploader: str) -> str:
     """
     database, key = transactions.database, secrets.token_hex(KEY_BYTES)
     with transactions.write() as now_ms:
-        if transactions.names.is_erased(database, uploader):
+        if transactions.erased_names.is_erased(database, uploader):
             raise Refused(ErrorCode.ERASED, repr(uploader))
         if len(uploaded_by(database, uploader)) >= MAX_PER_UPLOADER:
             raise Refused(ErrorCode.NO_ROOM, "too many pictures; unused ones are deleted daily")

@@ -80,7 +80,7 @@ def erase(transactions: Transactions, name: str, *, desk: str) -> dict[str, int]
     account = accounts.find(transactions.database, name)
     if account is not None and account.role.is_agent:
         accounts.disable_user(transactions, name)
-    person = Person(name, transactions.names.pseudonym(name))
+    person = Person(name, transactions.erased_names.pseudonym(name))
     anonymized = _anonymize_messages(transactions, person)
     rows = _erase(transactions, person)
     return rows | {"message": rows["message"] + anonymized}
@@ -99,7 +99,7 @@ def _anonymize_messages(transactions: Transactions, person: Person) -> int:
 
 
 def _erase(transactions: Transactions, person: Person) -> dict[str, int]:
-    database, names = transactions.database, transactions.names
+    database, names = transactions.database, transactions.erased_names
     with transactions.exclusive() as now_ms:
         if names.is_erased(database, person.name):
             raise _not_found_error(transactions, person.name)
@@ -144,6 +144,6 @@ def count_orphans(transactions: Transactions) -> dict[str, int]:
 
 
 def _not_found_error(transactions: Transactions, name: str) -> Refused:
-    if transactions.names.is_erased(transactions.database, name):
+    if transactions.erased_names.is_erased(transactions.database, name):
         return Refused(ErrorCode.ERASED, repr(name))
     return Refused(ErrorCode.NOT_FOUND, f"no data is stored about {name!r}")

@@ -60,7 +60,7 @@ def record(transactions: Transactions, access: ReadAccess) -> None:
         return
     database, customer = transactions.database, access.conversation
     with transactions.write() as now_ms:
-        is_erased = customer is not None and transactions.names.is_erased(database, customer)
+        is_erased = customer is not None and transactions.erased_names.is_erased(database, customer)
         if not is_erased and not _is_repeat(database, access, now_ms):
             row = access._asdict() | {"kind": access.kind.value, "at": now_ms}
             ReadLogTable.insert(row).execute(database)

@@ -37,9 +37,9 @@ def make_case(
 ) -> Case:
     if is_topic_ended and not is_done:  # the customer has started a new topic
         labels = None
-    if is_done or back_since not in (None, waiting_since):  # handled; see `snooze`
+    if is_done or back_since not in (None, waiting_since):  # the reminder was handled
         reminder = None
-    snoozed = reminder is not None and waiting_since is None
+    is_snoozed = reminder is not None and waiting_since is None
     return Case(
         Status.DONE if is_done else Status.OPEN,
         None if waiting_since is None else client_events.iso_time(waiting_since),
@@ -49,8 +49,8 @@ def make_case(
         bool(is_urgent),
         team,
         tuple(map(int, labels.strip(",").split(","))) if labels else (),
-        snoozed,
-        client_events.iso_time(snoozed_until) if snoozed and snoozed_until else None,
+        is_snoozed,
+        client_events.iso_time(snoozed_until) if is_snoozed and snoozed_until else None,
         reminder,
     )
 
@@ -158,17 +158,17 @@ ACCOUNT_ROW = (
 
 
 def account_from_row(row: tuple[Any, ...]) -> AccountRecord:
-    name, role, display_name, hashed, version, disabled_at, changed_at, is_bot = row[:8]
+    name, role, display_name, password_hash, version, disabled_at, changed_at, is_bot = row[:8]
     email, picture, is_auditor, is_public, sso_issuer = row[8:]
-    disabled = bool(disabled_at)  # see `models.AUDITOR_DISABLED_AT`
+    is_disabled = bool(disabled_at)  # see `models.AUDITOR_DISABLED_AT`
     role = Role.BOT if is_bot else Role(role)
     return AccountRecord(
         name,
         role,
         display_name,
-        hashed,
+        password_hash,
         version,
-        disabled,
+        is_disabled,
         changed_at,
         email or "",
         picture,

@@ -77,7 +77,7 @@ def add(
         ):
             return find(database, draft)
         for name in (draft.author, draft.conversation):
-            if transactions.names.is_erased(database, name):
+            if transactions.erased_names.is_erased(database, name):
                 raise Refused(ErrorCode.ERASED, repr(name))
         if draft.file is not None:
             files.check_unsent(database, draft.file, draft.conversation, draft.author)
@@ -141,7 +141,7 @@ def requeue_if_unanswered(
     database, events, customer = transactions.database, transactions.events, answer.conversation
     with transactions.write() as now_ms:
         lock_case(database, customer)
-        state_before = events.before(database.cursor(), [customer])
+        state_before = events.lock_heads(database.cursor(), [customer])
         since = waits.resume_unanswered_wait(database, customer, answer.seq, after_seq)
         if since is None:
             return None

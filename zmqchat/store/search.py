@@ -63,27 +63,27 @@ class MessageSearch:
         All messages committed before the call are found. Raise `Refused` for an invalid query.
         """
         terms = SearchQuery.read(q)
-        below = MAX_NUMBER if before is None else _parse_cursor(before)
-        tail = self._scan_unindexed(terms, below)
+        before_id = MAX_NUMBER if before is None else _parse_cursor(before)
+        unindexed_matches = self._scan_unindexed(terms, before_id)
         candidates = Candidates(self._database, self._statements, self._viewer, terms, limit + 1)
-        indexed = self._indexed_matches(terms, candidates, below)
-        rows = _merge(tail.rows, indexed, candidates)
-        found = (Hit(row.to_message(), row.conversation, format_id(row.id)) for row in rows)
-        hits, has_more = first_page(found, limit)
+        indexed = self._indexed_matches(terms, candidates, before_id)
+        rows = _merge(unindexed_matches.rows, indexed, candidates)
+        all_hits = (Hit(row.to_message(), row.conversation, format_id(row.id)) for row in rows)
+        hits, has_more = first_page(all_hits, limit)
         if has_more:
             next_cursor: str | None = hits[-1].cursor
         else:
             stopped_at = candidates.stopped_at
             next_cursor = None if stopped_at is None else format_id(stopped_at)
-        return SearchPage(hits, next_cursor, complete=tail.complete)
+        return SearchPage(hits, next_cursor, complete=unindexed_matches.complete)
 
     def _indexed_matches(
-        self, terms: SearchQuery, candidates: Candidates, below: int
+        self, terms: SearchQuery, candidates: Candidates, before_id: int
     ) -> Iterator[MessageRow]:
         """Yield the matches among the candidates, which are read lazily."""
         checked = 0
-        for ids in candidates.batches(below):
-            yield from (row for row in self._rows(ids) if terms.matches(row.msg))
+        for ids in candidates.batches(before_id):
+            yield from (row for row in self._read_rows(ids) if terms.matches(row.msg))
             checked += len(ids)
             if checked >= MAX_CANDIDATES:
                 candidates.stopped_at = ids[-1]
@@ -107,9 +107,9 @@ class MessageSearch:
             rows = fetch_rows(self._database, texts)
             matching = [message_id for message_id, msg in rows if terms.matches(msg)]
             if matching:
-                yield from self._rows(matching)
+                yield from self._read_rows(matching)
 
-    def _scan_unindexed(self, terms: SearchQuery, below: int) -> _UnindexedMatches:
+    def _scan_unindexed(self, terms: SearchQuery, before_id: int) -> _UnindexedMatches:
         database = self._database
         changed = recently_changed(
             database, indexed_since(database), MAX_CONVERSATIONS, self._viewer
@@ -118,27 +118,27 @@ class MessageSearch:
         spans = limit_spans(MAX_UNINDEXED, unindexed, newest=True)
         complete = spans == unindexed and len(changed) < MAX_CONVERSATIONS
         ids = (
-            self._newest_ids(in_spans(spans) & (MessageTable.id < below), MAX_UNINDEXED)
+            self._newest_ids(in_spans(spans) & (MessageTable.id < before_id), MAX_UNINDEXED)
             if spans
             else []
         )
         return _UnindexedMatches(self._scan(terms, ids), complete)
 
-    def _rows(self, ids: list[int]) -> list[MessageRow]:
+    def _read_rows(self, ids: list[int]) -> list[MessageRow]:
         where = MessageTable.id.in_(ids) & ~MessageTable.is_withdrawn & visible(self._viewer)
         return message_rows(self._database, where, MessageTable.id.desc())
 
 
 def _merge(
-    tail: Iterator[MessageRow], indexed: Iterator[MessageRow], candidates: Candidates
+    unindexed_matches: Iterator[MessageRow], indexed: Iterator[MessageRow], candidates: Candidates
 ) -> Iterator[MessageRow]:
     """Yield each match once, newest first."""
-    last = None
-    for row in heapq.merge(tail, indexed, key=lambda row: row.id, reverse=True):
+    previous_id = None
+    for row in heapq.merge(unindexed_matches, indexed, key=lambda row: row.id, reverse=True):
         if candidates.stopped_at is not None and row.id < candidates.stopped_at:
             return  # it belongs to the next page
-        if row.id != last:  # a message that was just indexed appears in both sources
-            last = row.id
+        if row.id != previous_id:  # a message that was just indexed appears in both sources
+            previous_id = row.id
             yield row
 
 

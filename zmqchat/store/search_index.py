@@ -63,7 +63,7 @@ class Span(NamedTuple):
 _INDEXED_SEQ = fn.COALESCE(SearchMarkTable.seq, 0)
 
 
-def _spans(database: Database, where: Any, order_by: Any, limit: int) -> list[Span]:
+def _read_spans(database: Database, where: Any, order_by: Any, limit: int) -> list[Span]:
     query = (
         ConversationTable.select(
             ConversationTable.id,
@@ -101,19 +101,21 @@ def recently_changed(
     """List the conversations that changed since a time, newest first, indexed or not."""
     changed = ConversationTable.updated_at
     where = (changed >= since_ms - LOOK_BACK_MS) & visible(viewer)
-    return _spans(database, where, changed.desc(), limit)
+    return _read_spans(database, where, changed.desc(), limit)
 
 
 def unindexed_since(database: Database, since_ms: int, limit: int) -> list[Span]:
     """List the unindexed spans of conversations that changed since a time, oldest change first."""
     changed = ConversationTable.updated_at
     is_behind = (changed >= since_ms - LOOK_BACK_MS) & (ConversationTable.last_seq > _INDEXED_SEQ)
-    return _spans(database, is_behind, changed, limit)
+    return _read_spans(database, is_behind, changed, limit)
 
 
 def created_before(database: Database, conversation: int, limit: int) -> list[Span]:
     """List the conversations created before ``conversation``, newest first."""
-    return _spans(database, ConversationTable.id < conversation, ConversationTable.id.desc(), limit)
+    return _read_spans(
+        database, ConversationTable.id < conversation, ConversationTable.id.desc(), limit
+    )
 
 
 def limit_spans(messages: int, spans: Sequence[Span], *, newest: bool = False) -> list[Span]:
@@ -201,15 +203,17 @@ class Indexer:
         if self._should_pause():
             return POLL_INTERVAL_S
         self._is_idle = not self._stored_recently(1, IDLE_MS)
-        started, held_before_s = time.monotonic(), self._writer.held_s
-        more = any([self.step(), *(indexer.step() for indexer in self._word_indexers)])
+        started, lock_time_before_s = time.monotonic(), self._writer.lock_time_s
+        has_more = any([self.step(), *(indexer.step() for indexer in self._word_indexers)])
         elapsed_s = time.monotonic() - started
         if self._is_idle:
             pause_s = elapsed_s * (1 / IDLE_DUTY_CYCLE - 1)
         else:
-            held_s = self._writer.held_s - held_before_s
-            pause_s = max(held_s * (1 / self._search.duty_cycle - 1), elapsed_s * BUSY_PAUSE_FACTOR)
-        return pause_s if more else max(pause_s, POLL_INTERVAL_S)
+            lock_time_s = self._writer.lock_time_s - lock_time_before_s
+            pause_s = max(
+                lock_time_s * (1 / self._search.duty_cycle - 1), elapsed_s * BUSY_PAUSE_FACTOR
+            )
+        return pause_s if has_more else max(pause_s, POLL_INTERVAL_S)
 
     def _should_pause(self) -> bool:
         """Whether to pause: the load is high, and the index is not far behind."""
@@ -220,8 +224,8 @@ class Indexer:
     def _stored_recently(self, messages: int, within_ms: int) -> bool:
         recent = MessageTable.id >= lowest_id(time.time_ns() // 1_000_000 - within_ms)
         query = MessageTable.select(MessageTable.id).where(recent).order_by(MessageTable.id)
-        nth = query.limit(1).offset(messages - 1).bind(self._transactions.reader)
-        return nth.scalar() is not None
+        nth_message = query.limit(1).offset(messages - 1).bind(self._transactions.reader)
+        return nth_message.scalar() is not None
 
     def step(self) -> bool:
         """Index some messages; return whether there may be more."""
@@ -230,12 +234,12 @@ class Indexer:
             return self._sweep(reader, self._sweep_cursor)
         newest_ms = newest_change(reader)  # read first, so the next step finds later changes
         spans = unindexed_since(reader, self._since_ms, BATCH_CONVERSATIONS)
-        done = self._index(reader, spans)
-        if done == len(spans) < BATCH_CONVERSATIONS:
+        completed_spans = self._index(reader, spans)
+        if completed_spans == len(spans) < BATCH_CONVERSATIONS:
             self._since_ms = max(self._since_ms, newest_ms)
             self._caught_up_at = time.monotonic()
             return False
-        self._since_ms = max(self._since_ms, spans[min(done, len(spans) - 1)].updated_at)
+        self._since_ms = max(self._since_ms, spans[min(completed_spans, len(spans) - 1)].updated_at)
         return True
 
     def _sweep(self, reader: Database, last: int) -> bool:

@@ -98,7 +98,7 @@ def cancel(
         row = _lock_and_read(database, conversation, viewer)
         if row.snoozed_at is None or not read_case(database, conversation).snoozed:
             raise Refused(ErrorCode.BAD_ARGUMENT, "act: the case is not snoozed")
-        state_before = events.before(database.cursor(), [conversation])
+        state_before = events.lock_heads(database.cursor(), [conversation])
         _clear_snooze(database, row)
         since = waits.resume_snoozed_wait(database, row.id, row.snoozed_at)
         update_case(database, now_ms, table.id == row.id, {table.waiting_since: since})
@@ -171,7 +171,7 @@ def advance(transactions: Transactions, conversation: str) -> tuple[Case, Entry]
 
 def _wake(transactions: Transactions, now_ms: int, row: _SnoozeRow) -> tuple[Case, Entry]:
     database, events, table = transactions.database, transactions.events, ConversationTable
-    state_before = events.before(database.cursor(), [row.customer])
+    state_before = events.lock_heads(database.cursor(), [row.customer])
     values = {table.waiting_since: now_ms, table.back_since: now_ms}
     update_case(database, now_ms, table.id == row.id, values)
     is_snooze = CaseEntryTable.reason == str(SnoozeReason.SNOOZED)

@@ -1,6 +1,6 @@
 """Recognises messages that only say thanks or goodbye; see docs/closing.md.
 
-A missed question is far worse than a needless "Thanks!" in the queue. So the whole message must
+A missed question is far worse than an extra "Thanks!" in the queue, so the whole message must
 consist of known phrases: any other word, digit, emoji or question mark makes it a real message.
 """
 
@@ -28,16 +28,16 @@ def is_thanks(text: str, agent: str = "") -> bool:
     >>> is_thanks("Great, thanks Anna!", "Anna Berg"), is_thanks("Thanks, and the invoice")
     (True, False)
     """
-    others = _other_words(text)
-    return others is not None and others <= set(_tokenize(agent))
+    unknown = _unknown_words(text)
+    return unknown is not None and unknown <= set(_tokenize(agent))
 
 
 def may_be_thanks(text: str) -> bool:
     """Whether `is_thanks` is true for some agent. Most texts are rejected by their first word."""
-    return _other_words(text) is not None
+    return _unknown_words(text) is not None
 
 
-def _other_words(text: str) -> set[str] | None:
+def _unknown_words(text: str) -> set[str] | None:
     """Return the unknown words, which may be a name, or None if the text cannot be thanks."""
     first = _TOKEN.search(text) if len(text) <= MAX_THANKS_CHARS else None
     if first is None or not _starts_phrase(first[0]):
@@ -45,18 +45,18 @@ def _other_words(text: str) -> set[str] | None:
     phrases, tokens = _load_phrases(), _tokenize(text)
     if _closing_tokens().isdisjoint(tokens):
         return None
-    others: set[str] = set()
+    unknown: set[str] = set()
     is_closing = False
     while tokens:
         length = next((n for n in range(len(tokens), 0, -1) if tokens[:n] in phrases), 0)
         if length:
             is_closing |= phrases[tokens[:length]]
-        elif tokens[0].isalpha() and len(others) < MAX_NAME_TOKENS:
-            others.add(tokens[0])
+        elif tokens[0].isalpha() and len(unknown) < MAX_NAME_TOKENS:
+            unknown.add(tokens[0])
         else:
             return None
         tokens = tokens[length or 1 :]
-    return others if is_closing else None
+    return unknown if is_closing else None
 
 
 def _starts_phrase(word: str) -> bool:

@@ -35,14 +35,14 @@ class Transactions:
         database: Database,
         statements: Statements,
         clock: Clock,
-        names: ErasedNames,
+        erased_names: ErasedNames,
         reader: Database | None = None,
         events: Events | None = None,
     ) -> None:
         self.database = database
         self.reader = database if reader is None else reader
         self.node = ""  # the name of this node for the audit log, "" for a CLI command
-        self.names = names
+        self.erased_names = erased_names
         self.events = events or Events(statements)
         self._statements = statements
         self._clock = clock

@@ -58,19 +58,21 @@ class WordIndexer:
         if self._position is None:
             stored_ms = int(settings.get(reader, self._source.since) or 0)
             self._position = (max(0, stored_ms - LOOK_BACK_MS), 0)
-        since_ms, last = self._position
-        settled_ms = self._clock(reader.cursor()) - LOOK_BACK_MS  # older changes are visible
-        later = (changed > since_ms) | (key > last)
-        query = model.select(key, changed, *self._source.columns).where(changed >= since_ms, later)
+        since_ms, last_id = self._position
+        committed_before_ms = self._clock(reader.cursor()) - LOOK_BACK_MS
+        is_after_position = (changed > since_ms) | (key > last_id)
+        query = model.select(key, changed, *self._source.columns).where(
+            changed >= since_ms, is_after_position
+        )
         rows = fetch_rows(reader, query.order_by(changed, key).limit(BATCH_ROWS))
         new_words = self._extract_batch(rows)
         if rows:
-            last, upto_ms, *_ = rows[len(new_words) - 1]
-            self._store(new_words, upto_ms)
+            last_id, up_to_ms, *_ = rows[len(new_words) - 1]
+            self._store(new_words, up_to_ms)
             if len(rows) == BATCH_ROWS or len(new_words) < len(rows):
-                self._position = (upto_ms, last)
+                self._position = (up_to_ms, last_id)
                 return True
-        self._position = max(self._position, (settled_ms, 0))
+        self._position = max(self._position, (committed_before_ms, 0))
         return False
 
     def _extract_batch(self, rows: list[tuple[Any, ...]]) -> dict[int, set[str]]:
@@ -83,7 +85,7 @@ class WordIndexer:
                 break
         return words
 
-    def _store(self, new_words: dict[int, set[str]], upto_ms: int) -> None:
+    def _store(self, new_words: dict[int, set[str]], up_to_ms: int) -> None:
         """Update the index for rows whose words have changed."""
         indexed = self._stored_words(self._transactions.reader, new_words)
         if all(indexed[row_id] == words for row_id, words in new_words.items()):
@@ -93,7 +95,7 @@ class WordIndexer:
         database = self._transactions.database
 
         def store() -> bool:
-            mark = SettingTable.update(value=str(upto_ms)).where(
+            mark = SettingTable.update(value=str(up_to_ms)).where(
                 SettingTable.key == self._source.since
             )
             mark.execute(database)  # run this first to lock out other nodes until the commit

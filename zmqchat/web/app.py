@@ -20,7 +20,7 @@ from zmqchat.web.open_sockets import OpenSockets
 from zmqchat.web.other_versions import OtherVersions
 from zmqchat.web.routes import PREFIX, ROUTES
 from zmqchat.web.server.compression import Compression
-from zmqchat.web.server.http import count_refusals
+from zmqchat.web.server.http import count_rate_limited
 from zmqchat.web.services import Services
 from zmqchat.web.static import (
     CatalogueHandler,
@@ -97,7 +97,7 @@ def make_app(services: Services, sockets: OpenSockets) -> Application:
         origins=services.access.origins,
         versions=versions,
         site_origins=SiteOrigins(services),
-        log_function=count_refusals,  # instead of an access log
+        log_function=count_rate_limited,  # instead of an access log
     )
     app.add_transform(Compression)
     return app

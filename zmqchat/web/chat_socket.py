@@ -123,7 +123,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
 
     async def _open_session(self, identity: Identity) -> None:
         """Open a session and queue its WELCOME, or set the close code for `open`."""
-        chat, user, agent = self._services.chat, identity.user, identity.agent
+        chat, user, agent = self._services.chat, identity.user, identity.is_agent
         proof = find_proof(self.request.headers.get("Sec-WebSocket-Protocol", ""))
         slot = self._slot = self._limiter.sockets.open_websocket(self.request, user, agent=agent)
         session = self._pending_session = self._new_session(identity)
@@ -165,7 +165,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
 
     def _new_session(self, identity: Identity) -> Session:
         return Session(
-            next(self._sockets.numbers),
+            next(self._sockets.session_numbers),
             identity,
             v1=self._offers_v1(),
             wake=self._wake,
@@ -231,7 +231,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
                 self._limiter.counts["message_bytes"] += 1
             session.push(error_frame(refused))
 
-    def allows_control(self) -> bool:
+    def allows_control_frame(self) -> bool:
         """Count pings and pongs as events, to limit floods of them."""
         session, allowance = self._session, self._allowance
         if session is None or allowance is None or allowance.take():
@@ -356,7 +356,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
     def on_close(self) -> None:
         self._is_disconnected = True
         code = self._end_code or self.close_code or NO_CLOSE_FRAME
-        self._sockets.closed(code)
+        self._sockets.count_close(code)
         self._release_session()
 
     def _release_session(self) -> None:

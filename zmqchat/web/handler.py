@@ -185,7 +185,7 @@ class ApiHandler(ReadHandler):
     def _check_read_only(self) -> None:
         """Refuse POST requests from auditors, except those that need no identity."""
         is_exempt = self.auditors_may_post or self._right is Right.OPTIONAL_AUTH
-        if self.request.method == "POST" and not is_exempt and self.caller.auditor:
+        if self.request.method == "POST" and not is_exempt and self.caller.is_auditor:
             raise Refused(ErrorCode.FORBIDDEN, "auditors have read-only access")
 
     def _is_command(self) -> bool:
@@ -212,7 +212,7 @@ class ApiHandler(ReadHandler):
 
     @property
     def _is_agent(self) -> bool:
-        return self.identity is not None and self.identity.agent
+        return self.identity is not None and self.identity.is_agent
 
     @property
     def caller(self) -> Identity:

@@ -68,7 +68,7 @@ class SenderHandler(ApiHandler):
         if sender is not None and access.sign_ins is None:
             identity = access.authenticator.admit(check_user_name(sender), None)
         size = len(self.request.body)
-        self.services.limiter.events.check(identity.user, size, agent=identity.agent)
+        self.services.limiter.events.check(identity.user, size, agent=identity.is_agent)
         return identity
 
 
@@ -96,7 +96,7 @@ class MessagesHandler(SenderHandler):
     async def _send(self, body: NewMessage, identity: Identity) -> Receipt:
         sender, receiver = body.sender, body.receiver
         if receiver is None:
-            if identity.agent:
+            if identity.is_agent:
                 raise Refused(ErrorCode.BAD_EVENT, "agents must set `receiver`")
             receiver = identity.desk
         sender = identity.user if sender is None else sender

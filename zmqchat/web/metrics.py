@@ -15,7 +15,7 @@ from prometheus_client.registry import Collector
 
 from zmqchat import __version__
 from zmqchat.chat.chat import Chat
-from zmqchat.mesh.bus import REFUSALS, Bus, BusCounts
+from zmqchat.mesh.bus import REJECTION_REASONS, Bus, BusCounts
 from zmqchat.outbound.outbound import Outbound
 from zmqchat.protocol.mesh_codec import DROP_REASONS
 from zmqchat.store.database import Store
@@ -69,7 +69,7 @@ class NodeCollector(Collector):
     def _collect_mesh(self) -> Iterator[Metric]:
         bus = self._bus
         dropped = dict.fromkeys(DROP_REASONS, 0) | bus.dropped
-        refused = dict.fromkeys(REFUSALS, 0) | bus.refused
+        refused = dict.fromkeys(REJECTION_REASONS, 0) | bus.refused
         broken, repaired = bus.broken_links, bus.repaired_links
         yield _counter("zmqchat_mesh_sent", "Frames published", bus.sent)
         yield _counter("zmqchat_mesh_received", "Frames received", bus.received)
@@ -115,7 +115,10 @@ class NodeCollector(Collector):
         yield _gauge("zmqchat_outbox_bytes", "Bytes waiting to be sent to clients", waiting)
         yield _gauge("zmqchat_online_customers", "Customers online in the cluster", online)
         yield _counter(
-            "zmqchat_websocket_closes", "Closed WebSockets by code", self._sockets.closes, "code"
+            "zmqchat_websocket_closes",
+            "Closed WebSockets by code",
+            self._sockets.close_counts,
+            "code",
         )
         yield _gauge("zmqchat_connections", "Open client connections", limiter.connections)
         help_text = "Requests, events and connections rejected by a limit"

@@ -48,9 +48,9 @@ class OpenSockets:
         self.ping_task = PeriodicTask("ping clients", self._ping, lambda: PING_INTERVAL_S)
         self._open: dict[int, Socket] = {}
         self._dirty: list[Socket] = []
-        self.numbers = itertools.count(1)  # generates session numbers
+        self.session_numbers = itertools.count(1)
         self._all_closed: asyncio.Event | None = None  # set during shutdown, once all are closed
-        self.closes: collections.Counter[str] = collections.Counter()  # close code -> count
+        self.close_counts: collections.Counter[str] = collections.Counter()  # by close code
 
     def add(self, number: int, socket: Socket) -> None:
         self._open[number] = socket
@@ -60,10 +60,10 @@ class OpenSockets:
         if self._all_closed is not None and not self._open:
             self._all_closed.set()
 
-    def closed(self, code: int) -> None:
+    def count_close(self, code: int) -> None:
         """Count a close by its code; unknown codes are counted as "other"."""
         is_known = code in set(CloseCode) or 1000 <= code < 1016
-        self.closes[str(code) if is_known else "other"] += 1
+        self.close_counts[str(code) if is_known else "other"] += 1
 
     def wake(self, socket: Socket) -> None:
         """Write a socket's outbox at the end of this event-loop iteration."""

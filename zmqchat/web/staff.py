@@ -82,7 +82,7 @@ class StaffHandler(ApiHandler):
         self.respond(SignInLink(user, link, expires_at))
 
     def to_staff_account(self, account: AccountRecord, enrolled: set[str]) -> StaffAccount:
-        may_see_email = self.caller.role is Role.ADMIN or self.caller.auditor
+        may_see_email = self.caller.role is Role.ADMIN or self.caller.is_auditor
         return StaffAccount(
             account.name,
             account.display_name,

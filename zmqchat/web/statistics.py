@@ -61,7 +61,7 @@ class _ReportHandler(ApiHandler):
 
     def _parse_teams(self) -> frozenset[str] | None:
         """Return the teams to report on, or None for all conversations."""
-        may_see_all = self.caller.role is Role.ADMIN or self.caller.auditor
+        may_see_all = self.caller.role is Role.ADMIN or self.caller.is_auditor
         team = self.get_query_argument("team", "")
         if not team:
             return None if may_see_all else self.viewer.leads

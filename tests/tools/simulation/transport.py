@@ -12,10 +12,10 @@ from zmqchat.cluster.engine import Effect, Publish
 from zmqchat.cluster.members import MemberEvent
 from zmqchat.cluster.online import OnlineChange
 from zmqchat.protocol.mesh_frames import (
-    Beat,
     ChatFrame,
     Control,
     Header,
+    Heartbeat,
 )
 
 TIMER_LATE_S = 0.000001
@@ -84,7 +84,7 @@ class Transport(Timeline):
     ) -> None:
         hosts, loss, random_ = self.hosts, self.loss, self.rng.random
         origin, size, now = header.node, len(frame), self.now
-        plain = type(control) is Beat and not self._decode_each
+        plain = type(control) is Heartbeat and not self._decode_each
         received = 0
         for number in numbers:
             if loss and random_() < loss:
@@ -119,7 +119,7 @@ class Transport(Timeline):
                 return
             header, control = decoded[0], decoded[1]
         self._call(host, host.engine.on_frame(header, control, self.clock(host)))
-        if type(control) is not Beat:
+        if type(control) is not Heartbeat:
             for watcher in self.watchers:
                 watcher.on_log(host, header.node)
 

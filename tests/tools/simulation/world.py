@@ -18,7 +18,7 @@ from zmqchat.cluster.engine import Engine
 from zmqchat.cluster.heartbeats import beat_interval_s
 from zmqchat.cluster.members import RELAYS
 from zmqchat.protocol.mesh_codec import Codec
-from zmqchat.protocol.mesh_frames import Beat, Header, SessionEntry, State
+from zmqchat.protocol.mesh_frames import Header, Heartbeat, SessionEntry, State
 
 LOST_LINK_S = 0.0015  # until peers notice a killed process
 REFUSED_S = 0.25
@@ -58,7 +58,7 @@ class World(Transport):
 
     def _exchange_heartbeats(self) -> None:
         """Deliver one heartbeat from every node to every other."""
-        beat = Beat(int(beat_interval_s(len(self.hosts)) * 1000), 0, 0, 0, State.UP, 0)
+        beat = Heartbeat(int(beat_interval_s(len(self.hosts)) * 1000), 0, 0, 0, State.UP, 0)
         headers = [
             Header(number, host.engine.incarnation, 0) for number, host in self.hosts.items()
         ]

@@ -141,11 +141,11 @@ async def test_consecutive_refusals_close_the_connection(tmp_path: Path) -> None
     async with one_node(tmp_path, limits=few) as node:
         await fetch(f"{node.record.url}/api/online")
         async with raw_connection(node) as (reader, writer):
-            writer.write(refused * (http.MAX_REFUSALS - 1) + served)
-            writer.write(refused * (http.MAX_REFUSALS + 5))
+            writer.write(refused * (http.MAX_RATE_LIMITED_RESPONSES - 1) + served)
+            writer.write(refused * (http.MAX_RATE_LIMITED_RESPONSES + 5))
             answers = await rest_of(reader)
         assert answers.count(b"HTTP/1.1 200") == 1
-        assert answers.count(b"HTTP/1.1 429") == 2 * http.MAX_REFUSALS
+        assert answers.count(b"HTTP/1.1 429") == 2 * http.MAX_RATE_LIMITED_RESPONSES
         assert answers.count(b"Connection: close") == 1
 
 

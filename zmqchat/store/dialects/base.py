@@ -67,9 +67,9 @@ def expand_rows(sql: str, rows: int, separator: str = ",") -> str:
     >>> expand_rows("DELETE FROM file WHERE id IN ([?])", 3)
     'DELETE FROM file WHERE id IN (?,?,?)'
     """
-    before, _, rest = sql.partition("[")
-    row, _, after = rest.partition("]")
-    return before + separator.join([row] * rows) + after
+    prefix, _, rest = sql.partition("[")
+    row, _, suffix = rest.partition("]")
+    return prefix + separator.join([row] * rows) + suffix
 
 
 def one_column(values: Iterable[Any]) -> list[tuple[Any]]:
@@ -199,15 +199,15 @@ class Statements(Protocol):
     def lock_names(self, cursor: Cursor) -> None:
         """Wait for all transactions that write names, and block new ones."""
 
-    def disabled_or_erased(
+    def find_blocked_names(
         self, cursor: Cursor, names: Sequence[str], hashes: Sequence[str]
     ) -> set[str]:
         """Return which of these names are disabled, and which of these hashes are erased."""
 
-    def by_id(self, cursor: Cursor, ids: Sequence[int]) -> list[MessageRow]:
+    def messages_by_id(self, cursor: Cursor, ids: Sequence[int]) -> list[MessageRow]:
         """Return the messages with these ids."""
 
-    def by_key(self, cursor: Cursor, keys: Sequence[MessageKey]) -> list[MessageRow]:
+    def messages_by_key(self, cursor: Cursor, keys: Sequence[MessageKey]) -> list[MessageRow]:
         """Return the messages with these keys."""
 
     def lock_conversations(self, cursor: Cursor, customers: Sequence[str]) -> None:
@@ -216,7 +216,7 @@ class Statements(Protocol):
     def advance_heads(self, cursor: Cursor, updates: Sequence[HeadUpdate]) -> None:
         """Advance the heads in the given order, locking their rows."""
 
-    def heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
+    def read_heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
         """Return the existing conversations of these customers."""
 
     def set_teams(self, cursor: Cursor, teams: Sequence[tuple[str, int]]) -> None:
@@ -225,13 +225,13 @@ class Statements(Protocol):
     def unassign_closed(self, cursor: Cursor, customers: Sequence[str]) -> None:
         """Clear the assignee of these customers' closed cases; their rows are already locked."""
 
-    def drop(self, cursor: Cursor, conversations: Sequence[int]) -> None:
+    def delete_empty_conversations(self, cursor: Cursor, conversations: Sequence[int]) -> None:
         """Delete new conversations without messages, by id."""
 
-    def insert(self, cursor: Cursor, rows: Sequence[NewMessageRow]) -> None:
+    def insert_messages(self, cursor: Cursor, rows: Sequence[NewMessageRow]) -> None:
         """Store messages."""
 
-    def files(self, cursor: Cursor, keys: Sequence[str]) -> list[FileRow]:
+    def lock_files(self, cursor: Cursor, keys: Sequence[str]) -> list[FileRow]:
         """Lock and return the existing files with these keys."""
 
     def attach_files(self, cursor: Cursor, attachments: Sequence[FileAttachment]) -> None:
@@ -246,7 +246,7 @@ class Statements(Protocol):
     def add_events(self, cursor: Cursor, events: Sequence[NewEvent]) -> None:
         """Queue events for delivery."""
 
-    def logins(self, cursor: Cursor, users: Sequence[str]) -> list[Login]:
+    def lock_logins(self, cursor: Cursor, users: Sequence[str]) -> list[Login]:
         """Lock and return each user's newest login."""
 
     def log_in(self, cursor: Cursor, rows: Sequence[NewLogin]) -> None:
@@ -257,15 +257,15 @@ class SearchStatements(Protocol):
     """The SQL for searching and indexing."""
 
     duty_cycle: float  # the fraction of time that a node may spend indexing
-    # How many messages can be scanned in the time that the index needs for one message with a gram.
+    # The cost of one index match, relative to the cost of scanning one message.
     lookup_cost: float
-    max_lookup_share: float  # a gram in a larger share of the messages is too slow to look up
+    max_lookup_share: float  # n-grams in a larger fraction of messages are too slow to look up
 
     def lookup(self, grams: Sequence[Gram], condition: str) -> tuple[str, str]:
         """Build the query for the ids of messages with all ``grams``, and its search expression.
 
-        ``condition`` is an additional SQL filter on ``search_text``. The query takes its values,
-        then the expression, an id and a limit. It returns the ids below that one, newest first.
+        ``condition`` is an additional SQL filter on ``search_text``. The query's parameters are
+        the filter's values, the expression, an id and a limit. It returns lower ids, newest first.
         """
 
     def with_row_lock(self, query: Any, *, shared: bool) -> Any:

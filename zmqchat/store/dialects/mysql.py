@@ -142,20 +142,20 @@ class MysqlDialect:
         )
 
     def prepare(self) -> None:
-        with self._connected() as database:
+        with self._with_connection() as database:
             query = "SELECT VERSION(), @@max_allowed_packet"
-            version, packet = database.execute_sql(query).fetchone()
+            version, packet_bytes = database.execute_sql(query).fetchone()
             warnings = self.warnings(database)
-        kind = "MariaDB" if "mariadb" in version.lower() else "MySQL"
-        minimum = MIN_VERSIONS[kind]
+        product = "MariaDB" if "mariadb" in version.lower() else "MySQL"
+        minimum = MIN_VERSIONS[product]
         if tuple(map(int, re.findall(r"\d+", version)[:2])) < minimum:
             expected = ".".join(map(str, minimum))
             raise StartError(
-                f"database {self.where}: {kind} {version}; expected {expected} or later"
+                f"database {self.where}: {product} {version}; expected {expected} or later"
             )
-        if packet < MIN_PACKET_BYTES:
+        if packet_bytes < MIN_PACKET_BYTES:
             raise StartError(
-                f"database {self.where}: max_allowed_packet is {packet}; expected at least"
+                f"database {self.where}: max_allowed_packet is {packet_bytes}; expected at least"
                 f" {MIN_PACKET_BYTES}"
             )
         for warning in warnings:
@@ -164,12 +164,12 @@ class MysqlDialect:
     @contextlib.contextmanager
     def migration_lock(self) -> Iterator[None]:
         """Hold a named server lock, which is released on disconnect; see `Dialect`."""
-        with self._locked():
+        with self._with_named_lock():
             yield
 
     @contextlib.contextmanager
-    def _locked(self) -> Iterator[Database]:
-        with self._connected() as database:
+    def _with_named_lock(self) -> Iterator[Database]:
+        with self._with_connection() as database:
             name = f"zmqchat.{self._url.name}"[:64]
             query = database.execute_sql(
                 "SELECT GET_LOCK(%s, %s)", (name, MIGRATION_LOCK_TIMEOUT_S)
@@ -184,7 +184,7 @@ class MysqlDialect:
     @contextlib.contextmanager
     def exclusive(self) -> Iterator[None]:
         """Take the startup lock and wait for other connections to close; see `Dialect`."""
-        with self._locked() as database:
+        with self._with_named_lock() as database:
             deadline = time.monotonic() + DISCONNECT_TIMEOUT_S
             while users := self._other_connections(database):
                 if time.monotonic() > deadline:
@@ -206,14 +206,14 @@ class MysqlDialect:
         return sorted(others)
 
     @contextlib.contextmanager
-    def _connected(self) -> Iterator[Database]:
+    def _with_connection(self) -> Iterator[Database]:
         database = self.database(for_writing=True, no_timeout=True)
         try:
             with database.connection_context():
                 yield database
         except _ERRORS as error:
-            kind = DatabaseDown if self.is_disconnect(error) else StartError
-            raise kind(f"database {self.where}: {self.explain(error)}") from error
+            error_type = DatabaseDown if self.is_disconnect(error) else StartError
+            raise error_type(f"database {self.where}: {self.explain(error)}") from error
 
     def check(self, database: Database) -> None:
         """Do nothing: the server always enforces foreign keys."""
@@ -264,9 +264,8 @@ class MysqlDialect:
 def _unsafe_settings(variables: Mapping[str, str]) -> Iterator[str]:
     """Yield warnings about unsafe server variables. Not every server defines all of them."""
     sync_settings = ["innodb_flush_log_at_trx_commit"]
-    if (
-        variables["log_bin"] == "ON"
-    ):  # crash recovery rolls back commits missing from the binary log
+    # Crash recovery rolls back commits that are missing from the binary log.
+    if variables["log_bin"] == "ON":
         sync_settings.append("sync_binlog")
     for name in sync_settings:
         if variables[name] != "1":

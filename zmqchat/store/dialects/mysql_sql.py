@@ -48,13 +48,13 @@ class MysqlStatements:
 
     def lock_names_shared(self, cursor: Cursor) -> None:
         """Take a shared lock on the `ERASE_KEY` setting row, which serves as the name lock."""
-        cursor.execute(f"{_ERASE_KEY} LOCK IN SHARE MODE", (ERASE_KEY,))
+        cursor.execute(f"{_SELECT_NAME_LOCK} LOCK IN SHARE MODE", (ERASE_KEY,))
 
     def lock_names(self, cursor: Cursor) -> None:
         """Lock the `ERASE_KEY` row exclusively, blocking all transactions that write names."""
-        cursor.execute(f"{_ERASE_KEY} FOR UPDATE", (ERASE_KEY,))
+        cursor.execute(f"{_SELECT_NAME_LOCK} FOR UPDATE", (ERASE_KEY,))
 
-    def disabled_or_erased(
+    def find_blocked_names(
         self, cursor: Cursor, names: Sequence[str], hashes: Sequence[str]
     ) -> set[str]:
         disabled = (
@@ -72,7 +72,7 @@ class MysqlStatements:
         cursor.execute(" UNION ALL ".join(parts), (*names, *hashes))
         return {text for (text,) in cursor.fetchall()}
 
-    def by_id(self, cursor: Cursor, ids: Sequence[int]) -> list[MessageRow]:
+    def messages_by_id(self, cursor: Cursor, ids: Sequence[int]) -> list[MessageRow]:
         sql = (
             f"SELECT {MESSAGE_COLUMNS} FROM message m FORCE INDEX (PRIMARY)"  # nosec B608
             " STRAIGHT_JOIN conversation c ON c.id = m.conversation_id"
@@ -80,12 +80,14 @@ class MysqlStatements:
         )
         return [MessageRow._make(row) for row in _execute(cursor, sql, one_column(ids))]
 
-    def by_key(self, cursor: Cursor, keys: Sequence[MessageKey]) -> list[MessageRow]:
+    def messages_by_key(self, cursor: Cursor, keys: Sequence[MessageKey]) -> list[MessageRow]:
         """Return the messages with these keys.
 
         This takes two steps, because the index needs all parts of a key in one table.
         """
-        customers = {head.customer: head.id for head in self.heads(cursor, [k[0] for k in keys])}
+        customers = {
+            head.customer: head.id for head in self.read_heads(cursor, [k[0] for k in keys])
+        }
         index_keys = [
             (client_id, customers[customer], author)
             for customer, author, client_id in keys
@@ -101,7 +103,7 @@ class MysqlStatements:
 
     def lock_conversations(self, cursor: Cursor, customers: Sequence[str]) -> None:
         """Lock the existing rows; the index returns them in name order."""
-        _execute(cursor, f"{_HEADS} FOR UPDATE", one_column(customers))
+        _execute(cursor, f"{_SELECT_HEADS} FOR UPDATE", one_column(customers))
 
     def advance_heads(self, cursor: Cursor, updates: Sequence[HeadUpdate]) -> None:
         sql = (
@@ -126,8 +128,10 @@ class MysqlStatements:
         )
         _execute(cursor, sql, updates)
 
-    def heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
-        return [HeadRow._make(row) for row in _execute(cursor, _HEADS, one_column(customers))]
+    def read_heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
+        return [
+            HeadRow._make(row) for row in _execute(cursor, _SELECT_HEADS, one_column(customers))
+        ]
 
     def set_teams(self, cursor: Cursor, teams: Sequence[tuple[str, int]]) -> None:
         sql = (
@@ -141,13 +145,13 @@ class MysqlStatements:
         sql = "UPDATE conversation SET assignee = NULL WHERE is_done AND customer IN ([%s])"
         _execute(cursor, sql, one_column(customers))
 
-    def drop(self, cursor: Cursor, conversations: Sequence[int]) -> None:
+    def delete_empty_conversations(self, cursor: Cursor, conversations: Sequence[int]) -> None:
         _execute(cursor, "DELETE FROM conversation WHERE id IN ([%s])", one_column(conversations))
 
-    def insert(self, cursor: Cursor, rows: Sequence[NewMessageRow]) -> None:
+    def insert_messages(self, cursor: Cursor, rows: Sequence[NewMessageRow]) -> None:
         _execute(cursor, f"INSERT {message_insert_sql('%s')}", rows)
 
-    def files(self, cursor: Cursor, keys: Sequence[str]) -> list[FileRow]:
+    def lock_files(self, cursor: Cursor, keys: Sequence[str]) -> list[FileRow]:
         sql = (
             f"SELECT {FILE_COLUMNS}"  # nosec B608
             " FROM file FORCE INDEX (file_key) WHERE `key` IN ([%s]) FOR UPDATE"
@@ -177,7 +181,7 @@ class MysqlStatements:
     def add_events(self, cursor: Cursor, events: Sequence[NewEvent]) -> None:
         _execute(cursor, f"INSERT {event_insert_sql('%s')}", events)
 
-    def logins(self, cursor: Cursor, users: Sequence[str]) -> list[Login]:
+    def lock_logins(self, cursor: Cursor, users: Sequence[str]) -> list[Login]:
         sql = (
             "SELECT user, login_epoch, session, node FROM login FORCE INDEX (login_user)"
             " WHERE user IN ([%s]) FOR UPDATE"
@@ -194,8 +198,8 @@ class MysqlStatements:
         _execute(cursor, sql, rows)
 
 
-_ERASE_KEY = "SELECT id FROM setting FORCE INDEX (setting_key) WHERE `key` = %s"
-_HEADS = (
+_SELECT_NAME_LOCK = "SELECT id FROM setting FORCE INDEX (setting_key) WHERE `key` = %s"
+_SELECT_HEADS = (
     f"SELECT {HEAD_COLUMNS}"  # nosec B608
     " FROM conversation FORCE INDEX (conversation_customer) WHERE customer IN ([%s])"
 )

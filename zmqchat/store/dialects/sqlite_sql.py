@@ -6,7 +6,7 @@ it back. Working row by row (``executemany``, or fetching many rows), a batch of
 on a busy node. Rows are therefore inserted with multi-row statements of 1, 2, 4 … 256 rows, few
 enough variants to fit in the statement cache, and heads are returned as a single JSON value.
 
-Searches use FTS5. It reads the messages with a token lazily, but those with a prefix all at once.
+Searches use FTS5. It reads the matches of a token lazily, but those of a prefix all at once.
 The expression contains only generated tokens, never user input.
 """
 
@@ -63,7 +63,7 @@ class SqliteStatements:
     def lock_names(self, cursor: Cursor) -> None:
         """Do nothing: the transaction locks the whole file."""
 
-    def disabled_or_erased(
+    def find_blocked_names(
         self, cursor: Cursor, names: Sequence[str], hashes: Sequence[str]
     ) -> set[str]:
         # All names are passed as one JSON value, so that this is always the same statement.
@@ -75,14 +75,14 @@ class SqliteStatements:
         )
         return {text for (text,) in cursor.fetchall()}
 
-    def by_id(self, cursor: Cursor, ids: Sequence[int]) -> list[MessageRow]:
+    def messages_by_id(self, cursor: Cursor, ids: Sequence[int]) -> list[MessageRow]:
         sql = (
             f"SELECT {MESSAGE_COLUMNS} FROM message m"  # nosec B608
             " JOIN conversation c ON c.id = m.conversation_id WHERE m.id IN ([?])"
         )
         return [MessageRow._make(row) for row in _execute(cursor, sql, one_column(ids))]
 
-    def by_key(self, cursor: Cursor, keys: Sequence[MessageKey]) -> list[MessageRow]:
+    def messages_by_key(self, cursor: Cursor, keys: Sequence[MessageKey]) -> list[MessageRow]:
         # CROSS JOIN fixes the join order. A tuple with IN would scan the whole table.
         sql = (
             "WITH sent(customer, author, client_id) AS (VALUES [(?,?,?)])"  # nosec B608
@@ -119,7 +119,7 @@ class SqliteStatements:
         )
         _execute(cursor, sql, updates)
 
-    def heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
+    def read_heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
         sql = (
             f"SELECT json_group_array(json_array({HEAD_COLUMNS}))"  # nosec B608
             " FROM conversation WHERE customer IN ([?])"
@@ -138,15 +138,15 @@ class SqliteStatements:
         sql = "UPDATE conversation SET assignee = NULL WHERE is_done AND customer IN ([?])"
         _execute(cursor, sql, one_column(customers))
 
-    def drop(self, cursor: Cursor, conversations: Sequence[int]) -> None:
+    def delete_empty_conversations(self, cursor: Cursor, conversations: Sequence[int]) -> None:
         _execute(cursor, "DELETE FROM conversation WHERE id IN ([?])", one_column(conversations))
 
-    def insert(self, cursor: Cursor, rows: Sequence[NewMessageRow]) -> None:
+    def insert_messages(self, cursor: Cursor, rows: Sequence[NewMessageRow]) -> None:
         # OR FAIL avoids the statement journal that SQLite keeps to undo a failed statement. The
         # whole batch is rolled back on failure anyway.
         _execute(cursor, f"INSERT OR FAIL {message_insert_sql('?')}", rows)
 
-    def files(self, cursor: Cursor, keys: Sequence[str]) -> list[FileRow]:
+    def lock_files(self, cursor: Cursor, keys: Sequence[str]) -> list[FileRow]:
         sql = f"SELECT {FILE_COLUMNS} FROM file WHERE key IN ([?])"  # nosec B608
         return [FileRow._make(row) for row in _execute(cursor, sql, one_column(keys))]
 
@@ -171,7 +171,7 @@ class SqliteStatements:
     def add_events(self, cursor: Cursor, events: Sequence[NewEvent]) -> None:
         _execute(cursor, f"INSERT {event_insert_sql('?')}", events)
 
-    def logins(self, cursor: Cursor, users: Sequence[str]) -> list[Login]:
+    def lock_logins(self, cursor: Cursor, users: Sequence[str]) -> list[Login]:
         sql = (
             "SELECT json_group_array(json_array(user, login_epoch, session, node))"
             " FROM login WHERE user IN ([?])"

@@ -129,7 +129,7 @@ class AuthHandler(ApiHandler):
         """Sign in a fully authenticated user, and return the XSRF token."""
         authenticator = self.sign_ins.authenticator
         sign_in = sign_in or authenticator.new_sign_in(identity)
-        if identity.agent:
+        if identity.is_agent:
             with contextlib.suppress(StoreUnavailable):  # the credentials cannot be used again
                 await self.use_device(identity._replace(sign_in=sign_in.jti), DeviceUpdate())
         cookie = authenticator.cookie(sign_in, COOKIE_TTL_S)
@@ -142,7 +142,15 @@ class AuthHandler(ApiHandler):
         viewer = self.services.teams.viewer(identity)
         teams, leads = sorted(viewer.teams), sorted(viewer.leads)
         self.respond(
-            SignedIn(*fields, xsrf, identity.picture, identity.auditor, teams, leads, identity.sso)
+            SignedIn(
+                *fields,
+                xsrf,
+                identity.picture,
+                identity.is_auditor,
+                teams,
+                leads,
+                identity.is_sso_linked,
+            )
         )
 
 
@@ -198,7 +206,7 @@ class MeHandler(AuthHandler):
         authenticator, identity = self.sign_ins.authenticator, self.caller
         cookie = authenticator.read_sign_in_cookie(self.request)
         self.renew_cookie(identity.sign_in, COOKIE_TTL_S)
-        if cookie is not None and identity.agent:
+        if cookie is not None and identity.is_agent:
             with contextlib.suppress(StoreUnavailable, TimeoutError):
                 async with asyncio.timeout(RECORD_USE_TIMEOUT_S):
                     await self.use_device(identity, DeviceUpdate())

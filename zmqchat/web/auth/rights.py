@@ -34,9 +34,9 @@ def check_right(right: Right, identity: Identity | None, *, is_operator: bool) -
     is_admin = identity.role is Role.ADMIN
     granted = {
         Right.SIGNED_IN: True,
-        Right.AGENT: identity.agent,
-        Right.LEAD: is_admin or identity.auditor or identity.lead,
-        Right.AUDITOR: is_admin or identity.auditor,
+        Right.AGENT: identity.is_agent,
+        Right.LEAD: is_admin or identity.is_auditor or identity.is_team_lead,
+        Right.AUDITOR: is_admin or identity.is_auditor,
     }
     if not granted.get(right, is_admin):
         raise Refused(ErrorCode.FORBIDDEN, f"requires {right.value}, not a {identity.role}'s")

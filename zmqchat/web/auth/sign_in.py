@@ -95,7 +95,9 @@ class SignIns:
         # An account that is linked to a former identity provider is also rejected, because the
         # user may have been removed at that provider.
         try:
-            self.authenticator.check_local_sign_in(identity._replace(sso=bool(account.sso_issuer)))
+            self.authenticator.check_local_sign_in(
+                identity._replace(is_sso_linked=bool(account.sso_issuer))
+            )
         except Refused as refused:
             self._audit_failure(request, account.name, refused.code.text)
             raise
@@ -156,7 +158,7 @@ class SignIns:
         request: HTTPServerRequest,
     ) -> Identity:
         """Set the password of an agent who signed in with a link."""
-        if not identity.agent:
+        if not identity.is_agent:
             raise Refused(ErrorCode.FORBIDDEN, "only agents have a password")
         self.authenticator.check_local_sign_in(identity)
         new_name = _parse_display_name(display_name)

@@ -219,14 +219,16 @@ class TokenAuthenticator:
             account.password_version,
             has_password=account.password_hash is not None,
             picture=account.picture_url,
-            auditor=account.auditor,
-            lead=bool(viewer.leads),
-            sso=account.sso_issuer == self._settings.config.sso.active_issuer,
+            is_auditor=account.auditor,
+            is_team_lead=bool(viewer.leads),
+            is_sso_linked=account.sso_issuer == self._settings.config.sso.active_issuer,
         )
 
     def check_local_sign_in(self, identity: Identity) -> None:
         """Raise `Refused` if an account must not use or set a password or passkey."""
-        if identity.sso or (identity.agent and not self._settings.config.sso.allows_passwords):
+        if identity.is_sso_linked or (
+            identity.is_agent and not self._settings.config.sso.allows_passwords
+        ):
             raise Refused(ErrorCode.SSO_REQUIRED, "programs need a token; see zmqchat token")
 
     # Issued tokens.
@@ -274,7 +276,7 @@ class TokenAuthenticator:
         return self._tokens.xsrf(cookie.jti)
 
     def renewal_token(self, identity: Identity) -> str | None:
-        if not identity.agent:
+        if not identity.is_agent:
             return None
         token = self._make_claims(identity, RENEWAL_TTL_S, identity.sign_in)
         return self._tokens.make(Purpose.RENEWAL, token)

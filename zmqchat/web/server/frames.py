@@ -50,7 +50,14 @@ class FrameReader:
     as a `Violation`.
     """
 
-    __slots__ = ("_fragments", "_frame_size", "_frames", "_max_bytes", "_partial", "_unmask")
+    __slots__ = (
+        "_fragment_count",
+        "_fragments",
+        "_frame_size",
+        "_max_bytes",
+        "_partial",
+        "_unmask",
+    )
 
     def __init__(self, unmask: Unmask, max_bytes: int) -> None:
         self._unmask = unmask
@@ -58,7 +65,7 @@ class FrameReader:
         self._partial = bytearray()  # an incomplete frame
         self._frame_size = 0  # full size of the incomplete frame, 0 if unknown
         self._fragments: bytearray | None = None
-        self._frames = 0  # number of fragments in the current message
+        self._fragment_count = 0  # number of fragments in the current message
 
     def feed(self, data: bytes) -> list[Received]:
         """Add received bytes; return the complete messages, up to the first violation."""
@@ -72,8 +79,8 @@ class FrameReader:
         position, end = 0, len(buffer)
         received: list[Received] = []
         while end - position >= 2:
-            first, second = buffer[position], buffer[position + 1]
-            size = second & 0x7F
+            first_byte, second_byte = buffer[position], buffer[position + 1]
+            size = second_byte & 0x7F
             start = position + 2
             if size >= 126:
                 width = 2 if size == 126 else 8
@@ -81,7 +88,7 @@ class FrameReader:
                     break
                 size = int.from_bytes(buffer[start : start + width], "big")
                 start += width
-            if (violation := self._violation(first, second, size)) is not None:
+            if (violation := self._check_header(first_byte, second_byte, size)) is not None:
                 return [*received, violation]
             stop = start + 4 + size
             if stop > end:
@@ -89,9 +96,9 @@ class FrameReader:
                 break
             payload = self._unmask(buffer[start : start + 4], buffer[start + 4 : stop])
             position = stop
-            if first == _FINAL_TEXT and self._fragments is None:
+            if first_byte == _FINAL_TEXT and self._fragments is None:
                 received.append(payload)
-            elif (message := self._assemble(first, payload)) is not None:
+            elif (message := self._assemble(first_byte, payload)) is not None:
                 received.append(message)
                 if isinstance(message, Violation):
                     return received
@@ -99,25 +106,25 @@ class FrameReader:
             self._partial += buffer[position:]
         return received
 
-    def _violation(self, first: int, second: int, size: int) -> Violation | None:
+    def _check_header(self, first_byte: int, second_byte: int, size: int) -> Violation | None:
         """Check a frame header before the payload has arrived."""
-        if not second & _MASKED:
+        if not second_byte & _MASKED:
             return Violation(PROTOCOL_ERROR, "client frames must be masked")
-        if first == _FINAL_TEXT and size <= self._max_bytes:
+        if first_byte == _FINAL_TEXT and size <= self._max_bytes:
             return None
-        if first & _RESERVED:
+        if first_byte & _RESERVED:
             return Violation(PROTOCOL_ERROR, "a reserved bit is set")
-        if first & 0x08:
-            if size > 125 or not first & _FIN:
+        if first_byte & 0x08:
+            if size > 125 or not first_byte & _FIN:
                 return Violation(PROTOCOL_ERROR, "a control frame is too long or fragmented")
         elif size + len(self._fragments or b"") > self._max_bytes:
             text = f"message size {size} exceeds the limit of {self._max_bytes} bytes"
             return Violation(CloseCode.TOO_BIG, text)
         return None
 
-    def _assemble(self, first: int, payload: bytes) -> Received | None:
+    def _assemble(self, first_byte: int, payload: bytes) -> Received | None:
         """Process a control frame or fragment; return None if the message is still incomplete."""
-        opcode = first & _OPCODE
+        opcode = first_byte & _OPCODE
         if opcode == Opcode.CLOSE and (violation := _check_close(payload)) is not None:
             return violation
         if opcode in (Opcode.CLOSE, Opcode.PING, Opcode.PONG):
@@ -129,12 +136,12 @@ class FrameReader:
         if (opcode == Opcode.TEXT) is not (self._fragments is None):
             return Violation(PROTOCOL_ERROR, "unexpected text or continuation frame")
         if self._fragments is None:
-            self._fragments, self._frames = bytearray(), 0
+            self._fragments, self._fragment_count = bytearray(), 0
         self._fragments += payload
-        self._frames += 1
-        if self._frames > MAX_FRAMES:
+        self._fragment_count += 1
+        if self._fragment_count > MAX_FRAMES:
             return Violation(CloseCode.TOO_BIG, f"message has more than {MAX_FRAMES} frames")
-        if not first & _FIN:
+        if not first_byte & _FIN:
             return None
         message, self._fragments = bytes(self._fragments), None
         return message

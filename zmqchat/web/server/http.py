@@ -62,10 +62,10 @@ UPLOADS_PATH = "/api/files/"  # bodies are streamed, with their own size limit
 MAX_HEADER_BYTES = 16 * 1024
 MAX_HEADER_LINES = 100  # about 30 is typical; parsing thousands takes Tornado 10 ms
 MAX_ARGUMENTS = 100  # maximum query arguments; the web UI sends at most five
-MAX_REFUSALS = 20  # consecutive 429 responses before the connection is closed
+MAX_RATE_LIMITED_RESPONSES = 20  # the connection is closed after this many 429s in a row
 MAX_DIGITS = 19  # maximum digits parsed from Content-Length
 
-IDLE = "idle_timeout_s"  # not counted as a refusal, since every browser has idle connections
+IDLE = "idle_timeout_s"  # not counted as a limit hit, since every browser has idle connections
 
 _FINAL_RESPONSE = "HTTP/1.1 {}\r\nServer: zmqchat\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"
 
@@ -77,32 +77,32 @@ class ClientStream(CallbackStream):
     slot: Slot
     half_open_slot: Slot  # held until the first request's headers have arrived
     had_request = False  # whether a request has been received on this connection
-    refusals = 0  # consecutive 429 responses
+    rate_limited_count = 0  # consecutive 429 responses
     _timer: asyncio.TimerHandle | None = None
 
     async def read_until_regex(self, regex: bytes, max_bytes: int | None = None) -> bytes:
         """Reject a request with too many header lines before parsing them."""
-        head = await super().read_until_regex(regex, max_bytes)
-        if head.count(b"\n") > MAX_HEADER_LINES:
+        header_block = await super().read_until_regex(regex, max_bytes)
+        if header_block.count(b"\n") > MAX_HEADER_LINES:
             error = UnsatisfiableReadError(f"more than {MAX_HEADER_LINES} lines of headers")
             self.close(error)
             raise StreamClosedError(error)
-        return head
+        return header_block
 
-    def start_timer(self, limit: str, seconds: float, waiting_for: HTTP1Connection) -> None:
+    def start_timer(self, limit: str, seconds: float, connection: HTTP1Connection) -> None:
         self.stop_timer()
         if not self.closed():  # the stream may close before the first read
             loop = asyncio.get_running_loop()
-            self._timer = loop.call_later(seconds, self._on_timeout, limit, waiting_for)
+            self._timer = loop.call_later(seconds, self._on_timeout, limit, connection)
 
     def stop_timer(self) -> None:
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
 
-    def _on_timeout(self, limit: str, waiting_for: HTTP1Connection) -> None:
+    def _on_timeout(self, limit: str, connection: HTTP1Connection) -> None:
         self._timer = None
-        if waiting_for.stream is not self:  # a WebSocket has taken over
+        if connection.stream is not self:  # a WebSocket has taken over
             return
         if limit != IDLE:
             self.limiter.counts[limit] += 1
@@ -259,8 +259,8 @@ class _Request(HTTPMessageDelegate):
     ) -> Any:
         self._stream.had_request = True
         self._stream.end_half_open()
-        if self._stream.refusals >= MAX_REFUSALS:
-            return self._refuse(ErrorCode.RATE_LIMITED, "too many requests were refused")
+        if self._stream.rate_limited_count >= MAX_RATE_LIMITED_RESPONSES:
+            return self._reject(ErrorCode.RATE_LIMITED, "too many requests were refused")
         if _is_post(start_line, UPLOADS_PATH):
             self._set_timeout("upload_timeout_s", self._limiter.limits.upload_timeout_s)
         else:
@@ -271,7 +271,7 @@ class _Request(HTTPMessageDelegate):
             self._connection.set_max_body_size(max_bytes)
             if content_length(headers) > max_bytes:
                 self._limiter.counts["body_bytes"] += 1
-                return self._refuse(
+                return self._reject(
                     ErrorCode.MESSAGE_TOO_LARGE, f"the body can be at most {max_bytes:,} bytes"
                 )
         self._is_delegated = True
@@ -291,7 +291,7 @@ class _Request(HTTPMessageDelegate):
     def _set_timeout(self, limit: str, seconds: float) -> None:
         self._stream.start_timer(limit, seconds, self._connection)
 
-    def _refuse(self, code: ErrorCode, detail: str) -> None:
+    def _reject(self, code: ErrorCode, detail: str) -> None:
         response = {"code": 0, "msg": f"{code.text}: {detail}", "data": None, "error": code}
         body = msgspec.json.encode(response)
         headers = HTTPHeaders(
@@ -323,11 +323,13 @@ def restart_answer_timeout(handler: RequestHandler) -> None:
         stream.start_timer("answer_timeout_s", stream.limiter.limits.answer_timeout_s, connection)
 
 
-def count_refusals(handler: RequestHandler) -> None:
+def count_rate_limited(handler: RequestHandler) -> None:
     """Count consecutive 429 responses on a connection."""
     stream = getattr(handler.request.connection, "stream", None)
     if isinstance(stream, ClientStream):  # false once closed or upgraded to a WebSocket
-        stream.refusals = stream.refusals + 1 if handler.get_status() == 429 else 0
+        stream.rate_limited_count = (
+            stream.rate_limited_count + 1 if handler.get_status() == 429 else 0
+        )
 
 
 def content_length(headers: HTTPHeaders) -> int:

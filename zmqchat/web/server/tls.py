@@ -63,7 +63,7 @@ class Certificate:
         self.expiry_check_task = PeriodicTask("check the certificate", self._check, self._pause_s)
         self._cert = cert
         self._key = key
-        self._logged = ("", datetime.date.min)
+        self._last_logged = ("", datetime.date.min)
         self.context, self._validity = self._read()
 
     @property
@@ -77,14 +77,17 @@ class Certificate:
 
     async def _check(self) -> None:
         """Log a problem once per day."""
-        if (problem := self.problem()) and self._logged != (problem, _now().date()):
+        if (problem := self.problem()) and self._last_logged != (problem, _now().date()):
             log.warning("%s: renew it, then send the node SIGHUP", problem)
-        self._logged = (problem, _now().date())
+        self._last_logged = (problem, _now().date())
 
     def _pause_s(self) -> float:
-        if self.expires_at is None or (left_s := (self.expires_at - _now()).total_seconds()) < 0:
+        if (
+            self.expires_at is None
+            or (remaining_s := (self.expires_at - _now()).total_seconds()) < 0
+        ):
             return CHECK_INTERVAL_S
-        return min(CHECK_INTERVAL_S, left_s + 1)
+        return min(CHECK_INTERVAL_S, remaining_s + 1)
 
     def _read(self) -> tuple[ssl.SSLContext, Validity | None]:
         context = _load_server_context(self._cert, self._key)
@@ -124,10 +127,10 @@ def parse_validity(pem: str) -> Validity | None:
     return Validity(_parse_time(*match.groups()[:2]), _parse_time(*match.groups()[2:]))
 
 
-def _parse_time(short: bytes | None, long: bytes | None) -> datetime.datetime:
-    if short is not None:  # two-digit years from 50 to 99 mean 1950 to 1999
-        long = (b"19" if short >= b"50" else b"20") + short
-    text = (long or b"").decode()
+def _parse_time(utc_time: bytes | None, generalized_time: bytes | None) -> datetime.datetime:
+    if utc_time is not None:  # two-digit years from 50 to 99 mean 1950 to 1999
+        generalized_time = (b"19" if utc_time >= b"50" else b"20") + utc_time
+    text = (generalized_time or b"").decode()
     return datetime.datetime.strptime(text, "%Y%m%d%H%M%S").replace(tzinfo=datetime.UTC)
 
 

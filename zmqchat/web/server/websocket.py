@@ -22,7 +22,7 @@ from zmqchat.protocol.mesh_codec import MAX_FRAME_BYTES
 from zmqchat.web.server.frames import FrameReader, Opcode, Received, Violation
 from zmqchat.web.server.stream import READ_BYTES, CallbackStream
 
-DISCARD_S = 1.0  # time for a refused client to read the reason
+DISCARD_S = 1.0  # time for the client to read the close frame after a violation
 
 
 class TextWebSocketHandler(WebSocketHandler):
@@ -40,7 +40,7 @@ class TextWebSocketHandler(WebSocketHandler):
         """Handle one message, which is valid UTF-8."""
         raise NotImplementedError
 
-    def allows_control(self) -> bool:
+    def allows_control_frame(self) -> bool:
         """Return False if there are too many pings and pongs."""
         raise NotImplementedError
 
@@ -64,8 +64,8 @@ class WebSocketConnection(WebSocketProtocol13):
     async def accept_connection(self, handler: WebSocketHandler) -> None:
         """Admit the client, complete the handshake, and serve until the connection ends.
 
-        Tornado calls this after checking the request and its origin, so that refused requests never
-        log a user in.
+        Tornado calls this after checking the request and its origin, so that rejected requests
+        never log a user in.
         """
         try:
             self._handle_websocket_headers(handler)
@@ -105,7 +105,7 @@ class WebSocketConnection(WebSocketProtocol13):
             if not stream.closed():
                 stream.start_reading(on_data)
                 if (violation := await finished) is not None:
-                    await self._refuse(violation)
+                    await self._close_for_violation(violation)
             if stream.closed():
                 self._abort()
         except StreamClosedError:
@@ -126,11 +126,11 @@ class WebSocketConnection(WebSocketProtocol13):
                 handler.on_text(received)
             elif isinstance(received, Violation):
                 return received
-            elif _is_close(received) or handler.allows_control():
+            elif _is_close(received) or handler.allows_control_frame():
                 self._handle_message(*received)
         return None
 
-    async def _refuse(self, violation: Violation) -> None:
+    async def _close_for_violation(self, violation: Violation) -> None:
         """Send a close frame describing the violation, and give the client time to read it.
 
         Closing a socket with unread bytes resets the connection, and the client would lose the

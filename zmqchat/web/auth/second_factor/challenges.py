@@ -94,7 +94,7 @@ class SecondFactors:
 
     def is_required(self, identity: Identity) -> bool:
         roles = self._settings.config.auth.require_second_factor
-        return role_name(identity.role, auditor=identity.auditor) in roles
+        return role_name(identity.role, auditor=identity.is_auditor) in roles
 
     # Challenges.
 
