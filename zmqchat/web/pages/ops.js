@@ -21,7 +21,7 @@ import { KeyedList } from "./ui/keyed-list.js";
 import { confirmDialog } from "./ui/confirm.js";
 import { matcher } from "./ui/search-text.js";
 import { activateAppHeader } from "./ui/app-header.js";
-import { currentLanguage, t, watchLanguage } from "./i18n.js";
+import { t, watchLanguage } from "./i18n.js";
 
 const POLL_MS = 1000;
 const FULL_POLL_EVERY = 5; // expensive or slow-changing data is loaded on every nth poll
@@ -320,8 +320,8 @@ async function confirmAndRun(question, confirmLabel, action) {
 
 /** @param {ClusterProblem} problem */
 function describeProblem(problem) {
-  // A stopped node is also of the kind "silent", but has its own sentence, in English only.
-  const isStopped = problem.kind === "silent" && problem.detail === "not running";
-  if (isStopped && currentLanguage() === "en") return problem.text;
-  return t(PROBLEM_KEYS[problem.kind], { ...problem });
+  // A node that is configured but not registered is also reported as "silent".
+  const isRegistered = status?.nodes.some(({ name }) => name === problem.subject);
+  const isStopped = problem.kind === "silent" && !isRegistered;
+  return t(isStopped ? "ops.stopped" : PROBLEM_KEYS[problem.kind], { ...problem });
 }
