@@ -180,7 +180,11 @@ def test_arrow_keys_popovers_icons_and_names_from_right_to_left(windows, staff):
     expect(page.locator(".icon-send-later")).to_have_css("transform", "matrix(-1, 0, 0, 1, 0, 0)")
     page.locator("#case-snooze").click()
     expect(page.locator(".popover")).to_contain_text("\u2068Acme Inc.\u2069")
-    button, popover = (page.locator(name).bounding_box() for name in ("#case-snooze", ".popover"))
+    assert page.locator(".popover").bounding_box()["x"] > LAPTOP["width"] / 2  # over the list
+    page.keyboard.press("Escape")
+    page.locator("#case-more").click()
+    expect(page.locator(".popover")).to_be_visible()
+    button, popover = (page.locator(name).bounding_box() for name in ("#case-more", ".popover"))
     assert popover["x"] + popover["width"] == pytest.approx(button["x"] + button["width"], abs=1)
 
 

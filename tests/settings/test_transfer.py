@@ -90,6 +90,6 @@ def test_retention_that_deletes_data_needs_confirmation(run):
     result = import_text(run, text)
     assert "retention" not in exported(run)
     assert result.code == USAGE
-    assert "audit entries 1" in result.out
+    assert "will delete 1 audit entry" in result.out
     assert import_text(run, text, "--yes").code == SUCCESS
     assert import_text(run, text).code == SUCCESS  # the period has not changed
