@@ -317,7 +317,7 @@ async def test_failing_callback_does_not_affect_others(
 async def test_append_before_register_raises(db: TempDatabase) -> None:
     store = Store.open(db.url, asyncio.get_running_loop())
     try:
-        with pytest.raises(RuntimeError, match="append before register"):
+        with pytest.raises(RuntimeError, match=r"call register\(\) before append"):
             store.append(draft("u1", "hi"), print)
     finally:
         await store.close()

@@ -1,8 +1,9 @@
 """Decides which steps of an alert are due, and who is notified; see docs/alerts.md.
 
-Steps are decided per case. Notifications are decided per destination, from the steps taken since
-that destination's last notification. A notification that is delayed by a throttle or a pause
-therefore needs no queue: a later run computes it again, unless the alert has ended by then.
+A *step* is one stage of escalation. Steps are decided per case. Notifications are decided per
+destination, from the steps taken since that destination's last notification. A notification that is
+delayed by a throttle or a pause therefore needs no queue: a later run computes it again, unless the
+alert has ended by then.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ from zmqchat.store.alert_decisions import AlertDecision, Destination, LastAlert
 from zmqchat.store.notifications import Medium, Notification, NotificationKind
 from zmqchat.store.unattended import EscalationStep, UnattendedCase
 
-FLOOD_WINDOW_MS = 65_000  # a minute, plus the time that it takes to notice a customer
+FLOOD_WINDOW_MS = 65_000  # one minute, plus the delay in detecting a waiting customer
 MAIL_INTERVAL_MS = 15 * 60_000
 REPLACE_INTERVAL_MS = 5000  # between push notifications about the same customer
 SUMMARY_COOLDOWN_MS = 5 * 60_000  # after a summary, new messages cause no push for this long
@@ -30,7 +31,7 @@ BOT_GRACE_MS = 2500  # lets a bot answer first
 class Roster(NamedTuple):
     """Who can be alerted, and how."""
 
-    agents: Set[str]  # enabled, and neither bots nor auditors; empty in open mode
+    agents: Set[str]  # enabled, and neither bots nor auditors; empty in "open" mode
     paused: Set[str]
     looking: Set[str]
     reachable: Set[Destination]
@@ -186,7 +187,7 @@ def _decide_push_or_channel(
     interval_ms = REPLACE_INTERVAL_MS if is_replacement else FLOOD_WINDOW_MS
     if (is_outstanding or not is_single) and now_ms < last.at_ms + interval_ms:
         return None
-    # An agent who has missed a customer during a pause gets the whole list.
+    # An agent who has missed a customer during a pause gets the list of all waiting customers.
     is_late = now_ms > min(to_report[0].steps.values()) + FLOOD_WINDOW_MS
     if not is_single or (is_late and to_report[0].row not in reported and len(cases) > 1):
         return _summary_notification(destination, cases)

@@ -48,7 +48,7 @@ class _AlertPlan(NamedTuple):
 
 
 def list_contacts(database: Database, config: Config, now_ms: int) -> list[AgentContact]:
-    """List the enabled agents and admins; in open mode there are none."""
+    """List the enabled agents and admins; in "open" mode there are none."""
     if config.auth.mode == "open":
         return []
     preferences = alert_preferences.read_all(database)
@@ -109,7 +109,7 @@ class Alerter:
         self._now_ms = now_ms
         self._wake_senders = wake_senders
         self._planned: _AlertPlan | None = None
-        self._pause_period_ms = range(0)  # a range also ends if the clock is set back
+        self._pause_period_ms = range(0)  # a range, in case the clock is set back
         # The last input for which nothing was due, and the period in which that remains true.
         self._idle_input: object = None
         self._idle_period_ms = range(0)
@@ -133,7 +133,7 @@ class Alerter:
         reachable = set(_reachable_destinations(config, contacts))
         if not reachable or restore_hold.is_held(database):
             return None
-        # Read this before the cases, so that the commit detects any decision made in between.
+        # Read this before the cases, so that the commit detects a concurrent decision.
         previous_ms = alert_decisions.last_decision_ms(database)
         roster = self._build_roster(contacts, reachable, looking.list_agents(database, now_ms))
         current_input = (previous_ms, unattended.fingerprint(database, now_ms), roster, config)

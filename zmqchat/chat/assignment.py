@@ -1,4 +1,4 @@
-"""Applies the decisions of `assignment_rules`, as a timed job or at a lead's request."""
+"""Applies the decisions of `assignment_rules`, as a timed job or at a team lead's request."""
 
 from __future__ import annotations
 

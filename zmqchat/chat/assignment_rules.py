@@ -4,8 +4,8 @@
   customer's previous agent.
 - A case is reassigned if its assignee has left or has not responded in time. If no other agent has
   capacity, it stays with an assignee who is available, and otherwise returns to the queue.
-- Agents who already had the case during this wait come last. They get it again with exponential
-  backoff, so that an unattended desk does not flood the timeline.
+- Agents who already had the case since the customer began waiting come last. Repeated assignments
+  use exponential backoff, so that they do not flood the case's history.
 """
 
 from __future__ import annotations

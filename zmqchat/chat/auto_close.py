@@ -1,8 +1,8 @@
 """Automatic closing: a timed job that reminds inactive customers, then closes their cases.
 
 The job stores no state apart from the reminder message. It sends the reminder or closes the case
-only if the conversation is unchanged since it was read. Each step therefore happens once, and a
-case is never closed over a message that the customer has just sent.
+only if the conversation is unchanged since it was read. Each step therefore happens once, and a new
+message from the customer always prevents the closing.
 """
 
 from __future__ import annotations

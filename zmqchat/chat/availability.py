@@ -1,4 +1,4 @@
-"""Agent availability: which agents keep their cases, and whether the desk is staffed.
+"""Agent availability: which agents remain assigned to cases, and whether the desk is staffed.
 
 - An agent with an open session is **here** unless marked as away, either manually or after a period
   of inactivity. The away flag is stored in the account, and nodes poll it.

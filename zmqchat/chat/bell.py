@@ -26,7 +26,7 @@ POLL_INTERVAL_S = 5.0
 
 
 class Bell:
-    """Keeps the agents' notifications up to date. Disabled in open mode, which has no accounts."""
+    """Updates the notification bell of agents. Disabled in "open" mode, which has no accounts."""
 
     def __init__(self, settings: LiveSettings, store: Store, bus: Bus, rng: random.Random) -> None:
         self.recheck = PeriodicTask(
@@ -51,7 +51,7 @@ class Bell:
         self._sent_states.pop(session, None)
 
     def on_entry(self, entry: Entry) -> None:
-        """Deliver the notifications for an entry that this node has committed."""
+        """Deliver the notifications for a case entry that this node has committed."""
         if self._is_enabled and entry.kind in bell.TRIGGER_KINDS:
             self._announce()
             self.wake_senders()

@@ -1,8 +1,9 @@
 """Stores case changes and sends them to the agents who may see them, on all nodes.
 
-If a frame is lost, `recovery` finds the newer version in the database and sends the case again.
-Customers never receive the case. They are only notified whether they can rate their conversation,
-which requires the case to be marked as done.
+A *case* is a conversation's state: whether it is done, who is waiting, and its assignee. If a mesh
+frame is lost, `recovery` finds the newer version in the database and sends the case again.
+Customers never receive the case. They only learn whether they can rate their conversation, which is
+possible once the case is done.
 """
 
 from __future__ import annotations

@@ -68,7 +68,8 @@ _TYPING, _MESSAGE = ChatKind.TYPING, ChatKind.MESSAGE
 class Chat:
     """Creates the chat components, and dispatches client events and mesh frames to them.
 
-    ``secret`` signs login proofs.
+    ``secret`` signs login proofs. A *login* is a page's claim to be its user's only session; see
+    `single_session`.
     """
 
     def __init__(
@@ -175,11 +176,11 @@ class Chat:
     ) -> str | None:
         """Subscribe a session, check its account, and log it in.
 
-        Return the proof with which the page can continue the login. Send WELCOME afterwards, so
-        that no message is missing between the history that the client then loads and the live
-        messages. Raise `StoreUnavailable`, or `Refused` if the account is disabled or erased, or
-        this identity is no longer valid. After a successful call, the caller must eventually
-        `close` the session.
+        Return the proof that lets the page continue its login after reconnecting. Send WELCOME
+        afterwards, so that no message is missing between the history that the client then loads and
+        the live messages. Raise `StoreUnavailable`, or `Refused` if the account is disabled or
+        erased, or this identity is no longer valid. After a successful call, the caller must
+        eventually `close` the session.
 
         A login closes the user's other sessions, so it is skipped if the session ``has_ended``: a
         page that gave up waiting has already connected again.
@@ -283,7 +284,7 @@ class Chat:
     # From the bus.
 
     def on_chat(self, header: Header, chat: ChatFrame) -> None:
-        if chat.kind is _TYPING:  # typing frames have no oseq and are never recovered
+        if chat.kind is _TYPING:  # typing frames are never recovered
             self.typing.on_chat(header, chat)
             return
         self.recovery.on_frame(header.node, header.incarnation, header.oseq)

@@ -45,7 +45,8 @@ class DeskPresence:
 
     async def online_for(self, agent: Identity) -> tuple[Mapping[str, OnlineStatus], int]:
         """Return the online customers that an agent may see, and the version of that list."""
-        # Flush first, or a customer who leaves before being announced would stay listed.
+        # Flush pending changes first. Otherwise a customer who leaves before the next flush would
+        # stay listed.
         self._cluster.flush_online()
         viewer = self._hub.get_viewer(agent)
         online = await self.restricted.read(viewer) if viewer.restricted else self._cluster.online

@@ -5,7 +5,8 @@ database. A cache would be faster, but a lost or late CASE frame would then leak
 previous team. One query covers all queued events, and their order is preserved. Nothing is queued
 or read unless a restricted agent is connected to this node.
 
-The last known owners are only used to decide who gets HIDDEN and ERASED.
+A conversation's *owner* is its team and assignee. The last known owners are only used to decide who
+gets HIDDEN and ERASED events.
 """
 
 from __future__ import annotations
@@ -145,7 +146,7 @@ class EventFilter:
             self.busy = False
 
     async def _load_recent(self) -> None:
-        """Load the conversations that desks are likely to list, so that moves can be reported."""
+        """Load the conversations that desks are likely to list, so that transfers are reported."""
         self._is_tracking = True
         read = functools.partial(self._store.read, owners.read_recent, MAX_KNOWN_OWNERS)
         self._known_owners = collections.OrderedDict(await read_with_retry(read))

@@ -2,10 +2,10 @@
 
 - A conversation is followed while its customer, or any agent, has a session on this node.
 - A customer's feed starts after the newest message (the head) at the time the session opens, so
-  that there is no gap between history and live messages. For agents, it starts with the first
-  message stored after the first agent connected.
-- `reorder` decides which message is next. Messages that do not arrive within its window are read
-  from the store by `gaps`.
+  that there is no gap between history and live messages. The agents' feed starts with the first
+  message stored after the first agent connected to this node.
+- `reorder` decides which message is next. Messages that do not arrive within its time window are
+  read from the store by `gaps`.
 """
 
 from __future__ import annotations
@@ -253,7 +253,7 @@ class Feeds:
 
     def _arm_timer(self) -> None:
         if self._timer is not None:
-            # A new gap is due after one reorder window, so keep a timer that fires before then.
+            # A new gap must be read after one reorder window, so the timer must fire by then.
             if self._timer_due <= self._now() + REORDER_WINDOW_S:
                 return
             self._timer.cancel()

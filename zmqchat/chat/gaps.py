@@ -1,4 +1,7 @@
-"""Reads a feed's missing messages from the store, with throttling."""
+"""Reads a feed's missing messages from the store, with throttling.
+
+A *gap* is a range of sequence numbers (seqs) whose messages have not arrived over the mesh.
+"""
 
 from __future__ import annotations
 

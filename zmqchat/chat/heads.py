@@ -1,7 +1,7 @@
 """Database reads for opening a feed: batched, retried, and limited by a timeout.
 
 A *feed* is this node's subscription to a conversation. It starts at the conversation's *head*: the
-seq of its last message.
+sequence number (seq) of its last message.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ _Batch = tuple[dict[str, ConversationState], dict[str, Access]]
 
 
 class HeadReader:
-    """Reads the heads of conversations, and whether their customers may connect, in batches.
+    """Reads conversation heads and customers' access status in batches.
 
     Both are needed whenever a customer connects. The first request runs immediately, and requests
     that arrive meanwhile are combined, so a burst of connections needs only a few queries.

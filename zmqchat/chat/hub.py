@@ -144,8 +144,8 @@ Push = Callable[[Sequence[Session]], None]  # sends one event to the given sessi
 class Hub:
     """The registry of this node's open sessions.
 
-    Agents follow every conversation. Events for restricted agents go through ``push_filtered``,
-    which `event_filter` provides.
+    Agents follow every conversation. *Restricted* agents may see only some of them, so their events
+    go through ``push_filtered``, which `event_filter` provides.
     """
 
     def __init__(self, get_viewer: Callable[[Identity], Viewer] = lambda _: UNRESTRICTED) -> None:

@@ -13,7 +13,7 @@ RENEW_S = looking.TTL_MS / 1000 / 3
 
 
 class LookingSessions:
-    """Writes when the set of agents changes, and renews the rows while it is not empty."""
+    """Stores the viewing agents whenever they change, and renews their rows periodically."""
 
     def __init__(self, store: Store, node: int) -> None:
         self.recheck = PeriodicTask("store who is looking", self._save, lambda: RENEW_S)

@@ -9,7 +9,7 @@ previous recheck. It runs:
   sequence number, ``oseq`` on the wire), and sends the latest number in its heartbeats;
 - soon after a node appeared, recovered or went down: it may have stored messages that it could not
   publish;
-- every `QUICK_RECHECK_S` while a node is unreachable, or rechecks find missing messages.
+- every `QUICK_RECHECK_S` while a node is unreachable, or while rechecks find missing messages.
 
 `feeds` then reads the messages that do not arrive within the reorder window.
 """
@@ -37,7 +37,7 @@ BATCH_ROWS = 1000
 # regardless of timestamps.
 CONVERSATIONS_PER_RECHECK = 500
 
-# Frames may be overtaken by heartbeats, or by each other when there are two forwarders. A frame
+# Frames may be overtaken by heartbeats, or by other frames when there are two forwarders. A frame
 # counts as missed only if it does not arrive within this time.
 WINDOW_S = 0.1
 

@@ -1,8 +1,8 @@
 """Reorder buffers: put messages in order, and find missing ones.
 
 - A conversation is tracked from `expect` or `start` until `forget`. Between `expect` and `start`,
-  its items are buffered. Every seq after the start is returned in order and at most once, and is
-  skipped only if it is not in the store.
+  its items are buffered. Every sequence number (seq) after the start is returned in order and at
+  most once, and is skipped only if it is not in the store.
 - Nodes publish to one conversation over different links, so frames may arrive out of order: a gap
   is read from the store only when it is older than the reorder window.
 """
@@ -140,9 +140,9 @@ class ReorderBuffers(Generic[T]):
     ) -> Sequence[T]:
         """Fill a gap with items from the store; return the items that can be delivered.
 
-        ``head`` is the conversation's stored head, if it was read. It overrides any higher seq that
-        was reported before the read. If ``last`` is set, the gap is filled only up to that seq, and
-        the remainder is scheduled again.
+        ``head`` is the conversation's highest stored seq, if it was read. It overrides any higher
+        seq that was reported before the read. If ``last`` is set, the gap is filled only up to that
+        seq, and the remainder is scheduled again.
         """
         buffer = self._buffers.get(gap.conversation)
         if buffer is None or buffer.pending_read != gap:

@@ -1,7 +1,8 @@
 """Handles RESUME: sends missed messages from the store, at the pace the client reads them.
 
-Each session runs one resume at a time, and concurrent reads are limited, so that a burst of
-reconnecting clients does not block other queries.
+A client sends RESUME after reconnecting, either for one conversation or for the *heads* (newest
+sequence numbers) of all. Each session runs one resume at a time, and concurrent reads are limited,
+so that a burst of reconnecting clients does not block other queries.
 """
 
 from __future__ import annotations
@@ -30,8 +31,8 @@ log = logging.getLogger(__name__)
 
 MAX_MISSED = 500  # a client that missed more messages than this reloads the history instead
 MAX_HEADS = 1000
-# Edits that are sent in response to `ResumeHeads` bypass the read log, as live events do, so their
-# age is limited. To get older edits, a client must open the conversation.
+# A `ResumeHeads` response includes only recent edits, because they are not recorded in the read
+# log. To get older edits, a client must open the conversation.
 MAX_EDIT_AGE_MS = 24 * 3600 * 1000
 MAX_QUEUED = 100  # maximum pending resume requests per session
 MAX_CONCURRENT_READS = 2  # leaves the remaining database threads free for other requests

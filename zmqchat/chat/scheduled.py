@@ -98,7 +98,7 @@ class MessageScheduler:
         except Refused:
             self._mark_processed(released)
             raise
-        # A message that is released manually also answers questions asked after it was written.
+        # A manually released message counts as the answer to all questions so far.
         return _make_receipt(await self._deliver(released._replace(after_seq=None)))
 
     async def cancel(self, identity: Identity, client_id: str) -> Receipt:

@@ -1,8 +1,9 @@
 """Single session: if a role allows one session per user, a newer login ends the older ones.
 
-The database assigns each login an epoch, and the highest one wins. Nodes are notified of logins by
-mesh frames, and also poll the database, since frames may be lost. Late or duplicate notifications
-have no effect.
+A *login* is a page's claim to be its user's only session. The database assigns each login an
+increasing number, its *epoch*, and the highest one wins. Nodes are notified of logins by mesh
+frames, and also poll the database, since frames may be lost. Late or duplicate notifications have
+no effect.
 """
 
 from __future__ import annotations
@@ -90,7 +91,7 @@ class SingleSession:
         self._tasks = Tasks()
 
     async def log_in(self, session: Session, proof: str | None) -> str | None:
-        """Log a session in; return the proof with which its page can continue the login.
+        """Log a session in; return a proof that lets its page continue after reconnecting.
 
         Return None if the user is allowed multiple sessions. If the login being continued has been
         superseded, close the session and return None. Raise `Refused` if the account is disabled or

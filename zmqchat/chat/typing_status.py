@@ -5,8 +5,8 @@ gets the new details when it next loads the conversation.
 
 - Customers see that the desk is typing, with the agent's public profile if there is one, but never
   who is viewing. Agents see their colleague's account name.
-- Clients repeat a status while it lasts, and drop one that is not repeated. So lost frames and
-  failed nodes need no handling.
+- Senders repeat a status while it lasts, and receivers let it expire. Lost frames and failed nodes
+  therefore need no handling.
 - Each node numbers its frames, so that receivers can drop duplicate and out-of-order ones.
 """
 

@@ -177,7 +177,7 @@ def _get_person(database: Database, name: str) -> AccountRecord:
 
 
 def _check_no_lockout(database: Database, name: str, by: str | None) -> None:
-    """Raise `Refused` if an admin would lock out themselves, or the last admin who can sign in.
+    """Raise `Refused` if an admin would lock out themselves or the last admin who can sign in.
 
     CLI commands are exempt, because an operator can undo a lockout with another command.
     """

@@ -1,8 +1,8 @@
 """Stores decisions about alerts exactly once, together with their notifications.
 
 Each decision carries the timestamp of the previous one, and is discarded if another decision has
-been stored since (compare-and-swap). So a node that lost its lease, or retries a commit, cannot
-repeat a step or bypass a throttle.
+been stored since (compare-and-swap). A node therefore cannot repeat an escalation step or bypass a
+throttle, even if it has lost its lease or retries a commit.
 """
 
 from __future__ import annotations

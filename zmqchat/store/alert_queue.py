@@ -35,7 +35,7 @@ def read(database: Database, medium: Medium) -> list[QueuedAlert]:
 
 
 def list_failing(database: Database) -> list[Medium]:
-    """Return the media with a queued delivery that has failed repeatedly."""
+    """Return each delivery method (`Medium`) that has a repeatedly failing delivery."""
     return [
         medium
         for medium in Medium

@@ -1,4 +1,4 @@
-"""Loads the content of an alert at delivery time, so that no ended or hidden case is reported."""
+"""Loads an alert's content at delivery time, to omit customers who are hidden or no longer wait."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ class Alert(NamedTuple):
     total: int
     email: str = ""  # the agent's address
     language: str = ""  # the agent's language, if known
-    item: bell.BellItem | None = None  # a bell item, set instead of ``customers``; push only
+    item: bell.BellItem | None = None  # a desk notification instead of ``customers``; push only
 
 
 def load(

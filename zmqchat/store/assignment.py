@@ -36,7 +36,7 @@ class WaitingCase(NamedTuple):
     assignee: str | None
     version: int  # also the time of the last change to the case, in milliseconds
     known_agent: str | None = None  # the last person who answered this customer
-    tried: Sequence[str] = ()  # agents who were assigned or released the case during this wait
+    tried: Sequence[str] = ()  # agents who had the case since the customer began waiting
 
 
 class Assignment(NamedTuple):

@@ -5,8 +5,9 @@ each table's row count and checksum. It can therefore be restored to any support
 Data that nodes can rebuild, such as the search index, is not copied to or from a database server.
 
 A restore works on a copy of the backup. The copy is migrated to this version and given a new
-database epoch, and erasures made since the backup are reapplied. It then replaces the database in
-one transaction. The result is on hold until an admin confirms it; see `restore_hold`.
+*epoch*, the id that identifies the database. Erasures made since the backup are reapplied. The copy
+then replaces the database in one transaction. The result is on hold until an admin confirms it; see
+`restore_hold`.
 """
 
 from __future__ import annotations
@@ -171,7 +172,7 @@ def verify(file: Path, report: ProgressCallback = ignore_progress) -> tuple[Mani
     try:
         with _open_read_only(file) as connection, ThreadPoolExecutor(1) as pool:
             manifest = _read_manifest(connection)
-            # SQLite checks its own structures in parallel, which takes about as long.
+            # Run SQLite's integrity check in parallel, since it takes about as long as ours.
             structure = pool.submit(_structure_problems, file)
             problems = list(_table_problems(connection, manifest, report))
             return manifest, structure.result() + problems

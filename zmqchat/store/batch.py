@@ -1,8 +1,9 @@
 """Executes a batch of writes in one transaction and collects each job's result.
 
-The caller handles threading, timing and retries. It passes in a cursor with an open transaction,
-commits it, and creates a new `Batch` for every attempt. Results are in job order, and are only
-valid after the commit.
+A *job* is a new message (a *draft*), a read mark or a login. A *login* is a page's claim to be its
+user's only session. The caller handles threading, timing and retries. It passes in a cursor with an
+open transaction, commits it, and creates a new `Batch` for every attempt. Results are in job order,
+and are only valid after the commit.
 """
 
 from __future__ import annotations
@@ -51,7 +52,7 @@ class Batch:
     ``name_hash`` hashes a name to check whether it was erased. ``events``, if set, queues webhook
     and e-mail events. ``renumber`` assigns new ids to drafts whose ids are already in use.
     ``router``, if set, selects the teams of new conversations. ``handle_thanks``, if set, selects
-    the closed and snoozed cases that a "Thanks!" does not return to the queue.
+    the cases that stay closed or snoozed because the customer only said thanks.
     """
 
     def __init__(
@@ -279,7 +280,9 @@ class Batch:
             if row is not None and may_attach(draft, row):
                 self._files[index] = files_by_key.pop(draft.file)
             else:
-                self._refuse(index, draft, ErrorCode.NO_FILE, "unknown or already sent")
+                self._refuse(
+                    index, draft, ErrorCode.NO_FILE, "the file is unknown or was already sent"
+                )
         self._drop_resolved()
 
     def _drop_resolved(self) -> None:
@@ -334,7 +337,7 @@ class Batch:
     def _record_ended_waits(
         self, cursor: Cursor, statements: Statements, heads: dict[str, HeadRow], now_ms: int
     ) -> None:
-        """Store the waiting times of customers whose wait ends with this batch."""
+        """Store the wait times of customers whose wait ends with this batch."""
         ended = {
             name
             for name, (_, by_desk) in self._added.items()

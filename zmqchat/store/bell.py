@@ -1,8 +1,8 @@
 """The notifications under an agent's bell: assignments, mentions, notes, bad ratings, reminders.
 
-A notification refers to a case entry and copies none of its text, so it disappears with that entry.
-Access is checked when reading. Clients identify a notification by its entry, because gaps in the
-row ids would reveal the activity of other teams.
+A notification refers to a *case entry* (an action, a note or a rating) and copies none of its text,
+so it disappears with that entry. Access is checked when reading. Clients identify a notification by
+its entry, because gaps in the row ids would reveal the activity of other teams.
 """
 
 from __future__ import annotations
@@ -200,7 +200,7 @@ def get_unread_states(database: Database, viewers: Mapping[str, Viewer]) -> dict
 
 
 def list_items(database: Database, viewer: Viewer) -> list[BellItem]:
-    """List an agent's notifications, newest first. Read ones never displace unread ones."""
+    """List an agent's notifications, newest first. Unread ones take priority at the limit."""
     items = _list_matching(database, viewer, _IS_UNREAD, MAX_UNREAD)
     items += _list_matching(database, viewer, ~_IS_UNREAD, MAX_READ_ITEMS)
     unique = {item.entry: item for item in items}  # one may have been read between the queries

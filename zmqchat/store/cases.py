@@ -1,4 +1,9 @@
-"""Agent actions, notes and ratings; see `zmqchat.protocol.cases`."""
+"""Agent actions, notes and ratings; see `zmqchat.protocol.cases`.
+
+A *case* is a conversation's state: whether it is done, who is waiting, and its assignee. A *wait*
+is a period in which a customer is waiting for an answer. ``give`` is the action that hands a case
+over to another agent or team.
+"""
 
 from __future__ import annotations
 
@@ -154,7 +159,7 @@ def _plan_wait(
 
 
 def mark_waiting(transactions: Transactions) -> int:
-    """Mark customers as waiting if a node without case support stored their message.
+    """Mark customers as waiting if their message was stored by a release without cases.
 
     This applies if the last message is the customer's, is less than a week old, and is newer than
     the last case change. Updates run in batches. Returns the number of customers marked.
@@ -253,7 +258,7 @@ def rate(transactions: Transactions, customer: str, rating: Rating, msg: str) ->
 
 
 def find_rating(database: Database, customer: str) -> Entry | None:
-    """Return the rating since the case was last closed, if there is one."""
+    """Return the rating given after the case was last closed, if there is one."""
     kinds = [*Rating, Act.DONE]
     is_correction = fn.COALESCE(CaseEntryTable.reason, "") == str(ClosingReason.THANKS)
     latest = read_entries(

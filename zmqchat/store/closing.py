@@ -32,10 +32,11 @@ class InactiveCase(NamedTuple):
 def handle_thanks(
     database: Database, drafts: Sequence[Draft], heads: Mapping[str, HeadRow], now_ms: int
 ) -> set[str]:
-    """Return the closed or snoozed cases in the locked ``heads`` whose customers only say thanks.
+    """Return the closed or snoozed cases whose customers only say thanks.
 
-    The version of each such case is incremented. This notifies the desks, and prevents
-    `cases.mark_waiting` from queueing the customer, also on nodes of older releases.
+    ``heads`` are the locked conversation rows. The version of each returned case is incremented.
+    This notifies the desks, and prevents `cases.mark_waiting` from queueing the customer, also on
+    nodes of older releases.
     """
     senders = {draft.conversation for draft in drafts if not draft.by_desk}
     thanks_only = {
@@ -59,12 +60,12 @@ def handle_thanks(
 
 
 def _is_closed_or_snoozed(head: HeadRow) -> bool:
-    """A snooze without a time does not count, because only a message can end it."""
+    """A snooze without an end time does not count, because only a message can end it."""
     return bool(head.is_done or (head.snoozed_until and head.to_case().snoozed))
 
 
 def _may_have_open_question(database: Database, head: HeadRow) -> bool:
-    """Whether an agent may have asked a question that "OK, thanks" would answer with yes."""
+    """Whether an agent may have asked a question, so that "OK, thanks" could mean yes."""
     entry, message = CaseEntryTable, MessageTable
     answers = message.select(message.msg).where(
         message.conversation == head.id,

@@ -1,4 +1,8 @@
-"""Conversation queries: messages, latest seqs, read marks and the desk's conversation lists."""
+"""Conversation queries: messages, latest seqs, read marks and the desk's conversation lists.
+
+A *seq* is a message's sequence number in its conversation. A *head* is a conversation's summary,
+with its newest seq and its read marks.
+"""
 
 from __future__ import annotations
 
@@ -164,7 +168,7 @@ def list_customers(
     query = ConversationTable.select(ConversationTable.customer)
     query = query.where(visible(viewer), fn.EXISTS(customer_messages))
     if limit and isinstance(database, peewee.MySQLDatabase):
-        # A server may prefer sorting all rows to reading the newest ones from the index.
+        # A database server might sort all rows instead of reading the newest from the index.
         index_hint = peewee.SQL("FORCE INDEX (conversation_updated_at)")
         query = query.from_(peewee.NodeList((ConversationTable, index_hint)))
     query = query.order_by(ConversationTable.updated_at.desc(), ConversationTable.id.desc())

@@ -1,7 +1,7 @@
 """Prefix search over customer names and e-mail addresses.
 
-Words are folded like messages, and stored shortly after an account or a customer's details change.
-``tom mei`` finds Tom Meier, and so do ``t.meier@ex`` and ``meier@example.com``.
+Words are normalised like message text, and indexed shortly after an account or a customer's details
+change. ``tom mei`` finds Tom Meier, and so do ``t.meier@ex`` and ``meier@example.com``.
 """
 
 from __future__ import annotations

@@ -147,7 +147,7 @@ class Store:
         )
 
     async def register(self, name: str, *, http: str, url: str, mesh: str) -> NodeRecord:
-        """Begin a new incarnation of a node; must be called before messages are stored."""
+        """Register a new incarnation (run) of a node. Call this before storing messages."""
         record, highest_id = await self.write(nodes.register, name, http=http, url=url, mesh=mesh)
         self._writer.ids = MessageIds(record.number, highest_id, record.incarnation)
         self._transactions.node = name
@@ -222,9 +222,10 @@ class Store:
     ) -> Login:
         """Log in with the user's next login epoch, and return the user's newest login.
 
-        A login that ``continues`` an earlier one of the same ``session`` gets no epoch if another
-        session has logged in since; then that session's login is returned. Epochs are 1, 2, 3 …,
-        unique across all nodes. Raise `Refused` for users who are disabled or erased.
+        A *login* is a page's claim to be its user's only session. ``continues`` is set when the
+        same ``session`` reconnects. If another session has logged in since, no epoch is assigned,
+        and the other session's login is returned. Epochs are 1, 2, 3 …, unique across all nodes.
+        Raise `Refused` for users who are disabled or erased.
         """
         result: asyncio.Future[Login | Refused | None] = asyncio.get_running_loop().create_future()
 

@@ -1,7 +1,7 @@
 """Team members' devices: one per sign-in, each with an optional push subscription.
 
-Nodes of the previous release revoke sign-ins without deleting their devices. So every read checks
-that the sign-in is still valid, and `remove_invalid` runs periodically.
+Nodes of the previous release revoke sign-ins without deleting their devices. Every read therefore
+checks that the sign-in is still valid, and `remove_invalid` runs periodically.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from zmqchat.store.transactions import Transactions
 
 # How long a sign-in lasts after its last use.
 SHORT_TTL_MS = 12 * 3600 * 1000
-LONG_TTL_MS = 30 * 24 * 3600 * 1000  # if the desk is installed or receives push notifications
+LONG_TTL_MS = 30 * 24 * 3600 * 1000  # for installed apps and devices with push notifications
 USE_UPDATE_INTERVAL_MS = 5 * 60_000
 CHECKPOINT_INTERVAL_MS = 3600 * 1000
 _CHECKPOINT_KEY = "sign_outs_checked_at"
@@ -37,7 +37,7 @@ class PushSubscription(NamedTuple):
 
 
 class Device(NamedTuple):
-    """A browser or installed desk in which a team member is signed in."""
+    """A browser or installed app in which a team member is signed in."""
 
     id: str
     user: str
@@ -58,7 +58,7 @@ class DeviceUpdate(NamedTuple):
     """Device properties taken from a request. The defaults leave the stored values unchanged."""
 
     label: str = ""
-    installed: bool = False  # never reset: browser tabs can share the installed desk's cookie
+    installed: bool = False  # never reset: browser tabs can share the installed app's cookie
     language: str = ""
     subscription: PushSubscription | None = None
 
@@ -128,7 +128,7 @@ def _to_columns(device: Device, now_ms: int) -> dict[str, Any]:
         "language": device.language,
         "is_installed": device.is_installed,
         "used_at": now_ms,
-        "expires_at": max(device.expires_at_ms, now_ms + ttl_ms),  # never before a cookie expires
+        "expires_at": max(device.expires_at_ms, now_ms + ttl_ms),  # outlasts all cookies
         **(subscription._asdict() if subscription else {}),
     }
 
@@ -178,7 +178,7 @@ def _list_unchecked(database: Database, checked_ms: int, since_ms: int) -> list[
 def _list_unverifiable(database: Database, now_ms: int, checked_ms: int) -> list[Device]:
     """List the devices whose revocation may have been lost while only older nodes ran.
 
-    With each sign-out, those nodes delete the revocations that are more than a day old.
+    Older nodes delete revocations after one day, whenever a user signs out.
     """
     latest = SignOutTable.select(fn.MAX(SignOutTable.at)).where(SignOutTable.at <= now_ms)
     complete_since_ms = (latest.scalar(database) or 0) - access_checks.SIGN_OUT_RETENTION_MS

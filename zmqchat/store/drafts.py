@@ -1,4 +1,8 @@
-"""Converts drafts (messages not yet stored) to rows, and compares them with stored data."""
+"""Converts drafts (messages not yet stored) to rows, and compares them with stored data.
+
+A *head* is a conversation's row, with its newest sequence number and its read marks. A *side* is
+either the customer or the desk.
+"""
 
 from __future__ import annotations
 
@@ -95,7 +99,7 @@ def _plan_runs(
             updates.append(_customer_update(customer, count, waiting_since, now_ms))
             continue
         agent = next((draft.author for draft in run if draft.assigns_case), None)
-        # Sides alternate: before the desk's first answer there is at most one update.
+        # Sides alternate, so at most one update precedes the desk's first answer.
         waited_since = 0 if len(updates) < 2 else None
         updates.append(
             HeadUpdate(customer, count, 0, count, now_ms, None, agent, now_ms, waited_since)
@@ -117,7 +121,7 @@ def depends_on_case(draft: Draft) -> bool:
 
 
 def is_outdated(draft: Draft, batch: Sequence[Draft], heads: Mapping[str, HeadRow]) -> bool:
-    """Whether the conversation has changed since the required revision, or does in this batch."""
+    """Whether the conversation differs from the required revision, or changes in this batch."""
     if draft.requires is None:
         return False
     head = heads.get(draft.conversation)

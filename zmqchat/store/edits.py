@@ -28,7 +28,7 @@ from zmqchat.store.thanks import is_thanks
 from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer
 
-MAX_EDITS = 20  # per message; it can still be withdrawn after that
+MAX_EDITS = 20  # per message; withdrawing is still allowed at the limit
 
 _CHANGED_COLUMNS = ("msg", "kind", "file", "version", "edit_time", "is_withdrawn")
 
@@ -81,7 +81,7 @@ def _check_editable(old: MessageRow, new: MessageRow, now_ms: int) -> None:
         raise Refused(ErrorCode.NOT_EDITABLE, "it was withdrawn")
     if now_ms - old.create_time > EDIT_WINDOW_MS:
         minutes = EDIT_WINDOW_MS // 60_000
-        raise Refused(ErrorCode.NOT_EDITABLE, f"it is older than {minutes} minutes")
+        raise Refused(ErrorCode.NOT_EDITABLE, f"the message is older than {minutes} minutes")
     if old.version >= MAX_EDITS and not new.is_withdrawn:
         raise Refused(ErrorCode.NOT_EDITABLE, f"it was edited {MAX_EDITS} times")
 

@@ -1,8 +1,9 @@
 """Inserts case entries under ids that reveal nothing about other conversations.
 
-Gaps in a shared counter would show an agent that other teams are working on conversations. In a
-cluster with teams, an id is therefore the current time followed by three random digits. Ids still
-increase within a conversation, and fit in a JavaScript number.
+A *case entry* records an agent's action, a note or a rating in a conversation. Gaps in a shared
+counter would show an agent that other teams are working on conversations. In a cluster with teams,
+an id is therefore the current time followed by three random digits. Ids still increase within a
+conversation, and fit in a JavaScript number.
 """
 
 from __future__ import annotations

@@ -1,8 +1,9 @@
 """The queue of events for webhooks and e-mail.
 
-Only the node that holds a receiver's lease delivers to it. Each conversation's events are delivered
-in order, so a failure delays all of them, with exponential backoff. Events that keep failing for
-`MAX_AGE_MS` are discarded; that period restarts when a paused receiver resumes.
+A *receiver* is a webhook or the mailer. Only the node that holds a receiver's lease delivers to it.
+Each conversation's events are delivered in order, so one failure delays all of them. Retries use
+exponential backoff. Events that keep failing for `MAX_AGE_MS` are discarded; that period restarts
+when a paused receiver resumes.
 """
 
 from __future__ import annotations

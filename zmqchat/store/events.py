@@ -49,7 +49,7 @@ class Events:
         ]
 
     def lock_heads(self, cursor: Cursor, customers: Sequence[str]) -> dict[str, HeadRow]:
-        """Lock conversations that are about to change, and return their heads.
+        """Lock conversations that are about to change, and return their current rows (heads).
 
         Returns an empty dict if no receiver subscribes to case changes.
         """

@@ -21,7 +21,7 @@ from zmqchat.store.transactions import Transactions
 
 MAX_FACTORS = 20
 RECOVERY_CODES = 10
-MAX_ATTEMPTS = 5  # from then on, each wrong code doubles the delay
+MAX_ATTEMPTS = 5  # after this many, each wrong code doubles the delay
 INITIAL_DELAY_MS = 30_000
 MAX_DOUBLINGS = 7  # about an hour
 _ALPHABET = "abcdefghjkmnpqrstuvwxyz23456789"  # without characters that look alike
@@ -113,7 +113,7 @@ def remove(transactions: Transactions, user: str, key: str, *, keep_last: bool) 
     with accounts.audited(transactions, "factor_removed", user, by=user, exclusive=True):
         keys = [factor.key for factor in list_for_user(database, user)]
         if key not in keys:
-            raise Refused(ErrorCode.NOT_FOUND, "you have no such factor")
+            raise Refused(ErrorCode.NOT_FOUND, "unknown second factor")
         if keys == [key]:
             if keep_last:
                 raise Refused(ErrorCode.LAST_FACTOR)

@@ -3,8 +3,8 @@
 A file's row is created with its first chunk, and has no size until the upload is complete. The file
 is deleted after an hour unless it is attached to a sent or scheduled message.
 
-Uploads are written, and unsent ones deleted, one chunk per transaction: SQLite has a single write
-lock, and may overwrite deleted data, so deleting a file can cost as much as storing it.
+Each transaction writes only one chunk, because SQLite has a single write lock. Unsent files are
+deleted the same way: SQLite may overwrite deleted data, which costs as much as storing it.
 """
 
 from __future__ import annotations
@@ -112,7 +112,7 @@ def check_unsent(database: Database, key: str, conversation: str, uploader: str)
         .bind(database)
         .exists()
     ):
-        raise Refused(ErrorCode.NO_FILE, "unknown or already sent")
+        raise Refused(ErrorCode.NO_FILE, "the file is unknown or was already sent")
 
 
 def _is_expired_upload(transactions: Transactions) -> Any:

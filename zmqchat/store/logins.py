@@ -1,6 +1,8 @@
 """Login epochs, and the latest login of each user who is limited to one session.
 
-Within a batch, messages are treated as having been written before logins.
+A *login* is a page's claim to be its user's only session. Its *epoch* is a number that increases
+with each login of that user. Within a batch, messages are treated as having been written before
+logins.
 """
 
 from __future__ import annotations
@@ -38,7 +40,7 @@ def assign_epochs(
     rows = [NewLogin(job.user, job.session, job.node, job.incarnation) for job in granted]
     statements.log_in(cursor, sorted(rows, key=lambda row: row.user))
     stored = lock_latest(cursor, statements, (job.user for job in jobs))
-    # The stored epoch belongs to a user's last login; count back from it for the earlier ones.
+    # The stored epoch is that of the user's last login. Derive the earlier epochs from it.
     later_logins: Counter[str] = Counter()
     epochs = {}
     for job in reversed(granted):

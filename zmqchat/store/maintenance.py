@@ -65,7 +65,8 @@ class StoreClock:
         started_ms = self._wall_ms()
         database_ms = await self._store.time_ms()
         # The database read its clock at an unknown point during the query, so a sample only bounds
-        # the offset. Prefer a low estimate: clients skip messages older than the time they get.
+        # the offset. Prefer a low estimate, because a timestamp that is too late makes clients miss
+        # messages.
         min_ms, max_ms = database_ms - self._wall_ms(), database_ms - started_ms
         if self.ahead_ms < min_ms:
             self.ahead_ms = min_ms

@@ -29,7 +29,7 @@ logging.getLogger("peewee.migrations").setLevel(logging.WARNING)  # it logs a li
 SCRIPTS = Path(__file__).parent / "migrations"
 
 # The tables that list applied migrations. Nodes of version 0.2 refuse to start, and report not
-# ready, if the first table has an unknown migration. That table lists only breaking migrations.
+# ready, if the first table has an unknown migration. It therefore lists only breaking migrations.
 TABLES = ("schema_migration", "schema_addition")
 _BREAKING = frozenset(range(19))  # the numbers of the scripts in the first table
 

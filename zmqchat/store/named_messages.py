@@ -28,7 +28,7 @@ def find(database: Database, query: str, limit: int, viewer: Viewer = UNRESTRICT
 
 
 def _find_customers(database: Database, query: str, viewer: Viewer) -> dict[str, set[str]]:
-    """Map each named customer to the words of ``query`` that are not part of their name."""
+    """Map each customer whom ``query`` names to the remaining words of the query."""
     words = fold(query).split()
     remaining_words = {}
     for word in (words[0], words[-1]) if len(words) > 1 else ():

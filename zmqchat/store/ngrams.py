@@ -8,8 +8,8 @@ occur in so many messages that every search would read a large part of the index
 Non-ASCII characters are written as hex code points, and every token starts with 0. Such
 tokens are unaffected by database rules about short words, stop words or scripts.
 
-This module must not depend on the database. After folding by `search_text`, letters, digits, marks
-and symbols such as emoji are searchable; everything else is a separator.
+This module must not depend on the database. `search_text` normalises the text first. Letters,
+digits, combining marks and symbols such as emoji are searchable; everything else is a separator.
 """
 
 from __future__ import annotations

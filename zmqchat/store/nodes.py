@@ -1,6 +1,7 @@
 """Registration of nodes, with their numbers, incarnations and addresses, and the cluster's secrets.
 
-A node keeps its number unless the numbers run out. The incarnation for a number only increases.
+An *incarnation* is one run of a node, identified by a value that only increases. A node keeps its
+number across restarts, unless the numbers run out.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ from zmqchat.store.models import MessageTable, NodeTable, SettingTable, fetch_ro
 from zmqchat.store.records import NodeRecord
 from zmqchat.store.transactions import Transactions
 
-REPLACED_TTL_MS = 600_000  # a replaced instance is reported, and must not restart, for this long
+REPLACED_TTL_MS = 600_000  # how long a replaced instance is reported and cannot restart
 # Incremented by each release whose features need all nodes to be upgraded.
 FEATURE_LEVEL = 3  # 1: settings in the database; 2: teams and auditors; 3: sign-in rules
 
@@ -126,7 +127,7 @@ def find_replacement(
 ) -> NodeRecord | None:
     """Return the running instance that recently replaced the instance at this address, if any.
 
-    If both were restarted automatically, they would stop each other in turn.
+    Without this check, two instances that restart automatically would keep stopping each other.
     """
     replaced = last_replaced(database, name)
     if replaced is None or (replaced.http, replaced.host) != (http, host):

@@ -34,7 +34,7 @@ def read(database: Database, conversations: Collection[str]) -> dict[str, Owner]
     """
     owners = {}
     for batch in batched(conversations):
-        # Repeat a name up to a power of two, so that the driver can reuse its prepared statements.
+        # Pad the list to a power of two, so that the driver can reuse its prepared statements.
         size = 1 << (len(batch) - 1).bit_length()
         names, values = (
             ",".join([database.param] * size),

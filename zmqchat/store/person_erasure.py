@@ -61,7 +61,7 @@ def erase_reads(database: Database, person: Person) -> int:
     terms += [account.display_name, account.email] if account else []
     for term in filter(None, terms):
         # Not a substring match: a customer named "e" would clear most of the log.
-        prefixes = [term[:end] for end in range(4, len(term))]  # from search-as-you-type
+        prefixes = [term[:end] for end in range(4, len(term))]  # logged while typing
         matches = fn.LOWER(table.detail).in_([fn.LOWER(text) for text in (*prefixes, term)])
         row_count += table.update(detail=None).where(matches).execute(database)
     return row_count

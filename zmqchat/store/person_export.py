@@ -72,7 +72,7 @@ def export_memberships(database: Database, name: str) -> Iterator[Record]:
 
 
 def export_reads(database: Database, name: str) -> Iterator[Record]:
-    """Yield read log entries by the person, and those about them without the agent's name."""
+    """Yield read log entries by and about the person; the latter omit the agent's name."""
     involves_person = (ReadLogTable.agent == name) | (ReadLogTable.conversation == name)
     for row in (
         ReadLogTable.select().where(involves_person).order_by(ReadLogTable.id).bind(database)
@@ -164,7 +164,7 @@ def export_entries(database: Database, name: str) -> Iterator[Record]:
 
 
 def export_waits(database: Database, name: str) -> Iterator[Record]:
-    """Yield the waits in which the person was the customer or the answering agent."""
+    """Yield the wait times recorded for the person, as customer or as answering agent."""
     query = EndedWaitTable.select(EndedWaitTable, ConversationTable.customer).join(
         ConversationTable
     )

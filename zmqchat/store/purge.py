@@ -39,7 +39,7 @@ from zmqchat.store.transactions import OPERATOR, ProgressCallback, Transactions,
 
 BATCH_ROWS = 1000
 PAUSE_S = 0.01  # minimum pause between transactions
-UNSENT = "unattached uploads"  # deleted regardless of the cutoff, as nodes also do
+UNSENT = "unattached uploads"  # deleted regardless of the cutoff; nodes delete them too
 DAY_MS = 24 * 3600 * 1000
 
 
@@ -95,7 +95,7 @@ def _is_old_announcement(cutoff_ms: int) -> Any:
 
 
 def _is_old_alert_step(cutoff_ms: int) -> Any:
-    """Match the steps of ended waits only: deleting a current step would repeat its alert."""
+    """Match escalation steps of past alerts only; deleting a current step would repeat it."""
     still_waiting = ConversationTable.select().where(
         ConversationTable.id == AlertStepTable.conversation,
         ConversationTable.waiting_since <= AlertStepTable.waiting_since,

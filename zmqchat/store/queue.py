@@ -102,7 +102,8 @@ class JobQueue:
         """
         while not self._jobs:
             self._is_waiting = True
-            # Set the flag, then check again: a job put in between is seen here or wakes us.
+            # Set the flag, then check again: a concurrently queued job is either seen here or
+            # triggers a wake-up.
             if not self._jobs:
                 if self._is_closed:
                     return []

@@ -1,4 +1,8 @@
-"""Advances read marks inside a batch's transaction."""
+"""Advances read marks inside a batch's transaction.
+
+A *read mark* is the sequence number (seq) of the last message that the customer or the desk has
+read.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +27,7 @@ def advance_marks(
     heads: dict[str, HeadRow],
     added: dict[str, list[int]],
 ) -> dict[int, int]:
-    """Store the marks that advance; return their new seqs by the index of their job.
+    """Store the read marks that move forward; return their new seqs by job index.
 
     ``added`` maps each conversation to its message counts in this batch: [total, from the desk].
     """

@@ -32,7 +32,7 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
     agent: str | None
     msg: str
     client_id: str | None
-    login_epoch: int | None = None  # the session's epoch, if the author is limited to one session
+    login_epoch: int | None = None  # the login epoch, if the author is limited to one session
     file: str | None = None  # an upload id; the file name is used if msg is empty
     assigns_case: bool = True  # assign an unassigned case to the author; False for bots
     route: Route | None = None  # selects the team if this message creates the conversation
@@ -142,7 +142,7 @@ class ConversationState(NamedTuple):
 
 
 class Login(msgspec.Struct, frozen=True):
-    """A login of a user who is limited to one session."""
+    """A page's claim to be the only session of a user who is limited to one."""
 
     user: str
     epoch: int  # from 1, assigned by the database, incremented by each login of the user
@@ -151,7 +151,7 @@ class Login(msgspec.Struct, frozen=True):
 
 
 class NodeRecord(msgspec.Struct, frozen=True):
-    """A row of the ``node`` table: the last incarnation of a node."""
+    """A row of the ``node`` table: the latest incarnation (run) of a node."""
 
     number: int  # 1 to 1,023, assigned by the database, the same in all incarnations of a name
     name: str

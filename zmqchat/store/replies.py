@@ -1,7 +1,7 @@
 """The agents' saved replies and their translations.
 
 ``saved_reply`` has the English and Chinese texts. Nodes of the previous release replace that row
-when they save, so the other languages are in ``reply_translation``, along with a copy of the
+when they save. The other languages are therefore in ``reply_translation``, along with a copy of the
 English and Chinese texts. If an older node renames a reply, that copy is used to match the reply to
 its translations.
 """

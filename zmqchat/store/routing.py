@@ -40,7 +40,7 @@ class Router:
         drafts: Iterable[Draft],
         heads: dict[str, HeadRow],
     ) -> None:
-        """Route new conversations by their first draft, and update ``heads`` accordingly."""
+        """Route new conversations by their first message, and update their rows in ``heads``."""
         routes: dict[str, Route] = {}
         for draft in drafts:
             routes.setdefault(draft.conversation, draft.route or Route())
@@ -56,7 +56,8 @@ class Router:
     ) -> None:
         """Unassign the closed cases that these updates will reopen, if assignment is automatic.
 
-        Otherwise, a returning customer could push their previous agent over the limit.
+        Otherwise, a returning customer could push their previous agent over the limit of open
+        cases.
         """
         if not self._routing.auto_assign:
             return

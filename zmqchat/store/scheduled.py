@@ -2,9 +2,9 @@
 
 Each row names the node that accepted the message and delivers it when it is due. Any other node
 takes over once the message is `TAKEOVER_DELAY_MS` late, for example after a node failure. Delivery
-first marks the row, so that the message can no longer be cancelled, then stores the message under
-its client id, and deletes the row last. The client id ensures the message is stored only once, even
-if several nodes deliver it.
+first marks the row, so that the message can no longer be cancelled. It then stores the message
+under its client id, and finally deletes the row. The client id ensures the message is stored only
+once, even if several nodes deliver it.
 """
 
 from __future__ import annotations
@@ -137,7 +137,7 @@ def list_answers(database: Database, customer: str) -> list[ScheduledAnswer]:
 def requeue_if_unanswered(
     transactions: Transactions, answer: Message, after_seq: int
 ) -> Case | None:
-    """Return a customer to the queue if a delivered answer was written before their question."""
+    """Requeue a customer who asked a question after the scheduled answer was written."""
     database, events, customer = transactions.database, transactions.events, answer.conversation
     with transactions.write() as now_ms:
         lock_case(database, customer)
@@ -254,7 +254,7 @@ def _lock(database: Database, where: Any) -> list[tuple[Any, ...]]:
 def _start_delivery(
     database: Database, now_ms: int, rows: Sequence[tuple[Any, ...]]
 ) -> list[DueMessage]:
-    """Mark the beginning of delivery; if it fails, the rows soon count as late and are retried."""
+    """Mark rows as being delivered. If delivery fails, they become overdue and are retried."""
     values = {ScheduledMessageTable.node: None, _due_at: now_ms, _is_held: False}
     ids = [row[0] for row in rows]
     if ids:

@@ -2,9 +2,9 @@
 """Finds the indexed messages that have a query's tokens, newest first, in the cheapest way.
 
 Scanning the newest messages fills a page quickly if the words are common. The full-text index is
-quick if one of them is rare, since it reads every message with a token that it looks up. So a
-search first scans a sample, and counts each token there. It scans on for as long as the index would
-take, and then looks up the rarest tokens only.
+quick only for rare words, since a lookup reads every message that contains the token. A search
+therefore first scans a sample and counts each token (n-gram) in it. It continues scanning for as
+long as an index lookup is estimated to take, and then looks up only the rarest tokens.
 
 Hidden messages are excluded in SQL. If they were filtered afterwards, an empty page with a cursor
 would reveal hidden matches.
@@ -23,14 +23,14 @@ from zmqchat.store.ngrams import Gram, SearchQuery
 from zmqchat.store.visibility import Viewer, visible
 
 SAMPLE_ROWS = 5000
-# The size of the store that a scan is weighed against. A smaller one is scanned for longer than
-# necessary, but no search is slower in it.
+# The message count used to estimate the cost of an index lookup. A smaller database is scanned for
+# longer than necessary, but never takes longer to search than one of this size.
 ASSUMED_MESSAGES = 10_000_000
 MAX_SCAN_ROWS = 400_000
-SCAN_GROWTH = 3  # each part of a scan has this many times the rows of the previous one
-LOOKUP_SPREAD = 8  # tokens up to this many times as common as the rarest are looked up with it
-FEW_CONVERSATIONS = 500  # if a viewer sees fewer, only their messages are scanned
-FEW_MESSAGES = 50_000  # in those conversations
+SCAN_GROWTH = 3  # growth factor from one part of a scan to the next
+LOOKUP_SPREAD = 8  # look up tokens that are at most this many times as common as the rarest
+FEW_CONVERSATIONS = 500  # if a viewer sees fewer conversations, only those are scanned
+FEW_MESSAGES = 50_000  # maximum total of messages in those conversations
 BATCH_CANDIDATES = 200
 
 
@@ -99,7 +99,7 @@ class Candidates:
         return below
 
     def _count_grams(self, lowest: int, below: int) -> list[int]:
-        """Count the messages with each gram in a range of ids, hidden ones included."""
+        """Count the messages with each n-gram in a range of ids, including hidden messages."""
         sums, mark = ", ".join([f"SUM({self._has_gram})"] * len(self._grams)), self._database.param
         sql = f"SELECT {sums} FROM search_text WHERE message >= {mark} AND message < {mark}"  # nosec B608
         counts = self._database.execute_sql(sql, (*self._needles, lowest, below)).fetchone()
@@ -110,7 +110,7 @@ class Candidates:
         return self._read(sql, [expression], below)
 
     def _few_conversations(self) -> list[int] | None:
-        """Return the conversations that the viewer may see, or None if they are not few."""
+        """Return the conversations that the viewer may see, or None if there are too many."""
         if not self._viewer.restricted:
             return None
         query = ConversationTable.select(ConversationTable.id, ConversationTable.last_seq)
@@ -123,7 +123,7 @@ class Candidates:
         if not conversations:
             return
         mark = self._database.param
-        # "+ 0" keeps the database from walking all messages in the order of their ids.
+        # "+ 0" prevents the database from scanning all messages in id order.
         sql = (
             "SELECT m.id FROM message m CROSS JOIN search_text ON search_text.message = m.id + 0"  # nosec B608
             f" WHERE {self._condition}"
@@ -133,7 +133,7 @@ class Candidates:
         yield from self._read(sql, conversations, below)
 
     def _read(self, sql: str, values: Sequence[Any], below: int) -> Iterator[list[int]]:
-        """Page through a query that takes the condition's values, ``values``, an id and a limit."""
+        """Page through a query. Its parameters: the filter values, ``values``, an id, a limit."""
         while True:
             limit = self._batch
             cursor = self._database.execute_sql(sql, (*self._values, *values, below, limit))

@@ -1,8 +1,9 @@
 """Indexes messages for search shortly after they are committed.
 
 Indexing in the same transaction would double the cost of storing a message. Instead, each step
-indexes a batch in its own transaction, which locks out erasures and other indexers. Seqs are
-assigned in commit order, so one seq per conversation is enough to record progress.
+indexes a batch in its own transaction, which locks out erasures and other indexers. Sequence
+numbers (seqs) are assigned in commit order, so one seq per conversation is enough to record
+progress.
 
 On startup a node checks all conversations once, newest first, to fill any gaps left by a crash or a
 clock adjustment. After that it only checks conversations that have changed.
@@ -343,10 +344,10 @@ def _marks_query(spans: list[Span]) -> Any:
 def _write_statements(
     database: Database, spans: list[Span], tokens: Mapping[int, str]
 ) -> Iterator[_Compiled]:
-    """Yield the statements that store tokens and marks, in plain SQL because peewee is slower."""
+    """Yield the statements that store tokens and progress, in plain SQL for speed."""
     placeholders = f"[({database.param},{database.param})]"
     if tokens:
-        rows = sorted(tokens.items())  # FTS5 writes a new segment whenever the id goes down
+        rows = sorted(tokens.items())  # FTS5 writes a new segment whenever the row id decreases
         sql = f"INSERT INTO search_text (message, tokens) VALUES {placeholders}"  # nosec B608 # noqa: S608 - placeholders only
         yield expand_rows(sql, len(tokens)), [value for row in rows for value in row]
     sql = f"REPLACE INTO search_mark (conversation, seq) VALUES {placeholders}"  # nosec B608 # noqa: S608 - as above

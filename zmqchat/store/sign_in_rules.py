@@ -1,7 +1,7 @@
 """Limits the lifetime of sign-ins that lack a required second factor or bypass single sign-on.
 
-Such sign-ins were created before the requirement was enabled, or through a one-time link. All other
-sign-ins are renewed indefinitely.
+A *sign-in* is an authenticated browser. The affected sign-ins were created before the requirement
+was enabled, or through a one-time link. All other sign-ins are renewed indefinitely.
 """
 
 from __future__ import annotations

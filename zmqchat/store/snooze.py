@@ -92,7 +92,7 @@ def cancel(
     agent: tuple[str, str],
     viewer: Viewer = UNRESTRICTED,
 ) -> tuple[Case, Entry]:
-    """Undo a snooze. An unanswered customer regains their place in the queue."""
+    """Undo a snooze. A customer who has no answer yet regains their queue position."""
     database, events, table = transactions.database, transactions.events, ConversationTable
     with transactions.write() as now_ms:
         row = _lock_and_read(database, conversation, viewer)
@@ -116,7 +116,7 @@ def remove_from_queue(database: Database, now_ms: int, conversation: str) -> Non
 
 
 def record_answer(database: Database, conversation: str) -> None:
-    """If the desk has replied during a snooze, record the interrupted wait as answered."""
+    """If the desk has replied during a snooze, record the customer's wait as answered."""
     row = _lock_and_read(database, conversation)
     if row.snoozed_at is not None and row.back_since is None and row.waiting_since is None:
         waits.correct_after_snooze(database, row.id, row.customer, row.snoozed_at, None)

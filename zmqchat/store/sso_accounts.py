@@ -39,7 +39,7 @@ def sign_in(
     session: NewSsoSession,
     link_to: str | None,
 ) -> AccountRecord:
-    """Find, link or create the user's account and store the session, or raise `Refused`."""
+    """Find, link or create the user's account and store the SSO session, or raise `Refused`."""
     with transactions.exclusive() as now_ms:
         sync = _AccountSync(transactions, now_ms, config, user)
         account = sync.link(link_to) if link_to else sync.find() or sync.create()
@@ -51,7 +51,7 @@ def sign_in(
 def confirm(
     transactions: Transactions, config: Config, user: ProviderUser, session: SsoSession
 ) -> None:
-    """Extend a session and apply the current groups; raise `Refused` if access has ended."""
+    """Extend an SSO session and apply the current groups; raise `Refused` if access has ended."""
     with transactions.exclusive() as now_ms:
         sync = _AccountSync(transactions, now_ms, config, user)
         if (account := sync.find()) is None:

@@ -1,8 +1,8 @@
 """Sign-ins through the identity provider, and when each must be confirmed again.
 
-Sessions are stored separately from devices, because tokens can outlive a device's row. Deleting a
-session always revokes its sign-in. A user's newest session is kept after signing out, for
-`alert_address`.
+In this module, a *session* is a single sign-on (SSO) session, not a WebSocket. Sessions are stored
+separately from devices, because tokens can outlive a device's row. Deleting a session always
+revokes its sign-in. A user's newest session is kept after signing out, for `alert_address`.
 """
 
 from __future__ import annotations
@@ -103,7 +103,7 @@ def _update_query(session: SsoSession, **values: Any) -> Any:
 
 
 def claim(transactions: Transactions, session: SsoSession) -> bool:
-    """Reserve a due check for this node, since a refresh token may be valid only once."""
+    """Reserve a session's confirmation for this node, since refresh tokens may be single-use."""
     with transactions.write() as now_ms:
         is_unclaimed = SsoSessionTable.check_at == session.check_at_ms
         query = _update_query(session, check_at=now_ms + RETRY_MS).where(is_unclaimed)

@@ -1,8 +1,9 @@
 """Team statistics: the waits, answers and ratings of a range of days; see docs/statistics.md.
 
-An answer is a message that ends a wait, so consecutive messages count once. The median and the 90th
-percentile are actual waiting times (nearest rank). A completed wait is attributed to the day on
-which it ended, and an ongoing wait to today.
+A *wait* is a period in which a customer is waiting for an answer. An *answer* is a message that
+ends a wait, so consecutive messages count once. The median and the 90th percentile are observed
+wait times (nearest rank). A completed wait is attributed to the day on which it ended, and an
+ongoing wait to today.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""The rows that statistics count: answers, current waits and ratings, with the same filters."""
+"""The rows that statistics count: answers, current waits and ratings, with the same filters.
+
+A *wait* is a period in which a customer is waiting for an answer.
+"""
 
 from __future__ import annotations
 

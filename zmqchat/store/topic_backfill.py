@@ -1,4 +1,7 @@
-"""The timed job that stores the topics of cases closed by nodes without topic support."""
+"""The timed job that stores the topics of cases that were closed by an older release.
+
+A *topic* is the part of a conversation from a question until it is marked as done.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,8 @@
 """Divides a conversation into topics by replaying its case entries; no I/O.
 
-Closing a case ends its topic. The customer's next message starts a new one, unless it only says
-thanks. If an agent reopens the case first, the same topic continues.
+A *topic* is the part of a conversation from a question until its case is closed. *Case entries*
+record each closing and reopening. After a closing, the customer's next message starts a new topic,
+unless it only says thanks. If an agent reopens the case first, the same topic continues.
 """
 
 from __future__ import annotations

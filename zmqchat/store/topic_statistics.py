@@ -1,4 +1,7 @@
-"""Counts topics, in total and by label."""
+"""Counts topics, in total and by label.
+
+A *topic* is the part of a conversation from a question until it is marked as done.
+"""
 
 from __future__ import annotations
 

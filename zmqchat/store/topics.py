@@ -219,7 +219,7 @@ def _add_outcomes(
 
 
 def _labels_by_seq(database: Database, customer: str, column: Any) -> dict[int, list[Any]]:
-    """Return a column of the labels of a customer's topics, by each topic's first seq."""
+    """Map the first seq of each of a customer's topics to its labels' ``column`` values."""
     query = LabelTable.select(TopicTable.first_seq, column).join(TopicLabelTable).join(TopicTable)
     query = query.join(ConversationTable).where(ConversationTable.customer == customer)
     labels: dict[int, list[Any]] = {}

@@ -23,7 +23,7 @@ _ALL = SQL("1 = 1")
 
 
 class EscalationStep(enum.StrEnum):
-    """A step of an alert; the first three are named after their settings."""
+    """A stage in an alert's escalation; the first three are named after their settings."""
 
     ASSIGNEE = "assignee"
     ON_DUTY = "on_duty"
@@ -40,8 +40,8 @@ class UnattendedCase(NamedTuple):
     assignee: str | None
     waiting_since_ms: int
     wrote_at_ms: int  # the time of the latest message
-    # Identifies the alert. It is the start of the wait, unless the case has since been handed over
-    # or reopened, or the customer has written again after it was taken.
+    # Identifies the alert. This is when the customer began waiting. It advances when the case is
+    # handed over or reopened, or when the customer writes again after an agent took the case.
     since_ms: int
     steps: dict[EscalationStep, int]  # when each was decided
 

@@ -1,7 +1,7 @@
 """Decides which conversations an agent may see and change.
 
 The rule has two forms that must agree: `may_see` for live events and `visible` for queries.
-`zmqchat.settings.teams` builds the viewers. A customer's access to their own conversation is
+`zmqchat.settings.teams` builds each `Viewer`. A customer's access to their own conversation is
 checked in `zmqchat.chat.permissions`.
 """
 

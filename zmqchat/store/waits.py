@@ -1,4 +1,8 @@
-"""Records and reads a customer's completed waits."""
+"""Records and reads a customer's completed waits.
+
+A *wait* is a period in which a customer is waiting for an answer. Its duration is the wait time in
+the statistics.
+"""
 
 from __future__ import annotations
 
@@ -49,7 +53,7 @@ def find_last_wait(database: Database, conversation: str) -> LastWait | None:
 
 
 def find_thanks_time(database: Database, conversation: str) -> int | None:
-    """Return the time of the last message if it is the customer's, but started no wait."""
+    """Return the time of the last message if the customer sent it and it needed no answer."""
     table, message, wait = ConversationTable, MessageTable, EndedWaitTable
     ended = wait.select().where(wait.conversation == table.id, wait.ended_at >= message.create_time)
     query = message.select(message.create_time).join(table).where(table.customer == conversation)
@@ -74,7 +78,8 @@ def resume_unanswered_wait(
     """Return the start of the wait for a question that a scheduled answer did not address.
 
     The answer was written when ``after_seq`` was the last message, so it cannot address later
-    questions. The wait that it ended stays on record only if it began before those questions.
+    questions. A wait that the answer ended stays recorded only if the wait began before those
+    questions.
     """
     table, message, wait = ConversationTable, MessageTable, EndedWaitTable
     row_id = (

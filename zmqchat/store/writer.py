@@ -1,6 +1,7 @@
 """The writer: a thread that stores messages, read marks and logins in batched transactions.
 
-Database errors are handled according to their kind:
+A *login* is a page's claim to be its user's only session.  Database errors are handled according to
+their kind:
 
 - temporary (busy, a deadlock, a lost connection, a full disk): the batch is rolled back and retried
   with backoff, while the queue fills up;
@@ -105,7 +106,7 @@ class Writer:
         The thread is woken once for all jobs of an event-loop iteration.
         """
         if self.ids is None and isinstance(job, Append):
-            raise RuntimeError("append before register: message ids need the node number")
+            raise RuntimeError("call register() before append(): message ids need the node number")
         if not self._queue.put(job):
             return False
         if not self._is_wake_scheduled:
