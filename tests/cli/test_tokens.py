@@ -29,7 +29,7 @@ def _files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 def decode_token(answer: CommandResult, secret: bytes) -> UserToken:
     """Decode the token that a command printed, as nodes do."""
     assert answer.code == SUCCESS, answer
-    return Tokens(secret, "zmqchat").read(Purpose.RENEWAL, UserToken, answer.out.strip(), 0)
+    return Tokens(secret, "zmqchat").read(Purpose.BEARER, UserToken, answer.out.strip(), 0)
 
 
 def test_new_bot_token_replaces_previous_one(run: Run) -> None:

@@ -159,7 +159,7 @@ async def test_an_agent_gets_an_alert_and_unsubscribes(tmp_path, server, mail):
         link = received["List-Unsubscribe"].strip("<>").replace(URL, here.url)
         assert URL + (await fetch(link)).headers["Location"] in text_of(received).split()
         one_click = {"method": "POST", "body": "List-Unsubscribe=One-Click"}
-        other_token = signed(here.tokens, Purpose.MAIL_STOP, sub="anna")
+        other_token = signed(here.tokens, Purpose.UNSUBSCRIBE, sub="anna")
         assert (await fetch(re.sub("=.*", f"={other_token}", link), **one_click)).code == 401
         assert (await store.read(alert_preferences.get, "anna")).email
         assert (await fetch(link, **one_click)).code == 200

@@ -149,7 +149,7 @@ MULTIPART = (
 async def test_one_click_unsubscribe(tmp_path: Path, kind: str, body: bytes) -> None:
     """Mail programs send either body; a browser gets a confirmation page."""
     async with world(tmp_path) as here:
-        token = signed(here.tokens, Purpose.MAIL_STOP, jti="no_mail_x")
+        token = signed(here.tokens, Purpose.UNSUBSCRIBE, jti="no_mail_x")
         address = f"{here.url}/api/mail/stop?token={token}"
         client = AsyncHTTPClient()
         opened = await client.fetch(address, follow_redirects=False, raise_error=False)

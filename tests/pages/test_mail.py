@@ -119,7 +119,7 @@ def test_agent_turns_off_alert_mails(windows: Windows, tmp_path: Path) -> None:
     ):
         anna = Staff(cluster).hire("Anna", password=None)
         tokens = Tokens(nodes.cluster_secret(transactions), "test")
-        token = signed(tokens, Purpose.ALERT_MAIL_STOP, sub=anna)
+        token = signed(tokens, Purpose.UNSUBSCRIBE_ALERTS, sub=anna)
         page = windows.page(f"{cluster.urls[0]}/mail#stop-alerts={token}")
         expect(page.get_by_role("heading")).to_have_text("Alerts by e-mail")
         assert alert_preferences.get(transactions.database, anna).email

@@ -31,7 +31,7 @@ IDENTITY_CLAIMS = UserToken("v-1", "customer", "Zoé", NOW_S, NOW_S + 60)
 TICKET = Ticket("v-1", "customer", "Zoé", NOW_S + 30, "nonce", 3, 77)
 
 
-@pytest.mark.parametrize("purpose", [Purpose.IDENTITY, Purpose.COOKIE, Purpose.RENEWAL])
+@pytest.mark.parametrize("purpose", [Purpose.IDENTITY, Purpose.COOKIE, Purpose.BEARER])
 def test_identity_round_trip(purpose: Purpose) -> None:
     text = TOKENS.make(purpose, IDENTITY_CLAIMS)
     assert TOKENS.read(purpose, UserToken, text, NOW_MS) == IDENTITY_CLAIMS
@@ -167,7 +167,7 @@ def test_site_token_identifies_user() -> None:
     [
         (site_claims(exp=NOW_S - 31), "`exp` has passed"),
         (site_claims(exp=NOW_S + 331), "more than 5 minutes ahead"),
-        (site_claims(exp=NOW_MS), "expected seconds"),
+        (site_claims(exp=NOW_MS), "milliseconds instead of seconds"),
         (site_claims(exp=float("nan")), "exp"),
         (site_claims(nbf=NOW_S + 31), "`nbf` is in the future"),
         (site_claims(nbf="soon"), "`nbf`"),

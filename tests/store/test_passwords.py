@@ -8,7 +8,7 @@ import pytest
 
 from zmqchat.errors import Refused
 from zmqchat.store import passwords
-from zmqchat.store.passwords import check_password, hash_password, verify_password
+from zmqchat.store.passwords import hash_password, validate_new_password, verify_password
 
 
 def test_hash_is_salted_and_matches_only_its_password() -> None:
@@ -59,10 +59,10 @@ def test_oversized_password_is_not_hashed() -> None:
 )
 def test_invalid_password_is_refused_without_echoing_it(password: str, problem: str) -> None:
     with pytest.raises(Refused, match=problem) as refused:
-        check_password(password, "super_admin")
+        validate_new_password(password, "super_admin")
     assert password not in refused.value.text
 
 
 def test_valid_password_is_accepted() -> None:
     for password in ("correct horse", "12345679", "密码密码密码密马", "x" * 1023 + "y"):
-        assert check_password(password, "Ann") == password
+        assert validate_new_password(password, "Ann") == password

@@ -23,7 +23,7 @@ async def two_teams(folder):
                 accounts.add_user, name, role=Role.AGENT, password=None, auditor=name == "audrey"
             )
             claims = {"sub": name, "role": "agent", "pv": account.password_version}
-            here.everybody[name] = bearer(name, signed(here.tokens, Purpose.RENEWAL, **claims))
+            here.everybody[name] = bearer(name, signed(here.tokens, Purpose.BEARER, **claims))
         for team, members in (("sales", ["anna", "lea"]), ("support", ["sam"])):
             await configure(here, f"team/{team}", name=team)
             for name in members:

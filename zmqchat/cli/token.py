@@ -45,7 +45,7 @@ def token_create(settings: config.Config, name: str, display_name: str | None) -
     claims = UserToken(
         bot.name, bot.role, bot.display_name, now_s, now_s + LIFETIME_S, bot.password_version
     )
-    click.echo(tokens.make(Purpose.RENEWAL, claims))
+    click.echo(tokens.make(Purpose.BEARER, claims))
     click.echo("This token is shown only once. It gives access to every conversation.", err=True)
 
 

@@ -55,7 +55,7 @@ class AlertMailer:
             return ""
         at_s = alert.at_ms // 1000
         token = UserToken(alert.agent, Role.AGENT, "", at_s, at_s + STOP_LINK_LIFETIME_S)
-        return self._tokens.make(Purpose.ALERT_MAIL_STOP, token)
+        return self._tokens.make(Purpose.UNSUBSCRIBE_ALERTS, token)
 
 
 def _team_address(config: Config, team_id: str) -> str | None:

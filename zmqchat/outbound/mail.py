@@ -154,7 +154,7 @@ class Mailer:
             Purpose.MAIL, customer, OPEN_LINK_LIFETIME_S, name=first.display_name
         )
         stop_token = self._make_token(
-            Purpose.MAIL_STOP, customer, STOP_LINK_LIFETIME_S, jti=current_key
+            Purpose.UNSUBSCRIBE, customer, STOP_LINK_LIFETIME_S, jti=current_key
         )
         config = self._settings.config
         fallbacks = config.site_languages(get_customer_site(customer) or profile.visit.site)

@@ -1,6 +1,6 @@
-"""The case of a conversation: its status, waiting time, assignee and team.
+"""The case of a conversation: its status, wait time, assignee and team.
 
-    what happens               status   waiting since                  assignee
+    event                      status   waiting since                  assignee
     the customer writes        open     unchanged; now, if none        unchanged
     only thanks, after done    done     none                           unchanged
     only thanks, timed snooze  open     none                           unchanged
@@ -20,9 +20,10 @@
     unsnooze                   open     as before, if not answered     unchanged
     a snooze ends              open     now                            unchanged
 
-"Thanks" is a customer message that only says thanks. If a customer is already waiting, the earlier
-time remains. Agent actions, internal notes and the customer's rating are recorded as case entries.
-Customers are only notified that they can rate a case once it is done.
+To "give" a case is to assign it, and to "give back" is to unassign it. "Only thanks" is a customer
+message that says nothing but thanks. If a customer is already waiting, the wait time is not reset.
+Agent actions, internal notes and the customer's rating are recorded as case entries. Customers do
+not see them; they are only asked for a rating when the case is done.
 
 The team is chosen when the conversation is created, and only ``give`` changes it. With automatic
 assignment, a customer who reopens a case joins the queue again, without an assignee.

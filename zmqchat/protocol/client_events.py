@@ -1,7 +1,10 @@
 """JSON events from clients: their format and limits. For permissions see `chat.permissions`.
 
-An object without ``key`` is a message, as sent by clients of the original ATP chat room.
-Events to clients are in `client_frames`.
+An object without ``key`` is a message, as sent by legacy clients, which use the protocol of the
+original application (ATP). Events to clients are in `client_frames`.
+
+A *seq* is a message's sequence number in its conversation. The *desk account* is the one account
+that customers write to; it stands for all agents.
 """
 
 from __future__ import annotations
@@ -19,7 +22,7 @@ from zmqchat.protocol.cases import Rating, Route
 from zmqchat.protocol.names import check_name, is_blank
 
 PROTOCOL_V1 = "zmqchat.v1"  # WebSocket subprotocol that enables events beyond the ATP protocol
-PROOF_PREFIX = "c."  # prefix of the subprotocol value that carries a login continuation proof
+PROOF_PREFIX = "c."  # prefix of the subprotocol value that carries a proof; see `tokens`
 MAX_MESSAGE_BYTES = 64 * 1024  # maximum message text size in UTF-8; can be configured lower
 MAX_RATING_BYTES = 1000  # maximum size of a rating's comment
 MAX_NUMBER = 2**63 - 1  # largest seq or timestamp that the database can store

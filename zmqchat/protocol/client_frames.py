@@ -2,6 +2,9 @@
 
 Events that other nodes forward to their clients, such as messages, read marks and typing, are sent
 between nodes as JSON, and each node adds the frame header.
+
+A *seq* is a message's sequence number in its conversation. Where a user may have only one session,
+a *login* is the claim to that session.
 """
 
 from __future__ import annotations
@@ -181,7 +184,7 @@ def welcome_frame(welcome: Welcome) -> bytes:
 def presence_lists_frame(
     key: Key, online_list: Sequence[str], user_list: Sequence[str], online: int
 ) -> bytes:
-    """OPEN or CLOSE (key 1, 2) for legacy ATP clients, with full lists of names."""
+    """OPEN or CLOSE (key 1, 2) for legacy clients, with full lists of names."""
     event = {"key": key, "onlineList": online_list, "userList": user_list, "online": online}
     return text_frame(_encode(event))
 
@@ -203,7 +206,8 @@ def edit_frame(message: Message) -> bytes:
 def team_frame(here: Sequence[str], gone: Sequence[str]) -> bytes:
     """TEAM (key 15): agent presence.
 
-    ``here`` lists available agents. ``gone`` lists agents who just left but keep their cases.
+    ``here`` lists available agents. ``gone`` lists agents who disconnected recently and are still
+    assigned their cases.
     """
     return _frame(Key.TEAM, {"here": here, "gone": gone})
 
@@ -255,7 +259,7 @@ def resumed_heads_frame(heads: Sequence[Head], time: int, *, complete: bool) -> 
 
 
 def drain_frame(node: str, url: str, after_ms: int) -> bytes:
-    """DRAIN (key 10): this node is leaving; connect to ``node`` at ``url`` after a delay."""
+    """DRAIN (key 10): this node is stopping; connect to ``node`` at ``url`` after a delay."""
     return _frame(Key.DRAIN, {"node": node, "url": url, "afterMs": after_ms})
 
 

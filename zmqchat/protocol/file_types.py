@@ -155,14 +155,14 @@ def check_file_type(declared: str, name: str, header: bytes, allowed: Collection
             problem = f"it was sent as {mime[:80]}, but looks like {file_format.value}"
         raise Refused(ErrorCode.FILE_TYPE, problem)
     if supported.mime not in allowed:
-        raise Refused(ErrorCode.FILE_TYPE, f"files.types does not list {supported.mime}")
+        raise Refused(ErrorCode.FILE_TYPE, f"{supported.mime} is not allowed by files.types")
     return supported
 
 
 def _find_type(
     mime: str, name: str, file_format: FileFormat, allowed: Collection[str]
 ) -> FileType | None:
-    """Find the type by the MIME type, or else by the name, among those that match the format."""
+    """Choose among the format's file types by MIME type, or else by file name."""
     candidates = [
         candidate for candidate in FILE_TYPES.values() if candidate.file_format is file_format
     ]

@@ -1,4 +1,4 @@
-"""Finds mentions in a note: an @ before an account, a display name, a first name or a team."""
+"""Finds @mentions in a note: account names, display names, first names and team names."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ MAX_MENTIONS = 50  # per note; limits the parsing time
 
 
 class UnresolvedMention(msgspec.Struct, frozen=True):
-    """A mention that matches no colleague, or the first name of several."""
+    """A mention that matches no colleague, or a first name that several colleagues share."""
 
     name: str
     candidates: tuple[str, ...]  # display names
 
 
 class MentionReport(msgspec.Struct, rename="camel"):
-    """Which colleagues the mentions in a note have reached."""
+    """Which of the colleagues mentioned in a note were notified."""
 
     notified: list[str]  # accounts
     no_access: list[str]  # accounts that may not see the note

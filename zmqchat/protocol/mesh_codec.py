@@ -9,8 +9,9 @@ Layout, integers in network order::
              then the browser's bytes (zlib if flagged)
     control  MessagePack (zlib if flagged)
 
-``oseq`` counts the frames of an origin and class (chat or control), to detect lost ones; it is 0
-for typing, which is not recovered. Invalid frames raise `BadFrame` with one of `DROP_REASONS`;
+The *origin* is the sending node, and an *incarnation* is one run of a node. ``oseq`` (origin
+sequence number) reveals lost frames. Chat and control frames are numbered separately; typing frames
+have 0, since they are not recovered. Invalid frames raise `BadFrame` with one of `DROP_REASONS`;
 lengths and sizes in a frame are always checked.
 """
 

@@ -1,4 +1,9 @@
-"""The content of chat and control frames between nodes; `mesh_codec` encodes them."""
+"""The content of chat and control frames between nodes; `mesh_codec` encodes them.
+
+The *origin* is the sending node, and an *incarnation* is one run of a node. A node's *session log*
+is the versioned list of its open WebSockets, which its peers replicate. Where a user may have only
+one session, a *login* is the claim to that session.
+"""
 
 from __future__ import annotations
 
@@ -64,7 +69,7 @@ class State(enum.IntEnum):
     """The state of a node, as reported by itself."""
 
     UP = 0
-    DRAINING = 1  # about to leave; not accepting new sessions
+    DRAINING = 1  # about to stop; not accepting new sessions
     LEAVING = 2
     JOINING = 3  # not accepting sessions yet
 
@@ -109,7 +114,7 @@ class Delta(msgspec.Struct, frozen=True, array_like=True):
 
 
 class SyncRequest(msgspec.Struct, frozen=True, array_like=True):
-    """A request for the session log entries that the sender lacks or has in a different state."""
+    """A request to resend a session log, because the sender's copy is outdated or differs."""
 
     incarnation: Count  # incarnation of the requested log
     have_version: Count

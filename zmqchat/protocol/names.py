@@ -1,9 +1,9 @@
 """Validation of names: accounts, nodes and client ids.
 
 Databases compare names byte by byte, so names that look the same must be the same: NFC only, no
-control characters, no leading or trailing spaces (MySQL's ``utf8mb4_bin`` ignores the latter). A
-name must have visible characters, and must not change the direction of the text around it, such as
-a list of names or a log line.
+control characters, no leading or trailing spaces (MySQL's ``utf8mb4_bin`` ignores trailing spaces).
+A name must have visible characters, and must not change the direction of the text around it, such
+as a list of names or a log line.
 """
 
 from __future__ import annotations
@@ -98,7 +98,7 @@ def normalize_name(text: str) -> str:
 
 
 def parse_name(text: str, label: str = "name") -> str:
-    """Normalize and check a name entered by a user.
+    """Normalize and validate a name entered by a user.
 
     Raises `Refused` with ``bad_name`` if the name is invalid.
     """

@@ -2,13 +2,14 @@
 
 Tokens are JSON Web Tokens with HS256. Each purpose has its own key, derived from the cluster's
 secret and name, so a token for another purpose or cluster has a wrong signature. Callers pass the
-time, in milliseconds since 1970. PyJWT reads site tokens. The cluster's own tokens
-always have the same header, and each visit needs three of them, so this module signs and verifies
-them directly, five times faster than PyJWT.
+time, in milliseconds since 1970. PyJWT reads site tokens, which an embedding site signs for its
+users. The cluster's own tokens always have the same header, and each visit needs three of them, so
+this module signs and verifies them directly, five times faster than PyJWT.
 
-A proof consists of a login's session name and an HMAC over the user and session names. A page sends
-the proof as a WebSocket subprotocol, because browsers let scripts set no other handshake header.
-Nodes never select that subprotocol.
+Where a user may have only one session (WebSocket), a *login* is the claim to that session. It is
+named after the session that made it, and survives reconnects. A proof consists of that session name
+and an HMAC over the user and session names. A page sends the proof as a WebSocket subprotocol,
+because browsers let scripts set no other handshake header. Nodes never select that subprotocol.
 """
 
 from __future__ import annotations
@@ -80,11 +81,11 @@ Name = Annotated[str, msgspec.Meta(min_length=1, max_length=MAX_NAME_CHARS)]
 
 
 class Purpose(enum.StrEnum):
-    """What a token allows."""
+    """What a token allows. Signing keys are derived from the values, so they must not change."""
 
     IDENTITY = "identity"  # a customer without a password, on all nodes
     COOKIE = "cookie"  # an account with a password, on the host where it signed in
-    RENEWAL = "renewal"  # like COOKIE, but valid on all nodes; also used for bots
+    BEARER = "renewal"  # an agent or a bot, on all nodes; also called a renewal token
     TICKET = "ticket"  # one WebSocket on one node
     DEVICE = "device"  # exempts a known device from sign-in delays caused by others
     SSO = "sso"  # a single sign-on attempt in progress
@@ -92,12 +93,12 @@ class Purpose(enum.StrEnum):
     COMMAND = "command"  # authenticates CLI commands to nodes
     PASSWORD_RESET = "password reset"  # nosec B105 # noqa: S105 - from the link in an e-mail
     SECOND_FACTOR = "second factor"  # to finish a sign-in with a second factor
-    RESET_FACTOR = "reset factor"  # to confirm a password reset with a second factor
+    CONFIRM_RESET = "reset factor"  # to confirm a password reset with a second factor
     ENROLMENT = "enrolment"  # to finish a sign-in by adding a required second factor
     FACTOR_SETUP = "factor setup"  # to add a factor while signed in
     PASSKEY = "passkey"  # to sign in with a passkey only
-    MAIL_STOP = "mail stop"  # to unsubscribe the address whose key is the jti
-    ALERT_MAIL_STOP = "alert mail stop"  # to turn off an agent's alert e-mails
+    UNSUBSCRIBE = "mail stop"  # to unsubscribe an e-mail address, which `jti` identifies
+    UNSUBSCRIBE_ALERTS = "alert mail stop"  # to turn off an agent's alert e-mails
 
 
 class UserToken(msgspec.Struct, frozen=True):
@@ -121,7 +122,7 @@ class Ticket(msgspec.Struct, frozen=True):
     exp: int
     jti: str  # used once
     node: int  # the number of the only node that accepts the ticket
-    inc: int  # that node's incarnation
+    inc: int  # identifies that node's current run
     pv: int = 0
     sign_in: str = ""
 
@@ -149,7 +150,7 @@ Token = TypeVar("Token", UserToken, Ticket)
 
 
 class Tokens:
-    """Signs and checks the tokens of one cluster."""
+    """Signs and verifies the tokens of one cluster."""
 
     def __init__(self, secret: bytes, cluster: str) -> None:
         self._keys = {
@@ -207,7 +208,7 @@ class SiteTokens:
             claims = _read_site_token(text, secret)
             _check_times(claims, now_ms)
         except msgspec.ValidationError as error:
-            raise BadToken(f"invalid token of the site {site!r}: {error}") from None
+            raise BadToken(f"invalid token from site {site!r}: {error}") from None
         return claims
 
 
@@ -218,7 +219,9 @@ def _check_times(claims: SiteClaims, now_ms: int) -> None:
     if (claims.nbf or 0) * 1000 > now_ms + LEEWAY_MS:
         raise msgspec.ValidationError("`nbf` is in the future")
     if claims.exp * 1000 > now_ms + MAX_SITE_TOKEN_LIFETIME_MS + LEEWAY_MS:
-        raise msgspec.ValidationError("`exp` is more than 5 minutes ahead; expected seconds")
+        raise msgspec.ValidationError(
+            "`exp` is more than 5 minutes ahead (is it in milliseconds instead of seconds?)"
+        )
 
 
 def _read_cluster_token(text: str, key: bytes, kind: type[Token]) -> Token:

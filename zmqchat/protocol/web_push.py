@@ -19,7 +19,7 @@ _AUTH_BYTES = 16
 _PUBLIC_KEY_BYTES = 65  # an uncompressed point
 _CURVE = ec.SECP256R1()
 _HOUR_S = 3600
-_TOKEN_HOURS = 12  # services allow 24; the margin tolerates clock skew
+_TOKEN_HOURS = 12  # push services allow 24 hours; the margin tolerates clock skew
 
 
 class PushMessage(msgspec.Struct, frozen=True):

@@ -20,7 +20,7 @@ from zmqchat.store import audit_log, devices
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import UserTable
 from zmqchat.store.paging import batched
-from zmqchat.store.passwords import check_password, hash_password
+from zmqchat.store.passwords import hash_password, validate_new_password
 from zmqchat.store.records import AccountRecord, AuditEntry
 from zmqchat.store.roles import enabled_columns, role_columns, role_name
 from zmqchat.store.rows import ACCOUNT_ROW, account_from_row
@@ -45,7 +45,7 @@ def add_user(
     by: str | None = None,
 ) -> AccountRecord:
     """Create an account; raise `Refused` if it exists, or if the name was erased."""
-    hashed = None if password is None else hash_password(check_password(password, name))
+    hashed = None if password is None else hash_password(validate_new_password(password, name))
     display_name = parse_name(display_name or name, "display name")
     detail = f"role {role_name(role, auditor=auditor)}"
     with audited(transactions, "user_added", name, detail, by=by, exclusive=True) as now_ms:
@@ -61,7 +61,7 @@ def add_user(
 
 def set_password(transactions: Transactions, name: str, password: str) -> AccountRecord:
     """Change the password of an account, which ends all its sign-ins."""
-    hashed = hash_password(check_password(password, name))
+    hashed = hash_password(validate_new_password(password, name))
     with audited(transactions, "password_set", name) as now_ms:
         version = _get_person(transactions.database, name).password_version + 1
         return change(

@@ -21,8 +21,8 @@ MAX_PASSWORD_CHARS = 1024  # limits the cost of hashing
 _hasher = PasswordHasher(time_cost=2, memory_cost=19_456, parallelism=1)
 
 
-def check_password(password: str, name: str) -> str:
-    """Return a new password unchanged, or raise `Refused` if it breaks a rule."""
+def validate_new_password(password: str, name: str) -> str:
+    """Raise `Refused` if a new password breaks a rule; otherwise return it."""
     if (problem := _find_problem(password, name)) is not None:
         raise Refused(ErrorCode.BAD_ARGUMENT, problem)
     return password
@@ -49,7 +49,7 @@ def hash_password(password: str) -> str:
 
 
 def verify_password(password_hash: str | None, password: str) -> bool:
-    """Check a password against its hash. Blocking.
+    """Verify a password against its hash. Blocking.
 
     Pass None if there is no account or no password. The check then fails but takes just as long, so
     the response time does not reveal which names exist.

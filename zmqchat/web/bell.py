@@ -30,7 +30,7 @@ class NotificationsHandler(ApiHandler):
         accounts_only=True,
     )
     async def get(self) -> None:
-        """Return up to 100 unread and 30 read ones, newest first.
+        """Return up to 100 unread and 30 read notifications, newest first.
 
         [NOTIFICATION](protocol.md#23-notification) reports changes, and describes the fields.
         """

@@ -6,7 +6,7 @@ would load about ninety modules, six per round trip.
 Each module becomes a function that is called on first import and returns the exports, so
 modules run once and in order. This supports only the forms that the modules use: named imports by a
 relative path; functions, classes and constants exported where they are declared; no circular
-imports. Texts are separate modules: a browser loads only those of its language.
+imports. Translations are separate modules, so that a browser loads only its own language.
 
 A module that is only imported as ``() => import("./module.js")`` is lazy. The lazy modules of a
 page form a second script, which is loaded on first use; see ``ui/on-demand.js``.

@@ -2,6 +2,9 @@
 
 An invalid event is answered with an ERROR, and the connection stays open; only a violation of the
 WebSocket protocol closes it.
+
+A *session* is one WebSocket, and its *outbox* is the queue of events to send. Where a user may have
+only one session, a *login* is the claim to that session.
 """
 
 from __future__ import annotations
@@ -276,9 +279,9 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
     def _drain_outbox(self) -> None:
         """Empty a full outbox.
 
-        Before WELCOME nothing can be written, and a busy node may fill the outbox in the time that
-        a login takes. The events are then dropped, as if the session had subscribed later: a client
-        loads the history, or resumes, after WELCOME.
+        Before WELCOME nothing can be written, and a busy node may fill the outbox while the login
+        is being stored. The events are then dropped, as if the session had subscribed later: a
+        client loads the history, or resumes, after WELCOME.
         """
         if self._pending_session is not None:
             self._pending_session.outbox.take()

@@ -171,20 +171,21 @@ class SearchHandler(ApiHandler):
     async def get(self) -> None:
         """Return the messages that contain all words of `q`, newest first.
 
-        Search ignores case, accents, character widths, and spaces in phone numbers, and finds as
-        few as two Chinese characters. `complete: false` means that messages are still being
-        indexed, and older ones may be missing.
+        Search ignores case, accents, character widths, and spaces in phone numbers, and supports
+        Chinese queries of two or more characters. `complete: false` means that messages are still
+        being indexed, and older ones may be missing.
 
         To get the next page, pass `next` as `before`; it is null on the last page. Any page may
         contain fewer than `limit` messages, or none at all.
 
         The first page also has `customers`, matched by the beginning of any word of their name or
-        e-mail address. Changes to those become searchable after a few seconds. It also has up to
-        `limit` internal `notes`, newest first, which are matched by the beginnings of words.
+        e-mail address. New names and addresses become searchable after a few seconds. The first
+        page also has up to `limit` internal `notes`, newest first, which are matched by the
+        beginnings of words.
 
-        `named` asks for up to that many further messages on the first page: those of customers
-        whose name is in `q`, and that contain its other words. Only the newest 200 messages of
-        ten customers are searched.
+        If `q` includes a customer's name, the first page can also have that customer's messages
+        that contain the other words. `named` is the maximum number of these extra messages. Only
+        the newest 200 messages of ten customers are searched.
         """
         limit = self.limit(SEARCH_DEFAULT, SEARCH_MAX)
         before = self.get_query_argument("before", None) or None

@@ -75,10 +75,11 @@ class CustomerHandler(ApiHandler):
     async def post(self, user: str) -> None:
         """Send any of the fields; the response has the customer's current e-mail address.
 
-        `email` is the address that the customer leaves; `""` removes it. `visit` has the `title`
+        `email` is the address that the customer entered; `""` removes it. `visit` has the `title`
         and `address` (without the query) of the page, `site`, `language`, `chatLanguage`,
-        `browser`, `system` and `timeZone`; it is refused if `support.visits` is false. `said` is
-        `{email, fields}` from a page, and a site's `token` [proves the same](embed.md).
+        `browser`, `system` and `timeZone`; it is refused if `support.visits` is false. `said` holds
+        unverified `{email, fields}` from a page. A site's `token` carries the same details,
+        [verified](embed.md).
 
         Only invalid values are dropped. `ignored` lists the reason for each, such as `"fields:
         Plan: expected at most 200 characters, got '201'"`.

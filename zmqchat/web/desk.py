@@ -1,4 +1,7 @@
-"""REST API for the desk: cases, notes, colleagues and saved replies. For agents only."""
+"""REST API for the desk: cases, notes, colleagues and saved replies. For agents only.
+
+The *desk* is the agents' interface. A *case* is a conversation's status, assignee and team.
+"""
 
 from __future__ import annotations
 
@@ -206,7 +209,7 @@ class MentionsHandler(ApiHandler):
     async def get(self) -> None:
         """Return assignments by colleagues, and notes that mention the caller with `@`.
 
-        Conversations in which the caller has acted since are omitted.
+        An entry is omitted once the caller has acted in its conversation.
         """
         store = self.services.store
         since_ms = await store.time_ms() - cases.WEEK_MS
@@ -272,7 +275,7 @@ class Away(msgspec.Struct):
 
 
 class AwayRequest(Away):
-    """A new away status; `idle` if a page sets it because it had no input."""
+    """A new away status; `idle` is true if the page set it after user inactivity."""
 
     idle: bool = False
 
@@ -309,7 +312,7 @@ class TeamHandler(ApiHandler):
 
     @operation("/api/team", Right.AGENT, "Start or end a break", request=AwayRequest, response=Away)
     async def post(self) -> None:
-        """An `idle` request is declined while you look at another page. Bots cannot be away."""
+        """An `idle` request is declined while you view another desk tab. Bots cannot be away."""
         body, services, user = self.body(AwayRequest), self.services, self.caller.user
         if self.caller.role is Role.BOT:
             raise Refused(ErrorCode.FORBIDDEN, "a bot cannot be away")

@@ -21,7 +21,7 @@ MAX_PAUSE_MS = 366 * 24 * 3600 * 1000
 
 
 class DeviceReport(msgspec.Struct):
-    """How the desk runs on this device."""
+    """Whether the desk is installed as an app on this device, and its language."""
 
     installed: bool = False
     language: str = ""
@@ -81,7 +81,7 @@ class CurrentDeviceHandler(AuthHandler):
         accounts_only=True,
     )
     async def post(self) -> None:
-        """An installed device stays signed in for 30 days after its last use.
+        """A device with the desk installed as an app stays signed in for 30 days after last use.
 
         `language` applies to this device's notifications and to your alert e-mails.
         """

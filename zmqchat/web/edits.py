@@ -36,7 +36,7 @@ class MessageChangeHandler(SenderHandler):
         response=Message,
     )
     async def post(self, user: str, seq: str) -> None:
-        """This is possible for 15 minutes; see [the protocol](protocol.md#edit-or-withdraw)."""
+        """The time limit is 15 minutes; see [the protocol](protocol.md#edit-or-withdraw)."""
         conversation = await self.checked_conversation(user)
         body = self.body(MessageChange)
         author = self.sender_identity(body.sender)

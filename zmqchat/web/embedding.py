@@ -10,7 +10,7 @@ import time
 from zmqchat.errors import StoreUnavailable
 from zmqchat.store import sightings
 from zmqchat.web.auth.origins import NO_SITE
-from zmqchat.web.html_pages import PageHandler, render_page, site_themes
+from zmqchat.web.html_pages import PageHandler, render_page, site_appearances
 from zmqchat.web.localization import Localizer
 from zmqchat.web.services import Services
 from zmqchat.web.static import SCRIPT_TYPE, FileHandler, version
@@ -19,7 +19,7 @@ from zmqchat.web.widget_bundle import card_script, widget_script
 # The widget is loaded on every page view. Browsers cache it for an hour, and may then use the
 # stale copy for up to a week while they revalidate it.
 WIDGET_CACHE_CONTROL = "public, max-age=3600, stale-while-revalidate=604800"
-SIGHTING_INTERVAL_S = 60.0
+LAST_SEEN_INTERVAL_S = 60.0
 
 _DOMAIN = re.compile(r"(https?://)(www\.)?((?:[\w-]+\.)+[a-z][\w-]*(?::\d+)?)")
 
@@ -37,7 +37,7 @@ def www_alias(origin: str) -> str:
 
 
 class SiteOrigins:
-    """The origins that may embed each site's chat, and when each last loaded it."""
+    """The origins that may embed each site's chat, and when each last loaded the widget."""
 
     def __init__(self, services: Services) -> None:
         self._services = services
@@ -53,14 +53,14 @@ class SiteOrigins:
         )
         return None if origins is None else list(origins)
 
-    def record_sighting(self, site: str, host: str) -> None:
-        """Store a sighting in the background: for configured origins only, once per minute."""
+    def record_last_seen(self, site: str, host: str) -> None:
+        """Record in the background that a configured origin loaded the widget, once per minute."""
         listed = self._origins_by_site.get(site, {})
         origin = listed.get(host)
         now = time.monotonic()
         if origin is None or now < self._next_write.get((site, origin), now):
             return
-        self._next_write[site, origin] = now + SIGHTING_INTERVAL_S
+        self._next_write[site, origin] = now + LAST_SEEN_INTERVAL_S
         self._services.tasks.spawn(self._write(site, origin, list(listed.values())))
 
     async def _write(self, site: str, origin: str, listed: list[str]) -> None:
@@ -68,7 +68,10 @@ class SiteOrigins:
             await self._services.store.write(sightings.record, site, origin, listed)
 
     def _reload(self) -> None:
-        """Origins entered in the browser also allow their www alias; those in nodes.yaml do not."""
+        """Rebuild the origin map.
+
+        Origins added on the Settings page also allow their www alias; those in nodes.yaml do not.
+        """
         self._origins_by_site.clear()
         self._next_write.clear()
         auth = self._services.config.auth
@@ -102,15 +105,15 @@ class WidgetHandler(_SiteScriptHandler):
 
     async def get(self) -> None:
         urls = json.dumps(sorted(self._services.cluster.peers.all_urls()))
-        looks = json.dumps(site_themes(self._services.config))
+        appearances = json.dumps(site_appearances(self._services.config))
         script = widget_script(version()).replace('["{{nodes}}"]', urls)
         script = script.replace('"{{texts}}"', self._texts())
         self.set_header("Vary", "Accept-Language")
-        self._send(script.replace("LOOKS={}", f"LOOKS={looks}"), WIDGET_CACHE_CONTROL)
+        self._send(script.replace("LOOKS={}", f"LOOKS={appearances}"), WIDGET_CACHE_CONTROL)
 
 
 class WidgetCardHandler(_SiteScriptHandler):
-    """``/widget-card.js``: the answer card, which the widget loads on demand."""
+    """``/widget-card.js``: the preview of an agent's answer, loaded on demand."""
 
     async def get(self) -> None:
         self._send(card_script(version()), WIDGET_CACHE_CONTROL)
@@ -121,14 +124,17 @@ class WidgetLookHandler(_SiteScriptHandler):
 
     async def get(self) -> None:
         site = self.get_query_argument("site", NO_SITE)
-        themes = site_themes(self._services.config)
-        looks = {name: look for name, look in themes.items() if name.lower() == site.lower()}
+        appearances = {
+            name: appearance
+            for name, appearance in site_appearances(self._services.config).items()
+            if name.lower() == site.lower()
+        }
         site_origins: SiteOrigins = self.settings["site_origins"]
-        for name in looks:
-            site_origins.record_sighting(name, self.get_query_argument("host", ""))
-        texts = self._texts(next(iter(looks), NO_SITE))
+        for name in appearances:
+            site_origins.record_last_seen(name, self.get_query_argument("host", ""))
+        texts = self._texts(next(iter(appearances), NO_SITE))
         script = f"document.currentScript.texts={texts};document.currentScript.looks="
-        self._send(script + json.dumps(looks), "no-store")
+        self._send(script + json.dumps(appearances), "no-store")
 
 
 class SitePageHandler(PageHandler):
@@ -150,5 +156,5 @@ class SitePageHandler(PageHandler):
             )
             return
         if host is not None:  # older widgets do not request the appearance
-            site_origins.record_sighting(site, host)
+            site_origins.record_last_seen(site, host)
         await render_page(self, self._page, frame_ancestors=["'self'", *origins], hosts=origins)

@@ -183,7 +183,7 @@ class ApiHandler(ReadHandler):
             raise
 
     def _check_read_only(self) -> None:
-        """Refuse POST requests from auditors, except those that need no identity."""
+        """Refuse POST requests from auditors (read-only staff), unless the route is exempt."""
         is_exempt = self.auditors_may_post or self._right is Right.OPTIONAL_AUTH
         if self.request.method == "POST" and not is_exempt and self.caller.is_auditor:
             raise Refused(ErrorCode.FORBIDDEN, "auditors have read-only access")
@@ -241,7 +241,7 @@ class ApiHandler(ReadHandler):
     async def log_read(
         self, kind: read_log.ReadKind, conversation: str | None = None, detail: str | None = None
     ) -> None:
-        """Add a read log entry. Call this before responding, so that no read goes unrecorded."""
+        """Log access to customer data. Call this before responding, so that none goes unlogged."""
         caller, services = self.caller, self.services
         has_accounts = services.access.sign_ins is not None
         is_staff = has_accounts and caller.role in (Role.AGENT, Role.ADMIN)

@@ -66,8 +66,8 @@ class MovedHandler(LimitedHandler):
         self.redirect(self._path)
 
 
-def site_themes(config: Config) -> dict[str, dict[str, Any]]:
-    """Return the appearance settings that each site has changed."""
+def site_appearances(config: Config) -> dict[str, dict[str, Any]]:
+    """Return each site's appearance settings that differ from the defaults."""
     default = Look()
     return {
         site.name: {
@@ -106,12 +106,12 @@ async def render_page(
     """
     services = handler.services
     site = handler.get_query_argument("site", NO_SITE)
-    theme = site_themes(services.config).get(site, {})
+    appearance = site_appearances(services.config).get(site, {})
     asset_origin = await _asset_origin(handler)
     policy = build_page_csp(
         connect_to=" ".join(services.access.origins.connect_sources()),
         frame_ancestors=" ".join(frame_ancestors),
-        images=[*hosts, *_logo_sources(page, theme.get("logo", ""))],
+        images=[*hosts, *_logo_sources(page, appearance.get("logo", ""))],
         asset_origin=asset_origin,
     )
     handler.set_header("Content-Security-Policy", policy)
@@ -128,12 +128,12 @@ async def render_page(
         file_bytes=services.limiter.limits.file_bytes,
         file_types=" ".join(sorted(services.config.files.types)),
         hosts=" ".join(hosts),
-        look=json.dumps(theme),
+        look=json.dumps(appearance),
         site_settings=_site_settings_json(services.config.find_site(site)),
         agents=_featured_agents_json(services),
         routing=_routing_json(services.config, site),
         sites=[site.name for site in services.config.auth.sites],
-        looks=site_themes(services.config),
+        looks=site_appearances(services.config),
         sso="yes" if services.config.sso.active_issuer else "no",
         sso_name=services.config.sso.name or "",
         passwords="yes" if services.config.sso.allows_passwords else "no",

@@ -1,4 +1,4 @@
-"""Chooses the language of a page or the launcher, and describes it to the browser."""
+"""Chooses the language of a page or the widget's launcher button."""
 
 from __future__ import annotations
 
@@ -50,7 +50,10 @@ class Localizer(NamedTuple):
         return cls(requested, browser, site.language if site else DEFAULT_LANGUAGE, config.phrases)
 
     def page(self, catalogues: Sequence[str]) -> PageLanguage:
-        """Choose the language to preload. A different one saved in the browser is loaded later."""
+        """Choose the language to preload.
+
+        If the user saved another language, the browser loads it afterwards.
+        """
         names = ["common", *catalogues]
         offered, tag = languages(names[-1]), self._choose_language(names[-1])
         settings = {

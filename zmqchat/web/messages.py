@@ -1,4 +1,7 @@
-"""REST API for messages: sent without a WebSocket, scheduled, or announced to everyone."""
+"""REST API for messages: sent without a WebSocket, scheduled, or announced to everyone.
+
+A *held* message is delivered only if its sender releases it before the hold expires.
+"""
 
 from __future__ import annotations
 
@@ -28,7 +31,7 @@ _LIMIT_LABELS = {  # metric label for each error code
 
 
 class NewMessage(msgspec.Struct, rename="camel"):
-    """The data of MESSAGE; at most one of the last three fields may be set."""
+    """The data of a MESSAGE event; at most one of the last three fields may be set."""
 
     msg: str
     sender: str | None = None  # defaults to the caller
@@ -111,7 +114,7 @@ class MessagesHandler(SenderHandler):
         )
 
     def _due_at(self, body: NewMessage) -> int | None:
-        """Return when to deliver a message, or until when to hold it; None means now."""
+        """Return a message's delivery time, or the expiry of its hold; None means deliver now."""
         times = (body.deliver_at, body.delay_ms, body.hold_ms)
         if times == (None, None, None):
             return None
@@ -186,7 +189,7 @@ class AnnouncementsHandler(ApiHandler):
     async def post(self) -> None:
         """`to` is `customers`, `agents` or `all`.
 
-        They receive an [ANNOUNCEMENT](protocol.md#18-announcement) event.
+        The recipients get an [ANNOUNCEMENT](protocol.md#18-announcement) event.
         """
         body, announcements = self.body(NewAnnouncement), self.services.chat.announcements
         self.respond(await announcements.send(body.text, body.to, by=self.caller.user))

@@ -46,7 +46,7 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     customers: int  # the number of customer sessions
     agents: int
     memory_bytes: int | None  # None if the system does not report it
-    cpu: float  # 1 is a full core
+    cpu: float  # 1.0 is one fully used core
     loop_lag: float  # the longest recent event-loop delay
     commit_p95: float | None  # None without commits
     delivery_p95: float | None

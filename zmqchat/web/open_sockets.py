@@ -26,7 +26,7 @@ class Socket(Protocol):
 
     @property
     def supports_v1(self) -> bool:
-        """Whether the client understands DRAIN."""
+        """Whether the client supports DRAIN, the event that asks it to move to another node."""
 
     def push(self, event: bytes) -> None:
         """Queue an event for this client only."""

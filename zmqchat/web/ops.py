@@ -1,4 +1,7 @@
-"""REST API for operators: status, sessions and draining of a node, or of the whole cluster."""
+"""REST API for operators: status, sessions and draining of a node, or of the whole cluster.
+
+To *drain* a node is to move its clients to other nodes and then stop it.
+"""
 
 from __future__ import annotations
 

@@ -1,9 +1,9 @@
 """Page files of other versions, for rolling upgrades behind a load balancer.
 
 A load balancer may route a page request to one node, and the requests for its scripts and styles to
-a node running a different version. That node fetches the files from a peer with the requested
-version. Each peer's version is read once per peer restart, from the versioned URL that its
-``/favicon.ico`` redirects to.
+a node running a different version. The second node then fetches the files from a peer with the
+requested version. Each peer's version is read once per peer restart, from the versioned URL that
+its ``/favicon.ico`` redirects to.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ FILE_TIMEOUT_S = 5.0
 # Marks requests between nodes, which are served from local files only.
 PEER_HEADER = "X-Zmqchat-Node"
 RETRY_AFTER_S = 60.0
-MAX_FILES = 500  # a version has about a hundred
+MAX_FILES = 500  # a version has about a hundred files
 
 log = logging.getLogger(__name__)
 

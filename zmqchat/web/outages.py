@@ -1,4 +1,7 @@
-"""Logs lost forwarder connections and system clock jumps."""
+"""Logs lost forwarder connections and system clock jumps.
+
+A *forwarder* is the ZeroMQ proxy that relays frames between nodes.
+"""
 
 from __future__ import annotations
 

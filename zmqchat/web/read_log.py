@@ -1,4 +1,4 @@
-"""REST API for the read log."""
+"""REST API for the read log, which records who opened, searched or exported conversations."""
 
 from __future__ import annotations
 

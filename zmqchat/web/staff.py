@@ -118,7 +118,7 @@ class AccountsHandler(StaffHandler):
         response=SignInLink,
     )
     async def post(self) -> None:
-        """Give the colleague the address `/sign-in#link=` followed by the returned `link`."""
+        """Append the returned `link` to `/sign-in#link=`, and send that URL to the colleague."""
         body = self.body(Invitation)
         name = parse_name(body.user, "user name")
         display_name = parse_name(body.display_name.strip() or name, "displayName")

@@ -68,7 +68,7 @@ class _ReportHandler(ApiHandler):
         if team not in self.services.teams.by_id:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"team: unknown team {team[:40]!r}")
         if not may_see_all and team not in self.viewer.leads:
-            raise Refused(ErrorCode.FORBIDDEN, f"requires a lead of team {team!r}")
+            raise Refused(ErrorCode.FORBIDDEN, f"you are not a lead of team {team!r}")
         return frozenset({team})
 
     def _parse_date(self, name: str, default: datetime.date) -> datetime.date:
@@ -104,8 +104,8 @@ class NumbersHandler(_ReportHandler):
 
         `team` counts only the conversations that currently belong to that team. Leads can select
         only the teams that they lead, and get the total for those teams by default. `label` is a
-        label's id, and `agent` an account. If `desk.agent_statistics` is off, `agent` is refused
-        and `agents` is empty.
+        label's id, and `agent` is an account name. If `desk.agent_statistics` is off, `agent` is
+        refused and `agents` is empty.
 
         `format=csv` returns [a file](statistics.md#csv); use `separator=tab` for Excel.
         """

@@ -1,4 +1,7 @@
-"""REST API for topics and labels. For agents only."""
+"""REST API for topics and labels. For agents only.
+
+A *topic* is one part of a conversation, from a question until it is marked as done.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Builds the classic scripts that run on sites' pages: the widget, and its answer card."""
+"""Builds the classic scripts that run on sites' pages: the widget, and its message preview card."""
 
 from __future__ import annotations
 

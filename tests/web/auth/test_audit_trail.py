@@ -49,7 +49,7 @@ async def test_repeated_user_actions_do_not_flood_the_log(tmp_path: Path) -> Non
             assert data_of(await ask(sign_out, here["ann"], {})) is None
         carl = {"sub": "carl", "role": "customer", "pv": 1}
         for number in range(ENTRIES_PER_MIN + 5):  # a new sign-in each time
-            token = signed(here.tokens, Purpose.RENEWAL, **carl, jti=f"{number}")
+            token = signed(here.tokens, Purpose.BEARER, **carl, jti=f"{number}")
             assert data_of(await ask(sign_out, bearer("carl", token), {})) is None
         out = await noted(here)
         assert [one.actor for one in out["sign_out"]] == ["carl"] * ENTRIES_PER_MIN

@@ -80,7 +80,7 @@ async def world(
             "anna": await sign_in(url, "anna"),
             "root": await sign_in(url, "root"),
             "carl": await sign_in(url, "carl"),
-            "faq": bearer("faq", signed(tokens, Purpose.RENEWAL, sub="faq", role="bot", pv=1)),
+            "faq": bearer("faq", signed(tokens, Purpose.BEARER, sub="faq", role="bot", pv=1)),
             "forged": bearer("forged", signed(Tokens(b"x" * 32, "zmqchat"))),
             "late": bearer("late", signed(tokens, exp=1_700_000_000)),
         }

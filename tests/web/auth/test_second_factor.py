@@ -150,7 +150,7 @@ async def test_password_reset_changes_nothing_without_the_factor(tmp_path):
 async def test_sessions_without_a_required_factor_expire(tmp_path, monkeypatch):
     async with world(tmp_path, SETTINGS) as here:
         services = here.node.services
-        token = signed(here.tokens, Purpose.RENEWAL, sub="anna", role="agent", pv=1, jti="old")
+        token = signed(here.tokens, Purpose.BEARER, sub="anna", role="agent", pv=1, jti="old")
         without_device = bearer("anna", token)
         socket = await connected(here.url, without_device)
         await add_app(here, "root")

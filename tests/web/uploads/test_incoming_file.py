@@ -219,7 +219,7 @@ def test_the_type_of_a_file(told: str, name: str, head: bytes, mime: str | None)
 def test_a_type_that_is_not_allowed() -> None:
     """A file name cannot select it; the file gets its generic type instead."""
     assert check_file_type("", "a.docx", zipped(), ["application/zip"]).mime == "application/zip"
-    with pytest.raises(Refused, match="does not list"):
+    with pytest.raises(Refused, match="is not allowed by"):
         check_file_type(DOCX, "a.docx", zipped(), ["application/zip"])
 
 

@@ -1,4 +1,7 @@
-"""Sets up authentication and access control from the configuration."""
+"""Sets up authentication and access control from the configuration.
+
+In auth mode "accounts", users are authenticated. Mode "open" trusts the name that a client sends.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +25,7 @@ from zmqchat.web.server.proxies import Operators, Proxies
 
 
 class AccessControl(NamedTuple):
-    """Authentication, allowed origins and operators of a node."""
+    """Authentication, allowed origins, and access to a node's monitoring routes."""
 
     authenticator: ClientAuthenticator
     sign_ins: SignIns | None  # None in open mode

@@ -1,4 +1,8 @@
-"""REST API for signing in and out, and for customer identities; only in accounts mode."""
+"""REST API for signing in and out, and for customer identities; only in accounts mode.
+
+An *identity* is a token for a customer who has no password: an anonymous visitor, or a user of an
+embedding site.
+"""
 
 from __future__ import annotations
 
@@ -44,7 +48,7 @@ class FirstPassword(msgspec.Struct, rename="camel"):
 
 
 class IdentityRequest(msgspec.Struct, rename="camel"):
-    """The display name for a visitor, a token signed by a site, or one from an e-mail."""
+    """A visitor's display name, a token signed by a site, or a token from an e-mail link."""
 
     display_name: str | None = None
     token: str | None = None
@@ -183,7 +187,7 @@ class SignOutHandler(AuthHandler):
 
     @operation("/api/sign-out", Right.OPTIONAL_AUTH, "Sign out", response=None, accounts_only=True)
     async def post(self) -> None:
-        """The cookie, its renewal tokens and its sessions are revoked on all nodes."""
+        """All nodes revoke the sign-in's cookie and bearer tokens, and close its sessions."""
         if self.identity is not None:
             await self.sign_ins.sign_out(self.identity, self.request)
         self.delete_cookie()
@@ -251,8 +255,8 @@ class IdentitiesHandler(AuthHandler):
         own bearer token, the request renews the identity for another year, or changes the display
         name.
 
-        `{token}` signs in [a user of your site](embed.md), and `{mail}` a customer who followed the
-        link in [an e-mail](mail.md).
+        `{token}` signs in [a user of your site](embed.md). `{mail}` signs in a customer who
+        followed the link in [an e-mail](mail.md).
         """
         body = self.body(IdentityRequest)
         if body.token is not None:

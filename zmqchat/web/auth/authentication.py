@@ -1,6 +1,9 @@
 """The authentication interface, the customer policy, and the implementation for open mode.
 
 See `zmqchat.web.auth.token_authentication` for accounts mode.
+
+Accounts mode authenticates every user; open mode trusts the name that a client sends. A *ticket* is
+a single-use token that opens one WebSocket.
 """
 
 from __future__ import annotations

@@ -13,9 +13,10 @@ NO_SITE = ""  # without a site, only the node's own pages may embed the chat
 
 
 class FrameAncestors:
-    """The origins that may embed the chat. In accounts mode, each site has its own list.
+    """The origins that may embed the chat.
 
-    Open mode has no sites: ``by_site`` is None, and every ``allowed`` origin may embed the chat.
+    In auth mode "accounts", each site has its own list. Mode "open" has no sites: ``by_site`` is
+    None, and every ``allowed`` origin may embed the chat.
     """
 
     def __init__(
@@ -41,7 +42,7 @@ LOOPBACK_NAMES = ("127.0.0.1", "localhost", "[::1]")
 
 
 def origin_from_url(url: str) -> str:
-    """Return scheme, host and port of a URL, as browsers write an origin."""
+    """Return scheme, host and port of a URL, in the format of the Origin header."""
     parts = urlsplit(url)
     return f"{parts.scheme}://{parts.netloc}".lower()
 

@@ -1,7 +1,8 @@
 """REST API for resetting a forgotten password by e-mail.
 
-The link has a signed token for the account's current state, so a request changes nothing in the
-account. Any change to the account, such as the new password, invalidates all its links.
+The link contains a signed token that is tied to the account's current state, so requesting a link
+does not modify the account. Any change to the account, such as the new password, invalidates all
+its links.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.protocol.names import normalize_name
 from zmqchat.protocol.tokens import BadToken, Purpose, UserToken
 from zmqchat.store import accounts, profiles, restore_hold
-from zmqchat.store.passwords import check_password
+from zmqchat.store.passwords import validate_new_password
 from zmqchat.store.profiles import RESET_MINUTES
 from zmqchat.store.records import AccountRecord, AuditEntry
 from zmqchat.web.auth.api import AuthHandler, SignedIn
@@ -174,12 +175,12 @@ class PasswordResetCompletionHandler(ResetLinkHandler):
         """All earlier sign-ins and links of the account are revoked. The response sets a cookie.
 
         If the account has a second factor, the request fails with `data.challenge` and changes
-        nothing. Repeat it with the answer in `factor`.
+        nothing. Repeat it with the challenge and a code or passkey in `factor`.
         """
         body = self.body(ResetPassword)
         account = await self.account_for(body)
         self.sign_ins.check_local_sign_in(account, self.request)
-        check_password(body.password, account.name)  # before a recovery code is used up
+        validate_new_password(body.password, account.name)  # before a recovery code is used up
         await self.sign_ins.factors.confirm_reset(account, body.factor, self.request)
         identity = await self.sign_ins.replace_password(
             account, body.password, "password_reset", self.request
@@ -191,5 +192,5 @@ class PasswordResetCompletionHandler(ResetLinkHandler):
 
 
 def _state_claims(account: AccountRecord) -> tuple[int, str]:
-    """Return the claims ``pv`` and ``jti``, which tie a link to the account's current state."""
+    """Return ``pv`` (password version) and ``jti``, which tie a link to the account's state."""
     return account.password_version, str(account.changed_at_ms)

@@ -1,7 +1,7 @@
 """Sign-in by password or one-time link, and identities for visitors and site users.
 
-Accounts get a cookie, customers a token that their page stores. Failures are written to the audit
-log, and count towards the sign-in limits.
+Accounts with a password get a cookie. Customers get an *identity*: a token that their page stores.
+Failures are written to the audit log, and count towards the sign-in limits.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ from zmqchat.protocol.names import (
 from zmqchat.protocol.tokens import BadToken, Purpose, SiteTokens, UserToken
 from zmqchat.store import accounts, alert_preferences, customer_profile, devices, profiles
 from zmqchat.store.database import Store
-from zmqchat.store.passwords import check_password, hash_password, verify_password
+from zmqchat.store.passwords import hash_password, validate_new_password, verify_password
 from zmqchat.store.records import AccountRecord
 from zmqchat.web.auth.audit_trail import UNKNOWN, AuditTrail
 from zmqchat.web.auth.authentication import CustomerPolicy
@@ -105,26 +105,30 @@ class SignIns:
     async def check_credentials(
         self, name: str, password: str, request: HTTPServerRequest
     ) -> AccountRecord:
-        """Check the password of a signed-in account, or raise `Refused`."""
+        """Verify the password of a signed-in account, or raise `Refused`."""
         account = await self._store.read(accounts.find, name)
         return await self._verify_password(name, account, password, request)
 
     async def _verify_password(
         self, name: str, account: AccountRecord | None, password: str, request: HTTPServerRequest
     ) -> AccountRecord:
-        """Check a password; raise `Refused` without revealing whether the account exists."""
+        """Verify a password; raise `Refused` without revealing whether the account exists."""
         account_key = None if name_problem(name) else name_key(name)[:MAX_NAME_CHARS]
         device = self.authenticator.find_known_device(request, account)
-        owner = account.name if account and device is None else None
+        account_name = account.name if account and device is None else None
         self._limiter.sign_ins.check(account_key, request, device)
         async with self._hashing_slot(device):
             # Parallel attempts may have failed while this one was waiting.
             self._limiter.sign_ins.check(account_key, request, device)
-            is_delayed = self._limiter.sign_ins.is_owner_delayed(owner)
-            if not await self._password_matches(account, password) or account is None or is_delayed:
-                self._limiter.sign_ins.record_failure(account_key, request, device, owner)
+            is_throttled = self._limiter.sign_ins.is_account_throttled(account_name)
+            if (
+                not await self._password_matches(account, password)
+                or account is None
+                or is_throttled
+            ):
+                self._limiter.sign_ins.record_failure(account_key, request, device, account_name)
                 user = account.name if account else name
-                self._audit_failure(request, user, "a wrong name or password")
+                self._audit_failure(request, user, "wrong name or password")
                 raise Refused(ErrorCode.SIGN_IN_FAILED, "wrong name or password")
         return account
 
@@ -179,7 +183,7 @@ class SignIns:
         return self._complete_sign_in(account, action, request)
 
     async def _hash_new_password(self, password: str, user: str) -> str:
-        check_password(password, user)
+        validate_new_password(password, user)
         async with self._hashing_slot(user):
             return await asyncio.to_thread(hash_password, password)
 
@@ -249,7 +253,7 @@ class SignIns:
         except BadToken as error:
             self.audit_trail.record_rejection("identity_refused", request, str(error))
             raise Refused(ErrorCode.UNAUTHENTICATED, str(error)) from None
-        name = check_name(claims.user, "the account name, made of the claims iss and sub,")
+        name = check_name(claims.user, "the account name (iss:sub)")
         self._customers.check(name)
         self._limiter.requests.check_new_identity(request)
         return await self._grant_identity(
@@ -270,12 +274,12 @@ class SignIns:
         """Unsubscribe an address from e-mails. Raises `Refused` if the link is invalid."""
         await self._store.write(
             customer_profile.unsubscribe,
-            self._read_mail_token(Purpose.MAIL_STOP, link, request).jti,
+            self._read_mail_token(Purpose.UNSUBSCRIBE, link, request).jti,
         )
 
     async def stop_alert_mails(self, link: str, request: HTTPServerRequest) -> None:
         """Turn off an agent's alert e-mails. Raises `Refused` if the link is invalid."""
-        agent = self._read_mail_token(Purpose.ALERT_MAIL_STOP, link, request).sub
+        agent = self._read_mail_token(Purpose.UNSUBSCRIBE_ALERTS, link, request).sub
         await self._store.write(alert_preferences.update, agent, email=False)
 
     def _read_mail_token(
@@ -296,7 +300,7 @@ class SignIns:
         return claims if claims.user == user else None
 
     def _check_visitor_name(self, text: str) -> str:
-        """Check a visitor's display name: it must differ from the desk's name."""
+        """Validate a visitor's display name. The name of the agents' shared account is reserved."""
         display_name = _parse_display_name(text)
         if name_key(display_name) == name_key(self.authenticator.desk):
             raise Refused(ErrorCode.NAME_OF_THE_DESK)

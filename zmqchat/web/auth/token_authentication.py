@@ -1,10 +1,10 @@
 """Authentication in accounts mode, which trusts only tokens signed by a node of this cluster.
 
-- Customers send an identity token, and agents who have moved to another node send a renewal token.
-  Both are bearer tokens. A bot's token is a long-lived renewal token.
+- Customers send an identity token. Agents send a *renewal token* (`Purpose.BEARER`) to nodes where
+  their cookie is not valid; bots have a long-lived one. Both kinds are bearer tokens.
 - On the host where they signed in, agents send a cookie. Requests that change data must also carry
   the XSRF token from `GET /api/me`.
-- A WebSocket needs a single-use ticket for its user and this incarnation of the node.
+- A WebSocket needs a single-use ticket for its user and this incarnation (run) of the node.
 
 A second cookie proves that an account has signed in with this browser before. It grants no access:
 see `zmqchat.web.limits.failed_sign_ins`.
@@ -149,7 +149,7 @@ class TokenAuthenticator:
             return self.read(Purpose.IDENTITY, text)
         except BadToken as identity_error:
             try:
-                return self.read(Purpose.RENEWAL, text)
+                return self.read(Purpose.BEARER, text)
             except BadToken:
                 raise identity_error from None
 
@@ -175,7 +175,7 @@ class TokenAuthenticator:
         return self._tokens.read(purpose, UserToken, text, self._now_ms())
 
     async def verify_account(self, token: UserToken) -> Identity:
-        """Check a token against the current state of its account."""
+        """Verify a token against the current state of its account."""
         name_hash = self._store.name_hash(token.sub)
         status = await self._store.read(
             access_checks.read_token_status, token.sub, name_hash, token.jti
@@ -279,7 +279,7 @@ class TokenAuthenticator:
         if not identity.is_agent:
             return None
         token = self._make_claims(identity, RENEWAL_TTL_S, identity.sign_in)
-        return self._tokens.make(Purpose.RENEWAL, token)
+        return self._tokens.make(Purpose.BEARER, token)
 
     # WebSockets.
 
@@ -302,7 +302,7 @@ class TokenAuthenticator:
         return f"?ticket={self._tokens.make(Purpose.TICKET, ticket)}"
 
     def admit(self, user: str, ticket: str | None) -> Identity:
-        """Check a ticket, and mark it as used."""
+        """Verify a ticket, and mark it as used."""
         if ticket is None:
             raise BadTicket("no ticket")
         now_ms = self._now_ms()
@@ -321,7 +321,7 @@ class TokenAuthenticator:
 
 
 def _is_passwordless_customer(token: UserToken) -> bool:
-    """Whether a token is from a customer without a password, who has no session to revoke."""
+    """Whether a token is from a customer without a password, who has no sign-in to revoke."""
     return token.role == Role.CUSTOMER and not (token.pv or token.jti)
 
 

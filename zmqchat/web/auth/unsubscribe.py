@@ -27,7 +27,7 @@ class OneClickHandler(AuthHandler):
 
 
 class MailStopHandler(OneClickHandler):
-    """Stops e-mails with unread answers to a customer."""
+    """Unsubscribes a customer from e-mails about unread answers."""
 
     @operation(
         "/api/mail/stop",
@@ -56,7 +56,7 @@ class MailStopHandler(OneClickHandler):
 
 
 class AlertMailStopHandler(OneClickHandler):
-    """Stops alert e-mails to an agent."""
+    """Unsubscribes an agent from alert e-mails."""
 
     @operation(
         "/api/mail/stop-alerts",

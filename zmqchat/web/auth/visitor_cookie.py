@@ -20,7 +20,7 @@ from zmqchat.web.operations import operation
 
 
 class CookieAct(msgspec.Struct):
-    """``keep`` the identity of the bearer token, ``use`` the one in the cookie, or ``drop`` it."""
+    """An action on the cookie: ``keep`` saves it, ``use`` loads it, and ``drop`` deletes it."""
 
     act: Literal["keep", "use", "drop"]
 
@@ -37,16 +37,16 @@ class VisitorCookieHandler(AuthHandler):
         accounts_only=True,
     )
     async def post(self) -> None:
-        """The cookie belongs to this node, and is meant for its own pages.
+        """The cookie is valid only on this node's origin.
 
         `act` is `keep` to store the bearer token's identity, `use` to get the stored identity or
         null, or `drop` to delete it.
         """
-        act = self.body(CookieAct).act
-        if act == "keep":
+        action = self.body(CookieAct).act
+        if action == "keep":
             await self._save_identity()
             self.respond(None)
-        elif act == "use" and (identity := await self._load_identity()) is not None:
+        elif action == "use" and (identity := await self._load_identity()) is not None:
             self.respond(identity)
         else:
             self.delete_cookie(Purpose.IDENTITY)

@@ -1,4 +1,7 @@
-"""Limits on TCP connections, handshakes, WebSockets and slow readers."""
+"""Limits on TCP connections, handshakes, WebSockets and slow readers.
+
+A connection is *half-open* until its first request arrives.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """Delays sign-ins after failures.
 
-- An account is throttled after `ACCOUNT_THRESHOLD` failures. An address, which a whole office may
-  share, is throttled after `ADDRESS_THRESHOLD`. The delay starts at 1 s and doubles with each
+- An account is throttled after `ACCOUNT_THRESHOLD` failures. An IP address, which a whole office
+  may share, is throttled after `ADDRESS_THRESHOLD`. The delay starts at 1 s and doubles with each
   further failure, up to 60 s. Failures expire after 15 minutes. Attempts during the delay are
   rejected without checking the password, and are not counted.
 - Attackers cannot lock a user out of a browser they have signed in with before. A cookie identifies
@@ -10,8 +10,8 @@
   passwords indefinitely. Instead, the sign-in registers a new device with no failures.
 - Unknown account names are throttled too, so that attackers cannot find out which accounts exist.
 - Failures with an account's name and with its e-mail address are also counted together, under the
-  *owner* key. That delay is reported as a wrong password, so as not to reveal that the name and the
-  address belong to the same account.
+  account's stored name (``account_name``). That delay is reported as a wrong password, so as not to
+  reveal that the name and the e-mail address belong to the same account.
 
 The most recent `MAX_KEYS` accounts, addresses and devices are tracked. Throttled entries are stored
 separately, so that a flood of made-up names cannot evict them.
@@ -37,7 +37,7 @@ class FailedSignIns:
 
     def __init__(self) -> None:
         self._accounts = _Failures(ACCOUNT_THRESHOLD)
-        self._owners = _Failures(ACCOUNT_THRESHOLD)
+        self._combined = _Failures(ACCOUNT_THRESHOLD)
         self._addresses = _Failures(ADDRESS_THRESHOLD)
         self._devices = _Failures(ACCOUNT_THRESHOLD)
 
@@ -47,14 +47,19 @@ class FailedSignIns:
             return self._devices.wait_s(device, now)
         return max(self._accounts.wait_s(account, now), self._addresses.wait_s(address, now))
 
-    def owner_wait_s(self, owner: str, now: float) -> float:
-        return self._owners.wait_s(owner, now)
+    def combined_wait_s(self, account_name: str, now: float) -> float:
+        return self._combined.wait_s(account_name, now)
 
     def record_failure(
-        self, account: str, address: str, device: str | None, now: float, owner: str | None = None
+        self,
+        account: str,
+        address: str,
+        device: str | None,
+        now: float,
+        account_name: str | None = None,
     ) -> None:
-        if owner is not None:
-            self._owners.add(owner, now)
+        if account_name is not None:
+            self._combined.add(account_name, now)
         if device is not None:
             self._devices.add(device, now)
         else:

@@ -1,4 +1,4 @@
-"""Limits the connections that have not sent a request yet.
+"""Limits half-open connections: those that have not sent a request yet.
 
 At the limit, a new connection evicts an existing one:
 

@@ -36,20 +36,23 @@ class SignInLimiter:
             text = f"too many failed sign-ins; try again in {wait_s:.0f} s"
             raise Limited(ErrorCode.RATE_LIMITED, text, wait_s)
 
-    def is_owner_delayed(self, owner: str | None) -> bool:
-        """Whether an account is throttled, counting its name and e-mail address together."""
+    def is_account_throttled(self, account_name: str | None) -> bool:
+        """Whether an account is throttled. Failures by name and by e-mail address are added up."""
         now = self._context.now()
-        return owner is not None and self._failed_sign_ins.owner_wait_s(owner, now) > 0
+        return (
+            account_name is not None
+            and self._failed_sign_ins.combined_wait_s(account_name, now) > 0
+        )
 
     def record_failure(
         self,
         account: str | None,
         request: HTTPServerRequest,
         device: str | None = None,
-        owner: str | None = None,
+        account_name: str | None = None,
     ) -> None:
         keys = self._keys(account, request, device)
-        self._failed_sign_ins.record_failure(*keys, self._context.now(), owner)
+        self._failed_sign_ins.record_failure(*keys, self._context.now(), account_name)
 
     def check_reset_request(self, request: HTTPServerRequest) -> None:
         """Count a reset request against the client address. Raises `Limited` if over the limit."""

@@ -107,7 +107,7 @@ class FrameReader:
         return received
 
     def _check_header(self, first_byte: int, second_byte: int, size: int) -> Violation | None:
-        """Check a frame header before the payload has arrived."""
+        """Validate a frame header before the payload has arrived."""
         if not second_byte & _MASKED:
             return Violation(PROTOCOL_ERROR, "client frames must be masked")
         if first_byte == _FINAL_TEXT and size <= self._max_bytes:
@@ -148,7 +148,7 @@ class FrameReader:
 
 
 def _check_close(payload: bytes) -> Violation | None:
-    """Check a close frame: it must be empty, or have a valid code and a reason in UTF-8."""
+    """Validate a close frame: it must be empty, or have a valid code and a reason in UTF-8."""
     if payload and int.from_bytes(payload[:2], "big") not in _CLOSE_CODES:
         return Violation(PROTOCOL_ERROR, "invalid code in a close frame")
     try:

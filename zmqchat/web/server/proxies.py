@@ -2,6 +2,8 @@
 
 Any client can send X-Forwarded-For. A proxy appends its peer's address, so the list is
 read from the right, skipping trusted proxies.
+
+An *operator request* may use the monitoring and control routes, such as /metrics.
 """
 
 from __future__ import annotations

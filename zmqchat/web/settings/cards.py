@@ -120,8 +120,9 @@ class SettingsCardHandler(CardsHandler):
     async def post(self, section: str, item: str) -> None:
         """Creates the site, webhook, channel or team if necessary. `null` resets a value.
 
-        The error `invalid_setting` lists `problems` in `data`. If a value to change differs from
-        the one in `expected`, the error is `setting_conflict`, with the current `card` in `data`.
+        The error `invalid_setting` lists `problems` in `data`. If a setting's current value differs
+        from its value in `expected`, the error is `setting_conflict`, with the current `card` in
+        `data`.
         """
         body = self.body(CardChange)
         try:
@@ -165,7 +166,7 @@ class SettingsSecretHandler(CardsHandler):
         accounts_only=True,
     )
     async def post(self, section: str, item: str) -> None:
-        """Generates the secret of a site or webhook, or stores that of another card.
+        """For a site or webhook, generates a new secret. For other cards, stores `value`.
 
         A channel's `value` is its URL, optionally followed by a line with the signing secret.
         A generated secret is returned only this once. If `expected` differs from the card's
@@ -178,7 +179,8 @@ class SettingsSecretHandler(CardsHandler):
         elif section not in ("mail", "sso", "channel") or secret is None:
             raise Refused(
                 ErrorCode.BAD_ARGUMENT,
-                "expected mail, sso or a channel with a value, or a site or webhook without",
+                "`value` is required for mail, sso and channel cards, and must be omitted for site"
+                " and webhook cards; other cards have no secret",
             )
         try:
             card = await self.services.store.write(

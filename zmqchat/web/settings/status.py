@@ -1,4 +1,8 @@
-"""REST API for the setup status, restore confirmation and the retention preview."""
+"""REST API for the setup status, restore confirmation and the retention preview.
+
+After a backup is restored, the *restore hold* suspends all sending and deletion until an admin
+confirms the restore.
+"""
 
 from __future__ import annotations
 
@@ -86,7 +90,7 @@ class RetentionPreviewHandler(ApiHandler):
         accounts_only=True,
     )
     async def post(self) -> None:
-        """`conversations` counts those that would lose some or all of their messages."""
+        """`conversations` is the number of conversations that would lose any messages."""
         periods = Retention(**msgspec.structs.asdict(self.body(RetentionPeriods)))
         now_ms = self.services.clock.now_ms()
         self.respond(await self.services.store.read(retention.preview, periods, now_ms))

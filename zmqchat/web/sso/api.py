@@ -94,7 +94,7 @@ class SsoLinkHandler(SsoHandler):
         authenticator = self.sign_ins.authenticator
         cookie = authenticator.read_sign_in_cookie(self.request)
         if cookie is None or not authenticator.is_fresh(cookie, LINK_MINUTES * 60):
-            raise Refused(ErrorCode.FORBIDDEN, "sign in again first")
+            raise Refused(ErrorCode.FORBIDDEN, "sign in again before linking your account")
         await self.start(linking=cookie.jti)
 
 

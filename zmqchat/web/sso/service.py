@@ -1,4 +1,7 @@
-"""Signs team members in through the provider, and ends the sessions that it no longer confirms."""
+"""Signs team members in through the provider, and revokes sign-ins that it stops confirming.
+
+A *session* here is the user's session at the OpenID Connect provider, not a WebSocket.
+"""
 
 from __future__ import annotations
 

@@ -84,4 +84,7 @@ _FILTERS: dict[FileFormat, type[Filter]] = {
 
 
 def too_large_error(size: int, max_bytes: int) -> Refused:
-    return Refused(ErrorCode.FILE_TOO_LARGE, f"{size} bytes; file_bytes is {max_bytes}")
+    return Refused(
+        ErrorCode.FILE_TOO_LARGE,
+        f"the file has {size} bytes; the limit is {max_bytes} (limits.file_bytes)",
+    )

@@ -59,7 +59,8 @@ class SecondFactorHandler(AuthHandler):
     async def post(self) -> None:
         """A sign-in that needs this step fails with `sign_in_failed`, and has `data.challenge`.
 
-        Send it with an app or recovery `code`, or with a `passkey`. The response sets a cookie.
+        Send the challenge with a `passkey`, or with a `code` (authenticator app or recovery code).
+        The response sets a cookie.
         """
         identity = await self.sign_ins.factors.verify_second(self.body(FactorAnswer), self.request)
         await self.complete_sign_in(identity)
@@ -122,7 +123,7 @@ class FactorOwnerHandler(AuthHandler):
 
     auditors_may_post = True
 
-    async def confirm_owner(self) -> None:
+    async def reauthenticate(self) -> None:
         """Require the password or a recent sign-in, since the browser may be unattended."""
         password = self.body(OwnerProof).current_password
         authenticator = self.sign_ins.authenticator
@@ -145,7 +146,7 @@ class FactorSetupHandler(FactorOwnerHandler):
         accounts_only=True,
     )
     async def post(self) -> None:
-        await self.confirm_owner()
+        await self.reauthenticate()
         if outdated := await self.services.store.read(nodes.list_outdated):
             text = f"second factors are not supported by {', '.join(outdated)}"
             raise Refused(ErrorCode.OLD_NODES, text)
@@ -201,8 +202,8 @@ class RemoveFactorHandler(FactorOwnerHandler):
         accounts_only=True,
     )
     async def post(self, key: str) -> None:
-        """The last one cannot be removed if your role requires it, or if you have no password."""
-        await self.confirm_owner()
+        """You cannot remove your last factor if your role requires one or you have no password."""
+        await self.reauthenticate()
         keep_last = self.sign_ins.factors.is_required(self.caller) or not self.caller.has_password
         await self.services.store.write(factors.remove, self.caller.user, key, keep_last=keep_last)
         self.respond(None)
@@ -220,6 +221,6 @@ class RecoveryCodesHandler(FactorOwnerHandler):
         accounts_only=True,
     )
     async def post(self) -> None:
-        await self.confirm_owner()
+        await self.reauthenticate()
         codes = await self.services.store.write(factors.renew_recovery_codes, self.caller.user)
         self.respond(RecoveryCodes(codes))

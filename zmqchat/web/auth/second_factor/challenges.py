@@ -1,7 +1,7 @@
 """Issues challenges for second factors, and verifies the answers.
 
 A challenge is a signed token, so any node can verify the answer, and an unanswered challenge stores
-nothing. Its purpose states what the client has already proved.
+nothing. The token's `Purpose` states what the client has already proved.
 """
 
 from __future__ import annotations
@@ -168,11 +168,11 @@ class SecondFactors:
     ) -> None:
         """Raise `Refused` unless ``answer`` is valid, or the account has no factor."""
         if answer is not None:
-            token = self._read(Purpose.RESET_FACTOR, answer, account.name)
+            token = self._read(Purpose.CONFIRM_RESET, answer, account.name)
             await self._verify(token, answer, request)
         elif await self._store.read(factors.list_for_user, account.name):
             identity = self._authenticator.make_identity(account)
-            await self.check(identity, "reset", request, Purpose.RESET_FACTOR)
+            await self.check(identity, "reset", request, Purpose.CONFIRM_RESET)
 
     async def _verify(
         self, token: UserToken, answer: FactorAnswer, request: HTTPServerRequest
@@ -203,7 +203,7 @@ class SecondFactors:
     async def add(
         self, answer: FactorAnswer, request: HTTPServerRequest, caller: Identity | None = None
     ) -> tuple[Identity, list[str]]:
-        """Finish a setup, during sign-in if there is no ``caller``; return any recovery codes."""
+        """Add a factor and return any recovery codes. ``caller`` is None during a sign-in."""
         purpose = Purpose.FACTOR_SETUP if caller else Purpose.ENROLMENT
         token = self._read(purpose, answer, caller.user if caller else None)
         identity = await self._authenticator.verify_account(token)
@@ -219,7 +219,7 @@ class SecondFactors:
 
     @contextlib.contextmanager
     def _attempt(self, user: str | None, request: HTTPServerRequest) -> Iterator[None]:
-        """Throttle and audit failures. Only failures after a valid first factor delay ``user``."""
+        """Throttle and audit failures. They count against ``user`` only after a first factor."""
         device = user and f"second factor {user}"
         self._limiter.check(None, request, device)
         try:

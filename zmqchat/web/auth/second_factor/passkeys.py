@@ -102,7 +102,7 @@ class RelyingParty(NamedTuple):
     def verify(
         self, factor: Factor, challenge: str, credential: WebAuthnJson, *, is_only_factor: bool
     ) -> Factor:
-        """Check a signature, and return the factor with its new counter."""
+        """Verify a signature, and return the factor with its new counter."""
         stored = _decode(factor)
         with _verification():
             import webauthn  # noqa: PLC0415 - an extra
