@@ -309,6 +309,6 @@ def test_conversation_addresses(page: Page) -> None:
         page,
         "desk/address.js",
         f"""const paths = {names}.map((name) => new URL(m.deskPath(name), location).pathname);
-        return [...paths, m.deskPath(".."), "/desk/c/%E0"].map(m.conversationAt);""",
+        return [...paths, m.deskPath(".."), "/desk/c/%E0"].map(m.conversationFromPath);""",
     )
     assert shown == [*names, None, None]

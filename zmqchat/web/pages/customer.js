@@ -1,6 +1,6 @@
 /**
- * The customer page. The chat starts immediately and asks for a name later. In open mode the name
- * is the account, so it is asked for first.
+ * The customer page. The chat starts immediately and asks for a name later. In open mode (no
+ * authentication), the name identifies the customer, so the page asks for it first.
  *
  * @typedef {{user: string, displayName: string}} Person
  */

@@ -63,7 +63,8 @@ async function runHosted(host) {
     else host.post("error", { code, message });
   };
   if (appearance) {
-    // Only widgets that send "look" answer a "place" request; the 0.1 widget does not.
+    // Only widgets that send "look" (their appearance) answer a "place" request; the 0.1 widget
+    // does not.
     /** @type {((page: import("./customer/visit.js").PageLocation) => void)[]} */
     const pending = [];
     host.on("place", (page) => pending.splice(0).forEach((resolve) => resolve(page)));

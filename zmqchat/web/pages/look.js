@@ -55,7 +55,7 @@ function updatePreview() {
   focused.focus({ preventScroll: true }); // keep the focus in the form
 }
 
-/** @param {Record<string, string>} look values that match nodes.yaml are omitted */
+/** @param {Record<string, string>} look the appearance; values that match nodes.yaml are omitted */
 function buildScriptTag({ site, ...appearance }) {
   const defaults = { ...DEFAULTS, ...getSiteAppearance() };
   const custom = Object.entries(appearance).filter(

@@ -1,6 +1,6 @@
 /**
  * The service worker. It shows push messages, handles clicks on notifications, and replaces the
- * desk with an offline page while no node answers. It caches no scripts and no conversations.
+ * desk with an offline page while no node responds. It caches no scripts and no conversations.
  *
  * It is a classic script, because not all browsers support modules in service workers.
  */
@@ -8,7 +8,7 @@
 const scope = /** @type {any} */ (self); // the type checker has no worker types here
 
 const DESK_PATH = /^\/desk(?:\/c\/[^/]+)?$/;
-const RENOTIFY_AFTER_MS = 30_000; // a notification that is replaced sooner makes no sound
+const RENOTIFY_AFTER_MS = 30_000; // a replacement within this time makes no sound
 
 scope.addEventListener("install", () => scope.skipWaiting());
 

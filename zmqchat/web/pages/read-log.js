@@ -1,5 +1,6 @@
 /**
- * The read log page. Admins and auditors can read the log; only admins can configure it.
+ * The page for the read log, which records who read which customer data. Admins and auditors can
+ * read the log; only admins can configure it.
  *
  * @typedef {import("./net/staff.js").ReadLogEntry} ReadLogEntry
  */

@@ -146,7 +146,7 @@ function updateRow(row, colleague) {
   setText(findPart("account"), isOwn ? t("team.own", { name: user }) : user);
   setText(findPart("role"), t(colleague.auditor ? "roles.auditor" : `team.${role}`));
   setText(findPart("memberships"), describeTeams(colleague));
-  const isOnThisPageOnly = isOwn && presence === "gone"; // the viewer has no desk session
+  const isOnThisPageOnly = isOwn && presence === "gone"; // the viewer has no desk open
   setText(findPart("state"), isInvited ? t("team.invited") : states[presence]);
   setText(findPart("edit"), t("message.edit"));
   setText(findPart("link"), t("team.link"));

@@ -1,6 +1,8 @@
 /**
  * Renders one message: a list item with its author, text, time and delivery status.
  *
+ * A seq is a message's sequence number in its conversation.
+ *
  * @typedef {import("../net/protocol.js").Message} Message
  * @typedef {import("../compose/unsent.js").Unsent} Unsent
  * @typedef {import("../ui/display-names.js").DisplayNames} DisplayNames
@@ -156,7 +158,7 @@ function getState({ state, isOverdue, refusal }) {
 }
 
 /**
- * Label this side's newest message as sent, and its newest read message as read.
+ * Label the viewer's newest message "sent", and the newest one that the other side has read "read".
  * @param {Entry[]} entries in order; changed in place
  */
 export function addReceipts(entries) {
@@ -191,7 +193,7 @@ function makeText(text) {
   moreButton.addEventListener("click", () => {
     const rest = make("span", "", ...formatText(text.slice(end)));
     rest.tabIndex = -1;
-    rest.ariaLive = "off"; // focusing already announces it, so avoid a second announcement
+    rest.ariaLive = "off"; // screen readers already announce it on focus
     paragraph.append(rest);
     rest.focus({ preventScroll: true });
     moreButton.remove();
@@ -303,7 +305,7 @@ function getActions({ hasHistory, withdrawn, state }) {
 const renderKeys = new WeakMap();
 
 /**
- * Serialize the mutable values that affect a bubble, except its attachment.
+ * Return the render key: the mutable values that affect a bubble, except its attachment.
  * @param {Entry} entry
  * @param {boolean} isGrouped
  */

@@ -3,6 +3,8 @@
  * page has one conversation; the desk opens whichever is selected. Unsent messages in other
  * conversations are still delivered.
  *
+ * A seq is a message's sequence number in its conversation.
+ *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../ui/display-names.js").DisplayNames} DisplayNames
  * @typedef {import("../net/protocol.js").Message} Message
@@ -66,7 +68,8 @@ export class Chat {
    *   failed
    * @param {(text: string) => void} options.onError
    * @param {(conversation: string, seq: number) => void} [options.onRead] a read mark was sent
-   * @param {() => import("./timeline.js").ExtraRow[]} [options.extraRows] extra rows for the thread
+   * @param {() => import("./timeline.js").ExtraRow[]} [options.extraRows] rows that are not
+   *   messages
    */
   constructor(options) {
     const { user, agent, side, desk, names, api, send, onRefused, onError } = options;
@@ -287,7 +290,7 @@ export class Chat {
   }
 
   /**
-   * Treat a stored message as acknowledged, since its ACK may have been lost.
+   * Treat a stored message as acknowledged, since its ACK event may have been lost.
    * @param {Message} message
    */
   #markStoredIfOwn({ sender, clientId, seq }) {

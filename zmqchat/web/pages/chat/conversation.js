@@ -2,7 +2,9 @@
  * The loaded messages of one conversation, merged by seq.
  *
  * No network or DOM access. Once `isLoaded` is true, no message is missing between the oldest one
- * and `upTo`.
+ * and the seq `upTo`.
+ *
+ * A seq is a message's sequence number in its conversation.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  */

@@ -3,6 +3,8 @@
  *
  * At most one load runs in each direction. Responses that arrive after `close` are ignored.
  *
+ * A seq is a message's sequence number in its conversation.
+ *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("./conversation.js").Conversation} Conversation
  * @typedef {import("../net/protocol.js").Message} Message
@@ -40,7 +42,8 @@ export class History {
   }
 
   /**
-   * Load the newest page (or everything starting at `startSeq`). Later calls load missed messages.
+   * The first call loads the newest page, or everything from `startSeq`. Later calls load missed
+   * messages.
    */
   loadNewer() {
     return this.#newerLoad.request();

@@ -97,7 +97,7 @@ function parseUrl(address) {
 function makeLink(address, url) {
   const anchor = make("a", "", address);
   anchor.href = url.href;
-  if (url.host.includes("xn--")) anchor.title = url.host; // the Punycode reveals homographs
+  if (url.host.includes("xn--")) anchor.title = url.host; // Punycode reveals look-alike domains
   anchor.target = "_blank";
   anchor.rel = "noopener noreferrer nofollow";
   anchor.dir = "ltr";

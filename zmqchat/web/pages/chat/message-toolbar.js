@@ -23,7 +23,7 @@ export class MessageToolbar {
   constructor(log, getActions) {
     this.#log = log;
     this.#getActions = getActions;
-    this.#element.setAttribute("aria-live", "off"); // the parent log is a live region
+    this.#element.setAttribute("aria-live", "off"); // the message list is a live region
     log.addEventListener("pointermove", ({ pointerType, buttons, target }) => {
       if (pointerType !== "touch" && buttons === 0 && !this.#hasFocus) this.#show(target);
     });

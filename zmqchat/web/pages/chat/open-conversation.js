@@ -1,8 +1,10 @@
 /**
- * Keeps the open conversation complete: merges live messages by seq, sends RESUME after each
- * reconnect, and fills remaining gaps from the history.
+ * Keeps the open conversation complete: merges live messages by seq, requests missed messages with
+ * a RESUME event after each reconnect, and fills remaining gaps from the history.
  *
  * Live messages are accepted before the history is loaded, so none is lost in between.
+ *
+ * A seq is a message's sequence number in its conversation.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Message} Message

@@ -1,5 +1,7 @@
 /**
- * Renders the quoted start that a reply shows of the original message.
+ * Renders the quote in a reply: the beginning of the original message.
+ *
+ * A seq is a message's sequence number in its conversation.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  * @typedef {Omit<import("./bubble.js").View, "otherRead">} QuoteView

@@ -1,4 +1,8 @@
-/** The bar above the message field that quotes the message being replied to. */
+/**
+ * The bar above the message field that quotes the message being replied to.
+ *
+ * A seq is a message's sequence number in its conversation.
+ */
 
 import { byId, icon, make } from "../ui/dom.js";
 import { t } from "../i18n.js";

@@ -1,6 +1,6 @@
 /**
- * Shared by the customer page and the desk: creates the connection, the status line and the chat,
- * and dispatches events to them by key.
+ * Creates the connection, the status line and the chat, and dispatches events to them by `key` (the
+ * event type). Shared by the customer page and the desk.
  */
 
 import { showAnnouncement } from "../ui/announcements.js";
@@ -24,7 +24,7 @@ export const desk = metaContent("zmqchat-desk");
 /** Whether the cluster uses accounts. In open mode it trusts every name. */
 export const accounts = metaContent("zmqchat-auth") === "accounts";
 
-/** Whether customers need a site identity: "off", "optional" or "required". */
+/** Whether customers need an identity signed by their site: "off", "optional" or "required". */
 export const identityMode = metaContent("zmqchat-identity");
 
 export const nodes = new NodeList([location.origin, ...splitWords(metaContent("zmqchat-nodes"))]);

@@ -5,6 +5,8 @@
  * are added above or below. A conversation opens at the end and jumps to the first unread message
  * once that is known, unless the user has already scrolled.
  *
+ * A seq is a message's sequence number in its conversation.
+ *
  * @typedef {import("./timeline.js").Row} Row
  * @typedef {import("./bubble.js").Entry} Entry
  */
@@ -28,7 +30,7 @@ export class Thread {
   #onRead;
   #onOlder;
   #isFollowing = true;
-  #height = 0; // the log's height at the last resize
+  #height = 0; // the scrolling element's height at the last resize
   #isPositioned = false;
   #newestSeq = 0; // the highest seq rendered
   #seenSeq = 0; // the highest seq that has been visible

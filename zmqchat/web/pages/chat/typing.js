@@ -1,5 +1,5 @@
 /**
- * Typing and viewing indicators (key 7).
+ * Typing and viewing indicators (events with key 7).
  *
  * `TypingReporter` sends this page's activity on every change and repeats it every few seconds.
  * `TypingTracker` tracks the activity of other users and expires it unless it is repeated, since
@@ -55,7 +55,7 @@ export class TypingReporter {
     this.report();
   }
 
-  /** Resend the activity, which the new session does not know yet. */
+  /** Resend the activity after a reconnect. */
   connected() {
     this.#lastSent = null;
     this.report();

@@ -22,7 +22,7 @@ export function unsentActions(chat, outgoing, attachments) {
     edit: (clientId) => {
       const { file } = outgoing.getUpload(clientId);
       const unsent = chat.unsent.find((item) => item.clientId === clientId);
-      // If its file was lost in a reload, the message stays until the file is selected again.
+      // If a reload lost the file, keep the message until the file is selected again.
       if (unsent?.file && !file) return attachments.choose(() => restoreText(clientId));
       restoreText(clientId);
       if (file) attachments.add([file]);

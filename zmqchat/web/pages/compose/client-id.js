@@ -1,5 +1,5 @@
 /**
- * Client ids, which let nodes deduplicate resent messages and notes.
+ * Generates client ids, with which nodes deduplicate resent messages and notes.
  */
 
 /**

@@ -1,6 +1,8 @@
 /**
  * Coordinates a user's drafts, unsent messages and uploads until a node has stored them.
  *
+ * A seq is a message's sequence number in its conversation.
+ *
  * @typedef {import("./unsent.js").Unsent} Unsent
  * @typedef {import("../net/api.js").Api} Api
  *
@@ -82,7 +84,7 @@ export class Outgoing {
   }
 
   /**
-   * Fix the position of overdue, uploading and rejected messages in the thread.
+   * Pin the position of overdue, uploading and rejected messages in the thread.
    * @param {string} conversation
    * @param {number} newestSeq the conversation's newest seq
    */

@@ -1,6 +1,8 @@
 /**
  * Tracks the newest unread answer, and prepares it for the card above the widget's launcher.
  *
+ * A seq is a message's sequence number in its conversation.
+ *
  * @typedef {import("../net/protocol.js").Message} Message
  *
  * @typedef {object} Answer
@@ -10,7 +12,8 @@
  * @property {string} announcement for screen readers
  * @property {string} label
  * @property {string} dismissLabel
- * @property {ImageBitmap | string} picture a URL if it is on another origin, "" if there is none
+ * @property {ImageBitmap | string} picture a URL for a picture on another origin; "" if there is no
+ *   picture
  * @property {boolean} isLogo
  */
 
@@ -77,7 +80,8 @@ async function toAnswer({ conversation, seq, agent, msg }) {
 }
 
 /**
- * Decode an uploaded picture here, because the host's Content-Security-Policy may block its URL.
+ * Decode an uploaded picture here, because the host page's Content-Security-Policy may block its
+ * URL.
  * @param {string} url
  */
 async function loadPicture(url) {

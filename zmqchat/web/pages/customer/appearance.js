@@ -19,7 +19,8 @@ import { overridePhrases } from "../i18n.js";
 import { site } from "./site-settings.js";
 
 const MIN_CONTRAST = 4.5;
-const MIN_DARK_CONTRAST = 6.5; // with less, coloured text on a dark background looks disabled
+// With less contrast, coloured text on a dark background looks disabled.
+const MIN_DARK_CONTRAST = 6.5;
 const BLACK = [0, 0, 0];
 const WHITE = [255, 255, 255];
 const BACKGROUNDS = Object.freeze({ light: [241, 242, 245], dark: [27, 29, 35] }); // see tokens.css

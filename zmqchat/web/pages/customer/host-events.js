@@ -1,9 +1,11 @@
 /**
- * Reports events to the host page: live messages, the unread count and newest answer while the
- * frame is hidden, and the connection status.
+ * Reports events to the host page, which embeds the chat: live messages, the unread count and
+ * newest answer while the frame is hidden, and the connection status.
  *
  * A message is live if it was written after the connection opened, by the database clock. Replayed
  * messages are older than that.
+ *
+ * A seq is a message's sequence number in its conversation.
  *
  * @typedef {import("./host.js").Host} Host
  * @typedef {import("../net/api.js").Api} Api

@@ -1,5 +1,5 @@
 /**
- * Customer sign-in in open mode, where every name is trusted and serves as the account.
+ * Customer sign-in in open mode, where every name is trusted and serves as the account name.
  *
  * @typedef {import("../net/api.js").Api} Api
  */

@@ -52,7 +52,7 @@ export class Routing {
     }
   }
 
-  /** Stop routing, because the conversation exists. */
+  /** Stop adding routing data, because the conversation already exists. */
   finish() {
     if (this.#settings === null) return;
     this.#settings = null;

@@ -1,5 +1,6 @@
 /**
- * Exchanges a token signed by the host's server for a customer identity.
+ * Exchanges a token, signed by the site's server, for a customer identity. The token comes from the
+ * host page, which embeds the chat.
  *
  * @typedef {import("./host.js").Host} Host
  * @typedef {import("./host.js").HostUser} HostUser

@@ -1,6 +1,8 @@
 /**
  * Counts the desk's messages above the customer's read mark. Duplicate, late and reordered events
  * do not affect the count.
+ *
+ * A seq is a message's sequence number in its conversation.
  */
 
 export class UnreadCounter {

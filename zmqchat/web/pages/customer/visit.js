@@ -1,8 +1,9 @@
 /**
- * Reports the customer's current page, and the details provided by the host, to the desk.
+ * Reports the customer's current page, and the details provided by the host (the page that embeds
+ * the chat), to the desk.
  *
  * A visit consists of the page's title and URL (without the query), the chat's language, and the
- * browser's name, language and time zone. No visit is reported with `visits: false`.
+ * browser's name, language and time zone. The setting `visits: false` disables these reports.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("./host.js").HostUser} HostUser

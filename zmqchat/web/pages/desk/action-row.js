@@ -27,7 +27,7 @@ const [give, snoozeButton, done, take, wait, more, urgent, sendDone] = [
 ].map((id) => byId(id, HTMLButtonElement));
 
 export function activateActionRow() {
-  // Toggle buttons use the last rendered case, because that is what the agent saw when clicking.
+  // Toggle buttons use the last rendered state, because that is what the agent saw when clicking.
   let shown = currentCase();
   renderers.push(() => render((shown = currentCase())));
   onClick(give, () => assign(anchorFor(give)));
@@ -67,7 +67,7 @@ async function offerDownload() {
   (await loadTranscriptPanel())?.openTranscriptPanel(downloadButton, api, name, names.get(name));
 }
 
-/** Load the tools when a conversation is opened. After a failure, try again with the next one. */
+/** Load writing-tools.js when a conversation is opened. If that fails, retry with the next one. */
 function activateWritingTools() {
   /** @type {import("./writing-tools.js").WritingTools | null} */
   let tools = null;

@@ -1,6 +1,6 @@
-/** The addresses of the desk: `/desk`, and `/desk/c/{customer}` for a conversation. */
+/** The desk's URLs: `/desk`, and `/desk/c/{customer}` for a conversation. */
 
-/** @type {string | undefined} read early, because the desk rewrites its address */
+/** @type {string | undefined} read early, because the desk rewrites its URL */
 export const linkedAssignee =
   new URLSearchParams(location.search).get("assignee") ?? history.state?.assignee;
 
@@ -17,9 +17,9 @@ export function deskPath(conversation) {
 
 /**
  * @param {string} path
- * @returns {string | null} null unless the path is that of a conversation
+ * @returns {string | null} the conversation's name; null for any other path
  */
-export function conversationAt(path) {
+export function conversationFromPath(path) {
   const encoded = /^\/desk\/c\/([^/]+)$/.exec(path)?.[1];
   try {
     return encoded === undefined ? null : decodeURIComponent(encoded);

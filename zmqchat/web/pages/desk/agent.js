@@ -1,9 +1,9 @@
 /**
- * The signed-in agent in accounts mode: sign-in check, cookie renewal and sign-out.
+ * The signed-in agent in "accounts" mode: sign-in check, cookie renewal and sign-out.
  *
  * @typedef {import("../net/protocol.js").Account} Account
  *
- * @typedef {object} DeskSession The parts of the desk that signing out interrupts.
+ * @typedef {object} DeskSession The desk components that a sign-out affects.
  * @property {import("../chat/chat.js").Chat} chat
  * @property {import("../net/connection.js").Connection} connection
  * @property {() => number} waiting counts the agent's waiting customers

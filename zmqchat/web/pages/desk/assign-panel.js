@@ -92,7 +92,7 @@ export function openAssignPanel(options) {
       if (!isPressed) render(list.selected?.key);
     },
     (error) => {
-      // Assigning works without the counts.
+      // The panel also works without the workload counts.
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
     },
   );

@@ -1,6 +1,8 @@
 /**
  * Actions on the open conversation. Closing, snoozing and assigning then open the next waiting one.
  *
+ * A case is a conversation's handling state, such as its assignee and whether it is done.
+ *
  * @typedef {import("./case-requests.js").Action} Action
  * @typedef {import("./case-requests.js").SeenCase} SeenCase
  */
@@ -78,8 +80,8 @@ export async function sendAndDone() {
   const seqs = await Promise.all(
     unsent.map(({ clientId }) => new Promise((resolve) => onStored.set(clientId, resolve))),
   );
-  // Check for other messages here. The node cannot, because storing the answer has ended the wait,
-  // even if the agent never saw the customer's latest message.
+  // The page must check for other messages. The node cannot: once the answer is stored, the
+  // customer no longer counts as waiting, even if the agent never saw their latest message.
   const seq = Math.max(...seqs);
   if (seq <= target.seq + seqs.length) return close({ ...target, seq }, input);
   showError(t("case.kept_open"));
@@ -181,7 +183,7 @@ async function finish(target, action, input = getInputState()) {
   // Deferred until a modal panel has closed and released the focus.
   setTimeout(() => {
     const isBusy = getInputState() !== input || document.querySelector("dialog[open]") !== null;
-    // After a handover the conversation may be hidden and closed, which also changes the input.
+    // A handover may hide and close the conversation, which also changes the input state.
     const shouldAdvance =
       chat.name === null ? !search.hasFocus : chat.name === conversation && !isBusy;
     if (shouldAdvance) navigation.openFirstWaiting(conversation);

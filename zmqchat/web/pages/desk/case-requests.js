@@ -1,6 +1,9 @@
 /**
  * Sends case actions, and remembers recent handovers to explain why a conversation disappears.
  *
+ * A seq is a message's sequence number in its conversation. A case is a conversation's handling
+ * state, such as its assignee and whether it is done.
+ *
  * @typedef {{act: string, to?: string, team?: string, until?: string | null, msg?: string,
  *   thanks?: boolean}} Action
  *
@@ -10,7 +13,7 @@
  * @property {number} seq the newest message's seq
  */
 
-const HANDOVER_MS = 5000; // how long a handover may take to hide its conversation
+const HANDOVER_MS = 5000; // maximum delay between a handover and the hiding of its conversation
 
 export class CaseRequests {
   #api;
@@ -42,7 +45,7 @@ export class CaseRequests {
 
   /**
    * @param {string} conversation
-   * @returns {Promise<string>} the team or colleague that this agent just assigned it to, or ""
+   * @returns {Promise<string>} the team or colleague that just received it from this agent, or ""
    */
   async popRecipient(conversation) {
     const name = this.#handovers.get(conversation);

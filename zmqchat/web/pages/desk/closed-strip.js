@@ -34,7 +34,7 @@ export class ClosedStrip {
   }
 
   #render() {
-    // An answered customer who writes again must not be counted again.
+    // Do not count a customer again who writes after being answered.
     const remaining = this.#waiting.filter((name) => this.#wroteWhileClosed.has(name));
     this.#wroteWhileClosed = new Set(remaining);
     byId("closed-strip", HTMLElement).hidden = remaining.length === 0;

@@ -14,7 +14,7 @@ import { t } from "../i18n.js";
 import { account, chat, renderers, reportErrors } from "./components.js";
 import { dueText } from "./scheduled-list.js";
 
-const POLL_MS = 15_000; // scheduling and cancelling cause no event
+const POLL_MS = 15_000; // no event reports these changes
 
 export class ColleaguesScheduled {
   #element = make("ul", "scheduled");

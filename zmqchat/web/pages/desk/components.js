@@ -1,4 +1,9 @@
-/** Creates the desk's components and connects them to each other. */
+/**
+ * Creates the desk's components and connects them to each other.
+ *
+ * A seq is a message's sequence number in its conversation. The roster holds the desk's summary of
+ * each conversation.
+ */
 
 import { goToSignIn } from "../net/account.js";
 import { leaveIfSignedOut, onDisabled, requireSignIn } from "./agent.js";
@@ -215,7 +220,7 @@ export function onCase(change) {
   reportErrors(directory?.reloadIfUnknown(change.case.team));
   if (entry?.kind === "done") mentions?.onDone(conversation);
   if (entry?.kind === "note" && entry.author === account?.user) mentions?.dismiss(conversation);
-  // A colleague's last answer before a handover only announces it.
+  // Do not warn about the colleague's last answer, which only announces the handover.
   if (entry?.kind === "give" && team?.isMine(change.case)) answerGuard.reset(conversation);
   if (change.mentions) noteForm.showMentions(change.mentions);
   render();
@@ -305,6 +310,7 @@ export async function reportErrors(request) {
     await request;
   } catch (error) {
     if (error instanceof Refused) session.onRefused(error);
-    else if (!(error instanceof Unreachable)) throw error; // Unreachable was already retried
+    // `Unreachable` errors were already retried.
+    else if (!(error instanceof Unreachable)) throw error;
   }
 }

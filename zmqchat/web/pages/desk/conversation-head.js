@@ -1,5 +1,5 @@
 /**
- * The heading of the open conversation: the customer, a status line, and the link to it.
+ * The heading of the open conversation: the customer, a status line and a link.
  *
  * @typedef {import("../net/protocol.js").Case} Case
  */

@@ -1,4 +1,4 @@
-/** Copies the address of a conversation. */
+/** Copies a conversation's URL. */
 
 import { copyText } from "../ui/clipboard.js";
 import { byId } from "../ui/dom.js";

@@ -2,6 +2,8 @@
  * The case entries (actions and notes) of the open conversation. Entries are loaded with the
  * conversation, updated by events, and reloaded if an event was missed.
  *
+ * A case is a conversation's handling state, such as its assignee and whether it is done.
+ *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").CaseEntry} CaseEntry
  * @typedef {import("../net/protocol.js").CaseChange} CaseChange

@@ -1,7 +1,7 @@
 /** Closes this device's system notifications once their conversations have been handled. */
 
 import { findWorker, ignoreBrowserRefusal } from "../ui/service-worker.js";
-import { conversationAt } from "./address.js";
+import { conversationFromPath } from "./address.js";
 
 let lastState = "";
 
@@ -19,8 +19,8 @@ export async function closeStaleNotifications(shown, roster) {
   const worker = await findWorker();
   const notifications = await worker?.getNotifications?.().catch(ignoreBrowserRefusal);
   for (const notification of notifications ?? []) {
-    const { page, isPush } = notification.data;
-    const conversation = conversationAt(page);
+    const { page: path, isPush } = notification.data;
+    const conversation = conversationFromPath(path);
     const isWaiting = conversation === null ? waiting.length > 0 : waiting.includes(conversation);
     if ((isPush && !isWaiting) || (shown !== null && conversation === shown)) notification.close();
   }

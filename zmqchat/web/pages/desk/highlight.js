@@ -45,6 +45,7 @@ export function excerpt(text, query, maxChars) {
 
 /** @param {string} text */
 function toSingleLine(text) {
-  const wellFormed = text.replace(/^[\udc00-\udfff]|[\ud800-\udbff]$/g, ""); // split surrogates
+  // Remove surrogate halves left by cutting the text.
+  const wellFormed = text.replace(/^[\udc00-\udfff]|[\ud800-\udbff]$/g, "");
   return wellFormed.replace(/\s+/g, " ");
 }

@@ -1,5 +1,6 @@
 /**
- * Loads the conversation list into the roster, newest first, up to the requested depth.
+ * Loads the conversation list into the roster (the desk's summary of each conversation), newest
+ * first, up to the requested number of rows.
  *
  * Changes during a load arrive as events, which the roster merges. A full load replaces the
  * roster's contents. Partial loads (`loadMore` and `catchUp`) are merged into the roster.
@@ -15,7 +16,7 @@ import { Refused } from "../net/rest.js";
 const BATCH_SIZE = 2000; // conversations per batch
 const PAGE_SIZE = 500;
 const CATCH_UP_ROWS = 50; // rows likely to contain the missing data
-const MAX_CATCH_UP_ROWS = 1000; // matches the RESUME limit
+const MAX_CATCH_UP_ROWS = 1000; // as for RESUME (replay of missed events)
 
 export class Inbox {
   #api;

@@ -1,6 +1,6 @@
 /**
  * All labels, and whether to ask for one when closing. No event reports label changes, so the
- * list is reloaded when an unknown id appears, and when it is used after `MAX_AGE_MS`.
+ * list is reloaded when an unknown id appears, or on use if the list is older than `MAX_AGE_MS`.
  *
  * @typedef {import("../ui/label-chip.js").Label} Label
  */

@@ -1,6 +1,8 @@
 /**
  * The panel that adds a label to the current topic, removes one, or creates one from typed text.
  *
+ * A topic is the part of a conversation from a question until it is marked as done.
+ *
  * @typedef {import("../ui/listbox.js").ListOption & {id?: number, name: string}} LabelOption
  *
  * @typedef {object} PickerOptions

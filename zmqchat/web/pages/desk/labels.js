@@ -1,4 +1,8 @@
-/** Labels at the desk: the button above the conversation, the list filter, and the topic history. */
+/**
+ * Labels at the desk: the button above the conversation, the list filter, and the topic history.
+ *
+ * A topic is the part of a conversation from a question until it is marked as done.
+ */
 
 import { KEY } from "../net/protocol.js";
 import { observers } from "../chat/session.js";

@@ -6,10 +6,12 @@
  * name order. Closed cases are hidden or moved to the end, except in "all". Conversations with
  * unopened notifications come first in "waiting" and "mine".
  *
+ * A case is a conversation's handling state, such as its assignee and whether it is done.
+ *
  * @typedef {"waiting" | "mine" | "online" | "all" | "snoozed"} ListName
  * @typedef {(caseState: import("../net/protocol.js").Case | null) => boolean} CaseFilter
  *
- * @typedef {object} ListSources the last three are null if all agents share one account
+ * @typedef {object} ListSources the last three properties are null if all agents share one account
  * @property {import("./roster.js").Roster} roster
  * @property {import("./presence.js").Presence} presence
  * @property {import("../ui/display-names.js").DisplayNames} names
@@ -45,7 +47,7 @@ export class Lists {
   #lists = {};
   /** @type {Record<string, string[]>} the accounts in each list */
   #accounts = {};
-  /** @type {Set<string>} the customers in the current list whose wait is highlighted */
+  /** @type {Set<string>} the customers in the current list whose wait time is highlighted */
   #overdue = new Set();
   /** @type {import("./queue.js").CaseLookup} */
   #getCase = (name) => this.#sources.roster.summary(name).case;
@@ -185,8 +187,9 @@ export class Lists {
   /**
    * @param {string | null} current the open conversation
    * @param {boolean} [fromTop] start at the top of the list instead of after `current`
-   * @returns {string | null} the oldest addressed conversation, or else the next waiting one that
-   *   is assigned to this agent or that no colleague is viewing; those of other teams come last
+   * @returns {string | null} the oldest conversation with a notification, or else the next waiting
+   *   one. Those that a colleague is viewing are skipped unless assigned to this agent. Those of
+   *   other teams come last.
    */
   nextWaiting(current, fromTop = false) {
     const addressed = this.addressed.find((name) => name !== current);

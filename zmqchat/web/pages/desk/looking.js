@@ -1,4 +1,4 @@
-/** Reports whether the agent is active on this page: it is visible and had recent input. */
+/** Reports whether the agent is looking at this page: the page is visible and had recent input. */
 
 import { KEY } from "../net/protocol.js";
 import { isPageVisible } from "../ui/visibility.js";

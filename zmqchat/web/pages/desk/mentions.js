@@ -1,6 +1,9 @@
 /**
- * Connects the bell to the desk. A conversation with an unread mention or assignment is marked in
- * the lists, and opening it marks its notifications as read.
+ * Connects the bell (the notification list in the header) to the desk. A conversation with an
+ * unread mention or assignment is marked in the lists, and opening it marks its notifications as
+ * read.
+ *
+ * A case is a conversation's handling state, such as its assignee and whether it is done.
  *
  * @typedef {import("../net/protocol.js").BellItem} BellItem
  */
@@ -21,7 +24,7 @@ export class Mentions {
   /** @type {Map<string, string>} the latest author's display name, by conversation */
   #authors = new Map();
   #openConversation = ""; // the open conversation, if it was marked
-  #isRequested = false; // whether read notifications have been requested
+  #isRequested = false; // whether the notifications already read have been requested
   #badge = byId("mentions", HTMLElement);
 
   /**
@@ -70,7 +73,10 @@ export class Mentions {
     this.#bell.markRead(items);
   }
 
-  /** @param {string} conversation whose notifications need no bar, since they are dealt with */
+  /**
+   * @param {string} conversation a conversation whose notifications are handled, and so need no
+   *   notification bar
+   */
   dismiss(conversation) {
     this.opened = this.opened.filter((item) => item.conversation !== conversation);
   }

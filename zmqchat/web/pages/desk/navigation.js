@@ -1,10 +1,15 @@
-/** Moves between conversations: from a list, a search result, a notification or a shortcut. */
+/**
+ * Moves between conversations: from a list, a search result, a notification or a shortcut.
+ *
+ * A seq is a message's sequence number in its conversation. A case is a conversation's handling
+ * state, such as its assignee and whether it is done.
+ */
 
 import { byId } from "../ui/dom.js";
 import { watchNotificationClicks } from "../ui/service-worker.js";
 import { showToast } from "../ui/toasts.js";
 import { t } from "../i18n.js";
-import { conversationAt } from "./address.js";
+import { conversationFromPath } from "./address.js";
 
 const desktop = matchMedia("(pointer: fine) and (min-width: 641px)"); // as in desk-responsive.css
 
@@ -25,8 +30,8 @@ export class Navigation {
     for (const button of [this.#nextButton, byId("open-waiting", HTMLButtonElement)]) {
       button.addEventListener("click", () => this.openNextWaiting());
     }
-    watchNotificationClicks(({ page }) => {
-      const name = conversationAt(page);
+    watchNotificationClicks(({ page: path }) => {
+      const name = conversationFromPath(path);
       if (name === null) components.panes.showLists();
       else this.goTo(name);
     });

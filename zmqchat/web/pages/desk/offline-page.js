@@ -1,4 +1,4 @@
-/** Prepares the page that notification-worker.js shows while no node answers. */
+/** Prepares the page that notification-worker.js shows while no node responds. */
 
 import { make } from "../ui/dom.js";
 import { t } from "../i18n.js";

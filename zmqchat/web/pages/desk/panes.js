@@ -6,7 +6,7 @@
  */
 
 import { byId } from "../ui/dom.js";
-import { conversationAt, deskPath } from "./address.js";
+import { conversationFromPath, deskPath } from "./address.js";
 import { watchPhoneLayout } from "./phone.js";
 
 export class Panes {
@@ -75,7 +75,7 @@ export class Panes {
 
   /** Add a history entry for the lists first, so that Back does not close the installed app. */
   #startHistory() {
-    const linked = conversationAt(location.pathname);
+    const linked = conversationFromPath(location.pathname);
     this.saveConversation(null);
     if (linked === null) return;
     this.#desk.dataset.pane = "chat";

@@ -8,7 +8,8 @@ import { StableOrder } from "./stable-order.js";
 export class PeopleList {
   #list;
   #order;
-  #members = new Set(); // the names that belong in the list; other rows are only frozen
+  // The names that belong in the list; other rows remain only while the order is frozen.
+  #members = new Set();
   #footer = make("p", "empty");
   #moreButton = make("button", "more");
 

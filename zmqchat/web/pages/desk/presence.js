@@ -1,7 +1,7 @@
 /**
- * Tracks who is online, from one node's versioned changes.
+ * Tracks who is online, by applying the numbered changes that one node sends.
  *
- * The full list is reloaded after a switch of nodes or a version gap. Changes that arrive during
+ * The full list is reloaded after switching nodes or missing a change. Changes that arrive during
  * the load are buffered and applied on top, so the result matches the node's list.
  *
  * @typedef {import("../net/protocol.js").PresenceChange} PresenceChange

@@ -1,5 +1,7 @@
 /**
- * The order of waiting and snoozed conversations, and which waits are highlighted.
+ * The order of waiting and snoozed conversations, and which wait times are highlighted.
+ *
+ * A case is a conversation's handling state, such as its assignee and whether it is done.
  *
  * @typedef {import("../net/protocol.js").Case} Case
  * @typedef {(name: string) => Case | null} CaseLookup
@@ -42,8 +44,8 @@ export function sortSnoozed(names, getCase) {
 }
 
 /**
- * Select the waits to show in red. Only the longest tenth qualifies, so that red still stands out
- * when the whole queue is slow.
+ * Return the customers whose wait time is shown in red. Only the 10% who have waited longest
+ * qualify, so that red still stands out when the whole queue is slow.
  * @param {string[]} names
  * @param {CaseLookup} getCase
  * @param {number} now milliseconds since 1970

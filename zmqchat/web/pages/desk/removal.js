@@ -1,6 +1,8 @@
 /**
  * Removes conversations from the desk when they are erased, or hidden from this agent. A hidden
  * conversation keeps its drafts and unsent messages, since it may become visible again.
+ *
+ * The roster holds the desk's summary of each conversation.
  */
 
 import { byId, setText } from "../ui/dom.js";

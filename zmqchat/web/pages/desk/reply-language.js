@@ -3,7 +3,7 @@
 import { closestTag, parseTag } from "../ui/language-choice.js";
 import { DEFAULT_LANGUAGE } from "../i18n.js";
 
-/** @type {[RegExp, string[]][]} letters, and the ISO 15924 scripts that use them; Latin is last */
+/** @type {[RegExp, string[]][]} letter patterns with their ISO 15924 script codes; Latin is last */
 const SCRIPTS = [
   [/[\p{sc=Hira}\p{sc=Kana}]/u, ["Jpan"]],
   [/\p{sc=Hang}/u, ["Kore"]],

@@ -1,9 +1,12 @@
 /**
- * A summary of every conversation: its latest message, its case and the desk's read watermark.
+ * A summary of every conversation: its latest message, its case and the desk's read mark.
  *
  * Presence is tracked elsewhere. Counters are merged by maximum, so a stale list that arrives after
- * an event does no harm, and all desks converge. A conversation is removed if neither a full load
- * nor an event during that load includes it.
+ * an event does no harm, and all desks converge. A full load removes the conversations that it does
+ * not list, unless an event named them during the load.
+ *
+ * A seq is a message's sequence number in its conversation. A case is a conversation's handling
+ * state, such as its assignee and whether it is done.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  * @typedef {import("../net/protocol.js").Head} Head
@@ -12,7 +15,7 @@
  *
  * @typedef {object} Summary
  * @property {number} lastSeq
- * @property {number | null} deskReadSeq null until a list or a read marker provides it
+ * @property {number | null} deskReadSeq null until a list or a read mark event provides it
  * @property {string} lastTime ISO 8601
  * @property {Message | null} newest the newest known message
  * @property {number} newestSeq the value of `lastSeq` when `newest` was recorded

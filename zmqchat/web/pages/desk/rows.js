@@ -2,6 +2,8 @@
  * Renders the row of a conversation. The first line has the customer, a label and a time; the
  * second has the latest message, the team and the assignee's avatar.
  *
+ * A case is a conversation's handling state, such as its assignee and whether it is done.
+ *
  * @typedef {import("../net/protocol.js").Case} Case
  * @typedef {(className: string) => HTMLElement} PartLookup
  *
@@ -121,7 +123,8 @@ export class RowRenderer {
   }
 
   /**
-   * Show who is typing, or else the latest message or the reminder of a snooze, whichever is newer.
+   * Show who is typing, if anyone. Otherwise show the latest message or the snooze reminder,
+   * whichever is newer.
    * @param {PartLookup} part
    * @param {string} name
    */
@@ -144,7 +147,7 @@ export class RowRenderer {
    * Show the highest-priority status tag, or else the team.
    * @param {PartLookup} part
    * @param {string} name
-   * @param {string} from the colleague who assigned or mentioned this agent, or ""
+   * @param {string} from the colleague who handed over the case or mentioned this agent, or ""
    * @param {RowState} state
    */
   #showTag(part, name, from, { isInMine }) {
@@ -184,7 +187,8 @@ export class RowRenderer {
   #preview(message) {
     const { sender, agent } = message;
     const msg = displayText(message);
-    const start = msg.slice(0, MAX_LINE_CHARS).replace(/[\ud800-\udbff]$/, ""); // split surrogate
+    // Remove half of a surrogate pair.
+    const start = msg.slice(0, MAX_LINE_CHARS).replace(/[\ud800-\udbff]$/, "");
     const text = start.replace(/\s+/g, " ");
     if (sender !== this.#desk) return text;
     const isNamed = agent !== null && agent !== this.#desk;

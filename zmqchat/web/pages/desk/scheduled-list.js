@@ -65,7 +65,7 @@ export class ScheduledList {
     }
     for (const message of messages) answerGuard.onSending(message);
     this.#messages = messages
-      .filter(({ dueAt }) => dueAt) // held messages have no due time
+      .filter(({ dueAt }) => dueAt) // omit messages that wait for an explicit release
       .sort((left, right) => Date.parse(left.dueAt) - Date.parse(right.dueAt));
     this.#render();
   }

@@ -1,4 +1,4 @@
-/** The Send later panel, which schedules the composer's text. */
+/** The "Send later" panel, which schedules the composer's text. */
 
 import { api, desk, serverNow } from "../chat/session.js";
 import { newClientId } from "../compose/client-id.js";

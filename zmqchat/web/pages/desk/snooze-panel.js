@@ -1,4 +1,4 @@
-/** The Snooze panel: sets a conversation's wake-up time and reminder. */
+/** The "Snooze" panel: sets a conversation's wake-up time and reminder. */
 
 import { t } from "../i18n.js";
 import { icon, make, setText } from "../ui/dom.js";

@@ -54,7 +54,7 @@ export class StableOrder {
     return this.#order;
   }
 
-  /** Release the frozen order, after a filter change or an erasure. */
+  /** Unfreeze the order, after a filter change or an erasure. */
   reset() {
     clearTimeout(this.#timer);
     this.#frozenUntil = -Infinity;

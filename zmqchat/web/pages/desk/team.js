@@ -45,7 +45,7 @@ export class Team {
 
   /**
    * @param {string[]} here accounts of the available agents
-   * @param {string[]} gone agents who left recently and still hold their conversations
+   * @param {string[]} gone agents who left recently; their conversations are still reserved
    */
   async onTeamEvent(here, gone) {
     this.#available = new Set(here);

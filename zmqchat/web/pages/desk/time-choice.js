@@ -1,5 +1,5 @@
 /**
- * A list of common future times, and a field for any other. Times are in the agent's time zone.
+ * A list of common future times, and a field for a custom time. Times are in the agent's time zone.
  *
  * @typedef {import("../ui/listbox.js").ListOption & {time?: Date}} TimeOption
  */
@@ -25,7 +25,8 @@ export class TimeChoice {
    * @param {object} options
    * @param {string} options.id
    * @param {string} options.label
-   * @param {HTMLInputElement} [options.control] keeps the focus while the arrow keys choose
+   * @param {HTMLInputElement} [options.control] keeps the focus while the arrow keys move the
+   *   selection
    * @param {TimeOption[]} [options.extraOptions]
    * @param {() => void} options.onPick
    */

@@ -1,6 +1,8 @@
 /**
  * The topics of the open conversation: dividers in the thread, and a list in the customer panel.
  *
+ * A topic is the part of a conversation from a question until it is marked as done.
+ *
  * @typedef {object} Topic
  * @property {number} firstSeq
  * @property {string} startedAt

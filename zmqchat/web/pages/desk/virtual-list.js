@@ -190,8 +190,8 @@ export class VirtualList {
   }
 
   /**
-   * Return the offset by which most visible rows move, so that one row jumping to the top does not
-   * scroll the list.
+   * Return the most common offset by which the visible rows move. A single row that jumps to the
+   * top then does not scroll the list.
    * @param {string[]} keys the new order
    */
   #computeShift(keys) {

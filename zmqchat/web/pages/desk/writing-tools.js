@@ -1,4 +1,8 @@
-/** The parts of the desk that load when the first conversation is opened. */
+/**
+ * The parts of the desk that load when the first conversation is opened.
+ *
+ * In open mode, the cluster has no authentication.
+ */
 
 import { activateMessageActions, messagePath } from "../chat/message-actions.js";
 import { closestBubble } from "../chat/message-toolbar.js";
@@ -53,6 +57,6 @@ async function showEarlierTexts(anchor) {
     return make("li", "", make("span", "", until), make("bdi", "", text));
   });
   const list = make("ol", "earlier-texts", ...items);
-  list.tabIndex = 0; // it may scroll
+  list.tabIndex = 0; // allows keyboard scrolling
   new Popover({ id: "earlier-texts", title: t("edit.history"), anchor, content: [list], focus: list });
 }

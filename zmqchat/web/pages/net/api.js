@@ -1,6 +1,8 @@
 /**
  * REST client with failover between nodes.
  *
+ * A seq is a message's sequence number in its conversation.
+ *
  * @typedef {import("./protocol.js").Message} Message
  * @typedef {import("./protocol.js").Head} Head
  * @typedef {import("./protocol.js").Names} Names
@@ -224,7 +226,7 @@ export class Api {
 
   /**
    * Save a reply, or delete it if it has no text.
-   * @param {Reply & {insteadOf?: string}} reply `insteadOf` holds its previous name
+   * @param {Reply & {insteadOf?: string}} reply `insteadOf` holds the reply's previous name
    */
   async saveReply(reply) {
     const { en, zh, ...others } = reply.texts;

@@ -74,7 +74,8 @@ export class ClusterApi {
 
   /** @returns {Promise<QueueStats>} */
   queueStats() {
-    const day = "2000-01-01"; // every report includes the queue, and an empty day is the cheapest
+    // Every report includes the queue, and a day without data is fastest to query.
+    const day = "2000-01-01";
     return this.#request({ path: "/api/numbers", query: { from: day, to: day } });
   }
 

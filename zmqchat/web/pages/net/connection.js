@@ -1,12 +1,13 @@
 /**
  * A WebSocket to any live node, with address lookup, heartbeats and automatic reconnects.
  *
- * Handles WELCOME, DRAIN and PING. Every event except DRAIN and PING is passed to `onEvent`.
+ * Handles the events WELCOME (the session is open), DRAIN (the node is shutting down) and PING.
+ * Every event except DRAIN and PING is passed to `onEvent`.
  *
  * There is at most one socket and one timer: scheduling an action cancels the previous one. The
  * `continue`
- * token from WELCOME, held in memory only, lets a node distinguish a reconnect from a login
- * elsewhere.
+ * token from WELCOME, held in memory only, lets a node distinguish a reconnect from a new login. A
+ * login is a user's claim to their single session; a newer login ends the older one.
  *
  * @typedef {import("./api.js").Api} Api
  * @typedef {import("./nodes.js").NodeList} NodeList
@@ -186,7 +187,8 @@ export class Connection {
   }
 
   /**
-   * Tickets expire within seconds and do not survive a node restart.
+   * The single-use ticket in the address expires within seconds and does not survive a node
+   * restart.
    * @param {number} code
    */
   #mayTryNewTicket(code) {

@@ -1,9 +1,9 @@
 /**
- * Chooses the credentials for a request: none in open mode, a visitor's identity, or an agent's
- * sign-in.
+ * Chooses the credentials for a request: a visitor's identity or an agent's sign-in. Open mode (no
+ * authentication) needs neither.
  *
  * The cookie works only at the node that served the page. Other nodes get a bearer token, which an
- * agent's page receives in WELCOME and holds in memory only.
+ * agent's page receives in the WELCOME event (as the "renewal" token) and holds in memory only.
  *
  * @typedef {import("./rest.js").Auth} Auth
  */

@@ -4,6 +4,8 @@
  * Throws the error classes of rest.js. Uploads use XMLHttpRequest because fetch reports no
  * progress.
  *
+ * In open mode, the cluster has no authentication.
+ *
  * @typedef {import("./rest.js").Auth} Auth
  * @typedef {import("./protocol.js").SentFile} SentFile
  *

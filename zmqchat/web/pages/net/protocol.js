@@ -3,6 +3,8 @@
  *
  * A test checks the numbers against zmqchat/protocol/client_events.py and zmqchat/errors.py.
  *
+ * A login is a user's claim to their single session; a newer login ends the older one.
+ *
  * @typedef {object} Message A stored message, as sent in key 3 events and history pages.
  * @property {string} id
  * @property {number} seq 1, 2, 3 … in the conversation, without gaps

@@ -84,7 +84,7 @@ async function subscribe() {
 /** @param {string} key the cluster's public key */
 async function subscribeBrowser(key) {
   const { pushManager } = await startWorker();
-  // A browser rejects a new key while it has a subscription for another.
+  // A browser rejects a new key while it has a subscription with a different key.
   if (browserStorage.get(SERVER_KEY) !== key) await unsubscribeBrowser();
   browserStorage.set(SERVER_KEY, key);
   return pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: key });

@@ -1,5 +1,5 @@
 /**
- * The addresses of a site, each with the time when the chat was last seen there.
+ * The addresses of a site, each with the time when the widget was last loaded from it.
  *
  * @typedef {{origin: string, seenAt: string}} LastSeen
  */

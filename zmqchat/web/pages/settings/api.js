@@ -9,7 +9,7 @@ import { NO_AUTH, Refused, sendRequest, Unreachable } from "../net/rest.js";
 import { setText } from "../ui/dom.js";
 
 export const RETRY_MS = 3000;
-export const TEST_TIMEOUT_MS = 60_000; // tests wait for a third-party server
+export const TEST_TIMEOUT_MS = 60_000; // "Test" buttons wait for a third-party server
 const TIMEOUT_MS = 15_000;
 const POLL_MS = 5000;
 

@@ -1,4 +1,4 @@
-/** Alert channels: a chip to switch each on or off, and a dialog to add, edit and test one. */
+/** Alert channels: an on/off chip for each, and a dialog to add, edit and test a channel. */
 
 import { checklistControl, input, NO_AUTOCORRECT, textControl } from "../forms/controls.js";
 import { Field } from "../forms/field.js";

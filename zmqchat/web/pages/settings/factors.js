@@ -1,5 +1,5 @@
 /**
- * The profile's card for passkeys, the authenticator app and recovery codes.
+ * The profile page's card for passkeys, the authenticator app and recovery codes.
  *
  * @typedef {object} Factor
  * @property {string} id

@@ -1,6 +1,6 @@
 /**
- * A field bound to one value of a card. The field saves on blur, retries while offline,
- * and stores unsaved input in the tab so that it survives a reload.
+ * A field bound to one value of a card (a group of settings; see cards.js). The field saves on
+ * blur, retries while offline, and stores unsaved input in the tab so that it survives a reload.
  *
  * @typedef {import("./cards.js").Card} Card
  * @typedef {import("./cards.js").Values} Values

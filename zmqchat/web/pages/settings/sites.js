@@ -1,4 +1,4 @@
-/** Selects, adds and deletes sites. The selection persists across the pages of a tab. */
+/** Selects, adds and deletes sites. The selection persists across pages in the same browser tab. */
 
 import { input, menuControl } from "../forms/controls.js";
 import { Field } from "../forms/field.js";

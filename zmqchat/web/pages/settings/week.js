@@ -1,5 +1,5 @@
 /**
- * The weekly hours of a card.
+ * The editor for weekly opening hours.
  *
  * @typedef {import("./cards.js").Card} Card
  */
@@ -134,7 +134,7 @@ export function dayControl(name, inherited) {
   }
 
   /**
-   * Close the gap before a shift, so that removing a break keeps the closing time.
+   * Merge a shift into the previous one, so that removing a break keeps the closing time.
    * @param {ReturnType<typeof shiftControl>} shift
    */
   function extendPrevious(shift) {

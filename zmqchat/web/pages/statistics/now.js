@@ -1,5 +1,5 @@
 /**
- * The "Now" view: today's metrics, and each agent's workload, sorted by longest wait.
+ * The "Now" view: today's metrics, and each agent's workload, sorted by longest wait time.
  *
  * @typedef {import("../net/protocol.js").AgentWorkload} Row `user` is "" for unassigned cases
  * @typedef {{agents: Row[], others: Row[], unassigned: Row}} Workload

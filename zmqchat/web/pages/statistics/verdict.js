@@ -1,4 +1,4 @@
-/** Summarises whether waiting time and ratings improved since the previous period. */
+/** Summarises whether wait time and ratings improved since the previous period. */
 
 import { t } from "../i18n.js";
 import { compare, formatDuration, MEDIAN_WAIT, SATISFACTION } from "./metrics.js";

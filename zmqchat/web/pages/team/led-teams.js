@@ -1,4 +1,4 @@
-/** The cards on which leads manage their own teams. */
+/** The cards on which team leads manage their own teams. */
 
 import { formCard } from "../forms/parts.js";
 import { KeyedList } from "../ui/keyed-list.js";

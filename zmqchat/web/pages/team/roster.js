@@ -30,7 +30,8 @@ export class Roster {
     const writeCount = this.#writeCount;
     const [colleagues, list] = await Promise.all([this.#staff.list(), this.#staff.teams()]);
     this.colleagues = colleagues;
-    if (writeCount === this.#writeCount) this.#update(list); // a concurrent write outdates the list
+    // A concurrent write makes the list stale.
+    if (writeCount === this.#writeCount) this.#update(list);
   }
 
   /**

@@ -1,6 +1,8 @@
 /**
  * The header of the agents' pages (app-header.html): page links and the account menu.
  *
+ * In open mode, the cluster has no authentication.
+ *
  * @typedef {import("../net/protocol.js").Account} Account
  */
 

@@ -1,5 +1,5 @@
 /**
- * The bell's panel and toasts.
+ * The panel and toasts of the bell, which lists an agent's notifications.
  *
  * @typedef {import("../net/protocol.js").BellItem} BellItem
  */
@@ -66,7 +66,8 @@ export class BellView {
     for (const toast of [...this.#toasts.children]) {
       const item = items.find((one) => toastId(one) === toast.id);
       if (item === undefined) toast.remove();
-      else queueMicrotask(() => this.#markIfShown(toast, item)); // the desk may be switching to it
+      // The desk may be opening its conversation.
+      else queueMicrotask(() => this.#markIfShown(toast, item));
     }
     if (this.#panel === null || this.#shown === JSON.stringify(items)) return;
     const focused = this.#list.querySelector(":focus");

@@ -124,7 +124,7 @@ export class Bell {
 }
 
 /**
- * Activate the bell on a page without a WebSocket. Its notifications lead to the desk.
+ * Activate the bell on a page without a WebSocket. Clicking a notification opens the desk.
  * @param {import("../net/protocol.js").Account} account
  */
 export async function activatePolledBell({ xsrf }) {

@@ -1,9 +1,11 @@
 /**
  * Alerts the user to new messages with a sound and a browser notification.
  *
- * There is no alert for the user's own messages, for messages older than the connection (resent or
- * from the history), or while any tab has the conversation in focus. Only one tab shows the alert,
- * and the sound plays once per burst of messages.
+ * There is no alert for the user's own messages, for messages written before the connection opened,
+ * or while any tab has the conversation in focus. Only one tab shows the alert, and the sound plays
+ * once per burst of messages.
+ *
+ * A seq is a message's sequence number in its conversation.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  */

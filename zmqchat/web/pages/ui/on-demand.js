@@ -5,8 +5,8 @@ import { byId, make } from "./dom.js";
 import { showError } from "./toasts.js";
 
 /**
- * Defer a module until it is needed, or until the user first interacts with the page. Loading is
- * not deferred further, because a page stays open for days, and its node may stop or be upgraded.
+ * Defer a module until it is needed, or until the user first interacts with the page. Waiting
+ * longer is unsafe: a page stays open for days, and its node may stop or be upgraded meanwhile.
  * @template T
  * @param {() => Promise<T>} load an arrow function that only imports a module without side effects
  * @param {(text: string) => void} [onError]

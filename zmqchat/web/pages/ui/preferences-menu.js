@@ -61,7 +61,7 @@ export function openPreferencesMenu() {
   setOpen(true);
 }
 
-/** Close the menu. Used by menu items that lead elsewhere on the page. */
+/** Close the menu. Used by menu items that open another part of the page. */
 export function closePreferencesMenu() {
   setOpen(false);
 }

@@ -47,7 +47,7 @@ function compactPhone(number) {
 
 /**
  * @param {string} query
- * @returns {string[]} the search terms, all of which must occur in the folded text
+ * @returns {string[]} the search terms, all of which must occur in the normalized text
  */
 export function tokenize(query) {
   return [...new Set(foldLetters(query).match(/[\p{L}\p{M}\p{N}\p{So}]+/gu) ?? [])];

@@ -1,6 +1,6 @@
 /**
- * Tracks whether the page is visible (its tab and, if embedded, its frame) and whether the user is
- * active.
+ * Tracks whether the page is visible and the user is active. An embedded page is visible only if
+ * both its tab and its frame are.
  */
 
 const ACTIVE_MS = 60_000; // how long the user counts as active after an input

@@ -9,7 +9,7 @@
 
 import { hasTouchKeyboard } from "./enter-key.js";
 
-const KEYBOARD_PX = 120; // a smaller loss of height is caused by a browser toolbar
+const KEYBOARD_PX = 120; // smaller height changes come from browser toolbars
 
 const viewport = window.visualViewport;
 
@@ -44,7 +44,7 @@ function setSizeClasses(width, height) {
   classList.toggle("narrow", isNarrow);
   classList.toggle("cramped", isNarrow || isShort);
   classList.toggle("small", isNarrow || isShort || (hasTouchKeyboard() && heightEm < 42));
-  classList.toggle("lowest", isVeryShort);
+  classList.toggle("lowest", isVeryShort); // a very short viewport
   // Puts the message field on a separate row.
   classList.toggle("stacked", widthEm < 16 || (isNarrow && !isVeryShort));
 }
