@@ -1,7 +1,7 @@
 """Exceptions of this package, and the error and close codes of the protocol.
 
-Clients receive a `Refused` as ERROR (key 6) or as a REST response with ``code: 0``. Mesh frames
-that raise `BadFrame` are dropped and counted by reason.
+Clients receive a `Refused` as the WebSocket event ERROR, or as a REST response with ``code: 0``.
+Mesh frames that raise `BadFrame` are dropped and counted by reason.
 """
 
 from __future__ import annotations

@@ -169,7 +169,7 @@ async def running(
 
 
 async def _register(store: Store, config: Config, node: Node, port: int) -> NodeRecord:
-    """Register a new incarnation; raise `NodeReplaced` if a newer instance is running."""
+    """Register this run (incarnation) of the node; raise `NodeReplaced` if a newer one exists."""
     http = str(node.http_address._replace(port=port))
     replacement = await store.read(
         nodes.find_replacement,
@@ -207,7 +207,7 @@ async def _open_bus(
 
 
 async def _prepare_database(store: Store, config: Config) -> str:
-    """Create the rows that a node depends on, and return the database's epoch."""
+    """Create the rows that a node depends on, and return the database's epoch (its identifier)."""
     if config.auth.mode == "accounts":
         desk = config.support.account
         await store.write(accounts.ensure_desk_account, desk, desk)

@@ -120,6 +120,6 @@ class PeriodicTask:
                 self.is_failing = True
             else:
                 if self.is_failing:
-                    log.info("task resumed: %s", self._description)
+                    log.info("can %s again", self._description)
                 self.is_failing = False
             await asyncio.sleep(self._min_s)

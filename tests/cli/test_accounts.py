@@ -371,7 +371,8 @@ def test_announce_stores_text_and_requires_recipients(run: Run) -> None:
     chat()
     assert run("announce", "We are back.").code == USAGE
     said = run("announce", "We are back.", "--to", "customers")
-    assert said == CommandResult(SUCCESS, "announced to customers\n", [])
+    expected = "sent the announcement to connected users (customers)\n"
+    assert said == CommandResult(SUCCESS, expected, [])
     (entry,) = json.loads(run("audit", "--json").out)
     assert (entry["action"], entry["actor"]) == ("announced", "operator")
 

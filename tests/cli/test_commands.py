@@ -153,7 +153,7 @@ def test_unknown_node_error_lists_known_nodes(run: Run, monkeypatch: pytest.Monk
         ),
         (
             ["--name", "n9", "--http", "0.0.0.0:80", "--url", "http://chat9.example.com"],
-            "n9: 0.0.0.0:80 is not a loopback address, and auth.mode open trusts any name;"
+            "n9: 0.0.0.0:80 is not a loopback address, and open mode trusts any user name;"
             " listen on 127.0.0.1, or allow it with --insecure",
         ),
     ],
@@ -178,7 +178,7 @@ def test_open_mode_requires_loopback(tmp_path: Path, command: str) -> None:
     with Process(tmp_path / "log", (*ZMQCHAT, command), cwd=tmp_path) as process:
         assert process.wait() == USAGE
         assert process.output.splitlines() == [
-            "zmqchat: n1: 0.0.0.0:0 is not a loopback address, and auth.mode open trusts any name;"
+            "zmqchat: n1: 0.0.0.0:0 is not a loopback address, and open mode trusts any user name;"
             " listen on 127.0.0.1, or allow it with --insecure"
         ]
 
@@ -264,7 +264,7 @@ def test_init_writes_defaults_and_never_overwrites(run: Run) -> None:
     )
     assert run("config", "check").code == SUCCESS
     assert config.load("nodes.yaml") == config.default_config("127.0.0.1:8001")
-    again = CommandResult(ERROR, "", ["zmqchat: nodes.yaml already exists, not changed"])
+    again = CommandResult(ERROR, "", ["zmqchat: nodes.yaml already exists; left unchanged"])
     assert run("init") == again
 
 

@@ -145,8 +145,8 @@ def test_restart_delay_doubles_and_resets_after_stable_run() -> None:
 
 
 def test_describe_exit_distinguishes_code_from_signal() -> None:
-    assert describe_exit(3) == "exit code 3"
-    assert describe_exit(-signal.SIGKILL) == "killed by SIGKILL"
+    assert describe_exit(3) == "exited with code 3"
+    assert describe_exit(-signal.SIGKILL) == "was killed by SIGKILL"
 
 
 # -- start and stop -----------------------------------------------------------------------------
@@ -256,8 +256,8 @@ def test_dead_child_is_restarted(start_up: StartUp) -> None:
         os.kill(pids_of(up, "n1")[-1], killed)
         await_restart(up, "n1", life + 1)
     assert lines_from(up)[-2:] == [
-        "n1 ended, killed by SIGKILL; restarting in 0.1 s",
-        "n1 ended, exit code 0; restarting in 0.2 s",
+        "n1 was killed by SIGKILL; restarting in 0.1 s",
+        "n1 exited with code 0; restarting in 0.2 s",
     ]
     assert len(pids_of(up, "n2")) == 1
 
@@ -326,7 +326,7 @@ def test_child_frozen_in_any_phase_is_restarted(
         timeouts=TIMEOUTS._replace(**times),
     )
     up.expect(rf"up \| \S+Z f1 {reason}: killed")
-    up.expect(r"up \| \S+Z f1 ended, killed by SIGKILL; restarting in .*")
+    up.expect(r"up \| \S+Z f1 was killed by SIGKILL; restarting in .*")
     up.expect(r"up \| customer .*\(n1\)")
 
 
@@ -337,7 +337,7 @@ def test_failed_first_start_stops_everything(start_up: StartUp, code: int) -> No
     )
     assert up.wait() == code
     assert lines_from(up, "n2")[-1] == "n2: no such port"
-    assert lines_from(up)[-1] == f"n2 did not start, exit code {code}; stopping"
+    assert lines_from(up)[-1] == f"n2 did not start and exited with code {code}; stopping"
     assert lines_from(up, "f1")[-1] == "f1 got TERM"
 
 
@@ -349,11 +349,11 @@ def test_replaced_node_does_not_stop_others(start_up: StartUp, tmp_path: Path) -
         {"f1": "ready()"},
         {"n1": "sys.exit(3)", "n2": f"ready()\n{await_flag}\nsys.exit(3)"},
     )
-    up.expect(r"up \| \S+Z n1 was replaced, exit code 3; the other nodes keep running")
+    up.expect(r"up \| \S+Z n1 was replaced and exited with code 3; the other nodes keep running")
     up.expect(r"up \| customer .*\(n2\)")
     flag.touch()
     assert up.wait() == 3
-    assert lines_from(up)[-1] == "n2 was replaced, exit code 3; stopping"
+    assert lines_from(up)[-1] == "n2 was replaced and exited with code 3; stopping"
 
 
 def test_failed_restart_is_retried(start_up: StartUp, tmp_path: Path) -> None:
@@ -363,7 +363,7 @@ def test_failed_restart_is_retried(start_up: StartUp, tmp_path: Path) -> None:
     )
     up.expect(r"up \| customer .*")
     os.kill(pids(up)[0], signal.SIGKILL)
-    up.expect(r"up \| \S+Z n1 ended, exit code 2; restarting in 0\.2 s")
+    up.expect(r"up \| \S+Z n1 exited with code 2; restarting in 0\.2 s")
     flag.unlink()
     await_restart(up, "n1", 2)
     assert up.stop() == 0

@@ -50,7 +50,7 @@ def children_of(pid: int) -> list[int]:
 @pytest.mark.cluster
 def test_real_cluster_starts_restarts_and_stops(real_up: Process) -> None:
     os.kill(children_of(real_up.pid)[0], signal.SIGKILL)
-    real_up.expect(r"up \| \S+Z n\d ended, killed by SIGKILL; restarting in 1 s")
+    real_up.expect(r"up \| \S+Z n\d was killed by SIGKILL; restarting in 1 s")
     wait_until(
         lambda: real_up.output.count(" ready: http://") == 3,
         "the node to be back",
@@ -77,4 +77,4 @@ def test_real_node_with_port_in_use_stops_everything(real_up: Process, tmp_path:
     with Process(folder / "log", (*ZMQCHAT, "up"), cwd=folder) as second:
         assert second.wait() == 1
         assert f"zmqchat: n1: cannot listen on 127.0.0.1:{port}" in lines_from(second, "n1")[0]
-        assert lines_from(second)[-1] == "n1 did not start, exit code 1; stopping"
+        assert lines_from(second)[-1] == "n1 did not start and exited with code 1; stopping"

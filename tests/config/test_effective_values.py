@@ -198,7 +198,7 @@ def test_site_secret_is_optional(tmp_path: Path) -> None:
     assert config.auth.sites[0].secret_file is None
     assert site_secrets(config) == {}
     assert load_errors(tmp_path, text.replace("auth: {", "auth: {identity: required, ")) == [
-        "auth.sites: a site must have a secret_file when auth.identity is required"
+        "auth.sites: a site must have a secret_file when auth.identity is 'required'"
     ]
 
 
@@ -209,7 +209,7 @@ def test_site_names_are_unique_and_required_identity_needs_a_site(tmp_path: Path
         "auth.sites[1].name: shop is already used by auth.sites[0].name"
     ]
     assert load_errors(tmp_path, f"auth: {{identity: required}}\n{nodes}") == [
-        "auth.sites: a site must have a secret_file when auth.identity is required"
+        "auth.sites: a site must have a secret_file when auth.identity is 'required'"
     ]
 
 

@@ -38,7 +38,7 @@ def config_with_sections(**sections: Any) -> str:
             "webhooks[0].events[1]: expected one of message, opened, waiting, done, rated, edited,"
             " got typing",
         ),
-        ([{"url": HOOK["url"]}], "webhooks[0].secret_file: missing; expected the path of a file"),
+        ([{"url": HOOK["url"]}], "webhooks[0].secret_file: missing; expected a file path"),
         ([HOOK, HOOK], "webhooks[1].url: duplicate of webhooks[0].url"),
     ],
 )
@@ -69,7 +69,7 @@ def test_mail_requires_accounts_mode(tmp_path: Path) -> None:
     """The link in a mail signs the customer in."""
     text = config_with_sections(mail=MAIL, auth={"mode": "open"})
     (line,) = load_errors(tmp_path, text)
-    assert line.startswith("mail.server: requires auth.mode accounts")
+    assert line.startswith("mail.server: requires auth.mode 'accounts'")
 
 
 def test_secret_files_are_read_and_validated(tmp_path: Path) -> None:

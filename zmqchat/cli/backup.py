@@ -94,7 +94,7 @@ def restore(settings: Config, path: Path, yes: bool) -> int:
 @click.command()
 @with_config
 def confirm_restore(settings: Config) -> None:
-    """Confirm that a restored backup is in use.
+    """Confirm that the restored database is now the live one.
 
     Resumes e-mail, webhooks and automatic deletion, which a restore pauses.
     """

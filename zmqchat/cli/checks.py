@@ -33,7 +33,7 @@ _FULL_DISK_ADVICE = (
 
 
 class Verdict(enum.StrEnum):
-    """The result of a check. The text output shows the name, and --json the value."""
+    """The severity of a finding. The text output prints its name; --json prints its value."""
 
     OK = "fine"
     WARNING = "doubtful"
@@ -222,7 +222,7 @@ def check_clock(machine: str, behind_ms: int) -> Finding:
         return error_finding("clock", text, advice)
     if abs(behind_ms) > MAX_CLOCK_SKEW_MS:
         return warning_finding("clock", text, advice)
-    return ok_finding("clock", f"{machine}: synchronized with the database")
+    return ok_finding("clock", f"{machine}: matches the database's clock")
 
 
 def _check_disk(free_bytes: int, reserved_bytes: int) -> Finding:

@@ -58,7 +58,7 @@ INTERRUPTED = 128 + signal.SIGINT  # Ctrl-C before a command handles the signal
 # The parent's PID, passed by `zmqchat up`. This process is killed when the parent exits.
 _parent_option = click.option("--parent", type=int, hidden=True)
 _insecure_option = click.option(
-    "--insecure", is_flag=True, help="Allow non-loopback addresses although auth.mode is open."
+    "--insecure", is_flag=True, help="Allow non-loopback addresses in open mode (auth.mode)."
 )
 
 
@@ -111,7 +111,7 @@ def _one_line(text: str) -> str:
 )
 def commands() -> None:
     """Run a live support chat on a cluster of nodes, without a broker."""
-    configure_logging(level=logging.WARNING)  # long-running processes log more
+    configure_logging(level=logging.WARNING)  # nodes and forwarders set their own level
 
 
 for command in (
@@ -142,7 +142,7 @@ for command in (
     help="Node to run; optional if the file lists only one.",
 )
 @click.option(
-    "--http", metavar="ADDR", help="Listen on host:port as a node that the file does not list."
+    "--http", metavar="ADDR", help="Run a node that is not in the file, on this host:port."
 )
 @click.option("--url", help="With --http: public URL of the node, by default http://ADDR.")
 @click.option(
@@ -296,7 +296,7 @@ def init() -> None:
         with DEFAULT_FILE.open("x", encoding="utf-8") as file:
             file.write(config.starter_yaml())
     except FileExistsError:
-        raise click.ClickException(f"{DEFAULT_FILE} already exists, not changed") from None
+        raise click.ClickException(f"{DEFAULT_FILE} already exists; left unchanged") from None
     except OSError as error:
         raise click.ClickException(f"{DEFAULT_FILE}: {describe_os_error(error)}") from error
     match_directory_owner(DEFAULT_FILE)
@@ -316,7 +316,7 @@ def announce(settings: config.Config, text: str, to: str) -> None:
 
     with open_database(settings) as transactions:
         announcements.add(transactions, text, To(to))
-    click.echo(f"announced to {to}")
+    click.echo(f"sent the announcement to connected users ({to})")
 
 
 # -- mesh keys ----------------------------------------------------------------------------------

@@ -100,8 +100,8 @@ def _print_status(cluster: ClusterStatus) -> None:
             "agents",
             "memory",
             "CPU",
-            "lag",
-            "commit",
+            "loop lag",
+            "commit time",
             "peers",
         ),
         [_status_row(report, unresponsive) for report in cluster.nodes],
@@ -230,7 +230,7 @@ def kick(settings: config.Config, user: str) -> int:
 def drain(settings: config.Config, node: str) -> int:
     """Move NODE's clients to other nodes and stop it.
 
-    Sending the node SIGTERM has the same effect.
+    Sending the node SIGTERM has the same effect. Under zmqchat up, the node is then restarted.
     """
     from zmqchat.web.ops import DRAIN_PATH
 

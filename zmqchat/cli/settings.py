@@ -62,7 +62,7 @@ def import_settings(config: Config, source: Path, yes: bool) -> int:
             raise ConfigError(f"{source}: {error.detail}") from None
     for note in skipped:
         click.echo(f"skipped {note}", err=True)
-    click.echo(f"Imported {source}. Add secrets and uploaded logos in the browser.")
+    click.echo(f"Imported {source}. Secrets and logos are not imported; add them under Settings.")
     return SUCCESS
 
 

@@ -173,7 +173,7 @@ class Child:
             if code == EXIT_REPLACED or (code > 0 and not self.was_ready):
                 return code
             delay_s = backoff.next_delay(time.monotonic() - started)
-            self._log(f"{self.name} ended, {describe_exit(code)}; restarting in {delay_s:g} s")
+            self._log(f"{self.name} {describe_exit(code)}; restarting in {delay_s:g} s")
             await asyncio.sleep(delay_s)
 
     def kill(self) -> None:
@@ -244,4 +244,6 @@ class Child:
 
 
 def describe_exit(code: int) -> str:
-    return f"exit code {code}" if code >= 0 else f"killed by {signal.Signals(-code).name}"
+    return (
+        f"exited with code {code}" if code >= 0 else f"was killed by {signal.Signals(-code).name}"
+    )

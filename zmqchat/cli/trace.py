@@ -37,8 +37,8 @@ class TraceLine(NamedTuple):
 def trace(settings: Config, message: str, json: bool) -> int:
     """Trace the delivery of MESSAGE.
 
-    MESSAGE is a 16-digit id or CUSTOMER/SEQ. Nodes remember the last few thousand messages, until
-    they stop.
+    MESSAGE is a 16-digit id or CUSTOMER/SEQ, where SEQ is the message's number in the conversation.
+    Each node keeps the traces of its last few thousand messages in memory.
     """
     import msgspec
 

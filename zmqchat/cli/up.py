@@ -205,11 +205,12 @@ class _ClusterRunner:
         stage_tasks = next(stage for stage in self._stages if task in stage.values()).values()
         if code == EXIT_REPLACED and not all(other.done() for other in stage_tasks):
             self._log(
-                f"{task.get_name()} {outcome}, {describe_exit(code)}; the other nodes keep running"
+                f"{task.get_name()} {outcome} and {describe_exit(code)};"
+                " the other nodes keep running"
             )
             self._changed.set()
             return
-        self._log(f"{task.get_name()} {outcome}, {describe_exit(code)}; stopping")
+        self._log(f"{task.get_name()} {outcome} and {describe_exit(code)}; stopping")
         self._stop(code)
 
     def _stop(self, code: int) -> None:

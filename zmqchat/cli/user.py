@@ -78,7 +78,7 @@ def user_add(
 def user_passwd(settings: Config, name: str, password_stdin: bool) -> None:
     """Change NAME's password.
 
-    Existing sessions have to sign in again.
+    NAME has to sign in again in every browser.
     """
     from zmqchat.store import accounts
 

@@ -2,7 +2,7 @@
 
 A customer's client resumes its only conversation; an agent's client first requests the list of
 changed conversations. The client reads the history instead if the node cannot resume, or if the
-client has not seen the conversation before.
+client has not seen the conversation before. A *seq* is a message's number in its conversation.
 """
 
 from __future__ import annotations
@@ -94,7 +94,7 @@ class Backfill:
                 last_seqs = await self._fetch_changed_conversations(session, self._since_ms)
             for conversation, seq in last_seqs.items():
                 await self._recover(session, conversation, seq)
-            # Stay before the connection time: the node may have been cut off from its peers.
+            # Never advance past the connection time: the node may be cut off from its peers.
             self._since_ms = max(self._since_ms, welcome.time - LOOK_BACK_MS)
         self._deliver(self._order.end_backfill())
         try:

@@ -1,4 +1,8 @@
-"""The client API: receive events, send messages."""
+"""The client API: receive events, send messages.
+
+A *seq* is a message's number in its conversation. A *case* is the state of a conversation at the
+desk, such as its assignee.
+"""
 
 from __future__ import annotations
 

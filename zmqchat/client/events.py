@@ -2,6 +2,9 @@
 
 Events that have a struct in `zmqchat.protocol` use it. WELCOME arrives with each new connection.
 `Client` handles `Ack`, `Resumed`, `Drain` and `Pong` itself.
+
+A *seq* is a message's number in its conversation. A *case* is the state of a conversation at the
+desk, such as its assignee.
 """
 
 from __future__ import annotations

@@ -2,6 +2,8 @@
 
 After a reconnect live messages arrive before missed ones, and some arrive twice. Messages that
 arrive early are held until the missing ones arrive. This module uses no clock and no I/O.
+
+A *seq* is a message's number in its conversation. The *backfill* fetches missed messages.
 """
 
 from __future__ import annotations

@@ -47,7 +47,8 @@ _decode_error = Decoder(_ErrorBody).decode
 class Nodes:
     """Node URLs, ordered by how likely they are to respond.
 
-    The ``seeds`` are never removed. They are re-read on every use, since they may change.
+    ``seeds`` are the URLs that the program supplied. They are never removed, and are re-read on
+    every use, since they may change.
     """
 
     def __init__(self, seeds: Iterable[str]) -> None:
@@ -99,7 +100,7 @@ class Rest:
         await self._with_failover(self._log_in)
 
     def renew(self, renewal: str | None) -> None:
-        """Store the renewal token after a password login.
+        """Store the bearer token that the node issues after a password login.
 
         The token is valid on all nodes for several hours.
         """
@@ -107,7 +108,7 @@ class Rest:
             self.token = renewal
 
     async def socket_address(self) -> str:
-        """Return a WebSocket address with a ticket."""
+        """Return a WebSocket address with a ticket, a short-lived credential for connecting."""
         path = f"/chatMsg/getWebSocketAddress/{quote(self.user, safe='')}"
         return (await self.request(path, _ADDRESS_DECODER)).data
 
@@ -131,7 +132,7 @@ class Rest:
             except Refused as error:
                 if error.code is not ErrorCode.UNAUTHENTICATED:
                     raise
-            # Log in again: a renewal token expires after hours, and a cookie is for one node.
+            # Log in again: a bearer token expires after hours, and a cookie is for one node.
             await self._log_in(url)
             return await self._request(url, target, decoder, body, self.token)
 

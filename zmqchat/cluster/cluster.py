@@ -25,11 +25,11 @@ from zmqchat.store.records import NodeRecord
 log = logging.getLogger(__name__)
 
 _LOG_LINES: dict[Transition, tuple[int, str]] = {
-    Transition.APPEARED: (logging.INFO, "%s is up"),
+    Transition.APPEARED: (logging.INFO, "%s joined the cluster"),
     Transition.RECOVERED: (logging.INFO, "%s is reachable again"),
     Transition.SUSPECT: (logging.INFO, "%s is unreachable, the status of its users is unknown"),
     Transition.DOWN: (logging.WARNING, "%s is down"),
-    Transition.LEFT: (logging.INFO, "%s left"),
+    Transition.LEFT: (logging.INFO, "%s left the cluster"),
     Transition.FORGOTTEN: (
         logging.INFO,
         "%s has been down for too long, removed it from the cluster",

@@ -3,8 +3,8 @@
 The inputs are frames, link changes and the monotonic time in seconds; the outputs are effects.
 `on_tick` must be called no later than `next_wakeup`. The rules are:
 
-1. Each node keeps a replicated log of its local sessions. It publishes changes as deltas, and the
-   version and the hash of the log in every heartbeat.
+1. Each node keeps a replicated log of its local sessions. It publishes changes as deltas. Every
+   heartbeat carries the log's version and hash.
 2. A node that is missing part of another node's log requests it from the owner. Only the owner can
    change a log.
 3. Heartbeats, links and other nodes' suspicions decide whether a node is alive, suspect or down.
@@ -91,6 +91,9 @@ Effect = Publish | OnlineChange | AgentsChange | MemberEvent
 
 class Engine:
     """Applies the rules above for one node.
+
+    ``incarnation`` identifies this run of the node. ``chat_oseq`` returns the sequence number of
+    the last chat frame that it published.
 
     The last three arguments exist for simulations. ``initial_cluster_size`` starts this node as a
     member of a running cluster. ``relays`` and ``detect_pauses`` can be turned off to measure
@@ -253,7 +256,7 @@ class Engine:
         return self._collect_effects(now)
 
     def flush_online(self, now: float) -> Sequence[Effect]:
-        """Return pending changes for agents now."""
+        """Flush the presence changes that are waiting to be sent to agents."""
         self._handle_member_events(now)
         self._notify()
         return self._collect_effects(now)

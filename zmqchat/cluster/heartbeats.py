@@ -54,7 +54,7 @@ class BeatSchedule:
         self.next = now
 
     def on_suspected(self, now: float) -> None:
-        """Refute a suspicion at once, but at most every `EXTRA_BEAT_S`."""
+        """Send a heartbeat now to show that this node is alive, at most every `EXTRA_BEAT_S`."""
         self.next = min(self.next, max(now, self._sent_at + EXTRA_BEAT_S))
 
     def on_reconnected(self, now: float) -> None:

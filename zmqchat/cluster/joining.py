@@ -4,7 +4,7 @@
   answered. Its heartbeat and its complete session log are required, too: otherwise the first agents
   would see an incomplete list of customers.
 - Probes are repeated, since the first ones are sent before the links are up. They carry this node's
-  incarnation number, so that late replies to an earlier incarnation are ignored.
+  incarnation number, which changes at each start, so that late replies to earlier runs are ignored.
 - The timeout is `TIMEOUT_S`, since a node that has crashed may still be listed.
 """
 

@@ -1,7 +1,7 @@
 """Failure detection based on heartbeats, link state and other nodes' suspicions.
 
-- Only a node's newest incarnation counts. It is discovered only through its own frames, but
-  heartbeats relayed by other nodes are enough to keep it alive.
+- Each start of a node is a new *incarnation*, and only the newest counts. It is discovered only
+  through its own frames, but heartbeats relayed by other nodes are enough to keep it alive.
 - The timeout D is 3.5 heartbeat intervals, and at least 5 s. A node becomes suspect after 0.6 D
   without a heartbeat, or when its link is lost. It is down after D (sooner if enough other nodes
   have lost their links too), and is forgotten after 10 minutes. Any new heartbeat revives it.

@@ -45,7 +45,7 @@ class OnlineChange(NamedTuple):
     closed: list[str]  # now offline
     unknown: list[str]
     version: int
-    list_changed: bool  # whether any user went offline, or was offline before
+    list_changed: bool  # whether any user was added to or removed from the list
 
 
 class OnlineUsers:

@@ -4,9 +4,9 @@ Other nodes discover a new node within `REFRESH_S`, or sooner if it connects to 
 unregisters itself when it stops. A node that has sent nothing for `FORGET_AFTER_S` is unregistered
 by its peers, and registers again if it is in fact still alive.
 
-A node's row also reveals duplicate instances. An instance that finds a newer incarnation in its own
-row has been replaced and must stop. This happens when two machines run the same node, or when a
-node was frozen until after its replacement started.
+A node's row also reveals duplicate instances. Each start writes a new incarnation number to it. An
+instance that finds a newer number there has been replaced and must stop. This happens when two
+machines run the same node, or when a node was frozen until after its replacement started.
 """
 
 from __future__ import annotations

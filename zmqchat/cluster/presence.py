@@ -49,7 +49,7 @@ class ClusterPresence:
         new: Certainty | None,
         linger_s: float = LINGER_S,
     ) -> None:
-        """Change the certainty of sessions. None means a closed session."""
+        """Record whether sessions are on a live or a suspect node; None means closed."""
         customers: list[str] = []
         agents: list[str] = []
         for session in sessions:

@@ -152,7 +152,7 @@ NO_CHANGES = SessionChanges([], [])
 
 
 class _Log:
-    """A copy of the log of one incarnation."""
+    """A copy of the session log of one incarnation (one run of a node)."""
 
     __slots__ = ("agents", "chunks", "hash", "incarnation", "incoming", "sessions", "version")
 

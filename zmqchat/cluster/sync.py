@@ -1,5 +1,7 @@
 """Synchronizes session logs: requests missing parts from other nodes, and answers their requests.
 
+A session log lists the open sessions of one node, its *owner*; see `session_log`.
+
 - Requests are delayed briefly, since the missing frames may still arrive, and only a few are in
   flight at a time. An unanswered request is retried after 1, 2, 4 and 8 s; the backoff is also
   capped at two of the owner's heartbeat intervals.

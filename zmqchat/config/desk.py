@@ -16,7 +16,9 @@ class AutoClose(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """Automatic closing of conversations in which the customer has stopped replying."""
 
     enabled: Annotated[bool, "Remind the customer, then mark the conversation as done."] = False
-    remind_after_s: Annotated[_Delay, "Seconds from the last answer to the reminder."] = 86_400
+    remind_after_s: Annotated[_Delay, "Seconds from the agent's last reply to the reminder."] = (
+        86_400
+    )
     close_after_s: Annotated[_Delay, "Seconds from the reminder to closing."] = 86_400
     reminder: Annotated[dict[str, str], "The reminder, instead of the built-in text."] = {}
 
@@ -28,7 +30,7 @@ class DeskConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         bool, EDITABLE, "Ask for a label when an agent closes a conversation that has none."
     ] = False
     keep_done_on_thanks: Annotated[
-        bool, EDITABLE, "Leave a conversation done if the customer only says thanks."
+        bool, EDITABLE, "Do not reopen a conversation if the customer only says thanks."
     ] = True
     agent_statistics: Annotated[
         bool, EDITABLE, "Show statistics and ratings per agent. This may require their consent."

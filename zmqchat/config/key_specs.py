@@ -65,7 +65,7 @@ class KeySpec(NamedTuple):
     @property
     def expected(self) -> str:
         if self.is_translated:
-            return "texts by language, such as {en: Hello, de: Hallo}"
+            return "a map of language to text, such as {en: Hello, de: Hallo}"
         if self.value_format is not None:
             return self.value_format.expected
         if self.range is not None:

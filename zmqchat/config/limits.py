@@ -34,7 +34,8 @@ _ConnectionsPerUser = Annotated[
 _ScheduledMessages = Annotated[
     int,
     Meta(ge=0, le=_MILLION),
-    "Maximum pending messages per user, whether scheduled or held for later release.",
+    "Maximum pending messages per user: scheduled messages, and those that an API client has"
+    " stored but not yet released for delivery.",
 ]
 
 
@@ -48,7 +49,7 @@ class CustomerLimits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class AgentLimits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Limits for each agent or admin. With auth.mode open, all desks are one user."""
+    """Limits for each agent or admin. In open mode, all agents count as one user."""
 
     messages_per_s: _MessagesPerS = 100
     message_burst: _MessageBurst = 300
@@ -137,7 +138,7 @@ class Limits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         "REST requests per IP address per second on a node; also the burst size. Above this rate,"
         " responses are delayed, except for agents. In a burst of more than ten times this value,"
         " requests get status 429, and pages retry shortly afterwards. Monitoring requests from"
-        " operators are exempt.",
+        " the addresses in the operators key are exempt.",
     ] = 100
     pages_per_address_per_s: Annotated[
         _Rate,

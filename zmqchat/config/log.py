@@ -16,6 +16,6 @@ class Log(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = "info"
     format: Annotated[
         Literal["text", "json"],
-        "text is human-readable. json writes one object per line, with time, level, logger, node"
-        " and message. The variable ZMQCHAT_LOG_FORMAT overrides it.",
+        "'text' is human-readable. 'json' writes one object per line, with time, level, logger,"
+        " node and message. The variable ZMQCHAT_LOG_FORMAT overrides it.",
     ] = "text"

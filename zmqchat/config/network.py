@@ -24,8 +24,8 @@ class Mesh(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     topology: Annotated[
         Literal["direct", "forwarder"],
-        "direct connects every node to every other node; forwarder connects every node to every"
-        " forwarder in the list.",
+        "'direct' connects every node to every other node; 'forwarder' connects every node to"
+        " every forwarder in the list.",
     ] = "direct"
     insecure: Annotated[
         bool,
@@ -107,7 +107,7 @@ class Node(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     mesh: Annotated[
         str,
         ENDPOINT,
-        "Endpoint for other nodes with mesh.topology direct, IPv4 or IPv6. Port 0 picks a free"
+        "Endpoint for other nodes in the 'direct' topology, IPv4 or IPv6. Port 0 picks a free"
         " port. The port must be below 32768: with a higher one, a link that is down may connect to"
         " itself.",
     ] = "tcp://127.0.0.1:0"

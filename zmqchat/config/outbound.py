@@ -72,8 +72,8 @@ class Mail(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     security: Annotated[
         Literal["starttls", "tls", "none"],
         EDITABLE,
-        "Usually tls for port 465 and starttls for port 587. none is allowed only for a server on"
-        " this machine.",
+        "Usually 'tls' for port 465 and 'starttls' for port 587. 'none' is allowed only for a"
+        " server on this machine.",
     ] = "starttls"
     user: Annotated[
         str | None, TEXT, EDITABLE, "User name, if the server requires authentication."

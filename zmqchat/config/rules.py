@@ -55,7 +55,7 @@ def check_open_mode(config: Config, node: Node, *, insecure: bool) -> None:
     """Raise `ConfigError` if a node in open mode would accept non-loopback connections."""
     if config.auth.mode == "open" and not (node.http_address.is_loopback or insecure):
         raise ConfigError(
-            f"{node.name}: {node.http} is not a loopback address, and auth.mode open trusts any"
+            f"{node.name}: {node.http} is not a loopback address, and open mode trusts any user"
             " name; listen on 127.0.0.1, or allow it with --insecure"
         )
 
@@ -95,7 +95,7 @@ def _check_counts(config: Config) -> Iterator[str]:
     if not 1 <= len(config.nodes) <= MAX_NODE:
         yield f"nodes: expected 1 to {MAX_NODE:,} nodes, got {len(config.nodes) or 'none'}"
     if config.mesh.topology == "forwarder" and not config.forwarders:
-        yield "forwarders: at least one is required when mesh.topology is forwarder"
+        yield "forwarders: at least one is required when mesh.topology is 'forwarder'"
 
 
 def _check_unique_names(config: Config) -> Iterator[str]:
@@ -135,7 +135,7 @@ def _check_sites(config: Config) -> Iterator[str]:
     )
     has_secret = any(site.secret_file is not None for site in auth.sites)
     if auth.identity == "required" and auth.mode == "accounts" and not has_secret:
-        yield ("auth.sites: a site must have a secret_file when auth.identity is required")
+        yield ("auth.sites: a site must have a secret_file when auth.identity is 'required'")
 
 
 def _check_teams(config: Config) -> Iterator[str]:
@@ -143,7 +143,7 @@ def _check_teams(config: Config) -> Iterator[str]:
         (f"teams[{index}].id", team.id) for index, team in enumerate(config.teams)
     )
     if config.teams and config.auth.mode == "open":
-        yield "teams: not supported when auth.mode is open"
+        yield "teams: not supported when auth.mode is 'open'"
 
 
 def _check_wildcard_urls(config: Config) -> Iterator[str]:
@@ -206,7 +206,7 @@ def _check_mail(config: Config) -> Iterator[str]:
     if mail.security == "none" and address is not None and not address.is_loopback:
         yield f"mail.security: must be starttls or tls for the remote server {mail.server}"
     if config.auth.mode != "accounts":
-        yield "mail.server: requires auth.mode accounts, because e-mail links sign customers in"
+        yield "mail.server: requires auth.mode 'accounts', since e-mail links sign customers in"
 
 
 def _check_sso(config: Config) -> Iterator[str]:
@@ -215,7 +215,7 @@ def _check_sso(config: Config) -> Iterator[str]:
     if sso.secret_file is not None and sso.issuer is None:
         yield "sso.issuer: missing; required when sso.secret_file is set"
     if sso.enabled and config.auth.mode != "accounts":
-        yield "sso.enabled: requires auth.mode accounts"
+        yield "sso.enabled: requires auth.mode 'accounts'"
 
 
 _RULES: tuple[Callable[[Config], Iterator[str]], ...] = (

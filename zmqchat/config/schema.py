@@ -53,7 +53,7 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     mesh: Mesh = Mesh()
     forwarders: Annotated[
         list[Forwarder],
-        "Processes that relay frames. mesh.topology forwarder requires at least one.",
+        "Processes that relay frames. The 'forwarder' topology requires at least one.",
     ] = []
     allowed_origins: Annotated[
         list[Annotated[str, ORIGIN]],
@@ -74,7 +74,8 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = []
     operators: Annotated[
         list[Annotated[str, NETWORK]],
-        "Addresses that may read /metrics and the details of /readyz without an account. The"
+        "IP addresses of monitoring systems, which may read /metrics and the details of /readyz"
+        " without an account. The"
         " request must be for localhost, an IP address, or the host of a node's url. A forwarded"
         " request is accepted only from a trusted proxy.",
     ] = msgspec.field(default_factory=lambda: ["127.0.0.1", "::1"])

@@ -99,11 +99,11 @@ class Look(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     greeting: Annotated[dict[str, str], "Greeting shown to customers."] = {}
     position: Annotated[
         Literal["auto", "right", "left"],
-        "Corner of the page for the launcher. auto is right, or left in a right-to-left language.",
+        "Corner of the page for the launcher. 'auto' is right, or left in right-to-left languages.",
     ] = "auto"
     theme: Annotated[
         Literal["system", "light", "dark"],
-        "system follows the customer's device. Customers can change the theme in the settings.",
+        "'system' follows the customer's device. Customers can change the theme in the settings.",
     ] = "system"
 
 
@@ -158,15 +158,15 @@ class Auth(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     mode: Annotated[
         Literal["accounts", "open"],
-        "accounts authenticates agents by password, and customers by an identity that a node has"
-        " signed. open trusts the user name in the URL, for development and for clients of the ATP"
-        " tutorial; nodes then listen on loopback only, unless started with --insecure.",
+        "'accounts' authenticates agents by password, and customers by an identity that a node has"
+        " signed. 'open' trusts the user name in the URL, for development and for legacy clients;"
+        " nodes then listen on loopback only, unless started with --insecure.",
     ] = "accounts"
     identity: Annotated[
         Literal["off", "optional", "required"],
         EDITABLE,
-        "Which customers are accepted: off, anonymous visitors only; optional, visitors and users"
-        " that a site has identified; required, identified users only.",
+        "Which customers are accepted. 'off': only anonymous visitors. 'optional': visitors, and"
+        " users that a site has identified. 'required': only identified users.",
     ] = "optional"
     sites: Annotated[
         list[Site], "Sites that embed the chat, and whose identity tokens are accepted."
@@ -189,13 +189,12 @@ class SessionRules(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     customer: Annotated[
         Literal["many", "one"],
-        "Sessions per customer. If set to one, a new login closes the previous session on any"
-        " node.",
+        "Sessions per customer. With 'one', a new login closes the previous session on any node.",
     ] = "many"
     agent: Annotated[
         Literal["auto", "many", "one"],
-        "Sessions per agent. auto allows many for people with an account, and one for bots and with"
-        " auth.mode open, where all desks count as the same agent.",
+        "Sessions per agent. 'auto' means 'many' for people with an account. It means 'one' for"
+        " bots, and in open mode, where all agents count as one user.",
     ] = "auto"
 
 

@@ -53,7 +53,7 @@ class Routing(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     visibility: Annotated[
         Literal["all", "teams"],
         EDITABLE,
-        "With teams, agents see only conversations that belong to their teams, are assigned to"
+        "With 'teams', agents see only conversations that belong to their teams, are assigned to"
         " them, or have no team. Admins, auditors and bots always see all conversations.",
     ] = "all"
     auto_assign: Annotated[

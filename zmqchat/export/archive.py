@@ -77,7 +77,7 @@ class ArchiveWriter:
 
     async def _read_pages(self, name: str) -> AsyncIterator[dict[int, Record]]:
         dataset, after_id = datasets.DATASETS[name], 0
-        # Fix the end now, or the export of a growing table would never finish.
+        # Determine the last row now, or the export of a growing table would never finish.
         last_id = await self._read(datasets.last_id, dataset)
         while page := await self._read(datasets.read_page, dataset, after_id, last_id):
             yield page

@@ -36,7 +36,7 @@ class Passage(NamedTuple):
 
 
 class DocumentItem(NamedTuple):
-    """A message or a case entry."""
+    """A message, or an entry about an action such as assigning or closing."""
 
     kind: str  # "customer", "desk" or "entry"
     time: str

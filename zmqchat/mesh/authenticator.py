@@ -1,4 +1,4 @@
-"""The ZAP authenticator: accepts only peers that have a mesh key.
+"""Accepts only peers that have a mesh key, using the ZeroMQ Authentication Protocol (ZAP).
 
 After a CURVE handshake, libzmq sends a ZAP request (ZeroMQ RFC 27) with the client's public key to
 ``inproc://zeromq.zap.01``. The reply is 200 for a mesh key and 300 for any other key. Status 400 is

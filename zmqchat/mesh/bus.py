@@ -1,5 +1,7 @@
 """The interface of the bus, which carries frames between nodes.
 
+A node's *sink* is the object that receives its incoming frames.
+
 Guarantees, which the contract tests check for every implementation:
 
 - **Order.** On any one link, frames with the same origin and class (chat or control) arrive in the
@@ -7,8 +9,8 @@ Guarantees, which the contract tests check for every implementation:
   different frames may interleave.
 - **Loss.** A frame may be lost silently while a link is down or has just connected, or when a queue
   reaches its high-water mark. Partial frames are never delivered.
-- **Duplicates** are not removed. Every frame is idempotent: it carries a number (seq, presence
-  version, heartbeat number, login epoch, watermark, typing counter).
+- **Duplicates** are not removed. Every frame is idempotent: it carries a sequence number or a
+  version by which the receiver recognizes a repeat.
 - **Own frames** never reach the node's own sink.
 - **Classes.** Control and chat have separate queues: a burst of chat neither drops nor
   delays a heartbeat.

@@ -21,7 +21,7 @@ ZAP_DOMAIN = b"zmqchat"
 
 
 class KeyPair(NamedTuple):
-    """A CURVE key pair, in Z85."""
+    """A CURVE key pair, in Z85 (ZeroMQ's text encoding)."""
 
     public: bytes
     secret: bytes

@@ -103,7 +103,7 @@ def control_topics(node: int) -> tuple[bytes, ...]:
 
 
 class FrameDispatcher:
-    """Decodes frames for a sink, skipping this node's own frames and counting invalid ones."""
+    """Decodes frames and passes them to ``sink``. Skips own frames, and counts invalid ones."""
 
     def __init__(self, codec: Codec, counts: BusCounts) -> None:
         self._decode = codec.decode

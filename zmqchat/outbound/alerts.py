@@ -1,5 +1,6 @@
-"""Delivers queued alerts through one medium, on the node that holds its lease.
+"""Delivers the queued alerts of one medium: push, e-mail or chat channels.
 
+Only the node that holds the medium's lease, an expiring lock in the database, sends.
 Each target has at most one delivery in flight, so a slow device does not delay the others. Nodes
 compete for the lease only while a delivery is due, so an idle cluster writes nothing.
 """

@@ -20,7 +20,7 @@ from zmqchat.store.alerts import Alert
 # These keep a message below the lowest limits: Discord's 2,000 characters and WeCom's 2,048 bytes.
 MAX_LINES = 5
 MAX_NAME_BYTES = 90
-MAX_WORDS_BYTES = 600  # shared by the listed customers
+MAX_WORDS_BYTES = 600  # total size of the message previews of all listed customers
 
 MAX_RESPONSE_BYTES = 1000
 _HEADERS = {"Content-Type": "application/json; charset=utf-8"}

@@ -223,5 +223,5 @@ class Outbound:
     def send_password_reset(
         self, *, to: str, user: str, path: str, language: str, minutes: int
     ) -> None:
-        """Send a link to ``path`` in the background, so that response times reveal no accounts."""
+        """Send a link to ``path`` in the background, so timing does not reveal account names."""
         self._staff_mailer.send_password_reset(to, user, path, language, minutes)

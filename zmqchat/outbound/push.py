@@ -108,7 +108,7 @@ class PushTransport:
 
 
 def render(alert: Alert, t: Translator, *, show_content: bool) -> PushMessage:
-    """Return the message for an alert. A single customer's tag is their account name."""
+    """Return the push message. For a single customer, its ``tag`` is the account name."""
     if alert.item is not None:
         return _render_item(alert.item, t, show_content=show_content)
     title, body = t("push.waiting", count=alert.total), t("push.open")

@@ -1,4 +1,6 @@
-"""Delivers the events of one receiver, on the node that holds its lease.
+"""Delivers the queued events of one receiver: a webhook or the mail server.
+
+Only the node that holds the receiver's lease, an expiring lock in the database, sends.
 
 Conversations are delivered in parallel, so that a slow one does not delay the others; within a
 conversation, events stay in order. Results are stored in one batch per poll. A node that loses the

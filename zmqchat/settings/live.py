@@ -53,7 +53,7 @@ class LiveSettings:
 
     @property
     def webhooks(self) -> dict[str, Webhook]:
-        """Webhooks keyed by card item, including those that have no secret yet."""
+        """Webhooks keyed by their id in the settings, including those that have no secret yet."""
         return self.merged.webhooks
 
     @property

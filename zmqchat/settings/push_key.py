@@ -1,4 +1,4 @@
-"""The cluster's private VAPID key, which is created on first use and stored encrypted.
+"""The private key that signs web push requests (VAPID); created on first use, stored encrypted.
 
 A node that cannot decrypt the key may just have the wrong ``ZMQCHAT_SECRET``. It therefore adds
 another key instead of replacing the one that all subscriptions depend on.

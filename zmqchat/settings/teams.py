@@ -1,4 +1,4 @@
-"""A node's in-memory directory of teams, members and viewers; `LiveSettings` refreshes it."""
+"""A node's in-memory directory of teams and account permissions; `LiveSettings` refreshes it."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ class TeamDirectory:
         return self._members.get(team or "", frozenset())
 
     def on_change(self, callback: Callable[[], object]) -> None:
-        """Call a function in the event loop after teams, members or viewers have changed."""
+        """Call a function in the event loop after teams or permissions have changed."""
         self._callbacks.append(callback)
 
     def update(

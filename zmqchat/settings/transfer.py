@@ -1,4 +1,7 @@
-"""Converts stored settings to and from YAML in the layout of nodes.yaml, without secrets."""
+"""Converts stored settings to and from YAML in the layout of nodes.yaml, without secrets.
+
+A *card* is a group of settings that are edited together; see `config.cards`.
+"""
 
 from __future__ import annotations
 
