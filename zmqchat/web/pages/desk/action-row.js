@@ -55,8 +55,9 @@ function watchComposer() {
     },
     onChanged: () => {
       internalText.reset();
+      const isCleared = !sendDone.disabled && !chat.composer.hasContent;
       sendDone.disabled = !chat.composer.hasContent;
-      if (!chat.composer.hasContent) answerGuard.reset(chat.name);
+      if (isCleared) answerGuard.reset(chat.name);
     },
   };
 }

@@ -50,8 +50,8 @@ const handlers = {
   [KEY.OPEN]: (event) => reportErrors(presence.onChange(event)),
   [KEY.CLOSE]: (event) => reportErrors(presence.onChange(event)),
   [KEY.MESSAGE]: ({ data }) => {
-    const { receiver } = data;
-    const wasAsked = receiver === chat.name && roster.summary(receiver).newest?.sender === receiver;
+    const previous = chat.messages.find(({ seq }) => seq === data.seq - 1);
+    const wasAsked = data.receiver === chat.name && previous?.sender === chat.name;
     roster.onMessage(data);
     typingTracker.onMessage(data);
     alerts.onMessage(data);
