@@ -121,7 +121,8 @@ def check_history(database, agents, expected_teams):
 
 @pytest.mark.long
 async def test_a_simulated_day(tmp_path, monkeypatch):
-    # Unlike real clients, the simulated ones do not retry when a busy machine delays a write.
+    # Unlike real clients, the simulated ones do not retry when a busy machine delays a query.
+    monkeypatch.setattr("zmqchat.chat.heads.OPEN_TIMEOUT_S", PATIENCE_S)
     monkeypatch.setattr("zmqchat.store.database.WRITE_TIMEOUT_S", PATIENCE_S)
     monkeypatch.setattr("zmqchat.store.dialects.sqlite.LOCK_TIMEOUT_S", PATIENCE_S)
     routing = {"auto_assign": True, "max_open": MAX_OPEN, "reaction_s": REACTION_S}
