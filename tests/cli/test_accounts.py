@@ -16,6 +16,7 @@ import pytest
 
 from tests.cli.conftest import CommandResult, Run
 from tests.store.stores import draft, store_draft
+from tests.support.template_database import copy_template
 from zmqchat.cli.common import ERROR, SUCCESS, USAGE
 from zmqchat.errors import ErrorCode
 from zmqchat.store import accounts
@@ -53,6 +54,7 @@ def _files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.fixture
 def ann(run: Run, set_stdin: Typed) -> CommandResult:
     """Create a database with an account for Ann."""
+    copy_template(Path("chat.db"))
     set_stdin(f"{PASSWORD}\n")
     return run("user", "add", "Ann", "--password-stdin")
 

@@ -123,7 +123,6 @@ def test_desk_receives_files_without_metadata_and_with_the_right_extension(
     is_shown(picture_in(desk, "misnamed.png"))
 
 
-@pytest.mark.smoke
 def test_file_is_shown_as_a_card_and_downloaded_unchanged(
     windows: Windows, urls: list[str]
 ) -> None:

@@ -106,7 +106,6 @@ def test_customer_who_writes_by_rest_has_a_display_name(windows: Windows, staff:
     expect(rows(desk).filter(has_text="where is my order?")).to_contain_text("Rita Rest")
 
 
-@pytest.mark.smoke
 def test_assigning_to_a_colleague_who_is_away(windows: Windows, staff: Staff) -> None:
     """All agents see the assignee, and that another agent needs to answer."""
     windows.peers.customer(staff.urls[0], "Olga Trail", "hello").close()

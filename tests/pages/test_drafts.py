@@ -23,7 +23,6 @@ def kept(page: Page) -> Any:
     return dict(page.evaluate(KEPT))
 
 
-@pytest.mark.smoke
 def test_a_draft_is_kept_for_every_tab(windows: Windows, urls: list[str]) -> None:
     """Even if the page unloads before the draft was saved, and after the tab is closed."""
     customer = windows.customer(urls[0])

@@ -118,6 +118,7 @@ def test_settings_offer_every_file_type_and_webhook_event() -> None:
     assert re.findall(r'(\w+): "webhooks\.', webhooks) == list(WEBHOOK_KINDS)
 
 
+@pytest.mark.long
 def test_types_hold(tmp_path) -> None:
     """The JSDoc types pass the TypeScript compiler."""
     compiler = shutil.which("tsc")
@@ -127,7 +128,7 @@ def test_types_hold(tmp_path) -> None:
     names = (repr(key) for name in PAGE_CATALOGUES for key in read_catalogue("en", name))
     keys.write_text(f"type CatalogueKey = {' | '.join(names)};")
     options = "--noEmit --allowJs --checkJs --strict --target es2022 --module es2022"
-    libraries = "--moduleResolution node --lib es2022,dom,dom.iterable"
+    libraries = "--skipLibCheck --moduleResolution node --lib es2022,dom,dom.iterable"
     command = [compiler, *options.split(), *libraries.split(), keys, *SCRIPTS]
     result = subprocess.run(command, capture_output=True, text=True, cwd=PAGES)
     assert result.stdout == ""

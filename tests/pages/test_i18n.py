@@ -251,7 +251,6 @@ def test_translation_fails_to_load(windows: Windows, urls: list[str]) -> None:
     expect(page.get_by_role("button", name="设置")).to_be_visible()
 
 
-@pytest.mark.smoke
 def test_the_language_is_switched(windows: Windows, urls: list[str]) -> None:
     """The page updates at once, typed text stays, and the choice survives a reload."""
     customer = windows.customer(urls[0], node=urls[0])

@@ -32,7 +32,6 @@ def order(desk: DeskPage) -> list[str]:
     return names
 
 
-@pytest.mark.smoke
 def test_row_shows_the_last_message(windows: Windows, urls: list[str]) -> None:
     """With its sender, its age and the unread count from the cluster's read marks."""
     desk = windows.desk(urls[0])

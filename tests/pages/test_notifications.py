@@ -123,7 +123,6 @@ def test_one_sound_per_burst(windows: Windows, urls: list[str]) -> None:
     assert noticed(desk.page) == (2 * NOTES, [])
 
 
-@pytest.mark.smoke
 def test_unselected_conversation_notifies_on_a_focused_page(
     windows: Windows, urls: list[str]
 ) -> None:

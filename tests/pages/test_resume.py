@@ -15,7 +15,6 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 HISTORY = re.compile(r"/getHistoryChat/|/api/conversations\?")
 
 
-@pytest.mark.smoke
 def test_a_customer_is_sent_what_it_missed(windows: Windows, urls: list[str]) -> None:
     """After a reconnect it resumes from its last message and loads no history."""
 

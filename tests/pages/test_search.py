@@ -25,7 +25,6 @@ def numbers(count: int) -> list[str]:
     return [f"number {number}" for number in range(1, count + 1)]
 
 
-@pytest.mark.smoke
 def test_a_word_of_two_characters(windows: Windows, urls: list[str], desk: DeskPage) -> None:
     """The hit is highlighted and opens the message; Escape returns to the lists."""
     windows.peers.customer(urls[1], "Wei", "我在北京工作", "and something else")

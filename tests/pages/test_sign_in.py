@@ -42,7 +42,6 @@ def sign_in(windows: Windows, staff: Staff) -> SignIn:
     return SignIn(windows, staff)
 
 
-@pytest.mark.smoke
 def test_sign_in_by_keyboard(sign_in: SignIn) -> None:
     """Name, password and Enter lead to the desk; a wrong password can be corrected at once."""
     page = sign_in.open()

@@ -29,7 +29,6 @@ ANCHORS = """(messages) => messages.map((message) => [...message.querySelectorAl
     ({ innerText: a.innerText, target: a.target, rel: a.rel, href: a.getAttribute("href") })))"""
 
 
-@pytest.mark.smoke
 def test_links(windows: Windows, urls: list[str]) -> None:
     """Web URLs become links that leak nothing about this page; everything else stays text."""
     customer = windows.customer(urls[0])

@@ -124,7 +124,6 @@ def test_messages_of_one_sender_are_grouped(windows: Windows, urls: list[str]) -
     assert authors == ["Anna", "Anna", "Bert", "Bert", "You", "You"]
 
 
-@pytest.mark.smoke
 def test_divider_marks_messages_that_were_unread_on_opening(
     windows: Windows, urls: list[str]
 ) -> None:

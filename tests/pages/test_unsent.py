@@ -13,7 +13,6 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 STATES = '.message[data-state="{}"]'
 
 
-@pytest.mark.smoke
 def test_reload_with_pending_messages(windows: Windows, urls: list[str]) -> None:
     """They are sent after the reload, once and in order; the draft stays too."""
     traffic = Traffic(lets_out=lambda wire, event: wire.number > 1 or event["key"] != MESSAGE)

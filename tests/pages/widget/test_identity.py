@@ -49,7 +49,6 @@ def test_users_of_the_site(windows: Windows, shop: Shop, nodes: list[str]) -> No
     widget.is_new()  # anonymous
 
 
-@pytest.mark.smoke
 def test_page_without_identify_hides_the_previous_users_conversation(
     windows: Windows, shop: Shop
 ) -> None:
