@@ -23,7 +23,7 @@
 To "give" a case is to assign it, and to "give back" is to unassign it. "Only thanks" is a customer
 message that says nothing but thanks. If a customer is already waiting, the wait time is not reset.
 Agent actions, internal notes and the customer's rating are recorded as case entries. Customers do
-not see them; they are only asked for a rating when the case is done.
+not see these entries. A customer is asked for a rating when the case is done.
 
 The team is chosen when the conversation is created, and only ``give`` changes it. With automatic
 assignment, a customer who reopens a case joins the queue again, without an assignee.
@@ -78,7 +78,7 @@ class AssignmentReason(enum.StrEnum):
 
 
 class SnoozeReason(enum.StrEnum):
-    """`Entry.reason` for snoozing. Existing entry kinds are reused, as old pages reject others."""
+    """`Entry.reason` for snoozing. Old pages reject unknown entry kinds, so none is added."""
 
     SNOOZED = "snoozed"  # a note with the reminder
     UNSNOOZED = "unsnoozed"  # an empty note

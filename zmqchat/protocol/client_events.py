@@ -1,7 +1,7 @@
 """JSON events from clients: their format and limits. For permissions see `chat.permissions`.
 
-An object without ``key`` is a message, as sent by legacy clients, which use the protocol of the
-original application (ATP). Events to clients are in `client_frames`.
+Legacy clients use the protocol of the original application (ATP), and send a message as an object
+without ``key``. Events to clients are in `client_frames`.
 
 A *seq* is a message's sequence number in its conversation. The *desk account* is the one account
 that customers write to; it stands for all agents.
@@ -65,7 +65,7 @@ class Key(enum.IntEnum):
 
 
 class Role(enum.StrEnum):
-    """An account's role. Admins have all agent permissions, and bots have most of them."""
+    """An account's role. Admins have all agent permissions; bots have most of these."""
 
     CUSTOMER = "customer"
     AGENT = "agent"
@@ -285,7 +285,7 @@ def _require_data(event: _IncomingEvent) -> msgspec.Raw:
 
 
 def extract_client_id(text: bytes | str) -> str | None:
-    """Return the client id of a rejected event, without validating the rest of it."""
+    """Return the client id of a rejected event, without validating its other fields."""
     try:
         decoded = _decode_client_id(text)
         client_id = decoded.client_id if decoded.data is None else decoded.data.client_id

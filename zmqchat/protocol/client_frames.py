@@ -1,7 +1,7 @@
 """Encodes outgoing events as WebSocket frames that all recipients can share.
 
-Events that other nodes forward to their clients, such as messages, read marks and typing, are sent
-between nodes as JSON, and each node adds the frame header.
+Messages, read marks, typing and similar events travel between nodes as JSON. Each node adds the
+WebSocket frame header before it forwards an event to its clients.
 
 A *seq* is a message's sequence number in its conversation. Where a user may have only one session,
 a *login* is the claim to that session.
@@ -76,7 +76,7 @@ class Receipt(msgspec.Struct, frozen=True, rename="camel"):
     client_id: str
     message: Message | None = None  # set once the message has been delivered
     due_at: str | None = None  # ISO 8601, if it is scheduled
-    held_until: str | None = None  # ISO 8601; when a held message expires unless it is released
+    held_until: str | None = None  # ISO 8601; when a held message expires if not released
     duplicate: bool = False  # whether this client id had already been submitted
 
 
@@ -133,7 +133,7 @@ class PublicProfile(msgspec.Struct, frozen=True, rename="camel"):
 def encode_typing_for_customer(
     conversation: str, desk: str, *, typing: bool, profile: PublicProfile | None = None
 ) -> bytes:
-    """TYPING (key 7) for the customer: the desk is typing, without the agent's account."""
+    """TYPING (key 7) for the customer. It names the desk account, not the agent's account."""
     data: dict[str, object] = {"conversation": conversation, "user": desk, "typing": typing}
     if profile is not None:
         data["profile"] = profile
@@ -248,7 +248,7 @@ def error_frame(error: Refused) -> bytes:
 
 
 def resumed_frame(conversation: str, up_to: int, *, complete: bool) -> bytes:
-    """RESUME (key 9): messages up to ``up_to`` were sent. If incomplete, the client reloads."""
+    """RESUME (key 9): sent up to ``up_to``. If not ``complete``, the client loads the history."""
     data = {"conversation": conversation, "upTo": up_to, "complete": complete}
     return _frame(Key.RESUME, data)
 

@@ -1,7 +1,7 @@
 """Validates e-mail addresses and the details supplied by customers, browsers and sites.
 
-A page can send arbitrary values, so they are stored separately from values signed by the site's
-server.
+A page can send arbitrary values. These are stored separately from the values that the site's server
+has signed.
 """
 
 from __future__ import annotations
@@ -199,8 +199,8 @@ def _to_text(field: str, value: object) -> str:
         return str(value).lower()
     if not isinstance(value, str | int | float):
         raise _bad_argument(field, "text, a number or a boolean", type(value).__name__)
-    # Replace lone surrogates, which appear when JavaScript cuts an emoji in half and cannot be
-    # stored.
+    # Replace lone surrogates, which cannot be stored. They appear when JavaScript cuts an emoji
+    # in half.
     return str(value).encode(errors="replace").decode().strip()
 
 

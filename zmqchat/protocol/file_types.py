@@ -2,8 +2,8 @@
 
 The type is detected from the leading bytes, because clients often derive the MIME type from an
 extension that may be wrong or missing. If the bytes match several types, as with archives and text
-files, the MIME type and the file name decide. The name is given a matching extension, so that a
-text file is always opened as text.
+files, the MIME type and the file name decide. The file name then gets an extension that matches the
+detected type, so that a text file is always opened as text.
 """
 
 from __future__ import annotations
@@ -88,7 +88,7 @@ _MIME_ALIASES = {
     "audio/x-m4a": "audio/mp4",
     "audio/mp3": "audio/mpeg",
 }
-# Formats that unsupported file types also use.
+# Unsupported file types use these formats too: a JAR is a ZIP archive, and HTML is text.
 _AMBIGUOUS = frozenset({FileFormat.ZIP, FileFormat.TEXT})
 _SIGNATURES = (
     (b"\x89PNG\r\n\x1a\n", FileFormat.PNG),

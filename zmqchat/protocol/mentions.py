@@ -11,7 +11,7 @@ import msgspec
 from zmqchat.protocol.search_text import fold_letters
 
 _MENTION = re.compile(r"[@＠](?P<word>[^\s@＠,.;:!?，。！？；：、]+)")
-# Thai, Japanese and Chinese have no spaces between words, so any of their characters ends a name.
+# Thai, Japanese and Chinese have no spaces between words, so a name may end before their letters.
 _LETTER = r"[^\W_\u0e00-\u0e7f\u3040-\u30ff\u3400-\u9fff]"
 _CONTINUES_NAME = re.compile(rf"[-_]?{_LETTER}")
 _ENDS_MAILBOX = re.compile(rf"{_LETTER}|[_.+/-]")  # before the @ of an e-mail address or a URL

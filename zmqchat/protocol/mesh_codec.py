@@ -6,7 +6,7 @@ Layout, integers in network order::
     header   version u8, type u8, flags u8, pad u8, cluster tag u32,
              node u16, incarnation u64, oseq u64
     chat     kind u8, audience u8, seq u64, conversation length u16, conversation (UTF-8),
-             then the browser's bytes (zlib if flagged)
+             then the event for browsers (zlib if flagged)
     control  MessagePack (zlib if flagged)
 
 The *origin* is the sending node, and an *incarnation* is one run of a node. ``oseq`` (origin

@@ -17,7 +17,7 @@ from zmqchat.protocol.names import MAX_NAME_CHARS
 MAX_NODE = 1023  # a message id has ten bits for the node's row number; 0 is not used
 MAX_ENTRIES = 4096  # session log entries per frame; senders use far fewer
 MAX_CHUNKS = 4096  # maximum chunks per snapshot
-MAX_LOGIN_CHARS = 128  # maximum length of a login name (node name, incarnation and number)
+MAX_LOGIN_CHARS = 128  # maximum length of a session name (node name, incarnation and number)
 MAX_RELAYS = 16  # other nodes' heartbeats that one heartbeat may relay
 MAX_INTERVAL_MS = 60_000  # caps the heartbeat interval, so that a dead node is always detected
 
@@ -62,7 +62,7 @@ class ChatFrame(msgspec.Struct, frozen=True, gc=False):
     # counter.
     seq: int
     body: bytes  # sent to browsers unchanged
-    republished: bool = False  # sent again for a duplicate, since the first frame may be lost
+    republished: bool = False  # resent after a client's retry, in case the first frame was lost
 
 
 class State(enum.IntEnum):
@@ -154,11 +154,11 @@ class Suspicion(msgspec.Struct, frozen=True, array_like=True):
 
 
 class Takeover(msgspec.Struct, frozen=True, array_like=True):
-    """A user who may have only one session has logged in at the origin."""
+    """A user has logged in at the origin, and is limited to one session."""
 
     user: Name
     login_epoch: Count  # assigned by the database; sessions with a lower one are closed
-    # The login name, which a page reuses when it reconnects.
+    # The name of the session that started the login. A page reuses it when it reconnects.
     session: Annotated[str, msgspec.Meta(max_length=MAX_LOGIN_CHARS)]
 
 

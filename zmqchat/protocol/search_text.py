@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 import unicodedata
 
-# Marks that users omit when searching, and zero-width characters. The marks of other scripts,
-# such as Hindi vowels and Japanese voicing marks, change the word.
+# Diacritics that users omit when searching, and zero-width characters. Hindi vowel signs, Japanese
+# voicing marks and the like are kept, because they change the word.
 _IGNORED = re.compile(
     "["
     "\u00ad\u200b-\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff"  # invisible

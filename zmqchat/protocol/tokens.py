@@ -4,11 +4,11 @@ Tokens are JSON Web Tokens with HS256. Each purpose has its own key, derived fro
 secret and name, so a token for another purpose or cluster has a wrong signature. Callers pass the
 time, in milliseconds since 1970. PyJWT reads site tokens, which an embedding site signs for its
 users. The cluster's own tokens always have the same header, and each visit needs three of them, so
-this module signs and verifies them directly, five times faster than PyJWT.
+this module signs and verifies them itself, five times faster than PyJWT.
 
-Where a user may have only one session (WebSocket), a *login* is the claim to that session. It is
-named after the session that made it, and survives reconnects. A proof consists of that session name
-and an HMAC over the user and session names. A page sends the proof as a WebSocket subprotocol,
+Where a user may have only one session (WebSocket), a *login* is the claim to that session. A
+login survives reconnects, and is named after its first session. A proof consists of that session
+name and an HMAC over the user and session names. A page sends the proof as a WebSocket subprotocol,
 because browsers let scripts set no other handshake header. Nodes never select that subprotocol.
 """
 
@@ -87,7 +87,7 @@ class Purpose(enum.StrEnum):
     COOKIE = "cookie"  # an account with a password, on the host where it signed in
     BEARER = "renewal"  # an agent or a bot, on all nodes; also called a renewal token
     TICKET = "ticket"  # one WebSocket on one node
-    DEVICE = "device"  # exempts a known device from sign-in delays caused by others
+    DEVICE = "device"  # exempts a known device from delays after other devices' failed sign-ins
     SSO = "sso"  # a single sign-on attempt in progress
     MAIL = "mail"  # an identity, from the link in an e-mail
     COMMAND = "command"  # authenticates CLI commands to nodes
@@ -185,7 +185,7 @@ class Tokens:
         return True
 
     def xsrf(self, jti: str) -> str:
-        """Create the XSRF token for a cookie, which pages send with requests that change data."""
+        """Create a cookie's XSRF token. Pages send this token with requests that change data."""
         return hmac.new(self._keys[Purpose.COOKIE], f"xsrf {jti}".encode(), "sha256").hexdigest()
 
 
@@ -199,7 +199,7 @@ class SiteTokens:
         self._secrets = secrets
 
     def read(self, text: str, now_ms: int) -> SiteClaims:
-        text = text.strip()  # templates add newlines
+        text = text.strip()  # a site's templates may add newlines
         site = _unverified_issuer(text)
         secret = self._secrets.get(site)
         if secret is None:

@@ -33,7 +33,7 @@ class PushMessage(msgspec.Struct, frozen=True):
 
     @property
     def topic(self) -> str:
-        """The tag for the push service: 32 base64url characters that hide the customer's name."""
+        """The tag, hashed to 32 characters to hide the customer's name from the push service."""
         return base64url_encode(hashlib.sha256(self.tag.encode()).digest()[:24]).decode()
 
 

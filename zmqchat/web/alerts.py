@@ -26,8 +26,8 @@ class AgentDuty(msgspec.Struct, rename="camel"):
 class DutyList(msgspec.Struct):
     """Whether any site is within its opening hours, and all enabled agents.
 
-    ``failing`` lists the delivery methods whose deliveries keep failing. It is empty for agents who
-    are restricted to teams.
+    ``failing`` lists the delivery methods that keep failing. The list is empty if the caller is
+    restricted to teams.
     """
 
     open: bool

@@ -37,8 +37,8 @@ PAGE_FILE = _PAGES + r"((?:[a-z0-9]+/)?[a-z0-9-]+\.(?:js|css|svg|png))"
 
 CATALOGUE = _PAGES + rf"i18n/(?:({'|'.join(PAGE_CATALOGUES)})-)?([a-z0-9-]+)\.js"
 PAGE_SCRIPT = _PAGES + r"(page|lazy)-([a-z-]+\.js)"
-# These keep their URLs across versions, and are served from the root, because a service worker only
-# controls pages below its own path.
+# These files keep their URLs across versions. They are served from the root because a service
+# worker only controls pages below its own path.
 APP_FILE = r"/(notification-worker\.js|desk\.webmanifest)"
 
 _DESK = "/desk(?:/c/[^/]+)?"

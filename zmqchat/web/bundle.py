@@ -4,9 +4,9 @@ Both happen when a file is first requested, so there is no build step. Without a
 would load about ninety modules, six per round trip.
 
 Each module becomes a function that is called on first import and returns the exports, so
-modules run once and in order. This supports only the forms that the modules use: named imports by a
-relative path; functions, classes and constants exported where they are declared; no circular
-imports. Translations are separate modules, so that a browser loads only its own language.
+modules run once and in order. The bundler supports only named imports by a relative path, and
+functions, classes and constants that are exported where they are declared. Circular imports are
+rejected. Translations are separate modules, so that a browser loads only its own language.
 
 A module that is only imported as ``() => import("./module.js")`` is lazy. The lazy modules of a
 page form a second script, which is loaded on first use; see ``ui/on-demand.js``.
@@ -140,8 +140,8 @@ def _resolve(importer: str, module: str) -> str:
 def _shorten_private_names(text: str) -> str:
     """Rename the private members of a module's classes to single letters.
 
-    A name is only renamed if it occurs exactly once without ``this.``, which must then be its
-    declaration. Any other occurrence could be part of a string, such as a CSS selector.
+    A name is only renamed if it occurs exactly once without ``this.``. That occurrence is its
+    declaration; any further one could be part of a string, such as a CSS selector.
     """
     counts, uses = Counter(_PRIVATE_NAME.findall(text)), Counter(_PRIVATE_USE.findall(text))
     names = (name for name, count in counts.items() if name in uses and count == uses[name] + 1)

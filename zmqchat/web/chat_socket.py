@@ -133,7 +133,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         try:
             next_proof = await chat.open(session, proof, self._has_ended)
         except Refused as refused:
-            slot.release()  # release it early: a valid sign-in of this user may need it
+            slot.release()  # a valid sign-in of this user may need the slot right away
             self._reject_session(session, refused.code)
             return
         if self._has_ended():

@@ -113,7 +113,7 @@ async def collect_status(
     """Request the status of each node in ``nodes``.
 
     Configured nodes that are missing from ``nodes`` are reported as not running. If
-    ``restore_hold`` is true, the hold is listed even if no node reports it.
+    ``restore_hold`` is true, an unconfirmed restore is listed even if no node reports it.
     """
     responses = await request_all(nodes, PATH, authorization, within_s=within_s, tls=config.tls)
     reports = sorted(map(_make_report, responses), key=lambda report: report.name)

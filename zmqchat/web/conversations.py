@@ -41,7 +41,7 @@ class OnlineHandler(ApiHandler):
         },
     )
     async def get(self) -> None:
-        """Return sorted names, starting `after` a name.
+        """Return sorted names. The list starts after the name in `after`.
 
         `unknown` lists the returned customers whose node may be down.
         """
@@ -185,7 +185,7 @@ class SearchHandler(ApiHandler):
 
         If `q` includes a customer's name, the first page can also have that customer's messages
         that contain the other words. `named` is the maximum number of these extra messages. Only
-        the newest 200 messages of ten customers are searched.
+        the newest 200 messages of at most ten customers are searched.
         """
         limit = self.limit(SEARCH_DEFAULT, SEARCH_MAX)
         before = self.get_query_argument("before", None) or None

@@ -77,12 +77,12 @@ class CustomerHandler(ApiHandler):
 
         `email` is the address that the customer entered; `""` removes it. `visit` has the `title`
         and `address` (without the query) of the page, `site`, `language`, `chatLanguage`,
-        `browser`, `system` and `timeZone`; it is refused if `support.visits` is false. `said` holds
-        unverified `{email, fields}` from a page. A site's `token` carries the same details,
+        `browser`, `system` and `timeZone`. If `support.visits` is false, `visit` is refused. `said`
+        holds unverified `{email, fields}` from a page. A site's `token` carries the same details,
         [verified](embed.md).
 
-        Only invalid values are dropped. `ignored` lists the reason for each, such as `"fields:
-        Plan: expected at most 200 characters, got '201'"`.
+        Invalid values in `said` and `token` are dropped. `ignored` lists the reason for each, such
+        as `"fields: Plan: expected at most 200 characters, got '201'"`.
         """
         name = await self.checked_conversation(user)
         changes, ignored = self._validate(name, self.body(ProfileUpdate))

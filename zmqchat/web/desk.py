@@ -254,8 +254,8 @@ class RepliesHandler(ApiHandler):
         `texts` maps language tags to texts, and replaces all languages. A request with `en` or `zh`
         sets these two and keeps the others.
 
-        `en: null` is the same as omitting `en`, except that nodes too old to support `texts` reject
-        the request with `bad_json`. Send it with `texts` to avoid losing texts during an upgrade.
+        During an upgrade, send `en: null` along with `texts`. Current nodes ignore the null. Nodes
+        too old to support `texts` reject the request with `bad_json` instead of losing the texts.
         """
         body = self.body(ReplyChange)
         reply = await self.services.store.write(
@@ -281,7 +281,7 @@ class AwayRequest(Away):
 
 
 class Colleague(msgspec.Struct, rename="camel"):
-    """A member of the team, as agents see it."""
+    """An agent or a bot, as shown to agents."""
 
     user: str
     display_name: str

@@ -21,7 +21,7 @@ MAX_PAUSE_MS = 366 * 24 * 3600 * 1000
 
 
 class DeviceReport(msgspec.Struct):
-    """Whether the desk is installed as an app on this device, and its language."""
+    """The device's language, and whether the desk is installed on it as an app."""
 
     installed: bool = False
     language: str = ""
@@ -127,7 +127,7 @@ class RemoveDeviceHandler(AuthHandler):
         accounts_only=True,
     )
     async def post(self, device_id: str) -> None:
-        """Its sessions are closed on all nodes, and it receives no more notifications."""
+        """The device's sessions are closed on all nodes, and it receives no more notifications."""
         services = self.services
         device = await services.store.read(devices.find, device_id, services.clock.now_ms())
         if device is None or device.user != self.caller.user:

@@ -1,4 +1,4 @@
-"""Serves the widget script and the chat frame to sites, and records where they are loaded."""
+"""Serves the widget script and the chat frame to sites, and records which origins load them."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ class SiteOrigins:
         return None if origins is None else list(origins)
 
     def record_last_seen(self, site: str, host: str) -> None:
-        """Record in the background that a configured origin loaded the widget, once per minute."""
+        """Record that a configured origin loaded the widget. Writes at most once per minute."""
         listed = self._origins_by_site.get(site, {})
         origin = listed.get(host)
         now = time.monotonic()
@@ -100,7 +100,7 @@ class _SiteScriptHandler(FileHandler):
 class WidgetHandler(_SiteScriptHandler):
     """``/widget.js``: the widget, with the appearance of all sites and the URLs of all nodes.
 
-    Its texts are in the browser's language, and apply until ``/widget-look.js`` has loaded.
+    The script's texts are in the browser's language. They apply until ``/widget-look.js`` loads.
     """
 
     async def get(self) -> None:

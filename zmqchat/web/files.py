@@ -142,7 +142,7 @@ class FileUploadHandler(ApiHandler):
         upload, self._upload = self._upload, None
         if upload is None:
             return
-        with contextlib.suppress(StoreUnavailable):  # deleted later with other unattached uploads
+        with contextlib.suppress(StoreUnavailable):  # the upload is purged later, as unattached
             await self.services.store.abort_upload(upload)
 
 

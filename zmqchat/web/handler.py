@@ -2,7 +2,7 @@
 
 Responses are ``{"code": 1, "msg": "…", "data": …}``; a refused request has ``code`` 0, a matching
 HTTP status and a stable error code in ``error``. Strict-Transport-Security is not set: it affects
-all ports of a host for a long time, so that is the host operator's decision.
+all ports of a host for a long time, so enabling it is left to the operator.
 """
 
 from __future__ import annotations
@@ -115,8 +115,8 @@ class ApiHandler(ReadHandler):
     """Base class of REST handlers: responses and errors are JSON."""
 
     is_monitoring = False  # if true, operators are not rate-limited
-    defers_account_check = False  # if true, check customers only when the WebSocket opens
-    auditors_may_post = False  # only for changes to the caller's own account
+    defers_account_check = False  # if true, a customer's account is checked when the socket opens
+    auditors_may_post = False  # true only for handlers that change the caller's own account
 
     def initialize(self, services: Services, rights: Mapping[str, Right] | None = None) -> None:
         """``rights`` maps each HTTP method to the right it requires."""
@@ -241,7 +241,7 @@ class ApiHandler(ReadHandler):
     async def log_read(
         self, kind: read_log.ReadKind, conversation: str | None = None, detail: str | None = None
     ) -> None:
-        """Log access to customer data. Call this before responding, so that none goes unlogged."""
+        """Log access to customer data. Call this before responding, so that no read is missed."""
         caller, services = self.caller, self.services
         has_accounts = services.access.sign_ins is not None
         is_staff = has_accounts and caller.role in (Role.AGENT, Role.ADMIN)

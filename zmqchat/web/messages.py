@@ -1,4 +1,4 @@
-"""REST API for messages: sent without a WebSocket, scheduled, or announced to everyone.
+"""REST API for sending messages without a WebSocket, scheduling them, and making announcements.
 
 A *held* message is delivered only if its sender releases it before the hold expires.
 """
@@ -141,7 +141,7 @@ class ScheduledMessagesHandler(SenderHandler):
         extra={"hasMore": bool},
     )
     async def get(self) -> None:
-        """The list is sorted by `clientId`, and starts `after` the given one."""
+        """The list is sorted by `clientId`, and starts after the id in `after`."""
         identity = self.sender_identity(self.get_query_argument("sender", None))
         after = self.get_query_argument("after", "")
         candidates = await self.services.store.read(

@@ -1,6 +1,6 @@
 """Prometheus metrics of a node.
 
-Hot paths count in plain integers, which are collected for each scrape.
+Hot paths increment plain integers, which `NodeCollector` reads on each scrape.
 """
 
 from __future__ import annotations

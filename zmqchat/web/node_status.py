@@ -58,7 +58,7 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     clock_behind: float  # how far the system clock lags behind the database clock
     open_files: int | None  # including connections; None if the system does not report it
     file_limit: int
-    runs_twice: str = ""  # the address of a recent duplicate instance
+    runs_twice: str = ""  # the address of another instance that recently ran under this name
     failing: dict[str, float] = {}  # event receivers -> how long delivery has been failing
     answers: dict[str, str] = {}  # failing receivers -> most recent error
     is_ready: bool = True  # the result of /readyz
@@ -66,7 +66,7 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     certificate: str = ""  # a warning if the certificate has expired or expires soon
     restore_hold: bool = False  # a restore is waiting for confirmation
     feature_level: int = 0  # the `FEATURE_LEVEL` of the node's release
-    restricted: bool | None = None  # whether teams limit visibility; None if unsupported
+    restricted: bool | None = None  # whether teams limit visibility; None from older nodes
     compiled: bool = False  # whether the node runs the compiled build
 
 

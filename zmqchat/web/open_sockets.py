@@ -35,7 +35,7 @@ class Socket(Protocol):
         """Write all queued events, unless a write is in progress."""
 
     def check_alive(self) -> None:
-        """Ping a client that was silent since the last check; close it after two missed pongs."""
+        """Ping a client that was silent since the last check; disconnect after two missed pongs."""
 
     def end_when_written(self, code: CloseCode) -> None:
         """Close when all queued events are written."""

@@ -20,7 +20,7 @@ from zmqchat.web.node_client import NodeResponse, request_all
 from zmqchat.web.node_status import NodeStatus
 from zmqchat.web.operations import operation
 
-NODE_TIMEOUT_S = 1.5  # a page must show a dead node within 3 s
+NODE_TIMEOUT_S = 1.5  # the /ops page must report a dead node within 3 s
 MAX_SESSIONS = 1000
 SESSIONS_PATH, DRAIN_PATH = "/api/node/sessions", "/api/node/drain"
 
@@ -36,14 +36,14 @@ class OpenSession(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class Kick(msgspec.Struct, frozen=True):
-    """The user whose sessions must end; ``by`` is the admin, if another node forwards this."""
+    """The user whose sessions must end. In a forwarded request, ``by`` names the admin."""
 
     user: str
     by: str = ""
 
 
 class Stop(msgspec.Struct, frozen=True):
-    """A request to stop this node; ``by`` is the admin, if another node forwards this."""
+    """A request to stop this node. In a forwarded request, ``by`` names the admin."""
 
     by: str = ""
 

@@ -26,7 +26,7 @@ from zmqchat.web.server.tls import client_ssl
 
 VERSION_TIMEOUT_S = 1.0  # short, since the lookup delays a page response
 FILE_TIMEOUT_S = 5.0
-# Marks requests between nodes, which are served from local files only.
+# Marks a request from another node. Such requests are served from local files only.
 PEER_HEADER = "X-Zmqchat-Node"
 RETRY_AFTER_S = 60.0
 MAX_FILES = 500  # a version has about a hundred files
@@ -114,7 +114,7 @@ async def _fetch_version(node: NodeRecord, tls: Tls) -> str | None:
 
 async def _fetch(node: NodeRecord, path: str, tls: Tls) -> PageFile | None:
     response = await _get(node, path, FILE_TIMEOUT_S, tls)
-    # A node marks only the files of the version it runs as immutable.
+    # A file is marked as immutable only if it belongs to the version that the peer runs.
     if response is None or "immutable" not in response.headers.get("Cache-Control", ""):
         return None
     return PageFile(response.headers["Content-Type"], response.body)

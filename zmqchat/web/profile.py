@@ -67,8 +67,8 @@ class ProfileHandler(AuthHandler):
         """Send only the fields to change; `""` removes `email` or `picture`.
 
         `picture` is the `url` of one of your uploads. `email` requires `currentPassword`, since
-        the address can reset the password. `isPublic` is your consent to show your first name and
-        picture to customers. Bots cannot change their profile.
+        password reset links go to that address. `isPublic` is your consent to show your first name
+        and picture to customers. Bots cannot change their profile.
         """
         body, user = self.body(ProfileChange), self.caller.user
         if self.caller.role is Role.BOT and body != ProfileChange():

@@ -49,7 +49,7 @@ class SignInLink(msgspec.Struct, rename="camel"):
 
 
 class StaffAccount(msgspec.Struct, rename="camel"):
-    """An agent's or admin's account, as admins see it."""
+    """An agent's or admin's account, as shown to admins."""
 
     user: str
     display_name: str

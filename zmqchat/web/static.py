@@ -39,7 +39,7 @@ from zmqchat.web.server.compression import accepts_brotli, compress_bundle_in_th
 IMMUTABLE = "max-age=31536000, immutable"
 LARGE_BUNDLE_BYTES = 200_000  # bundles from this size on get the best (slowest) compression
 
-# Served instead of a page's script when no node has its version: reloads the page.
+# Reloads the page. Served instead of a page's script when no node has the requested version.
 _RELOAD_SCRIPT = """\
 const [navigation] = performance.getEntriesByType("navigation");
 setTimeout(() => location.reload(), navigation?.type === "reload" ? 1000 : 0);

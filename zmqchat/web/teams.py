@@ -36,7 +36,7 @@ class TeamList(msgspec.Struct):
 
 
 class MembershipChange(msgspec.Struct, forbid_unknown_fields=True):
-    """Adds an agent to a team or removes them; without ``lead``, lead status is unchanged."""
+    """Adds or removes a team member. If ``lead`` is omitted, the lead status is unchanged."""
 
     user: str
     member: bool

@@ -1,6 +1,6 @@
 """REST API for topics and labels. For agents only.
 
-A *topic* is one part of a conversation, from a question until it is marked as done.
+A *topic* starts with a customer's question and ends when the case is closed.
 """
 
 from __future__ import annotations
@@ -95,7 +95,7 @@ class LabelsHandler(ApiHandler):
         "/api/labels", Right.AGENT, "Create a label", request=NewLabel, response=labels.Label
     )
     async def post(self) -> None:
-        """If a label has the same name, ignoring case, it is returned unchanged."""
+        """If a label with this name exists (ignoring case), that label is returned unchanged."""
         body = self.body(NewLabel)
         self.respond(await self.services.store.write(labels.create, body.name, body.colour))
 

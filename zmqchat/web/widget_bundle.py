@@ -9,7 +9,7 @@ import re
 from zmqchat.web.bundle import PAGES_DIR, read_minified
 
 _HELPERS = ("dom", "identity-storage", "back-button", "settings", "view")
-_THEMES_VARIABLE = "LOOKS"  # never renamed: `WidgetHandler` fills it in by name
+_APPEARANCES_VARIABLE = "LOOKS"  # never renamed: `WidgetHandler` fills it in by name
 
 _STRING = r'"(?:\\.|[^"\\])*"|`[^`]*`'
 _STRING_OR_VARIABLE = re.compile(rf"{_STRING}|(?<![^.]\.)\b\w+")
@@ -53,7 +53,7 @@ def _shorten_variables(code: str) -> str:
     without_strings = re.sub(_STRING, '""', code)
     interpolated = re.findall(r"\w+", " ".join(_INTERPOLATION.findall(code)))
     reserved = {
-        _THEMES_VARIABLE,
+        _APPEARANCES_VARIABLE,
         *_KEY.findall(without_strings),
         *_METHOD.findall(without_strings),
         *interpolated,

@@ -42,7 +42,7 @@ class ShareOutResult(msgspec.Struct):
     """How the customers were distributed."""
 
     shares: dict[str, int]  # by account
-    skipped: int  # no team member is available, or the case has just changed
+    skipped: int  # cases that have just changed, or whose team has no available member
 
 
 class WorkloadHandler(ApiHandler):

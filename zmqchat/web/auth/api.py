@@ -81,7 +81,7 @@ class NewIdentity(msgspec.Struct, rename="camel"):
 
 
 class AuthHandler(ApiHandler):
-    """Sets and clears cookies; only in accounts mode."""
+    """Base class of handlers that set or clear cookies; only in accounts mode."""
 
     @property
     def sign_ins(self) -> SignIns:
@@ -134,7 +134,7 @@ class AuthHandler(ApiHandler):
         authenticator = self.sign_ins.authenticator
         sign_in = sign_in or authenticator.new_sign_in(identity)
         if identity.is_agent:
-            with contextlib.suppress(StoreUnavailable):  # the credentials cannot be used again
+            with contextlib.suppress(StoreUnavailable):  # do not fail: a link works only once
                 await self.use_device(identity._replace(sign_in=sign_in.jti), DeviceUpdate())
         cookie = authenticator.cookie(sign_in, COOKIE_TTL_S)
         self.set_auth_cookie(Purpose.COOKIE, cookie, COOKIE_TTL_S)

@@ -1,4 +1,4 @@
-"""The authentication interface, the customer policy, and the implementation for open mode.
+"""The authentication interface, the customer policy, and the authenticator for open mode.
 
 See `zmqchat.web.auth.token_authentication` for accounts mode.
 

@@ -1,7 +1,7 @@
 """Origins that may call this node, and origins that may embed the chat in a frame.
 
 A request without an Origin header is not a cross-site request. A node on a loopback address has
-several host names, and a page opened under one name may call nodes under any other name.
+several host names, and a page opened under one of them may call nodes under the others.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 
 The link contains a signed token that is tied to the account's current state, so requesting a link
 does not modify the account. Any change to the account, such as the new password, invalidates all
-its links.
+earlier links.
 """
 
 from __future__ import annotations

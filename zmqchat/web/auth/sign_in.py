@@ -150,7 +150,7 @@ class SignIns:
     async def _check_second_factor(
         self, account: AccountRecord, method: str, request: HTTPServerRequest
     ) -> None:
-        if not account.disabled:  # otherwise `_complete_sign_in` refuses it
+        if not account.disabled:  # `_complete_sign_in` refuses disabled accounts
             await self.factors.check(self.authenticator.make_identity(account), method, request)
 
     async def set_first_password(

@@ -1,12 +1,12 @@
 """Authentication in accounts mode, which trusts only tokens signed by a node of this cluster.
 
 - Customers send an identity token. Agents send a *renewal token* (`Purpose.BEARER`) to nodes where
-  their cookie is not valid; bots have a long-lived one. Both kinds are bearer tokens.
+  their cookie is not valid. Bots have a long-lived renewal token. All these are bearer tokens.
 - On the host where they signed in, agents send a cookie. Requests that change data must also carry
   the XSRF token from `GET /api/me`.
 - A WebSocket needs a single-use ticket for its user and this incarnation (run) of the node.
 
-A second cookie proves that an account has signed in with this browser before. It grants no access:
+A device cookie proves that an account has signed in with this browser before. It grants no access:
 see `zmqchat.web.limits.failed_sign_ins`.
 
 The role always comes from the database: a token only proves the account. The one exception is

@@ -6,7 +6,7 @@ from zmqchat.errors import ErrorCode, Limited
 from zmqchat.web.limits.context import LimitContext
 from zmqchat.web.limits.rates import Allowance, Allowances
 
-# Disconnect a client once its rejected events reach this multiple of its burst size.
+# Disconnect a client once its count of rejected events reaches this multiple of the burst size.
 FLOOD_BURSTS = 10
 
 

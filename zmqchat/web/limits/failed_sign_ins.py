@@ -4,14 +4,14 @@
   may share, is throttled after `ADDRESS_THRESHOLD`. The delay starts at 1 s and doubles with each
   further failure, up to 60 s. Failures expire after 15 minutes. Attempts during the delay are
   rejected without checking the password, and are not counted.
-- Attackers cannot lock a user out of a browser they have signed in with before. A cookie identifies
+- Attackers cannot lock a user out of a browser where the user has signed in before. A cookie marks
   the browser as a known device, and only failures with the same cookie count against that device.
 - A successful sign-in does not reset the count, or an attacker with one account could guess other
   passwords indefinitely. Instead, the sign-in registers a new device with no failures.
 - Unknown account names are throttled too, so that attackers cannot find out which accounts exist.
 - Failures with an account's name and with its e-mail address are also counted together, under the
-  account's stored name (``account_name``). That delay is reported as a wrong password, so as not to
-  reveal that the name and the e-mail address belong to the same account.
+  account's stored name (``account_name``). Attempts during the resulting delay fail like a wrong
+  password, so as not to reveal that the name and the e-mail address belong to the same account.
 
 The most recent `MAX_KEYS` accounts, addresses and devices are tracked. Throttled entries are stored
 separately, so that a flood of made-up names cannot evict them.

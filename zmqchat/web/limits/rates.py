@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections import OrderedDict
 
 MAX_KEYS = 10_000
-PAUSE_S = 1.0  # a rate-limited session must regain this many seconds' worth of tokens
+PAUSE_S = 1.0  # a rate-limited session resumes once it has regained this many seconds of tokens
 MAX_DELAY_S = 2.0  # must stay below the web UI's 4 s request timeout
 EVENT_BYTES = 8 * 1024  # an event costs one extra token per this many bytes
 
@@ -35,7 +35,7 @@ class Bucket:
         return True
 
     def charge(self, cost: float) -> None:
-        """Deduct extra tokens after a `take` that turned out to be expensive."""
+        """Deduct extra tokens for a request that turned out to be expensive."""
         self._tokens = max(0.0, self._tokens - cost)
 
     def wait_s(self) -> float:

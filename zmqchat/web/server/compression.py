@@ -14,7 +14,7 @@ from tornado.httputil import (
 )
 from tornado.web import GZipContentEncoding
 
-MIN_THREADED_BYTES = 16 * 1024  # larger responses take over 0.5 ms to compress
+MIN_THREADED_BYTES = 16 * 1024  # larger responses would block the event loop for over 0.5 ms
 BROTLI_QUALITY = 6  # as fast as gzip, and 7% smaller; the highest quality is 40 times slower
 BUNDLE_QUALITY = 11  # another 9% smaller, for up to a second of CPU time per bundle
 PAGE_TYPES = frozenset({"text/html", "text/javascript", "text/css", "image/svg+xml"})

@@ -81,7 +81,7 @@ class ClientStream(CallbackStream):
     _timer: asyncio.TimerHandle | None = None
 
     async def read_until_regex(self, regex: bytes, max_bytes: int | None = None) -> bytes:
-        """Reject a request with too many header lines before parsing them."""
+        """Reject a request with too many header lines before Tornado parses the headers."""
         header_block = await super().read_until_regex(regex, max_bytes)
         if header_block.count(b"\n") > MAX_HEADER_LINES:
             error = UnsatisfiableReadError(f"more than {MAX_HEADER_LINES} lines of headers")
@@ -148,7 +148,7 @@ class Server(HTTPServer):
         self._limiter = limiter
         self._certificate = certificate
         gen_log.addFilter(_should_log)
-        # Only the back-channel logout accepts a form, but Tornado parses them for all routes.
+        # Only the back-channel logout accepts a form, but Tornado parses forms for all routes.
         set_parse_body_config(
             ParseBodyConfig(
                 multipart=ParseMultipartConfig(enabled=False),

@@ -1,7 +1,7 @@
 """Streams that pass received data to a callback, and write directly to the socket.
 
-Tornado creates a Future for each read and write, uses it to wake a task, and then checks for more
-data. For clients that send only occasional messages, this is half of the event loop's work.
+Tornado's own streams create a Future for each read and write, wake a task, and then check for more
+data. For clients that send only occasional messages, that overhead is half the event loop's work.
 """
 
 from __future__ import annotations

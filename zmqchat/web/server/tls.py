@@ -60,7 +60,9 @@ class Certificate:
     """The node's certificate. ``context`` is the TLS context for new connections."""
 
     def __init__(self, cert: str, key: str) -> None:
-        self.expiry_check_task = PeriodicTask("check the certificate", self._check, self._pause_s)
+        self.expiry_check_task = PeriodicTask(
+            "check the certificate", self._check, self._check_interval_s
+        )
         self._cert = cert
         self._key = key
         self._last_logged = ("", datetime.date.min)
@@ -81,7 +83,7 @@ class Certificate:
             log.warning("%s: renew it, then send the node SIGHUP", problem)
         self._last_logged = (problem, _now().date())
 
-    def _pause_s(self) -> float:
+    def _check_interval_s(self) -> float:
         if (
             self.expires_at is None
             or (remaining_s := (self.expires_at - _now()).total_seconds()) < 0

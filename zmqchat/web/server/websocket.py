@@ -41,7 +41,7 @@ class TextWebSocketHandler(WebSocketHandler):
         raise NotImplementedError
 
     def allows_control_frame(self) -> bool:
-        """Return False if there are too many pings and pongs."""
+        """Return False if the client has sent too many pings and pongs."""
         raise NotImplementedError
 
     def get_websocket_protocol(self) -> WebSocketProtocol | None:

@@ -45,14 +45,14 @@ class CardChange(msgspec.Struct, forbid_unknown_fields=True):
 
 
 class SecretChange(msgspec.Struct, forbid_unknown_fields=True):
-    """A secret that another service has issued (empty to delete it), and the expected state."""
+    """A secret issued by another service, and the expected state; an empty value deletes it."""
 
     value: Annotated[str, msgspec.Meta(max_length=1000)] | None = None
     expected: SecretState | None = None
 
 
 class ChangedSecret(msgspec.Struct, omit_defaults=True):
-    """The card, and its secret if the node generated it."""
+    """The changed card. The secret is included only if the node generated it."""
 
     card: SettingsCard
     secret: str | None = None

@@ -33,7 +33,7 @@ class SiteStatusHandler(ApiHandler):
     @operation(
         "/api/sites/{name}/status",
         Right.ADMIN,
-        "Get the sightings and the next opening hours of a site",
+        "Get a site's next opening hours, and where its widget was loaded",
         response=SiteStatus,
         accounts_only=True,
     )

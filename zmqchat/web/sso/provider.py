@@ -94,7 +94,7 @@ class AuthorizationRequest(NamedTuple):
 
 
 class IdentityProvider:
-    """One provider with one set of settings. All methods raise `SsoError`."""
+    """One provider with fixed settings. Methods raise `SsoError` on failure."""
 
     def __init__(
         self,
@@ -114,7 +114,7 @@ class IdentityProvider:
         self._loaded_at_s = -math.inf
 
     async def discover(self, max_age_s: float = CACHE_S) -> Discovery:
-        """Return the discovery document, reloading it and the keys if they are too old."""
+        """Return the discovery document. Reload it and the keys after ``max_age_s``."""
         if self._discovery is None or abs(self._now_s() - self._loaded_at_s) >= max_age_s:
             url = f"{self.issuer.rstrip('/')}/.well-known/openid-configuration"
             discovery = await self._request(Discovery, url, {})

@@ -1,4 +1,4 @@
-"""Signs team members in through the provider, and revokes sign-ins that it stops confirming.
+"""Signs team members in through the provider, and revokes sign-ins that are no longer confirmed.
 
 A *session* here is the user's session at the OpenID Connect provider, not a WebSocket.
 """
@@ -159,7 +159,7 @@ class SingleSignOn:
     async def check_sessions(self) -> None:
         """End expired sessions, and ask the provider to confirm a batch of those that are due.
 
-        This is not a job of the timed worker, since a slow provider would delay the other jobs.
+        This runs as a separate task, so that a slow provider cannot delay other periodic jobs.
         """
         due = []
         for session in await self._store.read(sso_sessions.read):
@@ -204,7 +204,7 @@ class SingleSignOn:
         if refresh_token is None:
             raise SsoError("cannot decrypt the refresh token; check ZMQCHAT_SECRET")
         tokens = await provider.refresh(refresh_token.decode())
-        if tokens.refresh_token:  # store it first: the old one may no longer be valid
+        if tokens.refresh_token:  # store the new token first: the old one may now be invalid
             encrypted = self._cipher.encrypt(tokens.refresh_token, _refresh_purpose(provider))
             await self._store.write(sso_sessions.set_refresh_token, session, encrypted)
         user = await provider.identify_after_refresh(tokens, session.subject or "")

@@ -1,8 +1,7 @@
 """Removes metadata from WebP pictures: Exif, XMP, and unknown chunks.
 
-The file header contains the total size and is written before any metadata has been seen, so
-metadata chunks are replaced with padding of the same length. The orientation is removed too, since
-browsers ignore it in WebP.
+Metadata chunks are replaced with padding of the same length, because the file header with the total
+size has already been written. The orientation is removed too, since browsers ignore it in WebP.
 """
 
 from __future__ import annotations

@@ -183,7 +183,7 @@ class FactorsHandler(FactorOwnerHandler):
         accounts_only=True,
     )
     async def post(self) -> None:
-        """Only the first factor returns recovery codes, and signs out your other devices."""
+        """Adding your first factor also returns recovery codes and signs out your other devices."""
         answer = self.body(FactorAnswer)
         _, codes = await self.sign_ins.factors.add(answer, self.request, self.caller)
         self.services.chat.notify_account_changed()

@@ -219,7 +219,7 @@ class SecondFactors:
 
     @contextlib.contextmanager
     def _attempt(self, user: str | None, request: HTTPServerRequest) -> Iterator[None]:
-        """Throttle and audit failures. They count against ``user`` only after a first factor."""
+        """Throttle and audit failures. ``user`` is None unless a first factor has been verified."""
         device = user and f"second factor {user}"
         self._limiter.check(None, request, device)
         try:

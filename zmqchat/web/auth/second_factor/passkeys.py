@@ -66,7 +66,7 @@ class RelyingParty(NamedTuple):
         }
 
     def request_options(self, challenge: str, own: list[Factor]) -> WebAuthnJson | None:
-        """Ask for one of an account's ``own`` passkeys, or for any passkey if that is empty."""
+        """Ask for a passkey among an account's ``own`` factors; if ``own`` is empty, for any."""
         allowed = self._descriptors(own)
         if not is_installed() or (own and not allowed):
             return None
