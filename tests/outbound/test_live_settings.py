@@ -135,7 +135,7 @@ async def test_mail_server_is_entered_tested_and_held_after_a_restore(
             await post(here, "settings/mail/-/secret", value="wrong")
             assert (await send_test())["reason"] == "restore_hold"
             send_reset()
-            await until("a warning", lambda: "not confirmed" in caplog.text, lambda: caplog.text)
+            await until("a warning", lambda: "is on hold" in caplog.text, lambda: caplog.text)
             await store.write(restore_hold.confirm, "root")
 
             assert (await send_test())["reason"] == "not_public"

@@ -2,8 +2,8 @@
 
 A *step* is one stage of escalation. Steps are decided per case. Notifications are decided per
 destination, from the steps taken since that destination's last notification. A notification that is
-delayed by a throttle or a pause therefore needs no queue: a later run computes it again, unless the
-alert has ended by then.
+delayed by a throttle or a pause therefore needs no queue: a later run recomputes the notification,
+unless the alert has ended by then.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ def decide(
     audience = functools.cache(lambda *key: roster.reachable & set(_audience(roster, config, *key)))
     is_open_now = functools.cache(lambda site: is_open(config, site, now_ms))
     due: list[tuple[UnattendedCase, EscalationStep]] = []
-    # Each destination's cases, with only the steps that are addressed to it.
+    # Per destination: its cases, each with only the steps addressed to that destination.
     addressed: dict[Destination, list[UnattendedCase]] = collections.defaultdict(list)
     for case in cases:
         if not is_open_now(get_customer_site(case.customer)):
@@ -96,7 +96,7 @@ def next_deadline_ms(
     config: Config,
     now_ms: int,
 ) -> int:
-    """Return the earliest time at which `decide` can give another result for the same input."""
+    """Return the earliest time at which `decide` can give a different result for the same input."""
     times = [(now_ms // 60_000 + 1) * 60_000]  # opening hours start on the minute
     delays_ms = (config.alerts.on_duty.after_s * 1000, config.alerts.team.after_s * 1000)
     for case in cases:
@@ -200,7 +200,7 @@ def _has_just_arrived(case: UnattendedCase, now_ms: int) -> bool:
 
 def _was_reported(case: UnattendedCase, last: LastAlert) -> bool:
     first_step_ms = min(case.steps.values())
-    if first_step_ms == last.at_ms:  # of simultaneous arrivals, only the first is reported
+    if first_step_ms == last.at_ms:  # if cases arrive together, only the first is reported
         return last.conversation in (None, case.row)
     return first_step_ms < last.at_ms
 

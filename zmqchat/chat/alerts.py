@@ -26,7 +26,7 @@ from zmqchat.store.notifications import Medium
 from zmqchat.store.timed_worker import TimedJob
 from zmqchat.store.visibility import Viewer, visible
 
-# Planning reads every waiting case, so it runs less often while there are many.
+# Planning reads every waiting case, so it runs less often while many cases are waiting.
 PAUSE_PER_CASE_MS = 2
 MAX_PAUSE_MS = 3000
 
@@ -109,7 +109,7 @@ class Alerter:
         self._now_ms = now_ms
         self._wake_senders = wake_senders
         self._planned: _AlertPlan | None = None
-        self._pause_period_ms = range(0)  # a range, in case the clock is set back
+        self._pause_period_ms = range(0)  # a range, so that setting the clock back ends it
         # The last input for which nothing was due, and the period in which that remains true.
         self._idle_input: object = None
         self._idle_period_ms = range(0)

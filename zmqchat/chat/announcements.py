@@ -23,7 +23,7 @@ POLL_INTERVAL_S = 5.0
 
 
 class Announcements:
-    """Sends announcements to local sessions. Legacy clients get them as messages from ``desk``."""
+    """Sends announcements to local sessions. Legacy clients get a ``desk`` message instead."""
 
     def __init__(self, store: Store, hub: Hub, bus: Bus, desk: str, rng: random.Random) -> None:
         self.recheck = PeriodicTask(
@@ -38,7 +38,7 @@ class Announcements:
         self._seen_ids: list[int] = []  # recent ids that were already sent or predate this process
 
     async def start(self) -> None:
-        """Skip existing announcements."""
+        """Mark existing announcements as seen, so that they are not sent again."""
         self._seen_ids = await self._store.read(announcements.recent_ids)
 
     async def send(self, text: str, to: To, by: str) -> Announcement:

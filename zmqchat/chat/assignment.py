@@ -33,14 +33,14 @@ class Assigner:
         self._availability = availability
         self._planned: list[Assignment] = []
         self._disconnected_at_ms: dict[str, int] = {}  # only for assignees of waiting cases
-        self._assigned_at_ms: dict[str, int] = {}  # lets equally busy agents take turns
+        self._assigned_at_ms: dict[str, int] = {}  # for round-robin among equally busy agents
         settings.on_change(self._update_routing)
         self._update_routing()
 
     async def share_out(
         self, lead: Identity, assignee: str | None, *, dry_run: bool
     ) -> list[str | None]:
-        """Distribute an agent's waiting cases, or the unassigned ones.
+        """Distribute the waiting cases of ``assignee``; None selects the unassigned cases.
 
         Returns a recipient for each case that moves, and None for each that does not.
         """

@@ -3,8 +3,8 @@
 - An unassigned case goes to the available team member with the fewest open cases, or to the
   customer's previous agent.
 - A case is reassigned if its assignee has left or has not responded in time. If no other agent has
-  capacity, it stays with an assignee who is available, and otherwise returns to the queue.
-- Agents who already had the case since the customer began waiting come last. Repeated assignments
+  capacity, an available assignee keeps the case; if the assignee has left, it returns to the queue.
+- Agents who have already had the case during the current wait are chosen last. Repeated assignments
   use exponential backoff, so that they do not flood the case's history.
 """
 

@@ -1,7 +1,7 @@
 """Sends NOTIFICATION to agents whose unread notifications have changed.
 
-A node with connected agents compares their state with the database every few seconds, and
-immediately after an ``Announced`` frame. A lost frame therefore only causes a delay.
+A node with connected agents reads their unread notifications from the database every few seconds,
+and immediately after an ``Announced`` frame. A lost frame therefore only causes a delay.
 """
 
 from __future__ import annotations
@@ -75,7 +75,7 @@ class Bell:
         return parse_mentions(note, people, teams)
 
     def report(self, mentions: Mentions, case: Case) -> MentionReport | None:
-        """Return None if the note has no mentions."""
+        """Report which mentioned agents can see the case; return None if there are no mentions."""
         report = MentionReport([], [], mentions.unresolved)
         for user in sorted(mentions.recipients):
             has_access = may_see(self._teams.viewer_for(user), case.team, case.assignee)

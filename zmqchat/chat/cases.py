@@ -57,7 +57,7 @@ class Cases:
         self._heads = heads
         self._on_entry = on_entry
         self._tasks = Tasks()
-        # Customers with a rating write in progress -> their next (session, rating), if any.
+        # Customer whose rating is being stored -> the (session, rating) to store next, if any.
         self._pending_ratings: dict[str, tuple[Session, Rate] | None] = {}
         self._sent_versions: dict[str, int] = {}  # conversation -> last version sent to agents
 
@@ -168,7 +168,7 @@ class Cases:
     # Ratings.
 
     def offer_rating(self, session: Session) -> None:
-        """Send a returning customer the rating prompt, or their rating, if the case is done."""
+        """If the case is done, send the customer the rating prompt or their existing rating."""
         self._tasks.spawn(self._offer_rating(session))
 
     async def _offer_rating(self, session: Session) -> None:

@@ -182,8 +182,8 @@ class Chat:
         erased, or this identity is no longer valid. After a successful call, the caller must
         eventually `close` the session.
 
-        A login closes the user's other sessions, so it is skipped if the session ``has_ended``: a
-        page that gave up waiting has already connected again.
+        A login closes the user's other sessions, so the login is skipped if ``has_ended()`` is
+        true: a page that gave up waiting has already connected again.
         """
         if session.agent:  # the node that issued the ticket may have newer access rights
             await with_open_timeout(self._settings.reload())
@@ -263,7 +263,7 @@ class Chat:
         self.presence.restricted.on_agents_changed()
 
     def notify_account_changed(self) -> None:
-        """Make every node check sessions and access rights, after an account change is stored."""
+        """Make every node recheck sessions and access rights. Call after changing an account."""
         self._settings.recheck.run_soon()
         self.revocation.recheck.run_soon()
         self._bus.publish_control(AccountChanged())

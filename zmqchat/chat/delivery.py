@@ -29,7 +29,7 @@ from zmqchat.store.database import WRITE_TIMEOUT_S, Store
 from zmqchat.store.records import Draft, Outcome, Side, Stored
 from zmqchat.store.visibility import Viewer
 
-SAMPLE_EVERY = 16  # sample latency under load: measuring adds 10% to the cost of a delivery
+SAMPLE_EVERY = 16  # time only one delivery in this many: timing adds 10% to its cost
 MAX_SAMPLE_AGE_S = 0.1  # always take a sample if the previous one is older than this
 LATENCY_BUCKETS = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0)
 
@@ -38,7 +38,7 @@ _MESSAGE, _ALL, _BOT = ChatKind.MESSAGE, Audience.ALL, Role.BOT
 
 
 class Delivery:
-    """Stores messages and read marks, and delivers them to local sessions from any node.
+    """Stores messages and read marks, and delivers them to local sessions, whatever their origin.
 
     ``refresh_on_error`` maps error codes to callbacks that refresh this node's outdated state.
     """
@@ -73,7 +73,7 @@ class Delivery:
     def handle_send(self, session: Session, event: Send) -> None:
         """Store a message, then deliver and acknowledge it; raise `Refused` if it is not allowed.
 
-        If the store rejects it later, the session gets an ERROR event.
+        If the store rejects the message later, the session gets an ERROR event.
         """
         draft = make_draft(event, session.identity, session.login_epoch)
         if not self._store.append(draft, functools.partial(self._on_sent, session, self._now())):

@@ -95,7 +95,7 @@ class DeskPresence:
             await self._send_lists(legacy_sessions, UNRESTRICTED, key)
 
     async def send_current(self, session: Session) -> None:
-        """Send the online list to a new session. V1 clients get only its version, and use REST."""
+        """Send a new session the online list. V1 clients get only a version, and use REST."""
         online = self._list_for(session.viewer)
         if session.v1:
             no_change = PresenceChange(Key.OPEN, [], [], [], len(online.users), online.version)

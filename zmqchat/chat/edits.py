@@ -1,7 +1,8 @@
 """Stores message edits, and sends them to the sessions on this node.
 
-Edits are rare, so their text does not travel over the mesh. Each node reads them from the database:
-every few seconds, and immediately after an ``Announced`` frame. A lost frame only causes a delay.
+Edits are rare, so their text does not travel over the mesh. Each node reads edits from the
+database: every few seconds, and immediately after an ``Announced`` frame. A lost frame only causes
+a delay.
 """
 
 from __future__ import annotations
@@ -27,11 +28,11 @@ from zmqchat.store.visibility import UNRESTRICTED
 from zmqchat.tasks import PeriodicTask
 
 POLL_INTERVAL_S = 5.0
-MESSAGES_PER_READ = 8  # small, since each message can have 64 KiB
+MESSAGES_PER_READ = 8  # small, since a message can be up to 64 KiB
 
 
 class MessageEdits:
-    """Changes messages for their authors, and delivers the changes from all nodes."""
+    """Applies authors' edits, and delivers edits made on any node to local sessions."""
 
     def __init__(self, store: Store, hub: Hub, bus: Bus, cases: Cases, rng: random.Random) -> None:
         self.recheck = PeriodicTask(

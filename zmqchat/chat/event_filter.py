@@ -2,7 +2,7 @@
 
 Each such event waits in a queue until its conversation's team and assignee have been read from the
 database. A cache would be faster, but a lost or late CASE frame would then leak messages to the
-previous team. One query covers all queued events, and their order is preserved. Nothing is queued
+previous team. One query covers all queued events, which keep their order. Nothing is queued
 or read unless a restricted agent is connected to this node.
 
 A conversation's *owner* is its team and assignee. The last known owners are only used to decide who
@@ -31,7 +31,7 @@ from zmqchat.tasks import Tasks
 log = logging.getLogger(__name__)
 
 MAX_QUEUED = 4000  # events from agents may fill only half of the queue
-MAX_KNOWN_OWNERS = 10_000  # less recently used conversations are hidden without a HIDDEN event
+MAX_KNOWN_OWNERS = 10_000  # LRU limit; an evicted conversation's transfer sends no HIDDEN event
 # A query costs as much as delivering dozens of events. A large batch indicates heavy load, so the
 # filter then waits `COLLECT_S` to collect more events for the next query.
 LARGE_BATCH = 16
@@ -146,7 +146,7 @@ class EventFilter:
             self.busy = False
 
     async def _load_recent(self) -> None:
-        """Load the conversations that desks are likely to list, so that transfers are reported."""
+        """Load the owners of recent conversations, so that their transfers can be detected."""
         self._is_tracking = True
         read = functools.partial(self._store.read, owners.read_recent, MAX_KNOWN_OWNERS)
         self._known_owners = collections.OrderedDict(await read_with_retry(read))

@@ -4,8 +4,8 @@
 - A customer's feed starts after the newest message (the head) at the time the session opens, so
   that there is no gap between history and live messages. The agents' feed starts with the first
   message stored after the first agent connected to this node.
-- `reorder` decides which message is next. Messages that do not arrive within its time window are
-  read from the store by `gaps`.
+- `reorder` decides which message is next. `gaps` reads a message from the store if it does not
+  arrive within the reorder window.
 """
 
 from __future__ import annotations
@@ -132,7 +132,7 @@ class Feeds:
         self._buffers.forget(conversation)
 
     def erase(self, name_hashes: set[str]) -> None:
-        """Ignore any frames about these erased users that are still in transit."""
+        """Ignore frames that are still in transit for these erased users."""
         self._erased_hashes |= name_hashes
 
     def _is_erased(self, name: str) -> bool:

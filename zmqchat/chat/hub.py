@@ -26,7 +26,7 @@ PAGE_EVENTS = MAX_OUTBOX_EVENTS // 4
 
 
 def encode_page(messages: Sequence[Message]) -> list[bytes]:
-    """Encode as many leading messages as fit in a page, and always at least one."""
+    """Encode messages from the start until a page is full; include at least one."""
     page: list[bytes] = []
     size = 0
     for message in messages[:PAGE_EVENTS]:

@@ -13,10 +13,12 @@ RENEW_S = looking.TTL_MS / 1000 / 3
 
 
 class LookingSessions:
-    """Stores the viewing agents whenever they change, and renews their rows periodically."""
+    """Stores the set of viewing agents whenever it changes, and renews the rows periodically."""
 
     def __init__(self, store: Store, node: int) -> None:
-        self.recheck = PeriodicTask("store who is looking", self._save, lambda: RENEW_S)
+        self.recheck = PeriodicTask(
+            "store which agents are viewing the desk", self._save, lambda: RENEW_S
+        )
         self._store = store
         self._node = node
         self._sessions: set[Session] = set()

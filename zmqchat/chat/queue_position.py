@@ -1,7 +1,7 @@
 """Sends waiting customers their position in the queue.
 
-Each team has its own queue of waiting customers without an assignee. Every node reads the queues
-from the database, so lost frames do not affect them.
+Each team has its own queue of unassigned waiting customers. Every node reads the queues
+from the database, so lost frames do not affect the positions.
 """
 
 from __future__ import annotations

@@ -33,8 +33,8 @@ from zmqchat.tasks import PeriodicTask
 RECHECK_S = 5.0
 QUICK_RECHECK_S = 0.5
 BATCH_ROWS = 1000
-# Each recheck also compares this many conversations with a local subscriber, in rotation and
-# regardless of timestamps.
+# Each recheck also compares this many followed conversations with the database. They are taken in
+# rotation, regardless of their timestamps.
 CONVERSATIONS_PER_RECHECK = 500
 
 # Frames may be overtaken by heartbeats, or by other frames when there are two forwarders. A frame

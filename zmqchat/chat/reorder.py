@@ -1,8 +1,8 @@
 """Reorder buffers: put messages in order, and find missing ones.
 
 - A conversation is tracked from `expect` or `start` until `forget`. Between `expect` and `start`,
-  its items are buffered. Every sequence number (seq) after the start is returned in order and at
-  most once, and is skipped only if it is not in the store.
+  its items are buffered. After the start, items are returned at most once, ordered by sequence
+  number (seq). A seq is skipped only if it is not in the store.
 - Nodes publish to one conversation over different links, so frames may arrive out of order: a gap
   is read from the store only when it is older than the reorder window.
 """

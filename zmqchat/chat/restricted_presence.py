@@ -1,7 +1,8 @@
 """Customer presence for agents who may see only some conversations.
 
 Each of these agents has a separate online list, with its own count and version, since the shared
-ones would reveal the activity of other teams. Customers without a conversation are not listed.
+count and version would reveal the activity of other teams. Customers without a conversation are not
+listed.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Handles RESUME: sends missed messages from the store, at the pace the client reads them.
 
 A client sends RESUME after reconnecting, either for one conversation or for the *heads* (newest
-sequence numbers) of all. Each session runs one resume at a time, and concurrent reads are limited,
-so that a burst of reconnecting clients does not block other queries.
+sequence numbers) of all conversations. Each session runs one resume at a time, and concurrent reads
+are limited, so that a burst of reconnecting clients does not block other queries.
 """
 
 from __future__ import annotations
@@ -31,8 +31,8 @@ log = logging.getLogger(__name__)
 
 MAX_MISSED = 500  # a client that missed more messages than this reloads the history instead
 MAX_HEADS = 1000
-# A `ResumeHeads` response includes only recent edits, because they are not recorded in the read
-# log. To get older edits, a client must open the conversation.
+# A `ResumeHeads` response includes only recent edits, because sending them is not recorded in
+# the read log. To get older edits, a client must open the conversation.
 MAX_EDIT_AGE_MS = 24 * 3600 * 1000
 MAX_QUEUED = 100  # maximum pending resume requests per session
 MAX_CONCURRENT_READS = 2  # leaves the remaining database threads free for other requests
@@ -169,7 +169,7 @@ class ResumeService:
 
 
 class CatchUp:
-    """Sends a session a conversation's messages after ``after_seq``, and edits of earlier ones."""
+    """Sends one conversation's messages after ``after_seq``, and edits of earlier messages."""
 
     def __init__(
         self,
@@ -201,7 +201,7 @@ class CatchUp:
             resuming[self._conversation] = False
             async with self._read_slots:
                 head = await self._store.read(conversations.last_seq, self._conversation)
-                # Check access after reading the head, so that the check covers all its messages.
+                # Check access after reading the head, to cover every message up to the head.
                 if not await may_access(self._store, self._session.viewer, self._conversation):
                     head = 0  # the same as for a missing conversation
             if not 0 <= head - self.sent_seq <= MAX_MISSED:

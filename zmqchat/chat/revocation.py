@@ -64,7 +64,7 @@ class Revocation:
         self._node = node
         self._should_check_passwords = should_check_passwords
         self._checked_ms: int | None = None  # database time up to which changes were handled
-        self._erased_hashes: set[str] = set()  # hashes of names that agents were notified of
+        self._erased_hashes: set[str] = set()  # name hashes of erasures already sent to agents
         self._tasks = Tasks()
 
     async def stop(self) -> None:
@@ -78,7 +78,7 @@ class Revocation:
         now_ms = await self._store.time_ms()
         since_ms = min(now_ms, self._checked_ms or now_ms) - LOOK_BACK_MS
         # Skip sessions that open during the reads, since an account that is read as disabled may
-        # have been enabled again by then. Those sessions are checked when they open.
+        # have been re-enabled before they opened. Those sessions are checked when they open.
         sessions_before = set(self._hub.sessions)
         changed = await self._store.read(accounts.changed_since, since_ms)
         erased = await self._store.read(erased_names.erased_since, since_ms)

@@ -139,7 +139,9 @@ class MessageScheduler:
         }
         for due in forbidden:
             _throttled_log.warn(
-                "discarded", "scheduled messages", f"{due.draft.author} has lost access"
+                "discarded",
+                "scheduled messages",
+                f"{due.draft.author} can no longer write to the conversation",
             )
             self._mark_processed(due)
         return [due for due in claimed if due not in forbidden]

@@ -27,7 +27,7 @@ from zmqchat.store.records import Login
 from zmqchat.tasks import PeriodicTask, Tasks
 
 PUBLISH_DELAYS_S = (0.0, 0.2, 0.8)  # a frame may be lost, so each login is published three times
-LOGIN_RECHECK_S = 30.0  # maximum time that an old session stays open if all three are lost
+LOGIN_RECHECK_S = 30.0  # how long an old session can stay open if all three frames are lost
 
 
 class ExclusiveSessions:
@@ -93,9 +93,9 @@ class SingleSession:
     async def log_in(self, session: Session, proof: str | None) -> str | None:
         """Log a session in; return a proof that lets its page continue after reconnecting.
 
-        Return None if the user is allowed multiple sessions. If the login being continued has been
-        superseded, close the session and return None. Raise `Refused` if the account is disabled or
-        erased, and `StoreUnavailable` on a database error.
+        Return None if the user is allowed multiple sessions. If ``proof`` refers to a login that
+        has been superseded, close the session and return None. Raise `Refused` if the account is
+        disabled or erased, and `StoreUnavailable` on a database error.
         """
         if session.identity.role not in self._roles:
             return None

@@ -1,7 +1,7 @@
 """Traces recent messages on this node, to help diagnose late or lost deliveries.
 
-Each delivery step is stored as one plain tuple in a ring buffer, regardless of the number of
-sessions. The caller builds the tuple, since an extra function call would double the cost.
+Each delivery step is one plain tuple in a ring buffer, however many sessions receive the message.
+The caller builds the tuple, since an extra function call would double the cost.
 """
 
 from __future__ import annotations

@@ -5,8 +5,8 @@ gets the new details when it next loads the conversation.
 
 - Customers see that the desk is typing, with the agent's public profile if there is one, but never
   who is viewing. Agents see their colleague's account name.
-- Senders repeat a status while it lasts, and receivers let it expire. Lost frames and failed nodes
-  therefore need no handling.
+- Senders repeat a status while it lasts, and receivers discard it unless it is repeated. Lost
+  frames and failed nodes therefore need no handling.
 - Each node numbers its frames, so that receivers can drop duplicate and out-of-order ones.
 """
 
@@ -52,7 +52,7 @@ class ActivityUpdate(NamedTuple):
 
 
 class ActivityTracker:
-    """The last forwarded activity of each local session, unless it is idle.
+    """The last forwarded activity of each local session; idle sessions have no entry.
 
     A session is active in one conversation at a time, which bounds memory use.
     """

@@ -126,7 +126,7 @@ class Backfill:
             cursor = page.data[-1].cursor
 
     async def _recover(self, session: NodeSession, conversation: str, seq: int) -> None:
-        """Fetch the missing messages of a conversation, at least up to a seq."""
+        """Fetch the missing messages of a conversation, at least up to ``seq``."""
         last_seq = self._order.last(conversation)
         try:
             if last_seq is None:
@@ -143,7 +143,7 @@ class Backfill:
             self._order.forget(conversation)
 
     async def _fetch_after(self, conversation: str, last_seq: int) -> None:
-        """Read all messages after a seq from the history."""
+        """Read all messages after ``last_seq`` from the history."""
         has_more = True
         while has_more:
             page = await self._rest.history(conversation, after=last_seq)

@@ -227,7 +227,7 @@ class Client:
         self._enqueue(text, to, None, due_fields(when))
 
     async def edit(self, message: Message, text: str) -> Message:
-        """Replace the text of this user's message; raise `Refused` if it is too late."""
+        """Replace the text of this user's message; raise `Refused` if it is too late to edit."""
         return await self._post_action(
             _message_path(message), _MESSAGE_DECODER, act="edit", msg=text
         )
@@ -271,11 +271,12 @@ class Client:
         seen: str | None = None,
         team: str | None = None,
     ) -> Case:
-        """Change the case of a conversation, for example take it, or give it ``to`` a colleague.
+        """Change the case of conversation ``on``, for example take it or give it to a colleague.
 
-        ``seen`` is the assignee that this user last saw. Raise `Refused` with the code ``taken`` if
-        another agent has taken the case since then. With ``give``, ``team`` moves the case to the
-        team with that id; "" removes its team.
+        ``to`` names that colleague. ``seen`` is the assignee that this user last saw. Raise
+        `Refused` with the code ``taken`` if another agent has taken the case since then. With
+        ``give``, ``team`` moves the case to the team with that id; "" removes the case from its
+        team.
         """
         body = {"act": act, "to": to, "seen": seen}
         if team is not None:

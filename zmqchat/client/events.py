@@ -1,7 +1,7 @@
 """The events of ``zmqchat.v1`` that clients receive and send.
 
-Events that have a struct in `zmqchat.protocol` use it. WELCOME arrives with each new connection.
-`Client` handles `Ack`, `Resumed`, `Drain` and `Pong` itself.
+This module defines only the structs that `zmqchat.protocol` lacks. WELCOME arrives with each new
+connection. `Client` handles `Ack`, `Resumed`, `Drain` and `Pong` itself.
 
 A *seq* is a message's number in its conversation. A *case* is the state of a conversation at the
 desk, such as its assignee.
@@ -42,7 +42,7 @@ class Read(msgspec.Struct, frozen=True):
 
 
 class Edit(msgspec.Struct, frozen=True):
-    """EDIT: a message was edited or withdrawn. It may be repeated; the highest version wins."""
+    """EDIT: a message was edited or withdrawn. Duplicates occur; the highest version wins."""
 
     message: Message
 

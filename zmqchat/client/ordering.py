@@ -1,6 +1,6 @@
 """Message ordering: returns each message once, in sequence.
 
-After a reconnect live messages arrive before missed ones, and some arrive twice. Messages that
+After a reconnect, live messages arrive before missed ones, and some arrive twice. Messages that
 arrive early are held until the missing ones arrive. This module uses no clock and no I/O.
 
 A *seq* is a message's number in its conversation. The *backfill* fetches missed messages.

@@ -1,8 +1,8 @@
 """The outbox: sends messages in order within a conversation, and retries until they are stored.
 
 A conversation's next message is sent only after the node has responded to the previous one. The
-number of messages in flight is limited, so that a program that writes to thousands of customers is
-throttled by the node's rate limits rather than disconnected.
+number of messages in flight is limited, so that the node throttles a program that writes to
+thousands of customers instead of disconnecting it.
 """
 
 from __future__ import annotations
@@ -38,9 +38,9 @@ class PendingMessage(NamedTuple):
 class SendQueue:
     """Queues messages until they are sent and acknowledged.
 
-    ``attempt`` sends a message and returns its outcome. It has a timeout of ``timeout_s``, and is
-    retried up to ``retries`` times. A message without a client id is sent once: it gets no ACK,
-    and its outcome is cancelled.
+    ``attempt`` sends a message and returns its outcome. Each attempt times out after ``timeout_s``,
+    and is retried up to ``retries`` times. A message without a client id is sent once: it gets no
+    ACK, and its outcome is cancelled.
     """
 
     def __init__(self, attempt: Attempt, retries: int, timeout_s: float) -> None:
@@ -66,7 +66,7 @@ class SendQueue:
         return pending.outcome
 
     async def finish(self, within_s: float | None = None) -> None:
-        """Wait until all messages are sent."""
+        """Wait until the queue is empty, or for at most ``within_s`` seconds."""
         if self._workers:
             await asyncio.wait(self._workers, timeout=within_s)
 

@@ -1,4 +1,4 @@
-"""Keeps a user connected to any node, until a node closes the connection permanently."""
+"""Keeps a user connected to one of the nodes, until a node closes the connection permanently."""
 
 from __future__ import annotations
 

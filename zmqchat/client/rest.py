@@ -132,7 +132,7 @@ class Rest:
             except Refused as error:
                 if error.code is not ErrorCode.UNAUTHENTICATED:
                     raise
-            # Log in again: a bearer token expires after hours, and a cookie is for one node.
+            # Log in again: a bearer token expires after hours, and a cookie works on one node only.
             await self._log_in(url)
             return await self._request(url, target, decoder, body, self.token)
 

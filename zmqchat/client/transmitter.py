@@ -54,7 +54,7 @@ class Transmitter:
                 ping_timer.cancel()
 
     def _message_from_ack(self, send: Send, ack: Ack) -> Message:
-        """Return the stored message."""
+        """Reconstruct the stored message from the request and its ACK."""
         welcome = self._reconnector.welcome
         is_agent = send.sender == welcome.desk
         return Message(

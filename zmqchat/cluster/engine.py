@@ -9,7 +9,7 @@ The inputs are frames, link changes and the monotonic time in seconds; the outpu
    change a log.
 3. Heartbeats, links and other nodes' suspicions decide whether a node is alive, suspect or down.
 4. Users connected to a suspect node have the status "unknown". Sessions on a node that is down are
-   ignored, but its log is kept until the node is forgotten, so a single heartbeat restores them.
+   ignored, but its log is kept until the node is forgotten, so one heartbeat restores the sessions.
 5. A user stays online for a grace period (linger) after their last session closes. The period is
    longer if a node with many sessions failed, because all its clients reconnect at once.
 6. If this process is paused, no node is marked as down and no user goes offline until the frames
@@ -57,7 +57,7 @@ TICKS_PER_INTERVAL = 5  # maximum number of health checks per heartbeat interval
 MIN_PAUSE_S = 0.5  # a shorter delay does not count as a pause of this process
 POST_PAUSE_GRACE_S = 1.0  # after a pause, wait this long before marking any node as down
 RECONNECTS_PER_S = 100  # expected rate at which a failed node's customers reconnect
-# Average number of nodes that report a suspect, to avoid a flood in large clusters.
+# On average, only this many nodes report a suspect node. This avoids a flood in large clusters.
 TARGET_REPORTERS = 16
 
 _CERTAINTY = {
@@ -93,7 +93,7 @@ class Engine:
     """Applies the rules above for one node.
 
     ``incarnation`` identifies this run of the node. ``chat_oseq`` returns the sequence number of
-    the last chat frame that it published.
+    the last chat frame that the node published.
 
     The last three arguments exist for simulations. ``initial_cluster_size`` starts this node as a
     member of a running cluster. ``relays`` and ``detect_pauses`` can be turned off to measure

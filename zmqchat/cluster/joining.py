@@ -1,11 +1,11 @@
 """Joining the cluster: a starting node accepts sessions once its links work in both directions.
 
 - Control and chat frames have separate connections, so both are probed until the other node has
-  answered. Its heartbeat and its complete session log are required, too: otherwise the first agents
-  would see an incomplete list of customers.
+  answered. That node's heartbeat and complete session log are also required: otherwise the first
+  agents would see an incomplete list of customers.
 - Probes are repeated, since the first ones are sent before the links are up. They carry this node's
   incarnation number, which changes at each start, so that late replies to earlier runs are ignored.
-- The timeout is `TIMEOUT_S`, since a node that has crashed may still be listed.
+- The node stops waiting after `TIMEOUT_S`, since a crashed peer may still be registered.
 """
 
 from __future__ import annotations
@@ -67,7 +67,7 @@ class JoinState:
         self._out_of_sync = frozenset(out_of_sync)
 
     def on_control(self, header: Header, control: Control) -> bool:
-        """Handle a frame from any node; return whether it was required and new."""
+        """Handle a frame from any node; return whether it is a reply that was still missing."""
         reply = JoinReply.BEAT if isinstance(control, Heartbeat) else None
         if isinstance(control, ProbeAck):
             reply = self._reply_by_ack.get(control)

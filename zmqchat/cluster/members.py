@@ -1,12 +1,12 @@
 """Failure detection based on heartbeats, link state and other nodes' suspicions.
 
-- Each start of a node is a new *incarnation*, and only the newest counts. It is discovered only
-  through its own frames, but heartbeats relayed by other nodes are enough to keep it alive.
+- Each start of a node is a new *incarnation*, and only the newest counts. An incarnation is
+  discovered only through its own frames, but relayed heartbeats can keep it alive.
 - The timeout D is 3.5 heartbeat intervals, and at least 5 s. A node becomes suspect after 0.6 D
   without a heartbeat, or when its link is lost. It is down after D (sooner if enough other nodes
   have lost their links too), and is forgotten after 10 minutes. Any new heartbeat revives it.
-- A node that was paused, has no links, or suspects nearly all its peers does not mark any of them
-  as down, because the fault is probably its own.
+- A node that was paused, has no links, or suspects many peers at once delays marking any peer as
+  down, because the fault is probably local.
 """
 
 from __future__ import annotations
@@ -66,7 +66,7 @@ class MemberEvent(NamedTuple):
 
 
 class _Tombstone(NamedTuple):
-    """A node's most recent terminated incarnation, and its last heartbeat number."""
+    """A node's most recently ended incarnation, and that incarnation's last heartbeat number."""
 
     incarnation: int
     number: int

@@ -3,10 +3,10 @@
 - A user with a session on a healthy node is online. If all their sessions are on suspect nodes,
   their status is unknown. A user without sessions goes offline after a grace period (linger), so
   that reloading a page causes no change.
-- While presence is on hold, no user goes offline. If their grace period ends, their status is
+- While presence is on hold, no user goes offline. A user whose grace period ends has the status
   unknown until `release` is called.
 - Applying a change to the previous list gives the current list. A change omits users who both
-  connected and left since the previous one.
+  connected and left since the previous change.
 """
 
 from __future__ import annotations

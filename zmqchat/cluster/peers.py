@@ -2,11 +2,11 @@
 
 Other nodes discover a new node within `REFRESH_S`, or sooner if it connects to them. A node
 unregisters itself when it stops. A node that has sent nothing for `FORGET_AFTER_S` is unregistered
-by its peers, and registers again if it is in fact still alive.
+by its peers, and registers again if it is still running.
 
-A node's row also reveals duplicate instances. Each start writes a new incarnation number to it. An
-instance that finds a newer number there has been replaced and must stop. This happens when two
-machines run the same node, or when a node was frozen until after its replacement started.
+A node's row also reveals duplicate instances. Each start writes a new incarnation number to the
+row. An instance that finds a newer number there has been replaced and must stop. This happens when
+two machines run the same node, or when a frozen node resumes after its replacement has started.
 """
 
 from __future__ import annotations
@@ -168,7 +168,7 @@ class Peers:
     def all_urls(self) -> list[str]:
         """URLs of the nodes that are configured or alive, this one first.
 
-        The table also lists former nodes, which must not stay trusted.
+        The table also lists former nodes, whose URLs must no longer be trusted.
         """
         alive = self._members.alive
         trusted = (

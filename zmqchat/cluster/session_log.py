@@ -3,7 +3,8 @@
 - Opening or closing a session creates a new version. Deltas, heartbeats and snapshots describe the
   log as of the last `take_deltas`.
 - The hash of a log is the XOR of its sessions' hashes, so logs of the same version can be compared.
-- A node that is at most `MAX_RECENT_CHANGES` behind gets a delta; otherwise it gets a snapshot.
+- A node that is at most `MAX_RECENT_CHANGES` versions behind gets deltas; any other node gets a
+  snapshot.
 - A copy is changed only by frames from its owner: a delta that starts at the copy's version, or a
   snapshot whose chunks have all arrived.
 """
@@ -167,7 +168,7 @@ class _Log:
 
 
 class PeerLogs:
-    """Copies of the other nodes' logs; a node's copy is created with its first session."""
+    """Copies of the other nodes' logs; a copy is created with the first delta or snapshot."""
 
     def __init__(self) -> None:
         self._logs: dict[int, _Log] = {}

@@ -65,7 +65,7 @@ class SyncRequester:
         return len(self._gaps)
 
     def target(self, node: int) -> tuple[int, int] | None:
-        """The owner's newest version and hash, or None if its log is complete."""
+        """The owner's newest version and hash, or None if the local copy is complete."""
         gap = self._gaps.get(node)
         return gap.target if gap is not None else None
 
@@ -190,7 +190,7 @@ def _estimate_size(frame: SyncResponse) -> int:
 
 
 class LogSync:
-    """Synchronizes ``peer_logs`` with their owners, and other nodes with ``own_log``."""
+    """Keeps ``peer_logs`` up to date, and answers other nodes' requests for ``own_log``."""
 
     def __init__(
         self,

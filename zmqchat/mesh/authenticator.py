@@ -50,7 +50,7 @@ _MONITORED_EVENTS = (
 
 
 class Authenticator:
-    """Authenticates peers of ``server_sockets``. Create it before binding them.
+    """Authenticates peers of ``server_sockets``. Create it before the sockets are bound.
 
     ``on_connected`` is called in the authenticator's thread for every accepted peer.
     """
@@ -108,7 +108,7 @@ class Authenticator:
                 else:
                     self._on_event(self._monitors[socket], parts)
 
-    # -- after a successful handshake -----------------------------------------------------------
+    # ZAP requests, which follow a successful CURVE handshake.
 
     def _on_request(self, parts: list[bytes]) -> None:
         if len(parts) < _ZAP_FIELDS:
@@ -122,7 +122,7 @@ class Authenticator:
         status = (b"200", b"OK") if is_allowed else (b"300", b"unknown key")
         self._zap.send_multipart([sender, b"", _ZAP_VERSION, request_id, *status, b"", b""])
 
-    # -- failed handshakes ----------------------------------------------------------------------
+    # Monitor events, which report new peers and failed handshakes.
 
     def _on_event(self, state: _MonitorState, parts: list[bytes]) -> None:
         event, value = EVENT.unpack(parts[0])

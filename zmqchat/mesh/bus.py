@@ -15,8 +15,8 @@ Guarantees, which the contract tests check for every implementation:
 - **Classes.** Control and chat have separate queues: a burst of chat neither drops nor
   delays a heartbeat.
 - **Invalid frames** are dropped and counted by reason; they never reach the sink.
-- No method blocks. The sink is called only from the event loop's thread, for at most
-  `DRAIN_LIMIT` frames before the loop continues with other work.
+- No method blocks. The sink is called only from the event loop's thread. After `DRAIN_LIMIT`
+  frames, the bus yields to the loop.
 """
 
 from __future__ import annotations
@@ -69,7 +69,7 @@ class Sink(Protocol):
         """
 
     def on_forwarders(self, *, up: bool) -> None:
-        """Handle the first complete link to a forwarder, or the loss of the last one.
+        """Handle the first forwarder link becoming complete, or the last one being lost.
 
         A link is complete when control frames can be both sent and received. This method is only
         called when forwarders are in use.

@@ -1,11 +1,11 @@
 """A forwarder: passes frames from all publishers to all subscribers.
 
 Nodes publish to its XSUB and subscribe to its XPUB. Subscriptions are forwarded to the publishers,
-so that they send only frames that have a subscriber. Frames are not decoded: nodes count and drop
+which then send only frames that have a subscriber. Frames are not decoded: nodes count and drop
 invalid ones. A frame over MAXMSGSIZE closes the sender's connection.
 
-libzmq's proxy copies the frames. It runs in a separate thread because it can only be stopped by
-terminating its context, which blocks until both sockets are closed.
+libzmq's proxy copies the frames. It runs in a separate thread, because only terminating its context
+stops it, and that call blocks until both sockets are closed.
 """
 
 from __future__ import annotations

@@ -4,8 +4,8 @@ libzmq would resolve a name with a blocking call at every connection attempt, in
 thread: one slow name would block all links. Here each lookup has its own thread, and passes the
 result to the event loop.
 
-A name is resolved again when a link to it is lost, then every `RETRY_S` until it is connected
-again, and every `REFRESH_S` while connected. If it has several addresses, they are tried in turn,
+A name is resolved again when a link to it is lost, then every `RETRY_S` until the link is up again,
+and every `REFRESH_S` while the link is up. If a name has several addresses, they are tried in turn,
 IPv4 first. If a lookup fails, the last known address is used.
 """
 

@@ -4,7 +4,7 @@ The binding end uses the pair as its server key, and the `Authenticator` checks 
 connecting end uses the same pair as its client key, and expects the server to use it too. Both ends
 thereby prove that they have the secret.
 
-During a key rotation there are two pairs. A CURVE server has one secret and does not reveal
+During a key rotation there are two pairs. A CURVE server uses only one pair and does not reveal
 which, so the connecting end switches to the other pair after `MAX_FAILURES` failed handshakes.
 """
 
@@ -55,7 +55,7 @@ class Keys:
         socket.setsockopt(zmq.ZAP_ENFORCE_DOMAIN, 1)
 
     def configure_client(self, socket: zmq.SyncSocket, expected: int) -> None:
-        """Configure the next connect() to present the current key and expect key ``expected``."""
+        """Configure the next connect(): present the current key, and expect pair ``expected``."""
         socket.setsockopt(zmq.CURVE_PUBLICKEY, self._pairs[0].public)
         socket.setsockopt(zmq.CURVE_SECRETKEY, self._pairs[0].secret)
         socket.setsockopt(zmq.CURVE_SERVERKEY, self._pairs[expected].public)

@@ -17,15 +17,15 @@ a frame exceeds MAXMSGSIZE            DISCONNECTED, **silence**
 we disconnected                       nothing
 ====================================  ==========================================================
 
-CONNECT_RETRIED normally follows a loss immediately. If neither it nor HANDSHAKE_SUCCEEDED follows a
-DISCONNECTED within `ABANDONED_AFTER_S`, libzmq has abandoned the link. The link is then counted as
-broken, reconnected, and counted as repaired once a handshake succeeds. A connected but silent link
-is left alone: libzmq's heartbeats detect dead connections, and `cluster.members` decides whether
-the node is alive.
+CONNECT_RETRIED normally follows a loss immediately. If neither CONNECT_RETRIED nor
+HANDSHAKE_SUCCEEDED follows a DISCONNECTED within `ABANDONED_AFTER_S`, libzmq has abandoned the
+link. This module then reconnects the link, which counts as broken until a handshake succeeds. A
+connected but silent link is left alone: libzmq's heartbeats detect dead connections, and
+`cluster.members` decides whether the node is alive.
 
 A CONNECT_RETRIED without a DISCONNECTED before it is a failed connect(). On a link that was up
-before, this means that the connection was refused: for a frozen process the kernel still accepts,
-and an unreachable host fails only after a long timeout.
+before, this means that the connection was refused: the kernel still accepts connections for a
+frozen process, and an unreachable host fails only after a long timeout.
 
 A DISCONNECTED on a link that is not up is a failed handshake. During a key rotation the other end
 may use the other mesh key: `ServerKeys` decides when to try it.
@@ -219,7 +219,7 @@ class Links:
         if self._watchdogs.pop(endpoint, None) is None:
             return
         self._throttled_log.warn(
-            "connection failed: the peer does not speak ZeroMQ, reconnecting", endpoint
+            "connection closed after a ZeroMQ protocol error, reconnecting", endpoint
         )
         self._counts.broken_links += 1
         self._broken.add(endpoint)

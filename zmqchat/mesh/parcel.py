@@ -36,7 +36,7 @@ def is_parcel(part: bytes) -> bool:
 
 
 def unpack(parcel: bytes) -> Iterator[bytes]:
-    """Yield the frames of a parcel; if the parcel is truncated, the last one is incomplete."""
+    """Yield the frames of a parcel; a truncated parcel ends with an incomplete frame."""
     start = len(_PARCEL_PREFIX)
     while start < len(parcel):
         end = start + _LENGTH_BYTES + int.from_bytes(parcel[start : start + _LENGTH_BYTES], "big")

@@ -1,11 +1,11 @@
 """Reads ZeroMQ sockets from the event loop and dispatches frames from other nodes.
 
 A ZeroMQ socket's file descriptor is edge-triggered. It becomes readable when the socket's state
-changes, and any call on the socket (connecting, getting or setting an option) resets it, even if
-frames are waiting. Therefore:
+changes, and any call on the socket (connecting, getting or setting an option) resets the
+descriptor, even if frames are waiting. Therefore:
 
 - a socket is always read until it is empty;
-- after any other call on it, `SocketReader.schedule` must be called to read it again.
+- after any other call on a socket, `SocketReader.schedule` must be called to read it again.
 
 After `DRAIN_LIMIT` items, reading continues in the next event-loop iteration so that other work can
 run. Every SUB socket must be read, or it will not resubscribe when a publisher restarts.

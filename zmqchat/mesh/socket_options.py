@@ -8,12 +8,14 @@ Reasons for the options:
 - Heartbeats detect a dead peer (a frozen machine, a pulled cable) within 1.5 s; without them it is
   never detected.
 - Reconnect intervals differ between sockets, so that not all nodes reconnect to a restarted peer at
-  the same time: with RECONNECT_IVL_MAX libzmq adds no jitter.
-- HANDSHAKE_IVL is the timeout for a peer that accepts and sends nothing; the default is 30 s.
+  the same time. libzmq adds no jitter when RECONNECT_IVL_MAX is set.
+- HANDSHAKE_IVL is the timeout for a peer that accepts the connection but stays silent; the default
+  is 30 s.
 - BACKLOG is the number of connections that may wait to be accepted: with the default of 100 a
   burst of other connections would delay peers by a second or more.
 - IMMEDIATE: without it a node's XPUB would keep the subscriptions of a disconnected forwarder.
-- XPUB_NODROP is never set, because one frozen subscriber would block all others. Nor is CONFLATE.
+- XPUB_NODROP is never set, because one frozen subscriber would block all others.
+- CONFLATE is never set, because it keeps only the newest frame.
 """
 
 from __future__ import annotations

@@ -222,9 +222,9 @@ class DirectBus(_ZeroMqBus):
 class ForwardedBus(_ZeroMqBus):
     """Every node connects to every forwarder, given as pairs of ``(xsub, xpub)`` endpoints.
 
-    Only a node itself subscribes to its own topic, and forwarders pass subscriptions on to all
-    publishers. So control frames are sent by an XPUB, which receives these subscriptions: when the
-    last forwarder reports that a node's topic has no subscriber, the node's link is lost.
+    Each node is the only subscriber to its own ZeroMQ topic, and forwarders pass subscriptions on
+    to all publishers. So control frames are sent by an XPUB, which receives these subscriptions:
+    when the last forwarder reports that a node's topic has no subscriber, the node's link is lost.
     """
 
     endpoint = ""  # peers do not connect to this node
@@ -270,9 +270,9 @@ class ForwardedBus(_ZeroMqBus):
         """Wait up to a second until every forwarder has read all frames, then close the sockets.
 
         It is not enough that frames have left this process. When our SUBs are closed, a forwarder
-        unsubscribes our topic at all publishers, including our own connections. If these are
-        already closed, they answer with a reset, and frames that the forwarder has not read yet
-        are lost.
+        unsubscribes our topic at all publishers, including our own connections. If those
+        connections are already closed, this host answers with a TCP reset, and frames that the
+        forwarder has not read yet are lost.
         """
         if not self._context.closed:
             self._send_parcel()
@@ -321,7 +321,7 @@ def _skip_read() -> None:
 
 
 def _is_from_forwarder(message: zmq.Frame) -> bool:
-    """Whether a forwarder sent this message, as opposed to our XPUB after a disconnect."""
+    """Whether a forwarder sent this message, rather than our own XPUB after a disconnect."""
     try:
         message.get("Peer-Address")
     except zmq.ZMQError:

@@ -1,1 +1,1 @@
-"""Delivery of conversation events to webhooks and by e-mail."""
+"""Outgoing notifications: webhooks, e-mail, web push and group chats."""

@@ -1,7 +1,7 @@
 """Keeps outgoing connections out of the internal network.
 
 A host name can resolve to a public address at first and to an internal one later. So each
-connection checks the address that it really uses.
+connection checks the address that it actually connects to.
 """
 
 from __future__ import annotations
@@ -72,7 +72,7 @@ _NAT64 = ipaddress.ip_network("64:ff9b::/96")  # IPv4 addresses as seen from an 
 
 
 def is_public(address: str) -> bool:
-    """Whether an IP address is public, not one of this machine or a private network.
+    """Whether an IP address is public, rather than local to this machine or a private network.
 
     >>> [is_public(a) for a in ("93.184.215.14", "10.0.0.1", "::1", "::ffff:127.0.0.1")]
     [True, False, False, False]

@@ -22,7 +22,7 @@ from zmqchat.store.notifications import NotificationKind
 
 
 class AlertMailer:
-    """An `AlertTransport` that sends through the server of ``mailer``."""
+    """An `AlertTransport` that sends e-mail using ``mailer``'s SMTP server."""
 
     def __init__(self, settings: LiveSettings, mailer: Mailer, tokens: Tokens) -> None:
         self._settings = settings
@@ -50,7 +50,7 @@ class AlertMailer:
         return SendResult(ok=is_sent, status=None, response="" if is_sent else mailer.problem)
 
     def _stop_token(self, alert: Alert) -> str:
-        """Return an unsubscribe token, or "" for a team: one member must not unsubscribe all."""
+        """Return an unsubscribe token, or "" so that one member cannot unsubscribe a team."""
         if alert.agent is None:
             return ""
         at_s = alert.at_ms // 1000
@@ -66,7 +66,7 @@ def _team_address(config: Config, team_id: str) -> str | None:
 def describe_alert(
     alert: Alert, t: Translator, config: Config, base_url: str, stop_token: str
 ) -> MailContent:
-    """Describe the waiting customers; the button opens the only conversation, or the desk."""
+    """Describe the waiting customers; the button opens the desk if there are several."""
     first, is_list = alert.customers[0], alert.total > 1
     values = {"name": first.name, "count": alert.total}
     kind = "morning" if alert.kind is NotificationKind.MORNING else "waiting"

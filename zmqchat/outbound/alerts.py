@@ -1,6 +1,6 @@
 """Delivers the queued alerts of one medium: push, e-mail or chat channels.
 
-Only the node that holds the medium's lease, an expiring lock in the database, sends.
+A node sends only while it holds the medium's lease, which is an expiring lock in the database.
 Each target has at most one delivery in flight, so a slow device does not delay the others. Nodes
 compete for the lease only while a delivery is due, so an idle cluster writes nothing.
 """
@@ -33,7 +33,7 @@ from zmqchat.tasks import PeriodicTask, Tasks
 log = logging.getLogger(__name__)
 
 POLL_INTERVAL_S = 0.5
-# The node that queues an alert wakes its senders; the others poll only in case it has died.
+# The node that queues an alert wakes its senders; other nodes poll only in case it crashes.
 IDLE_INTERVAL_S = 10.0
 
 
@@ -41,9 +41,9 @@ class AlertTransport(Protocol):
     """Renders and sends alerts for one `Medium`."""
 
     async def send(self, alert: Alert, target: str) -> SendResult | None:
-        """Return None if the target no longer exists.
+        """Send an alert; return None if the target no longer exists.
 
-        Failures are retried until they expire, unless this raises `UndeliverableError`.
+        A failed delivery is retried until the alert expires, unless `UndeliverableError` is raised.
         """
 
 

@@ -98,7 +98,7 @@ class ChannelTransport:
 
 
 def _summarize(result: SendResult) -> str:
-    """Describe a response for the log. Its body may quote the customer or the secret URL."""
+    """Describe a response for the log, omitting its body: it may contain chat text or secrets."""
     if result.status is None:
         return result.response
     code = _ERROR_CODE.search(result.response)

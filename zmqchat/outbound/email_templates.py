@@ -20,7 +20,7 @@ DEFAULT_COLOUR = "#5b3cc4"  # the default of the web pages
 MAX_CHARS = 2000  # maximum length of each quoted reply; the link opens the full text
 _MIN_CONTRAST = 4.5  # contrast ratio, as defined by WCAG 2
 
-# RFC 2045 allows 76 characters in a line of an encoded text, RFC 2047 75 in an encoded word.
+# An encoded line may have 76 characters (RFC 2045), and an encoded word 75 (RFC 2047).
 _LINE_CHARS = 76
 _POLICY = SMTP.clone(max_line_length=_LINE_CHARS, cte_type="7bit", refold_source="none")
 
@@ -100,7 +100,7 @@ def build_email(
     """Build an e-mail that quotes agent replies.
 
     It contains no text from the customer, not even a name: a customer can enter another person's
-    address, and must not be able to send them messages in the name of the desk.
+    address, and must not be able to send that person messages in the name of the desk.
     """
     name = branding.display_name(t)
     quotes = [_quote_answer(t, answer, name) for answer in answers]

@@ -1,6 +1,6 @@
 """HTTP requests to addresses that users have entered.
 
-Each connection checks its address, see `addresses`, and redirects are not followed.
+The IP address of each connection is checked; see `addresses`. Redirects are not followed.
 """
 
 from __future__ import annotations

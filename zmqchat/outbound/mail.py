@@ -37,8 +37,8 @@ RECEIVER = "mail"
 OPEN_LINK_LIFETIME_S = 7 * 24 * 3600
 STOP_LINK_LIFETIME_S = 365 * 24 * 3600
 
-# RFC 3463 status codes that reject only one recipient, or only one message. All others,
-# such as 5.1.8 and 5.7.1 for a recipient, are about the sender or this node, and are retried.
+# RFC 3463 status codes that reject only one recipient, or only one message. Other codes indicate
+# a problem with the sender or this node, and are retried: for example 5.1.8 or 5.7.1 after RCPT TO.
 _RECIPIENT_ERROR = re.compile(r"5\.(1\.([1-46]|10)|2\.\d+)\b")
 _MESSAGE_ERROR = re.compile(
     rf"{_RECIPIENT_ERROR.pattern}|5\.(3\.4|6\.\d+|7\.[01])\b|(?!5\.\d+\.\d)"
@@ -88,7 +88,10 @@ class Mailer:
         return self._settings.config.mail.url or self._cluster.peers.own.url
 
     def branding(self, site: str = "") -> Branding:
-        """Return a site's appearance; fall back to the mail settings, then to the only site."""
+        """Return a site's branding.
+
+        Missing values come from the mail settings, and then from the site if there is only one.
+        """
         config = self._settings.config
         looks = {entry.name: entry.look for entry in config.auth.sites}
         site_look = looks.get(site, Look())
@@ -134,7 +137,7 @@ class Mailer:
     async def _build(
         self, first: webhooks.Event, answers: Sequence[Message]
     ) -> OutgoingMail | None:
-        """Build the e-mail. Returns None if the customer has no valid address or unsubscribed."""
+        """Build the e-mail. Return None if the customer has no valid address or has opted out."""
         customer = first.conversation
         profile = await self._store.read(customer_profile.find, customer)
         if not profile.preferred_email:
@@ -160,7 +163,7 @@ class Mailer:
         fallbacks = config.site_languages(get_customer_site(customer) or profile.visit.site)
         language = profile.visit.used_language
         t = Translator(language, *fallbacks, custom=config.phrases)
-        # If the customer's language is unknown, the browser's is a better guess than the site's.
+        # If the customer's language is unknown, omit it, so that the page uses the browser's.
         page = f"{self.base_url}/mail" + (f"?lang={t.language}" if language else "")
         mail = build_email(
             answers,

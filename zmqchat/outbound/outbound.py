@@ -215,7 +215,7 @@ class Outbound:
         return self._mailer.server.is_complete
 
     async def test_mail(self, to: str, language: str) -> SendResult:
-        """Send a test e-mail to an address in the form that `smtp_address` returns."""
+        """Send a test e-mail; ``to`` must already be encoded with `smtp_address`."""
         if await self._store.read(restore_hold.is_held):
             return _RESTORE_HOLD_RESULT
         return await self._staff_mailer.send_test(to, language)
@@ -223,5 +223,5 @@ class Outbound:
     def send_password_reset(
         self, *, to: str, user: str, path: str, language: str, minutes: int
     ) -> None:
-        """Send a link to ``path`` in the background, so timing does not reveal account names."""
+        """E-mail a reset link in the background, so response times do not reveal account names."""
         self._staff_mailer.send_password_reset(to, user, path, language, minutes)

@@ -1,6 +1,6 @@
 """Delivers the queued events of one receiver: a webhook or the mail server.
 
-Only the node that holds the receiver's lease, an expiring lock in the database, sends.
+A node sends only while it holds the receiver's lease, which is an expiring lock in the database.
 
 Conversations are delivered in parallel, so that a slow one does not delay the others; within a
 conversation, events stay in order. Results are stored in one batch per poll. A node that loses the
@@ -32,7 +32,7 @@ DISCARD_INTERVAL_S = 60.0
 COUNT_INTERVAL_S = 10.0
 STOP_TIMEOUT_S = 1.0  # how long to wait for events in flight at shutdown
 
-DEFERRED = -1  # not a failure; retried after a minute at most
+DEFERRED = -1  # `Channel.send` result: not a failure; try again within a minute
 MAX_DEFERRED_TRIES = 7
 
 

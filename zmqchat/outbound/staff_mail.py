@@ -31,7 +31,7 @@ RESET_DELAYS_S = (0.0, 5.0, 30.0, 120.0)  # delay before each attempt
 
 
 class StaffMailer:
-    """Sends through the server of ``mailer``, with the same name and appearance."""
+    """Sends staff e-mail using ``mailer``'s SMTP server, sender name and branding."""
 
     def __init__(self, settings: LiveSettings, mailer: Mailer, store: Store) -> None:
         self._settings = settings
@@ -62,7 +62,7 @@ class StaffMailer:
             await asyncio.sleep(delay_s)
             try:
                 if await self._store.read(restore_hold.is_held):
-                    problem = "the restore is not confirmed"
+                    problem = "outgoing mail is on hold until the database restore is confirmed"
                     break
             except StoreUnavailable as error:
                 problem = str(error)

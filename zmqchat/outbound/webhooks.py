@@ -76,7 +76,7 @@ class WebhookClient:
         return await self._post(sample_event(kind, desk, self._now_ms()))
 
     def take_attempts(self) -> list[WebhookDelivery]:
-        """Return the latest attempts since the previous call."""
+        """Return and clear the attempts recorded since the previous call."""
         attempts = list(self._attempts)
         self._attempts.clear()
         return attempts
@@ -96,7 +96,7 @@ class WebhookClient:
         body = encode_event(event)
         signature = signature_headers(self._secret, event.id, int(time.time()), body)
         headers = {"Content-Type": "application/json", **signature}
-        # The response to a real event may quote customer data.
+        # Keep the response body only for tests: for a real event it may quote customer data.
         max_response_bytes = MAX_RESPONSE_CHARS if event.test else 0
         return await self._client.post(self._webhook.url, body, headers, max_response_bytes)
 
