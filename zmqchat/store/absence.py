@@ -15,7 +15,7 @@ def set_away(transactions: Transactions, name: str, *, away: bool) -> None:
 
 
 def list_absent(database: Database) -> dict[str, bool]:
-    """List the accounts whose sessions don't count as presence: agents who are away, and bots.
+    """List the accounts that never count as online: bots, and agents who are away.
 
     The value is True for a bot.
     """

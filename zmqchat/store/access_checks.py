@@ -15,7 +15,7 @@ from zmqchat.store.rows import ACCOUNT_ROW, account_from_row
 SIGN_OUT_RETENTION_MS = 24 * 3600 * 1000  # exceeds the lifetime of ordinary cookies and tokens
 
 # Nearly every request and connection runs this statement. It is plain SQL, because peewee takes
-# longer to build a statement than SQLite takes to run it. The first column identifies the table.
+# longer to build a statement than SQLite takes to run it. The first column tags each row's source.
 _COLUMNS = ", ".join(field.column_name for field in ACCOUNT_ROW)
 _PADDING = ", NULL" * (len(ACCOUNT_ROW) - 1)
 _ACCOUNT, _ERASURE, _SIGN_OUT = range(3)
@@ -71,8 +71,8 @@ def _to_access(status: TokenStatus) -> Access:
 def revoke(database: Database, now_ms: int, sign_in: str, *, until_ms: int = 0) -> None:
     """Revoke a sign-in, inside a transaction.
 
-    ``until_ms`` is the expiry of a long-lived cookie. It becomes the row's timestamp, so that the
-    row outlives the cookie: nodes of any release delete rows older than `SIGN_OUT_RETENTION_MS`.
+    ``until_ms`` is the expiry of a long-lived cookie. The row is dated to that time so that it
+    outlives the cookie, because nodes of all releases delete rows after `SIGN_OUT_RETENTION_MS`.
     """
     table = SignOutTable
     table.insert(sign_in=sign_in, at=now_ms).on_conflict_ignore().execute(database)

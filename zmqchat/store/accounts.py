@@ -60,7 +60,7 @@ def add_user(
 
 
 def set_password(transactions: Transactions, name: str, password: str) -> AccountRecord:
-    """Change the password of an account, which ends all its sign-ins."""
+    """Change an account's password, and revoke all of its sign-ins."""
     hashed = hash_password(validate_new_password(password, name))
     with audited(transactions, "password_set", name) as now_ms:
         version = _get_person(transactions.database, name).password_version + 1
@@ -80,7 +80,7 @@ def set_first_password(
 ) -> AccountRecord:
     """Store the hash of an account's first password, its display name, and any new e-mail address.
 
-    Raise `Refused` if the account already has a password, which only an operator may replace.
+    Raise `Refused` if the account already has a password.
     """
     with transactions.write() as now_ms:
         account = get(transactions.database, name)
@@ -252,7 +252,7 @@ def find_for_sign_in(database: Database, name: str) -> AccountRecord | None:
 
 
 def check_name_available(database: Database, name: str) -> None:
-    """Raise `Refused` if the account exists, or if an agent has the same `name_key`."""
+    """Raise `Refused` if the account exists, or if an agent's name has the same `name_key`."""
     existing = find(database, name) or next(iter(_find_similar_staff(database, name)), None)
     if existing is not None:
         raise Refused(ErrorCode.NAME_IN_USE, f"account {existing.name!r} already exists")
@@ -313,8 +313,7 @@ def change(database: Database, now_ms: int, name: str, **values: Any) -> Account
 def save_customer(transactions: Transactions, name: str, display_name: str) -> AccountRecord:
     """Create a customer's account, or update its display name.
 
-    Raise `Refused` with ``erased`` or ``disabled``, and with ``forbidden`` if the account is an
-    agent's.
+    Raise `Refused` if the account is erased, disabled, or not a customer's.
     """
     existing = find(transactions.reader, name)
     expected = (Role.CUSTOMER, display_name, False)

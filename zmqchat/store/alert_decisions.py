@@ -2,7 +2,7 @@
 
 Each decision carries the timestamp of the previous one, and is discarded if another decision has
 been stored since (compare-and-swap). A node therefore cannot repeat an escalation step or bypass a
-throttle, even if it has lost its lease or retries a commit.
+throttle, even after losing its lease or when retrying a commit.
 """
 
 from __future__ import annotations

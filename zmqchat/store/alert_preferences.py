@@ -59,7 +59,7 @@ class AlertPreferences(msgspec.Struct, frozen=True, rename="camel"):
 
 
 def read_all(database: Database) -> dict[str, AlertPreferences]:
-    """Return the preferences by account; accounts that are missing have the defaults."""
+    """Return the stored preferences by account. Accounts that are not listed use the defaults."""
     table = AlertPreferenceTable
     query = table.select(
         UserTable.name, table.paused_until, table.quiet_hours, table.email, table.language

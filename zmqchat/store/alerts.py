@@ -1,4 +1,7 @@
-"""Loads an alert's content at delivery time, to omit customers who are hidden or no longer wait."""
+"""Loads an alert's content at delivery time.
+
+Customers who are no longer waiting, or whom the recipient may not see, are omitted.
+"""
 
 from __future__ import annotations
 
@@ -36,7 +39,7 @@ class WaitingCustomer(NamedTuple):
     page: str = ""  # the URL
     page_title: str = ""
     site: str = ""
-    words: str = ""  # the start of the unanswered messages; senders check ``show_content``
+    words: str = ""  # the start of the unanswered messages; shown only with ``show_content``
 
 
 class Alert(NamedTuple):
@@ -80,7 +83,7 @@ def load(
             if item is None
             else Alert(notification_id, kind, notification.at, agent, (), 0, email, language, item)
         )
-    cases = _remaining_cases(database, notification, viewer)
+    cases = _list_still_waiting(database, notification, viewer)
     if not cases:
         return None
     customers = [_load_customer(database, case) for case in cases[:MAX_LISTED]]
@@ -89,7 +92,9 @@ def load(
     )
 
 
-def _remaining_cases(database: Database, notification: Any, viewer: Viewer) -> list[UnattendedCase]:
+def _list_still_waiting(
+    database: Database, notification: Any, viewer: Viewer
+) -> list[UnattendedCase]:
     if notification.kind == NotificationKind.WAITING:
         where = visible(viewer) & (ConversationTable.id == notification.conversation_id)
         cases = unattended.read(database, notification.at, where)

@@ -91,7 +91,7 @@ def _tried_agents(database: Database) -> dict[str, list[str]]:
     )
     tried: dict[str, list[str]] = collections.defaultdict(list)
     for customer, kind, given_to, author in fetch_rows(database, query):
-        if kind in cases.ASSIGNMENT_ACTS:
+        if kind in cases.ASSIGNMENT_ACTIONS:
             tried[customer] += filter(None, (given_to, author))
     return tried
 
@@ -122,7 +122,7 @@ def assign(
         settings.set_default(database, _LOCK_KEY, "")
     changes = {}
     with transactions.write() as now_ms:
-        # This row lock keeps the counts valid, even if a node continues after losing its lease.
+        # Lock this row, so that the counts stay valid even if two nodes assign cases at once.
         settings.swap(database, _LOCK_KEY, "", "")
         counts = count_open_cases(database, {agent for _, agent, _ in assignments if agent})
         # Lock conversations in name order, as the writer does.

@@ -6,8 +6,8 @@ Data that nodes can rebuild, such as the search index, is not copied to or from 
 
 A restore works on a copy of the backup. The copy is migrated to this version and given a new
 *epoch*, the id that identifies the database. Erasures made since the backup are reapplied. The copy
-then replaces the database in one transaction. The result is on hold until an admin confirms it; see
-`restore_hold`.
+then replaces the database in one transaction. Nothing is sent or purged until an admin confirms the
+restore; see `restore_hold`.
 """
 
 from __future__ import annotations
@@ -124,7 +124,7 @@ def _copy_from_server(dialect: Dialect, file: Path, report: ProgressCallback) ->
 
 
 def _add_manifest(file: Path, made_at: str, report: ProgressCallback) -> Manifest:
-    """Add the manifest to a backup, and make it a single file."""
+    """Add the manifest to a backup, and disable its write-ahead log to leave a single file."""
     with contextlib.closing(sqlite3.connect(file, isolation_level=None)) as connection:
         names = [str(model._meta.table_name) for model in tables()]  # noqa: SLF001 - public in peewee
         sums = {name: _checksum(connection, name, report) for name in names}
@@ -172,7 +172,7 @@ def verify(file: Path, report: ProgressCallback = ignore_progress) -> tuple[Mani
     try:
         with _open_read_only(file) as connection, ThreadPoolExecutor(1) as pool:
             manifest = _read_manifest(connection)
-            # Run SQLite's integrity check in parallel, since it takes about as long as ours.
+            # Run SQLite's integrity check in parallel; it takes about as long as the checksums.
             structure = pool.submit(_structure_problems, file)
             problems = list(_table_problems(connection, manifest, report))
             return manifest, structure.result() + problems

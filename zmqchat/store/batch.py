@@ -166,7 +166,7 @@ class Batch:
     def _refuse_disabled(self, cursor: Cursor, statements: Statements) -> None:
         """Refuse jobs from disabled or erased users.
 
-        Erased customers' messages are handled by `_refuse_erased`, which checks only new
+        `_refuse_erased` handles the messages of erased customers. It needs to check only new
         conversations, because an erasure deletes the customer's conversation.
         """
         authors = {job.draft.author for _, job in self._pending}

@@ -1,8 +1,8 @@
 """The notifications under an agent's bell: assignments, mentions, notes, bad ratings, reminders.
 
-A notification refers to a *case entry* (an action, a note or a rating) and copies none of its text,
-so it disappears with that entry. Access is checked when reading. Clients identify a notification by
-its entry, because gaps in the row ids would reveal the activity of other teams.
+A notification refers to a *case entry* (an action, a note or a rating). The entry's text is not
+copied, so deleting the entry also removes the notification. Access is checked when reading. Clients
+identify a notification by its entry, because gaps in row ids would reveal other teams' activity.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ from zmqchat.store.models import (
 from zmqchat.store.notifications import Medium, Notification, NotificationKind
 from zmqchat.store.paging import MAX_PARAMETERS, batched
 from zmqchat.store.records import PICTURE_PATH
-from zmqchat.store.topic_rules import CLOSING_ACTS
+from zmqchat.store.topic_rules import CLOSING_ACTIONS
 from zmqchat.store.transactions import Transactions
 from zmqchat.store.unattended import MAX_AGE_MS
 from zmqchat.store.visibility import Viewer, may_see, visible
@@ -43,7 +43,7 @@ KINDS = (
 )
 _ASSIGNMENTS = (Act.TAKE, Act.GIVE, Act.GIVE_BACK)
 # The kinds of case entries that may add or remove notifications.
-TRIGGER_KINDS = frozenset({*_ASSIGNMENTS, *CLOSING_ACTS, *Rating, NOTE, Act.WAIT})
+TRIGGER_KINDS = frozenset({*_ASSIGNMENTS, *CLOSING_ACTIONS, *Rating, NOTE, Act.WAIT})
 MAX_UNREAD = 100  # listed at a time; older notifications appear once these are read
 MAX_READ_ITEMS = 30
 MAX_QUOTED_CHARS = 200
@@ -84,7 +84,7 @@ def on_entry(
             notifications.add(database, now_ms, notification, targets)
 
     is_unread_task = _has_kind(row, NotificationKind.ASSIGNED, NotificationKind.SNOOZE) & _IS_UNREAD
-    if entry.kind in CLOSING_ACTS:
+    if entry.kind in CLOSING_ACTIONS:
         _set_read(database, now_ms, is_unread_task)
     elif entry.kind in _ASSIGNMENTS:
         _delete(database, is_unread_task)  # the new assignment supersedes them
@@ -127,7 +127,7 @@ def _has_kind(row: int, *kinds: NotificationKind) -> Any:
 
 
 def _renew_rating(database: Database, now_ms: int, row: int, rating: Entry) -> bool:
-    """Mark a changed rating as unread, without another push. Return False if it is new."""
+    """Mark a changed rating's notification as unread, without a push. False if there is none."""
     table = NotificationTable
     ids = _find_ids(database, _has_kind(row, NotificationKind.RATING) & (table.about == rating.id))
     if ids:
@@ -200,7 +200,7 @@ def get_unread_states(database: Database, viewers: Mapping[str, Viewer]) -> dict
 
 
 def list_items(database: Database, viewer: Viewer) -> list[BellItem]:
-    """List an agent's notifications, newest first. Unread ones take priority at the limit."""
+    """List an agent's notifications, newest first. Read and unread ones are capped separately."""
     items = _list_matching(database, viewer, _IS_UNREAD, MAX_UNREAD)
     items += _list_matching(database, viewer, ~_IS_UNREAD, MAX_READ_ITEMS)
     unique = {item.entry: item for item in items}  # one may have been read between the queries

@@ -1,7 +1,7 @@
 """Bot accounts, which sign in with a token instead of a password.
 
-A bot is stored as an agent who is always away, so nodes running the previous release accept it and
-its sessions don't count as presence. Each token is tied to the account's password version.
+A bot is stored as an agent who is always away. Nodes of the previous release therefore accept the
+account, but never count it as online. Each token is tied to the account's password version.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ def renew(transactions: Transactions, name: str, display_name: str | None) -> Ac
 
 
 def revoke(transactions: Transactions, name: str) -> AccountRecord:
-    """Disable a bot and its token; a new token enables it again."""
+    """Disable a bot and revoke its token. Issuing a new token re-enables the bot."""
     with accounts.audited(transactions, "token_revoked", name, exclusive=True) as now_ms:
         account = accounts.get(transactions.database, name)
         if account.role is not Role.BOT:

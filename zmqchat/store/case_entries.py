@@ -1,7 +1,7 @@
 """Reads and writes case entries, together with the version of their case.
 
-A *case* is a conversation's state: whether it is done, who is waiting, and its assignee. Its
-*entries* are agents' actions, notes and ratings.
+A *case* is a conversation's state: its status, its waiting time and its assignee. The case's
+*entries* are agents' actions, internal notes and customers' ratings.
 """
 
 from __future__ import annotations
@@ -67,8 +67,8 @@ def list_addressed_to(
 ) -> list[tuple[str, Entry]]:
     """List entries for an agent since a time, each with its conversation, oldest first.
 
-    These are assignments to the agent by a colleague, and notes with any mention: the caller checks
-    who is mentioned. An entry is omitted if the agent has since added one to the same case.
+    These are colleagues' assignments to the agent, and all notes that contain a mention. The caller
+    checks who is mentioned. An entry is omitted if the agent has since acted on the same case.
     ``visible`` is an optional condition on the conversation.
     """
     later = CaseEntryTable.alias()

@@ -1,6 +1,6 @@
 """Agent actions, notes and ratings; see `zmqchat.protocol.cases`.
 
-A *case* is a conversation's state: whether it is done, who is waiting, and its assignee. A *wait*
+A *case* is a conversation's state: its status, its waiting time and its assignee. A *wait*
 is a period in which a customer is waiting for an answer. ``give`` is the action that hands a case
 over to another agent or team.
 """
@@ -30,13 +30,13 @@ from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer
 from zmqchat.store.waits import find_last_wait, find_thanks_time, is_answered
 
-ASSIGNMENT_ACTS = {Act.TAKE, Act.GIVE, Act.GIVE_BACK}
+ASSIGNMENT_ACTIONS = {Act.TAKE, Act.GIVE, Act.GIVE_BACK}
 # After these actions the customer waits for an answer.
-_WAIT_ACTS = {Act.GIVE, Act.REOPEN, Act.WAIT, Act.URGENT}
+_WAIT_ACTIONS = {Act.GIVE, Act.REOPEN, Act.WAIT, Act.URGENT}
 _WAIT_UNLESS_ANSWERED = {Act.GIVE, Act.REOPEN}
-_CLOSING_ACTS = {Act.DONE, Act.BLOCK}
-_BLOCK_ACTS = {Act.BLOCK, Act.UNBLOCK}
-_STATUS_NEUTRAL_ACTS = {Act.UNBLOCK, Act.NOT_URGENT}
+_CLOSING_ACTIONS = {Act.DONE, Act.BLOCK}
+_BLOCK_ACTIONS = {Act.BLOCK, Act.UNBLOCK}
+_STATUS_NEUTRAL_ACTIONS = {Act.UNBLOCK, Act.NOT_URGENT}
 
 
 WEEK_MS = 7 * 24 * 3600 * 1000
@@ -63,7 +63,7 @@ def act(
     The assignee changes only if the current one matches ``seen``: if two agents take a case at the
     same time, the second is refused with ``taken``. Closing a case is refused with ``unread`` if
     the customer is waiting and has written after ``seq``, the newest message that the agent has
-    seen. ``give`` also moves the case to ``team``, if set; "" removes it from its team.
+    seen. ``give`` also moves the case to ``team``, if set; "" leaves the case without a team.
     For ``give``, ``msg`` is a note for the recipient. If ``requires`` is set, the action is refused
     unless the case is still at that revision.
     """
@@ -74,7 +74,7 @@ def act(
         database, events = transactions.database, transactions.events
         check_access(database, viewer, conversation)
         state_before = events.lock_heads(database.cursor(), [conversation])
-        if act in _BLOCK_ACTS:
+        if act in _BLOCK_ACTIONS:
             is_block = act is Act.BLOCK
             accounts.set_blocked(transactions, now_ms, conversation, agent[0], blocked=is_block)
         to_queue = team is not None and to is None
@@ -83,7 +83,7 @@ def act(
         )
         values = _status_values(act, waiting_since)
         where = _is_unchanged(conversation, seq if act is Act.DONE else None, requires)
-        if act in ASSIGNMENT_ACTS:
+        if act in ASSIGNMENT_ACTIONS:
             values |= _handover_values(database, to, team) if act is Act.GIVE else {}
             assignee = agent[0] if act is Act.TAKE else to
             where &= _is_assigned_to(seen) | _is_assigned_to(
@@ -112,8 +112,8 @@ def act(
 
 def _status_values(act: Act, waiting_since: int | None) -> dict[Any, Any]:
     """Return the column updates for a case's status, urgency and wait."""
-    table, closes_case = ConversationTable, act in _CLOSING_ACTS
-    values: dict[Any, Any] = {} if act in _STATUS_NEUTRAL_ACTS else {table.is_done: closes_case}
+    table, closes_case = ConversationTable, act in _CLOSING_ACTIONS
+    values: dict[Any, Any] = {} if act in _STATUS_NEUTRAL_ACTIONS else {table.is_done: closes_case}
     if closes_case or act in (Act.URGENT, Act.NOT_URGENT):
         values[table.is_urgent] = act is Act.URGENT
     if waiting_since is not None:
@@ -122,7 +122,7 @@ def _status_values(act: Act, waiting_since: int | None) -> dict[Any, Any]:
 
 
 def _is_unchanged(conversation: str, seq: int | None, requires: Revision | None) -> Any:
-    """Match a case unless a message after ``seq`` awaits an answer, or its revision differs."""
+    """Match a case that has no unanswered message after ``seq`` and is at the required revision."""
     table = ConversationTable
     where = table.customer == conversation
     if seq is not None:
@@ -138,7 +138,7 @@ def _update_waits(
 ) -> None:
     if resumed_wait_id is not None:  # a resumed wait must not also count as a completed one
         EndedWaitTable.delete().where(EndedWaitTable.id == resumed_wait_id).execute(database)
-    if act in _CLOSING_ACTS:
+    if act in _CLOSING_ACTIONS:
         snooze.remove_from_queue(database, now_ms, conversation)
 
 
@@ -146,7 +146,7 @@ def _plan_wait(
     database: Database, now_ms: int, conversation: str, act: Act, *, to_queue: bool
 ) -> tuple[int | None, int | None]:
     """Return the start of the customer's wait after an action, and the id of any resumed wait."""
-    if act not in _WAIT_ACTS:
+    if act not in _WAIT_ACTIONS:
         return None, None
     snooze.record_answer(database, conversation)
     last = find_last_wait(database, conversation)
@@ -159,7 +159,7 @@ def _plan_wait(
 
 
 def mark_waiting(transactions: Transactions) -> int:
-    """Mark customers as waiting if their message was stored by a release without cases.
+    """Mark customers as waiting if their message was stored by a release that predates cases.
 
     This applies if the last message is the customer's, is less than a week old, and is newer than
     the last case change. Updates run in batches. Returns the number of customers marked.

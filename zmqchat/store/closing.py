@@ -35,8 +35,8 @@ def handle_thanks(
     """Return the closed or snoozed cases whose customers only say thanks.
 
     ``heads`` are the locked conversation rows. The version of each returned case is incremented.
-    This notifies the desks, and prevents `cases.mark_waiting` from queueing the customer, also on
-    nodes of older releases.
+    This updates the desk pages, and prevents `cases.mark_waiting` from queueing the customer, even
+    on nodes of older releases.
     """
     senders = {draft.conversation for draft in drafts if not draft.by_desk}
     thanks_only = {
@@ -60,7 +60,7 @@ def handle_thanks(
 
 
 def _is_closed_or_snoozed(head: HeadRow) -> bool:
-    """A snooze without an end time does not count, because only a message can end it."""
+    """Whether a case is closed or has a timed snooze. Any message must end an open-ended snooze."""
     return bool(head.is_done or (head.snoozed_until and head.to_case().snoozed))
 
 

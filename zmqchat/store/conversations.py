@@ -60,7 +60,7 @@ def _iter_messages(
     after_seq: int | None,
     batch_size: int,
 ) -> Iterator[client_events.Message]:
-    """Yield the messages before or after a seq, reading small batches since each may be large."""
+    """Yield the messages before or after a seq, in small batches because messages may be long."""
     order = MessageTable.seq.desc() if after_seq is None else MessageTable.seq
     while True:
         where = ConversationTable.customer == conversation

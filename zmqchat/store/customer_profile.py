@@ -49,7 +49,7 @@ def update(
         return details, True
 
 
-# Unsubscribed addresses: only a hash of each is stored, whichever customer entered it.
+# Unsubscribed addresses: each is stored as a hash, and is not linked to a customer.
 
 
 def address_key(name_hash: Callable[[str], str], address: str) -> str:

@@ -86,7 +86,7 @@ def _strip_separators(part: str) -> str:
 
 
 def _by_account_name(database: Database, q: str, viewer: Viewer) -> list[tuple[str]]:
-    """Find customers by a prefix of their account name, case-sensitive."""
+    """Find customers by a case-sensitive prefix of their account name."""
     name = ConversationTable.customer
     query = ConversationTable.select(name).where(name >= q, name < q + MAX_CHAR, visible(viewer))
     return fetch_rows(database, query.order_by(name).limit(MAX_CANDIDATES))

@@ -180,11 +180,11 @@ class Store:
         return {"database": None, "schema": problem, "writes": self.counts.write_error}
 
     def full_disk(self) -> str:
-        """Return a warning if the disk is full; "" if it is not, or if that is unknown."""
+        """Return a warning if the disk is known to be full, otherwise an empty string."""
         return self._full_disk()
 
     async def time_ms(self) -> int:
-        """Return the time of the database's clock, which all timestamps use, in ms since 1970."""
+        """Return the database's time in ms since 1970. All timestamps come from this clock."""
         return await self.read(lambda database: self._clock(database.cursor()))
 
     # Batched writes. The callback runs once, in the event loop, after the commit.
@@ -196,7 +196,7 @@ class Store:
         commits. Client ids are unique per author and conversation: if a client id is sent again,
         the result is the original message, marked as a duplicate.
 
-        Otherwise the result may be `Refused`, which does not affect other messages, with the code:
+        A refused message does not affect the others. Its result is `Refused`, with one of these:
 
         - ``client_id_reused``: the earlier message with this client id has different content
         - ``not_stored``: the database rejected the message
@@ -267,7 +267,7 @@ class Store:
                 raise Refused(ErrorCode.TOO_COMMON) from None
 
     async def index_batch(self) -> float:
-        """Index a batch for search; return the seconds until the next call.
+        """Index a batch for search; return the seconds to wait before the next call.
 
         Any number of nodes may do this at any time.
         """

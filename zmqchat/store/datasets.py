@@ -35,7 +35,7 @@ def _same_names(*columns: str) -> dict[str, Source]:
     return {column: column for column in columns}
 
 
-# Each dataset is exported before the datasets that it refers to, so its references resolve even if
+# Each dataset is exported before the datasets that it refers to, so all references resolve even if
 # rows are added during the export.
 DATASETS = {
     "earlier-texts": Dataset(

@@ -58,7 +58,7 @@ class DeviceUpdate(NamedTuple):
     """Device properties taken from a request. The defaults leave the stored values unchanged."""
 
     label: str = ""
-    installed: bool = False  # never reset: browser tabs can share the installed app's cookie
+    installed: bool = False  # False is ignored: browser tabs can share the installed app's cookie
     language: str = ""
     subscription: PushSubscription | None = None
 

@@ -71,7 +71,7 @@ def plan_head_updates(
     """Build a head update for each run of consecutive messages from the same side.
 
     The result is sorted by conversation, so that all nodes lock the rows in the same order.
-    Fills ``message_counts`` for each conversation: all messages, and those from the desk.
+    Fills ``message_counts`` with each conversation's [total, from the desk] message counts.
     """
     drafts: dict[str, list[Draft]] = {}
     for _, job in jobs:

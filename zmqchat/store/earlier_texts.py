@@ -1,4 +1,4 @@
-"""Reads the edit history: the earlier texts of messages, and which messages have changed."""
+"""Reads the edit history: the earlier texts of messages, and the list of edited messages."""
 
 from __future__ import annotations
 

@@ -78,12 +78,12 @@ def _check_author(database: Database, row: MessageRow, author: str) -> None:
 
 def _check_editable(old: MessageRow, new: MessageRow, now_ms: int) -> None:
     if old.is_withdrawn:
-        raise Refused(ErrorCode.NOT_EDITABLE, "it was withdrawn")
+        raise Refused(ErrorCode.NOT_EDITABLE, "the message was withdrawn")
     if now_ms - old.create_time > EDIT_WINDOW_MS:
         minutes = EDIT_WINDOW_MS // 60_000
         raise Refused(ErrorCode.NOT_EDITABLE, f"the message is older than {minutes} minutes")
     if old.version >= MAX_EDITS and not new.is_withdrawn:
-        raise Refused(ErrorCode.NOT_EDITABLE, f"it was edited {MAX_EDITS} times")
+        raise Refused(ErrorCode.NOT_EDITABLE, f"the message was already edited {MAX_EDITS} times")
 
 
 def _with_text(row: MessageRow, text: str | None) -> MessageRow:

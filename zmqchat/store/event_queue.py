@@ -1,7 +1,7 @@
 """The queue of events for webhooks and e-mail.
 
 A *receiver* is a webhook or the mailer. Only the node that holds a receiver's lease delivers to it.
-Each conversation's events are delivered in order, so one failure delays all of them. Retries use
+Each conversation's events are delivered in order, so a failure delays its later events. Retries use
 exponential backoff. Events that keep failing for `MAX_AGE_MS` are discarded; that period restarts
 when a paused receiver resumes.
 """

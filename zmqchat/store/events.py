@@ -102,7 +102,7 @@ class Events:
             self._statements.add_events(cursor, list(rows))
 
     def add_edit(self, cursor: Cursor, message: MessageRow, now_ms: int) -> None:
-        """Queue an edit event. An edited agent reply is also queued for e-mail again."""
+        """Queue an edit event. If an agent's reply was edited, queue its e-mail again too."""
         is_answer = message.author != message.conversation and not message.is_withdrawn
         for kind in (EventKind.EDITED, EventKind.ANSWER) if is_answer else (EventKind.EDITED,):
             if self._receivers[kind]:

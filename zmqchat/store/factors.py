@@ -21,7 +21,7 @@ from zmqchat.store.transactions import Transactions
 
 MAX_FACTORS = 20
 RECOVERY_CODES = 10
-MAX_ATTEMPTS = 5  # after this many, each wrong code doubles the delay
+MAX_ATTEMPTS = 5  # wrong codes before the first delay; each further one doubles it
 INITIAL_DELAY_MS = 30_000
 MAX_DOUBLINGS = 7  # about an hour
 _ALPHABET = "abcdefghjkmnpqrstuvwxyz23456789"  # without characters that look alike

@@ -4,7 +4,7 @@ A file's row is created with its first chunk, and has no size until the upload i
 is deleted after an hour unless it is attached to a sent or scheduled message.
 
 Each transaction writes only one chunk, because SQLite has a single write lock. Unsent files are
-deleted the same way: SQLite may overwrite deleted data, which costs as much as storing it.
+also deleted chunk by chunk, because SQLite may overwrite deleted data, which is as slow as a write.
 """
 
 from __future__ import annotations
@@ -179,7 +179,7 @@ def delete_for_messages(database: Database, messages: Sequence[int]) -> int:
 
 
 def delete_for_person(database: Database, name: str, pseudonym: str) -> int:
-    """Delete the files of a person's conversation, and anonymize those sent elsewhere."""
+    """Delete the files of a person's conversation, and anonymize the person's other sent files."""
     rows = _delete_all(database, FileTable.conversation == name)
     rows += _delete_all(database, (FileTable.uploader == name) & FileTable.message.is_null())
     anonymize = FileTable.update(uploader=pseudonym).where(FileTable.uploader == name)

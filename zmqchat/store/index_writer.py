@@ -15,8 +15,8 @@ from zmqchat.store.transactions import Transactions
 class IndexWriter:
     """Runs short transactions in a thread of normal priority.
 
-    The store's other threads run at low priority. On a busy machine they could be starved in the
-    middle of a transaction, and would then block all writers.
+    The indexer itself runs in a low-priority thread. On a busy machine, that thread could be
+    starved in the middle of a transaction, and would then block all writers.
     """
 
     def __init__(self, transactions: Transactions) -> None:

@@ -1,4 +1,4 @@
-"""The labels that all agents share, and adding them to the current topic of a conversation."""
+"""Manages the labels that all agents share, and applies them to a conversation's current topic."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def read(database: Database) -> list[Label]:
 
 
 def create(transactions: Transactions, name: str, colour: int | None = None) -> Label:
-    """Return the label with this name, creating it if necessary, in the least used colour."""
+    """Return the label with this name, or create it. The default colour is the least used one."""
     database, values = transactions.database, _parse_name(name)
     with transactions.exclusive():
         if (existing := _find_by_name(database, values)) is not None:
@@ -65,7 +65,7 @@ def update(
 
 
 def delete(transactions: Transactions, label_id: int) -> None:
-    """Delete a label from all topics. Cases may still list its id, which is never reused."""
+    """Delete a label and remove it from all topics. Cases may keep its id, which is not reused."""
     with transactions.exclusive():
         LabelTable.delete().where(LabelTable.id == label_id).execute(transactions.database)
 

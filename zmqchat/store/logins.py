@@ -1,8 +1,7 @@
 """Login epochs, and the latest login of each user who is limited to one session.
 
 A *login* is a page's claim to be its user's only session. Its *epoch* is a number that increases
-with each login of that user. Within a batch, messages are treated as having been written before
-logins.
+with each login of that user. Within a batch, all messages count as older than the new logins.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The agents who are viewing the desk page. Each node renews its rows, which otherwise expire."""
+"""The agents who are viewing the desk page. Rows expire unless their node renews them."""
 
 from __future__ import annotations
 

@@ -42,7 +42,7 @@ class StoreClock:
     """The database's clock, measured periodically, so that reading the time needs no query.
 
     Clients later send a timestamp back, possibly to another node, to request the changes since
-    then. It must therefore come from the clock that timestamps the changes, not from this node's.
+    then. That timestamp must therefore come from the database's clock, which dates the changes.
     """
 
     def __init__(self, store: Store, wall_ms: Callable[[], int] = wall_ms) -> None:

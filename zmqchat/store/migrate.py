@@ -28,8 +28,8 @@ logging.getLogger("peewee.migrations").setLevel(logging.WARNING)  # it logs a li
 
 SCRIPTS = Path(__file__).parent / "migrations"
 
-# The tables that list applied migrations. Nodes of version 0.2 refuse to start, and report not
-# ready, if the first table has an unknown migration. It therefore lists only breaking migrations.
+# The tables that list applied migrations. If the first table has an unknown migration, nodes of
+# version 0.2 refuse to start, or report not ready. That table lists only breaking migrations.
 TABLES = ("schema_migration", "schema_addition")
 _BREAKING = frozenset(range(19))  # the numbers of the scripts in the first table
 
@@ -119,7 +119,7 @@ class Overview(msgspec.Struct, frozen=True):
     database: str  # its address, without a password
     schema: SchemaState
     rows: dict[str, int]  # empty unless the schema is current
-    warnings: list[str] = []  # server settings that may lose messages
+    warnings: list[str] = []  # server settings that risk the loss of messages
     full_disk: str = ""  # "" if there is space
 
     @property

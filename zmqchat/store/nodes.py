@@ -21,7 +21,7 @@ from zmqchat.store.models import MessageTable, NodeTable, SettingTable, fetch_ro
 from zmqchat.store.records import NodeRecord
 from zmqchat.store.transactions import Transactions
 
-REPLACED_TTL_MS = 600_000  # how long a replaced instance is reported and cannot restart
+REPLACED_TTL_MS = 600_000  # how long a replaced instance is reported and blocked from restarting
 # Incremented by each release whose features need all nodes to be upgraded.
 FEATURE_LEVEL = 3  # 1: settings in the database; 2: teams and auditors; 3: sign-in rules
 
@@ -101,8 +101,8 @@ def mark_stopped(transactions: Transactions, number: int, incarnation: int) -> N
 class ReplacedInstance(msgspec.Struct, frozen=True):
     """An instance of a node that stopped because a newer one had started under its name."""
 
-    at_ms: int  # when it noticed that it had been replaced
-    http: str  # where it listened
+    at_ms: int  # when the instance detected its replacement
+    http: str  # its listen address
     host: str  # the name of its machine
 
 
@@ -183,7 +183,7 @@ def cluster_secret(transactions: Transactions) -> bytes:
 
 
 def database_epoch(transactions: Transactions) -> str:
-    """Return the id of this database, which a restore changes; the first call creates it."""
+    """Return the database's id, creating it on the first call. A restore changes the id."""
     return settings.set_default(
         transactions.database, settings.DATABASE_EPOCH, secrets.token_hex(8)
     )

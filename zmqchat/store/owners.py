@@ -19,7 +19,7 @@ class Owner(NamedTuple):
     assignee: str | None
 
 
-_shared_owner = functools.lru_cache(maxsize=1024)(Owner)  # faster than creating one per row
+_intern_owner = functools.lru_cache(maxsize=1024)(Owner)  # faster than a new `Owner` per row
 
 
 def is_visible(viewer: Viewer, owner: Owner | None) -> bool:
@@ -42,7 +42,7 @@ def read(database: Database, conversations: Collection[str]) -> dict[str, Owner]
         )
         sql = f"SELECT customer, team, assignee FROM conversation WHERE customer IN ({names})"  # nosec B608 # noqa: S608 - placeholders only
         for customer, team, assignee in database.execute_sql(sql, values).fetchall():
-            owners[customer] = _shared_owner(team, assignee)
+            owners[customer] = _intern_owner(team, assignee)
     return owners
 
 

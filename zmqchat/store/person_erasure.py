@@ -50,7 +50,7 @@ def erase_settings(database: Database, person: Person) -> int:
 
 
 def erase_reads(database: Database, person: Person) -> int:
-    """Anonymize the person's read log entries, and clear searches for their name or address."""
+    """Anonymize the person's read log entries, and clear searches that identify the person."""
     table, row_count = ReadLogTable, 0
     for column in (table.agent, table.conversation):
         anonymized = table.update({column: person.pseudonym, table.detail: None})
@@ -61,7 +61,7 @@ def erase_reads(database: Database, person: Person) -> int:
     terms += [account.display_name, account.email] if account else []
     for term in filter(None, terms):
         # Not a substring match: a customer named "e" would clear most of the log.
-        prefixes = [term[:end] for end in range(4, len(term))]  # logged while typing
+        prefixes = [term[:end] for end in range(4, len(term))]  # partly typed searches
         matches = fn.LOWER(table.detail).in_([fn.LOWER(text) for text in (*prefixes, term)])
         row_count += table.update(detail=None).where(matches).execute(database)
     return row_count
@@ -119,7 +119,7 @@ def erase_files(database: Database, person: Person) -> int:
 
 
 def erase_audit(database: Database, person: Person) -> int:
-    """Anonymize the audit entries by removing the name, address and details."""
+    """Anonymize the audit entries: replace the name, and remove the IP address and details."""
     row_count = 0
     for column in (AuditTable.actor, AuditTable.subject):
         values = {

@@ -1,6 +1,6 @@
 """The kinds of personal data, and how each is exported and erased.
 
-`PERSONAL_DATA` lists the kinds: every new kind of personal data must be added there.
+Add every new kind of personal data to `PERSONAL_DATA`.
 """
 
 from __future__ import annotations

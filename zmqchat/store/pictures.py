@@ -40,7 +40,7 @@ def add(transactions: Transactions, picture: Picture, uploader: str) -> str:
         if transactions.erased_names.is_erased(database, uploader):
             raise Refused(ErrorCode.ERASED, repr(uploader))
         if len(uploaded_by(database, uploader)) >= MAX_PER_UPLOADER:
-            raise Refused(ErrorCode.NO_ROOM, "too many pictures; unused ones are deleted daily")
+            raise Refused(ErrorCode.NO_ROOM, "too many pictures; unused ones are deleted hourly")
         row = {"key": key, "uploader": uploader, "created_at": now_ms, **picture._asdict()}
         PictureTable.insert(row).execute(database)
     return PICTURE_PATH + key

@@ -1,9 +1,11 @@
 """Personal data export and erasure; `personal_data` lists the kinds of data.
 
 An erasure is one transaction. It inserts a tombstone row, which notifies other nodes and prevents
-the name from being reused. That transaction blocks all other writes, and an agent may have many
-messages. An agent is therefore disabled first, and their messages are anonymized in batches before
-the erasure. Customers need no such step: they only write in their own conversation.
+the name from being reused.
+
+The transaction blocks all other writes, so it must be short. An agent may have many messages, so
+the agent is disabled first, and the messages are anonymized in batches before the erasure.
+Customers need no such step: they only write in their own conversation.
 """
 
 from __future__ import annotations
@@ -70,8 +72,8 @@ def _iter_records(transactions: Transactions, name: str) -> Iterator[Record]:
 def erase(transactions: Transactions, name: str, *, desk: str) -> dict[str, int]:
     """Erase a person; return the number of rows by kind.
 
-    Raise `Refused` if no data is stored about them, if they were erased before, or for the account
-    of the ``desk``, in whose name all agents write.
+    Raise `Refused` if no data is stored about the person, if the person was already erased, or if
+    ``name`` is ``desk``, the shared account that agents send messages as.
     """
     if name == desk:
         raise Refused(ErrorCode.FORBIDDEN, f"{name!r} is the desk's account and cannot be erased")

@@ -26,7 +26,7 @@ def update(
     picture_url: str | None = None,
     is_public: bool | None = None,
 ) -> AccountRecord:
-    """Change the fields that are not None; "" removes the address or the picture."""
+    """Change the fields that are not None; "" removes the e-mail address or the picture."""
     database = transactions.database
     with transactions.write() as now_ms:
         account = accounts.get(database, name)
@@ -53,7 +53,7 @@ def update(
 def replace_password(
     transactions: Transactions, account: AccountRecord, hashed: str
 ) -> AccountRecord:
-    """Store a password hash, which revokes all sign-ins and one-time links.
+    """Store a password hash, and revoke all sign-ins and one-time links.
 
     Raise `Refused` if the account changed since it was read, so only one concurrent request wins.
     """

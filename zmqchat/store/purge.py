@@ -104,7 +104,7 @@ def _is_old_alert_step(cutoff_ms: int) -> Any:
 
 
 def _is_old_file(cutoff_ms: int) -> Any:
-    """Match by the time of sending: a scheduled message is sent long after its upload."""
+    """Match files by the time they were sent, which may be long after their upload."""
     is_related = MessageTable.id == FileTable.message
     return fn.EXISTS(
         MessageTable.select().where(is_related & (MessageTable.create_time < cutoff_ms))

@@ -2,8 +2,8 @@
 
 The queue is bounded by job count and total size. Each thread updates its own counters and only
 reads the other's, so no lock is needed. Waking the writer is expensive, and waking it for the first
-of many jobs would commit that job alone. It is therefore woken once per event-loop iteration, and
-only if it is waiting.
+of many jobs would commit that job alone. The writer is therefore woken once per event-loop
+iteration, and only if it is waiting.
 """
 
 from __future__ import annotations

@@ -50,8 +50,8 @@ class Stored(msgspec.Struct, frozen=True, gc=False):
 
 Outcome = Stored | Refused
 
-# A change becomes visible some time after its timestamp: callers that poll for changes must look
-# back by this time.
+# A change becomes visible some time after its timestamp. Callers that poll for changes must start
+# this long before their previous poll.
 LOOK_BACK_MS = 10_000
 
 
@@ -147,15 +147,15 @@ class Login(msgspec.Struct, frozen=True):
     user: str
     epoch: int  # from 1, assigned by the database, incremented by each login of the user
     session: str  # identifies the page, also after it reconnects
-    node: int  # the number of the node where it logged in
+    node: int  # the number of the node that accepted the login
 
 
 class NodeRecord(msgspec.Struct, frozen=True):
     """A row of the ``node`` table: the latest incarnation (run) of a node."""
 
-    number: int  # 1 to 1,023, assigned by the database, the same in all incarnations of a name
+    number: int  # 1 to 1,023; assigned by the database, and kept across restarts
     name: str
-    incarnation: int  # higher with every start
+    incarnation: int  # increases with every start
     http: str  # listen address as host:port, or "" once the node has stopped
     url: str  # the public URL, for browsers
     mesh: str  # endpoint of its PUB socket, "" if the mesh uses forwarders
@@ -177,7 +177,7 @@ class AccountRecord(msgspec.Struct, frozen=True):
     changed_at_ms: int  # the last change of any field
     email: str = ""  # team members only; used for password resets
     picture: str | None = None  # the picture's key
-    auditor: bool = False  # an agent who reads everything and changes nothing
+    auditor: bool = False  # an agent with read-only access to all conversations
     is_public: bool = False  # the agent agrees to show first name and picture to customers
     sso_issuer: str = ""  # the identity provider that the account is linked to
 

@@ -1,4 +1,4 @@
-"""The restore hold: a restored database sends and deletes nothing until an admin confirms it.
+"""The restore hold: nodes send and purge nothing until an admin confirms a database restore.
 
 Nodes running the previous release are unaware of the hold. To stop them from sending, the hold also
 takes the delivery lease of every webhook and of the mail sender.

@@ -2,7 +2,7 @@
 
 A run consists of short steps. Each step deletes and saves progress in one transaction, so any node
 can continue the run, and the audit log counts are exact. Each step uses the current periods, so
-an admin who extends a period also stops a deletion in progress.
+extending a period also affects a run that is in progress.
 """
 
 from __future__ import annotations

@@ -113,7 +113,7 @@ class FileRow(NamedTuple):
         return client_events.File(self.key, self.name, self.type, self.bytes or 0)
 
 
-def _column(name: str) -> str:
+def _qualified_column(name: str) -> str:
     return "c.customer" if name == "conversation" else f"m.{name}"
 
 
@@ -136,7 +136,7 @@ CASE_ROW = (
     ConversationTable.reminder,
     ConversationTable.back_since,
 )
-MESSAGE_COLUMNS = ", ".join(map(_column, MessageRow._fields))
+MESSAGE_COLUMNS = ", ".join(map(_qualified_column, MessageRow._fields))
 FILE_ROW = tuple(getattr(FileTable, name) for name in FileRow._fields)
 FILE_COLUMNS = ", ".join(f"`{name}`" for name in FileRow._fields)
 

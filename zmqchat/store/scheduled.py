@@ -1,10 +1,11 @@
 """Scheduled messages: delivered at a set time, or held until their sender releases them.
 
-Each row names the node that accepted the message and delivers it when it is due. Any other node
-takes over once the message is `TAKEOVER_DELAY_MS` late, for example after a node failure. Delivery
-first marks the row, so that the message can no longer be cancelled. It then stores the message
-under its client id, and finally deletes the row. The client id ensures the message is stored only
-once, even if several nodes deliver it.
+The node that accepted a message also delivers it. Any other node takes over once the message is
+`TAKEOVER_DELAY_MS` late, for example after a node failure.
+
+The delivering node first marks the row, so that the message can no longer be cancelled. The node
+then stores the message under its client id, and finally deletes the row. The client id ensures that
+the message is stored only once, even if several nodes deliver it.
 """
 
 from __future__ import annotations
@@ -45,7 +46,7 @@ class DueMessage(NamedTuple):
 
 
 class ScheduledAnswer(msgspec.Struct, rename="camel"):
-    """An answer that will be sent at a set time, as colleagues see it."""
+    """An agent's scheduled answer, as shown to colleagues."""
 
     author: str
     agent: str  # the author's display name

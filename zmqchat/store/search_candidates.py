@@ -1,10 +1,10 @@
 # ruff: noqa: S608 - only placeholders are interpolated; this also covers each B608
-"""Finds the indexed messages that have a query's tokens, newest first, in the cheapest way.
+"""Finds the indexed messages that have a query's tokens, newest first, by scan or index lookup.
 
 Scanning the newest messages fills a page quickly if the words are common. The full-text index is
 quick only for rare words, since a lookup reads every message that contains the token. A search
-therefore first scans a sample and counts each token (n-gram) in it. It continues scanning for as
-long as an index lookup is estimated to take, and then looks up only the rarest tokens.
+therefore first counts each token (n-gram) in a sample of messages. The scan then continues for as
+long as an index lookup is estimated to take. Finally, only the rarest tokens are looked up.
 
 Hidden messages are excluded in SQL. If they were filtered afterwards, an empty page with a cursor
 would reveal hidden matches.
@@ -67,7 +67,7 @@ class Candidates:
             return
         counts = self._count_grams(lowest, below)
         share = min(counts) / max(1, SAMPLE_ROWS)
-        if share and (conversations := self._few_conversations()) is not None:
+        if share and (conversations := self._list_conversations_if_few()) is not None:
             yield from self._scan_conversations(conversations, lowest)
             return
         rows = min(MAX_SCAN_ROWS, int(share * ASSUMED_MESSAGES * self._statements.lookup_cost))
@@ -109,7 +109,7 @@ class Candidates:
         sql, expression = self._statements.lookup(grams, self._condition)
         return self._read(sql, [expression], below)
 
-    def _few_conversations(self) -> list[int] | None:
+    def _list_conversations_if_few(self) -> list[int] | None:
         """Return the conversations that the viewer may see, or None if there are too many."""
         if not self._viewer.restricted:
             return None
@@ -156,5 +156,5 @@ class Candidates:
 
 
 def _rarest(grams: Sequence[Gram], counts: Sequence[int]) -> list[Gram]:
-    most = max(1, min(counts)) * LOOKUP_SPREAD
-    return [gram for gram, count in zip(grams, counts, strict=True) if count <= most]
+    max_count = max(1, min(counts)) * LOOKUP_SPREAD
+    return [gram for gram, count in zip(grams, counts, strict=True) if count <= max_count]

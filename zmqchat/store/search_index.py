@@ -8,9 +8,9 @@ progress.
 On startup a node checks all conversations once, newest first, to fill any gaps left by a crash or a
 clock adjustment. After that it only checks conversations that have changed.
 
-Indexing blocks other writers on SQLite, so it adapts to the cluster's message rate. It runs half of
-the time when the cluster is idle, much less when it is busy, and pauses under very high load.
-Searches scan any messages that have not been indexed yet.
+Indexing blocks other writers on SQLite, so it adapts to the cluster's message rate. The indexer
+runs half of the time on an idle cluster and much less on a busy one. It pauses under very high
+load. Searches scan any messages that have not been indexed yet.
 """
 
 from __future__ import annotations
@@ -200,7 +200,7 @@ class Indexer:
         self._writer.close()
 
     def run(self) -> float:
-        """Index some messages, customers and notes; return the seconds until the next call."""
+        """Index some messages, customers and notes; return the seconds to wait afterwards."""
         if self._should_pause():
             return POLL_INTERVAL_S
         self._is_idle = not self._stored_recently(1, IDLE_MS)

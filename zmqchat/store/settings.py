@@ -11,7 +11,7 @@ USER_WORDS_SINCE = "user_words_since"  # accounts changed before this time are f
 DETAILS_WORDS_SINCE = "details_words_since"  # indexing progress for customer details
 NOTE_WORDS_SINCE = "note_words_since"  # indexing progress for notes
 INDEX_MARKS = (SEARCH_SINCE, USER_WORDS_SINCE, DETAILS_WORDS_SINCE, NOTE_WORDS_SINCE)
-ERASE_KEY = "erase_key"  # for the hashes of erased names
+ERASE_KEY = "erase_key"  # the HMAC key for hashing erased names
 CLUSTER_SECRET = "cluster_secret"  # nosec B105 # noqa: S105 - a key name, not a secret
 
 

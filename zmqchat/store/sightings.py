@@ -19,7 +19,7 @@ def read(database: Database, site: str) -> dict[str, int]:
 def record(
     transactions: Transactions, site: str, origin: str, allowed_origins: Sequence[str]
 ) -> None:
-    """Store a sighting, and delete those of origins that the site no longer allows."""
+    """Store a sighting, and delete the sightings on origins that the site no longer allows."""
     table, database = SiteSightingTable, transactions.database
     with transactions.write() as now_ms:
         row = table.insert(site=site, origin=origin, seen_at=now_ms)

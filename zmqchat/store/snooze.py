@@ -92,7 +92,7 @@ def cancel(
     agent: tuple[str, str],
     viewer: Viewer = UNRESTRICTED,
 ) -> tuple[Case, Entry]:
-    """Undo a snooze. A customer who has no answer yet regains their queue position."""
+    """Undo a snooze. A customer who is still unanswered regains their queue position."""
     database, events, table = transactions.database, transactions.events, ConversationTable
     with transactions.write() as now_ms:
         row = _lock_and_read(database, conversation, viewer)

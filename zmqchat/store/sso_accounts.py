@@ -22,7 +22,7 @@ from zmqchat.store.transactions import Transactions
 
 
 class ProviderUser(NamedTuple):
-    """A user as the provider describes them. Only issuer and subject identify them."""
+    """A user's claims from the provider. Only ``issuer`` and ``subject`` identify the user."""
 
     issuer: str
     subject: str
@@ -98,7 +98,7 @@ class _AccountSync:
         return self.link(name)
 
     def link(self, name: str) -> AccountRecord:
-        """Link an account, which deletes its password and revokes its earlier sign-ins."""
+        """Link an account, delete its password, and revoke its earlier sign-ins."""
         if (linked := self.find()) is not None and linked.name != name:
             raise Refused(ErrorCode.SSO_DENIED, "this user is already linked to another account")
         account = accounts.get(self._database, name)

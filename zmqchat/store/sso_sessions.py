@@ -1,4 +1,4 @@
-"""Sign-ins through the identity provider, and when each must be confirmed again.
+"""Stores sign-ins through the identity provider, and schedules their periodic confirmation.
 
 In this module, a *session* is a single sign-on (SSO) session, not a WebSocket. Sessions are stored
 separately from devices, because tokens can outlive a device's row. Deleting a session always
@@ -74,7 +74,7 @@ def read(database: Database, user: str | None = None) -> list[SsoSession]:
 
 
 def alert_address(database: Database, account: AccountRecord) -> str:
-    """Return the address for alerts, or "" if the user may have been removed at the provider."""
+    """Return the e-mail address for alerts, or "" if the provider may have removed the user."""
     return "" if account.sso_issuer and not read(database, account.name) else account.email
 
 

@@ -1,7 +1,7 @@
 """Team statistics: the waits, answers and ratings of a range of days; see docs/statistics.md.
 
 A *wait* is a period in which a customer is waiting for an answer. An *answer* is a message that
-ends a wait, so consecutive messages count once. The median and the 90th percentile are observed
+ends a wait, so consecutive replies count once. The median and the 90th percentile are observed
 wait times (nearest rank). A completed wait is attributed to the day on which it ended, and an
 ongoing wait to today.
 """

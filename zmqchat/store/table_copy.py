@@ -1,4 +1,4 @@
-"""Copies all tables from one database to another, which may be of a different kind."""
+"""Copies all tables from one database to another, even between database engines."""
 
 from __future__ import annotations
 

@@ -33,7 +33,7 @@ def is_thanks(text: str, agent: str = "") -> bool:
 
 
 def may_be_thanks(text: str) -> bool:
-    """Whether `is_thanks` is true for some agent. Most texts are rejected by their first word."""
+    """Whether `is_thanks` is true for some agent name. Most texts fail at their first word."""
     return _unknown_words(text) is not None
 
 

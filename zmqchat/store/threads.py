@@ -36,7 +36,7 @@ def lower_priority() -> None:
 
 
 class DatabaseThreadPool:
-    """Runs functions that use ``database``: `POOL_SIZE` reads and as many writes at once."""
+    """Runs functions that use ``database``, in one thread pool for reads and one for writes."""
 
     def __init__(self, dialect: Dialect) -> None:
         self.database: Database = dialect.database(for_writing=False)

@@ -1,6 +1,6 @@
 """The timed job that stores the topics of cases that were closed by an older release.
 
-A *topic* is the part of a conversation from a question until it is marked as done.
+A *topic* starts with a customer's question and ends when the case is closed.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import CaseEntryTable, ConversationTable, fetch_rows
 from zmqchat.store.timed_worker import TimedJob
-from zmqchat.store.topic_rules import CLOSING_ACTS
+from zmqchat.store.topic_rules import CLOSING_ACTIONS
 from zmqchat.store.transactions import Transactions
 
 CHECK_INTERVAL_MS = 30_000
@@ -36,7 +36,7 @@ def topic_backfill_job(store: Store, now_ms: Callable[[], int]) -> TimedJob:
 
 def _find_pending(database: Database) -> list[str]:
     query = CaseEntryTable.select(ConversationTable.customer).join(ConversationTable)
-    query = query.where(CaseEntryTable.kind.in_(CLOSING_ACTS), CaseEntryTable.seq.is_null())
+    query = query.where(CaseEntryTable.kind.in_(CLOSING_ACTIONS), CaseEntryTable.seq.is_null())
     return sorted({customer for (customer,) in fetch_rows(database, query.limit(BATCH_ENTRIES))})
 
 

@@ -1,8 +1,8 @@
 """Divides a conversation into topics by replaying its case entries; no I/O.
 
-A *topic* is the part of a conversation from a question until its case is closed. *Case entries*
-record each closing and reopening. After a closing, the customer's next message starts a new topic,
-unless it only says thanks. If an agent reopens the case first, the same topic continues.
+A *topic* starts with a customer's question and ends when the case is closed. *Case entries* record
+each closing and reopening. After a closing, the customer's next message starts a new topic, unless
+it only says thanks. If an agent reopens the case first, the same topic continues.
 """
 
 from __future__ import annotations
@@ -12,12 +12,12 @@ from typing import NamedTuple
 
 from zmqchat.protocol.cases import Act, ClosingReason
 
-CLOSING_ACTS = (Act.DONE, Act.BLOCK)
-OPENING_ACTS = (Act.REOPEN, Act.WAIT, Act.URGENT, Act.TAKE, Act.GIVE, Act.GIVE_BACK)
+CLOSING_ACTIONS = (Act.DONE, Act.BLOCK)
+REOPENING_ACTIONS = (Act.REOPEN, Act.WAIT, Act.URGENT, Act.TAKE, Act.GIVE, Act.GIVE_BACK)
 
 
 class StatusEntry(NamedTuple):
-    """A case entry that closes or opens the case."""
+    """A case entry that closes or reopens the case."""
 
     id: int
     kind: str
@@ -43,7 +43,7 @@ def split_topics(
 ) -> list[TopicSpan]:
     """Return the topics from ``first`` on, oldest first.
 
-    ``find_next`` returns the first message after a seq that can start a topic.
+    ``find_next(seq)`` returns the first topic-starting message after ``seq``.
     """
     topics = [first]
     next_topic: TopicSpan | None = None  # starts unless an agent reopens the case first
@@ -52,7 +52,7 @@ def split_topics(
         if next_topic is not None and next_topic.first_seq <= entry.seq:
             topics.append(next_topic)
             is_new = True
-        if entry.kind in OPENING_ACTS:
+        if entry.kind in REOPENING_ACTIONS:
             topics[-1], next_topic = topics[-1]._replace(end=None), None
             continue
         if is_new and entry.reason == ClosingReason.THANKS:

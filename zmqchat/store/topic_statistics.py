@@ -1,6 +1,6 @@
 """Counts topics, in total and by label.
 
-A *topic* is the part of a conversation from a question until it is marked as done.
+A *topic* starts with a customer's question and ends when the case is closed.
 """
 
 from __future__ import annotations

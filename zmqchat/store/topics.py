@@ -28,8 +28,8 @@ from zmqchat.store.models import (
 )
 from zmqchat.store.thanks import is_thanks
 from zmqchat.store.topic_rules import (
-    CLOSING_ACTS,
-    OPENING_ACTS,
+    CLOSING_ACTIONS,
+    REOPENING_ACTIONS,
     StatusEntry,
     TopicSpan,
     split_topics,
@@ -41,7 +41,7 @@ _MUTABLE_TOPICS = 2  # the newest topic can still be merged into the one before 
 
 
 class Topic(msgspec.Struct, rename="camel"):
-    """A part of a conversation, from its first message until the case is marked as done."""
+    """A topic starts with a customer's question and ends when the case is closed."""
 
     first_seq: int
     started_at: str
@@ -59,7 +59,7 @@ def find_conversation(database: Database, customer: str) -> ConversationTable | 
 
 def on_entry(database: Database, conversation: ConversationTable, kind: str) -> None:
     """Update the stored topics if a new case entry may have changed them."""
-    if kind in CLOSING_ACTS or conversation.is_topic_ended != conversation.is_done:
+    if kind in CLOSING_ACTIONS or conversation.is_topic_ended != conversation.is_done:
         sync(database, conversation)
 
 
@@ -136,7 +136,7 @@ def _entry_seq() -> Any:
 def _derive_topics(
     database: Database, conversation: ConversationTable, rows: list[Any]
 ) -> list[TopicSpan]:
-    """Compute the topics from the first of ``rows`` on, or all if there are no rows."""
+    """Compute the topics starting at ``rows[0]``, or all topics if ``rows`` is empty."""
     if rows:
         first = TopicSpan(rows[0].first_seq, rows[0].started_at)
     elif (oldest := _messages(conversation).first(database)) is not None:
@@ -149,7 +149,7 @@ def _derive_topics(
     )
     # Filter by kind in Python: in SQL, the database might choose the much larger index on kind.
     entries = map(StatusEntry._make, fetch_rows(database, query.order_by(table.id)))
-    relevant = [entry for entry in entries if entry.kind in CLOSING_ACTS + OPENING_ACTS]
+    relevant = [entry for entry in entries if entry.kind in CLOSING_ACTIONS + REOPENING_ACTIONS]
     find_next = functools.partial(_find_next_topic, database, conversation)
     return split_topics(first, relevant, find_next, is_done=bool(conversation.is_done))
 

@@ -1,4 +1,4 @@
-"""Write transactions for nodes and CLI commands, which never overlap with an erasure."""
+"""Provides write transactions to nodes and CLI commands. No write overlaps with an erasure."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def ignore_progress(_: str) -> None:
 
 
 class Transactions:
-    """Begins write transactions on ``database``; ``names`` detects names of erased users.
+    """Begins write transactions on ``database``; ``erased_names`` recognises erased users.
 
     ``reader`` is used to read before a transaction without blocking writers. ``events`` queues
     events for webhooks and e-mail, and can be omitted where no such events occur.

@@ -1,4 +1,4 @@
-"""Reads the cases that alerts are about: those that are waiting and that no agent has taken."""
+"""Reads the cases that trigger alerts: a customer is waiting, and no agent has taken the case."""
 
 from __future__ import annotations
 
@@ -18,7 +18,9 @@ from zmqchat.store.models import (
 )
 
 MAX_AGE_MS = 30 * 24 * 3600 * 1000  # older waits cause no alerts
-_HANDLING_ACTS = [str(act) for act in (Act.TAKE, Act.GIVE, Act.GIVE_BACK, Act.REOPEN, Act.WAIT)]
+_ALERT_RESET_ACTIONS = [
+    str(act) for act in (Act.TAKE, Act.GIVE, Act.GIVE_BACK, Act.REOPEN, Act.WAIT)
+]
 _ALL = SQL("1 = 1")
 
 
@@ -40,10 +42,10 @@ class UnattendedCase(NamedTuple):
     assignee: str | None
     waiting_since_ms: int
     wrote_at_ms: int  # the time of the latest message
-    # Identifies the alert. This is when the customer began waiting. It advances when the case is
+    # Identifies the alert. Initially the start of the wait, this time advances when the case is
     # handed over or reopened, or when the customer writes again after an agent took the case.
     since_ms: int
-    steps: dict[EscalationStep, int]  # when each was decided
+    steps: dict[EscalationStep, int]  # the time at which each step was triggered
 
 
 def has_waiting_cases(database: Database, now_ms: int) -> bool:
@@ -102,7 +104,7 @@ def _read_last_actions(database: Database, waiting: Any) -> dict[int, tuple[int,
     return {
         row: (at_ms, author if kind == Act.TAKE or given_to == author else None)
         for row, _, kind, at_ms, author, given_to in sorted(rows)
-        if kind in _HANDLING_ACTS
+        if kind in _ALERT_RESET_ACTIONS
     }
 
 

@@ -18,9 +18,8 @@ class Viewer(NamedTuple):
     """A snapshot of one account's access to conversations."""
 
     user: str
-    # The user's teams, plus deleted teams and those without an active member. None means no
-    # restriction. This is an allowlist, so that a team stays hidden on a node that has not loaded
-    # it yet.
+    # The user's teams, plus deleted teams and teams without an active member. None means no
+    # restriction. This is an allowlist, so a new team stays hidden until the node has loaded it.
     visible_teams: frozenset[str] | None = None
     auditor: bool = False
     teams: frozenset[str] = frozenset()

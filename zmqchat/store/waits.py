@@ -78,7 +78,7 @@ def resume_unanswered_wait(
     """Return the start of the wait for a question that a scheduled answer did not address.
 
     The answer was written when ``after_seq`` was the last message, so it cannot address later
-    questions. A wait that the answer ended stays recorded only if the wait began before those
+    questions. If the answer ended a wait, that wait stays recorded only if it began before those
     questions.
     """
     table, message, wait = ConversationTable, MessageTable, EndedWaitTable

@@ -1,6 +1,6 @@
 """The writer: a thread that stores messages, read marks and logins in batched transactions.
 
-A *login* is a page's claim to be its user's only session.  Database errors are handled according to
+A *login* is a page's claim to be its user's only session. Database errors are handled according to
 their kind:
 
 - temporary (busy, a deadlock, a lost connection, a full disk): the batch is rolled back and retried

@@ -86,8 +86,8 @@ class FileAttachment(NamedTuple):
 class HeadUpdate(NamedTuple):
     """A batch's update to a conversation head. Creates the conversation if necessary.
 
-    A read mark that is already at the head advances by ``customer_read`` or ``desk_read``, so that
-    an up-to-date reader's own messages don't count as unread.
+    A read mark that is at the newest message advances by ``customer_read`` or ``desk_read``, so
+    that an up-to-date reader's own messages don't count as unread.
     """
 
     customer: str
@@ -183,11 +183,14 @@ def event_insert_sql(placeholder: str) -> str:
 class Statements(Protocol):
     """The SQL statements for a batch, all run inside the caller's transaction.
 
-    The number of statements is independent of the batch size (logarithmic with SQLite), and each
-    one uses an index. On a database server, batches from several nodes run concurrently. To prevent
-    deadlocks, rows are locked in key order, logins before conversations. Locks are held until the
-    transaction ends. A transaction that writes user names must first call `lock_names_shared`, and
-    an erasure must call `lock_names`, so that it never misses a name that is being written.
+    Every statement uses an index. The number of statements per batch is constant on a database
+    server, and logarithmic in the batch size on SQLite.
+
+    On a server, batches from several nodes run concurrently. To prevent deadlocks, rows are locked
+    in key order, logins before conversations. Locks are held until the transaction ends.
+
+    A transaction that writes user names must first call `lock_names_shared`, and an erasure must
+    call `lock_names`. An erasure therefore never misses a name that is being written.
     """
 
     def now_ms(self, cursor: Cursor) -> int:
@@ -259,13 +262,14 @@ class SearchStatements(Protocol):
     duty_cycle: float  # the fraction of time that a node may spend indexing
     # The cost of one index match, relative to the cost of scanning one message.
     lookup_cost: float
-    max_lookup_share: float  # n-grams in a larger fraction of messages are too slow to look up
+    max_lookup_share: float  # an n-gram in more than this share of messages is not looked up
 
     def lookup(self, grams: Sequence[Gram], condition: str) -> tuple[str, str]:
         """Build the query for the ids of messages with all ``grams``, and its search expression.
 
         ``condition`` is an additional SQL filter on ``search_text``. The query's parameters are
-        the filter's values, the expression, an id and a limit. It returns lower ids, newest first.
+        the filter's values, the expression, an id and a limit. The query returns the matches below
+        that id, newest first.
         """
 
     def with_row_lock(self, query: Any, *, shared: bool) -> Any:
@@ -308,7 +312,7 @@ class Dialect(Protocol):
         """Raise `StartError` if a foreign key constraint is violated."""
 
     def warnings(self, database: Database) -> list[str]:
-        """List server settings that may lose acknowledged messages."""
+        """List server settings that risk the loss of acknowledged messages."""
 
     def free_bytes(self, database: Database) -> int | None:
         """Return the free disk space, or None for a database server."""

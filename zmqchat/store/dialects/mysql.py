@@ -1,7 +1,7 @@
 """MySQL and MariaDB: connections, the migration lock and error classification.
 
 Connections use binary collation, UTC and the READ COMMITTED isolation level. Statements must see
-rows that another node has just committed, and must not take gap locks that block its inserts.
+rows that other nodes have just committed, and must not block their inserts with gap locks.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ log = logging.getLogger(__name__)
 
 CONNECT_TIMEOUT_S = 5
 RESPONSE_TIMEOUT_S = 5  # the connection is considered lost after this long without a response
-QUERY_TIMEOUT_S = 3  # read query timeout; shorter than the time after which pages try another node
+QUERY_TIMEOUT_S = 3  # for reads; expires before a page gives up and tries another node
 MIGRATION_LOCK_TIMEOUT_S = 60
 DISCONNECT_TIMEOUT_S = 10  # how long to wait for closed connections to leave the process list
 MIN_VERSIONS = {"MariaDB": (10, 4), "MySQL": (8, 0)}
@@ -176,14 +176,14 @@ class MysqlDialect:
             )
             if query.fetchone() != (1,):
                 raise StartError(
-                    f"another process has held the lock {name} of {self.where} for"
+                    f"another process has held the lock {name} on {self.where} for"
                     f" {MIGRATION_LOCK_TIMEOUT_S} s"
                 )
             yield database
 
     @contextlib.contextmanager
     def exclusive(self) -> Iterator[None]:
-        """Take the startup lock and wait for other connections to close; see `Dialect`."""
+        """Take the migration lock and wait for other connections to close; see `Dialect`."""
         with self._with_named_lock() as database:
             deadline = time.monotonic() + DISCONNECT_TIMEOUT_S
             while users := self._other_connections(database):

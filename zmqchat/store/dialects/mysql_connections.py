@@ -28,8 +28,9 @@ class ServerDatabase(peewee.MySQLDatabase):
     """A database with the same settings and timeouts for all its connections.
 
     A connection is considered lost if the server does not respond within ``response_timeout_s``. If
-    ``no_timeout`` is set, that applies only on connect, and statements can run for hours as long
-    as the server responds to probes. The server cancels queries after ``query_timeout_s``.
+    ``no_timeout`` is set, this limit applies only while connecting. Statements can then run for
+    hours, provided the server responds to probes. The server cancels queries after
+    ``query_timeout_s``.
     """
 
     # A message can be 64 KiB, one byte more than MySQL's TEXT holds, and a file chunk is too large

@@ -82,7 +82,7 @@ class FairDatabase(peewee.SqliteDatabase):
     """A database whose transactions take the write lock up front, and wait for it fairly.
 
     SQLite's busy handler is used only while connecting, when another process may be recovering the
-    write-ahead log. If ``no_timeout`` is set, it is also used for statements outside transactions.
+    write-ahead log. With ``no_timeout``, the handler also covers statements outside transactions.
     """
 
     def __init__(self, path: str, *, no_timeout: bool = False, **options: Any) -> None:
@@ -190,7 +190,7 @@ class SqliteDialect:
         with self.migration_lock():
             if self.exists():
                 with contextlib.closing(sqlite3.connect(self.path, timeout=0)) as connection:
-                    try:  # fails while another process has the log open
+                    try:  # fails while another process has the write-ahead log open
                         connection.execute("PRAGMA journal_mode = DELETE")
                     except sqlite3.OperationalError as error:
                         raise StartError(

@@ -2,12 +2,12 @@
 """Batch and search SQL for SQLite.
 
 Python releases the GIL at every step of a statement, and then competes with the event loop to get
-it back. Working row by row (``executemany``, or fetching many rows), a batch of 200 takes a second
-on a busy node. Rows are therefore inserted with multi-row statements of 1, 2, 4 … 256 rows, few
-enough variants to fit in the statement cache, and heads are returned as a single JSON value.
+it back. On a busy node, a batch of 200 takes a second if it is written or fetched row by row. Rows
+are therefore inserted with multi-row statements, and conversation rows are fetched as one JSON
+value. Statements have 1, 2, 4 … 256 rows, so that all variants fit in the statement cache.
 
-Searches use FTS5. It reads the matches of a token lazily, but those of a prefix all at once.
-The expression contains only generated tokens, never user input.
+Searches use FTS5, which reads the matches of a token lazily, but those of a prefix all at once.
+The search expression contains only generated tokens, never user input.
 """
 
 from __future__ import annotations

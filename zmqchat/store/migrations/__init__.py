@@ -12,7 +12,7 @@ from typing import Any
 
 import peewee
 
-# Names that differ in case or accent only are different names.
+# The binary collation makes names case- and accent-sensitive.
 _SERVER_SETTINGS = "ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin"
 
 

@@ -5,7 +5,7 @@ stores. Times are milliseconds since 1970, UTC.
 
 To add a table:
 
-1. Create it in a new script in ``migrations``, with an integer primary key: backups page by it.
+1. Create it in a new script in ``migrations``, with an integer primary key for paging in backups.
 2. Subclass `Table` in the module for its subject, and export it here. Backups then include it.
 3. Register personal data in `personal_data`, and rows that expire in `purge`.
 4. Add business data to `datasets`, for the full export.

@@ -31,7 +31,7 @@ class UserTable(Table):
     picture = peewee.CharField(32, null=True)  # the picture's key
     is_auditor = peewee.BooleanField(default=False)  # see `AUDITOR_DISABLED_AT`
     is_public = peewee.BooleanField(default=False)  # customers may see first name and picture
-    sso_issuer = peewee.CharField(255, null=True)  # the linked user of an identity provider
+    sso_issuer = peewee.CharField(255, null=True)  # with the subject, identifies an SSO user
     sso_subject = peewee.CharField(255, null=True)
 
 

@@ -99,7 +99,7 @@ class ScheduledMessageTable(Table):
     is_held = peewee.BooleanField()
     node = peewee.BigIntegerField(null=True)  # the delivering node; null once delivery has begun
     reply_to = peewee.BigIntegerField(null=True)
-    after_seq = peewee.BigIntegerField(null=True)  # the last message when an answer was written
+    after_seq = peewee.BigIntegerField(null=True)  # the last seq when this was scheduled
 
     class Meta:
         indexes = (
@@ -124,7 +124,7 @@ class FileTable(Table):
 
 
 class FileChunkTable(Table):
-    """A chunk of a file, small enough for a statement."""
+    """A chunk of a file, small enough to fit in one SQL statement."""
 
     id = peewee.BigAutoField()
     file = peewee.ForeignKeyField(FileTable, index=False)

@@ -9,7 +9,7 @@ from zmqchat.store.models.base import Table
 
 
 class SsoSessionTable(Table):
-    """A sign-in that lasts only as long as the identity provider confirms it."""
+    """A sign-in that stays valid only while the identity provider keeps confirming it."""
 
     id = peewee.BigAutoField()
     owner = peewee.ForeignKeyField(UserTable, on_delete="CASCADE")
