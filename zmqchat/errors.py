@@ -75,7 +75,7 @@ class ErrorCode(enum.StrEnum):
 class CloseCode(enum.IntEnum):
     """Why a WebSocket was closed: the code and its reason.
 
-    Clients should reconnect after 4000 to 4499, and must not after 4500 to 4999.
+    Clients should reconnect after codes 4000 to 4499. They must not reconnect after 4500 to 4999.
     """
 
     reason: str
@@ -134,7 +134,7 @@ class StoreUnavailable(ZmqchatError):  # noqa: N818 - names a state
 
 
 class QueryTimeout(StoreUnavailable):
-    """A query timed out and would do so again; the database itself is available."""
+    """A query was too slow, so an immediate retry is pointless. The database is available."""
 
 
 class Refused(ZmqchatError):  # noqa: N818 - a response to the client, not a bug

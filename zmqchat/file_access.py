@@ -53,7 +53,7 @@ def _user_name(uid: int) -> str:
 
 
 def match_directory_owner(*paths: Path) -> None:
-    """When running as root, give root-owned files to the owner of their directory.
+    """When running as root, change the owner of root-owned files to their directory's owner.
 
     Otherwise a service running as that user could not open a key or database that root created.
     """

@@ -44,8 +44,8 @@ DATABASE_RETRY_S = 2.0  # delay between connection attempts while the server is 
 # Python's default of 700, scanning them took a fifth of the connection setup time, and frequent
 # full collections delayed 10,000 clients by 100 ms.
 GC_THRESHOLDS = (10_000, 2, 1000)
-# How long a thread may run while others wait. A message switches threads a dozen times before it is
-# acknowledged. During a search, each switch would otherwise take Python's default of 5 ms.
+# How long a thread may hold the GIL while others wait. Acknowledging a message takes a dozen thread
+# switches. During a search, each switch would otherwise take Python's default of 5 ms.
 SWITCH_INTERVAL_S = 0.0001
 
 
@@ -184,7 +184,7 @@ async def _register(store: Store, config: Config, node: Node, port: int) -> Node
         node.name,
         http=http,
         url=node.public_url(port, secure=config.tls.in_use),
-        mesh="",  # set by `announce`: the bus needs the incarnation first
+        mesh="",  # set later by `_open_bus`, which needs the incarnation from this record
     )
 
 

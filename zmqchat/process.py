@@ -123,7 +123,7 @@ def _path_for_fd(fd: int) -> str | None:
 
 @functools.cache
 def install_sighup_handler() -> SighupHandler:
-    """Install the process-wide handler if needed, and return it; first call in the main thread."""
+    """Return the process-wide handler, installing it once. Call it from the main thread."""
     return SighupHandler()
 
 
@@ -131,7 +131,7 @@ def notify_while_starting() -> None:
     """Send heartbeats from a background thread until the process reports that it is ready.
 
     Startup can take minutes, for example when migrating large tables. Heartbeats let a supervisor
-    distinguish that from a frozen process.
+    distinguish a slow start from a frozen process.
     """
 
     def send_heartbeats() -> None:

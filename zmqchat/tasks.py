@@ -35,7 +35,7 @@ def retrieve_exception(future: asyncio.Future[Any]) -> None:
 
 
 class Tasks:
-    """A group of fire-and-forget tasks. If one fails, it is logged and ``on_failure`` is called.
+    """A group of fire-and-forget tasks. A failure is logged, and ``on_failure`` is called.
 
     Tasks spawned after `cancel` are cancelled, too.
     """

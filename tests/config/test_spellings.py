@@ -9,7 +9,7 @@ from tests.config.test_config import config_with, load_errors, load_text
 from zmqchat.config import load, read_cluster_secret
 from zmqchat.config.network import Mesh
 from zmqchat.config.secrets import mesh_keys
-from zmqchat.config.text_file import secret
+from zmqchat.config.text_file import strip_secret
 from zmqchat.errors import ConfigError
 
 SMALL = "cluster: shop\nnodes: [{name: n1, http: '127.0.0.1:0'}]\n"
@@ -119,7 +119,7 @@ SECRET = "s" * 32
     ],
 )
 def test_secret_ignores_encoding_and_whitespace(tmp_path, saved):
-    assert secret(saved) == SECRET.encode()
+    assert strip_secret(saved) == SECRET.encode()
     doubled = (SECRET * 2).replace("s", "a")
     (tmp_path / "keys").write_bytes(doubled.encode("utf-16"))
     assert mesh_keys(Mesh(keys_file="keys"), tmp_path, {}) == [doubled]
@@ -128,7 +128,7 @@ def test_secret_ignores_encoding_and_whitespace(tmp_path, saved):
 def test_binary_secret_starting_with_bom_is_not_decoded():
     for start in (codecs.BOM_UTF8, codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE):
         random = start + bytes(range(128, 160))
-        assert secret(random) == random
+        assert strip_secret(random) == random
 
 
 def test_environment_secret_is_not_stripped():

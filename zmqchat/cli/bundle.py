@@ -63,7 +63,7 @@ def bundle(file: Path | None, target: Path | None, logs: Sequence[Path]) -> None
         contents["effective-config.yaml"] = config.as_yaml(merged.config).encode()
     # Longest first, since one secret may contain another.
     secrets = sorted(_collect_secrets(file, merged), key=len, reverse=True)
-    # Without the configuration or the database, any URL may be a secret webhook URL.
+    # If the settings are unreadable, the webhook URLs are unknown, so redact every URL with a path.
     patterns = _SECRET_PATTERNS if merged is not None else (_URL_WITH_PATH, *_SECRET_PATTERNS)
     try:
         # Owner-only permissions: even a redacted archive reveals a lot about the cluster.

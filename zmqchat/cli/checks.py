@@ -65,7 +65,7 @@ def error_finding(subject: str, text: str, advice: str) -> Finding:
 
 
 def check_secrets(settings: config.Config, file: Path) -> Iterator[Finding]:
-    """Check that this account can read all files with secrets, and other accounts cannot."""
+    """Check that this account can read every secret file, and that none is world-accessible."""
     try:
         config.check_secrets(settings)
     except ConfigError as error:
@@ -78,7 +78,7 @@ def check_secrets(settings: config.Config, file: Path) -> Iterator[Finding]:
     exposed = [path for path, mode in modes.items() if mode & 0o007]
     database = config.sqlite_path(settings.database)
     for path in exposed:
-        # Release 0.2 created databases that every account can read.
+        # The database gets only a warning, because release 0.2 made it world-readable.
         make_finding = warning_finding if str(path) == database else error_finding
         text = f"{path} is accessible to all accounts on this machine"
         yield make_finding("secrets", text, f"chmod o= {path}")
@@ -202,7 +202,7 @@ def read_merged_settings(settings: config.Config) -> MergedSettings:
 
 
 def check_stored_settings(settings: config.Config) -> Iterator[Finding]:
-    """Check that the settings configured in the browser are valid, and their secrets readable."""
+    """Check that the settings configured in the browser are valid, including their secrets."""
     try:
         merged = read_merged_settings(settings)
     except (ConfigError, StartError):  # reported by `check_secrets` or `check_database`

@@ -54,7 +54,7 @@ def load(file: Path | None) -> config.Config:
 
 
 def with_config(command: Callable[..., _Result]) -> Callable[..., _Result]:
-    """Add the option --config to a command, and pass it the loaded configuration."""
+    """Add the option --config to a command, and call the command with the loaded configuration."""
 
     @config_option
     @functools.wraps(command)

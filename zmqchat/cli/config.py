@@ -23,7 +23,7 @@ def config_check(file: Path | None) -> None:
     """Validate the configuration file and list every error."""
     settings = load(file)
     config.check_files(settings)
-    # Warnings do not fail the check, since a service may run it before starting a node.
+    # Warnings do not fail the check, since a failure could prevent a service from starting.
     for problem in config.find_warnings(settings):
         click.echo(f"warning: {problem}", err=True)
     click.echo(f"OK: {file or find_file() or 'defaults'}: {summarize(settings)}")

@@ -20,7 +20,7 @@ from zmqchat.errors import ConfigError
 if TYPE_CHECKING:
     from zmqchat.web.node_status import NodeStatus
 
-MIN_FILE_LIMIT = 4096  # with a lower limit, a node accepts fewer clients than it can serve
+MIN_FILE_LIMIT = 4096  # with a lower limit, a node runs out of descriptors before other resources
 FILE_USE_ERROR_RATIO = 0.8  # fraction of the open-file limit
 _COLOURS = {Verdict.OK: "green", Verdict.WARNING: "yellow", Verdict.ERROR: "red"}
 
@@ -107,24 +107,24 @@ _HANG_ADVICE = (
     " run: zmqchat node --name {}"
 )
 _ADVICE = {  # keyed by problem kind; {} is the name of the node, forwarder or webhook
-    "database": "run zmqchat db status on its machine; messages are queued for the database",
+    "database": "run zmqchat db status on the node's machine; messages are queued for the database",
     "silent": "start it: zmqchat node --name {}; if it is running, check its log and"
     " whether its url is reachable",
-    "refused": "upgrade it if it is older; all nodes must have the same ZMQCHAT_SECRET",
+    "refused": "upgrade the node if it is outdated; all nodes must have the same ZMQCHAT_SECRET",
     "forwarder": "start or restart it: zmqchat forwarder --name {}",
-    "unheard": "check the mesh keys, and that its machine can connect to the mesh endpoints",
+    "unheard": "check the mesh keys, and check that the node can reach the mesh endpoints",
     "twice": "give every node a unique name: zmqchat node --name; only one machine may run {}",
-    "restore": "confirm it unless this is a test, or a copy of a cluster that is still running",
+    "restore": "confirm the restore, unless this is a test or a copy of a running cluster",
     "receiver": "fix the receiver; events that it rejects for a day are discarded",
     "certificate": "renew it, then send the nodes SIGHUP; see docs/https.md",
     "clock": "synchronize the clocks of all machines with NTP",
-    "busy": "check the CPU load on its machine, or add a node",
+    "busy": "check the CPU load on the node's machine, or add a node",
     "commits": "check the database disk",
-    "deliveries": "check the CPU load on its machine, and the database disk",
+    "deliveries": "check the database disk, and the CPU load on the node's machine",
     "version": "finish the upgrade: restart the older nodes",
     "visibility": "stop {} now, and upgrade it before starting it again",
     "outdated": "finish the upgrade: upgrade and restart {}",
-    "config": "restart it when all machines have the same nodes.yaml",
+    "config": "copy the same nodes.yaml to all machines, then restart the node",
 }
 
 
@@ -147,7 +147,7 @@ def _check_node(settings: config.Config, name: str, status: NodeStatus) -> Itera
         key for key in local_hashes if status.config.get(key) != local_hashes[key]
     ):
         text = f"{name} is running with a different configuration: {', '.join(changed_keys)}"
-        yield warning_finding("configuration", text, "restart it if the local file is correct")
+        yield warning_finding("configuration", text, "restart the node to apply nodes.yaml")
     if not status.database:  # a database error prevents measuring the clock skew
         yield checks.check_clock(name, round(status.clock_behind * 1000))
     if status.open_files is not None:

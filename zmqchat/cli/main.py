@@ -272,8 +272,8 @@ def _run_forwarder(spec: config.Forwarder, keys: Sequence[str]) -> None:
 def up(file: Path | None, insecure: bool) -> int:
     """Run all forwarders and nodes on this machine.
 
-    Restarts them if they fail. Without a configuration file, runs one node with a database in the
-    current directory.
+    Restarts any process that fails. Without a configuration file, runs one node with a database in
+    the current directory.
     """
     from zmqchat.cli.up import build_stages, default_address, make_welcome, run
 

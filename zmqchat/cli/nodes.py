@@ -33,7 +33,7 @@ def query_nodes(
     """Request a path from all live nodes, and return each response or error.
 
     Crashed nodes count as live for ten minutes. With a ``body``, the request is a POST. ``names``
-    restricts it to those nodes. Raise `StartError` for an unknown name.
+    selects the nodes to query. Raise `StartError` for an unknown name.
     """
     import asyncio
 
@@ -97,7 +97,7 @@ def _configured_targets(settings: config.Config, problem: str) -> Targets:
 
 
 def get_secret_hint() -> str:
-    """Return a hint for when the cluster secret cannot be read from the database."""
+    """Return a hint to append to a database error, or "" if ``ZMQCHAT_SECRET`` is set."""
     if config.read_cluster_secret() is not None:
         return ""
     return f"; without the database, nodes accept commands only if {config.SECRET_VARIABLE} is set"

@@ -230,7 +230,7 @@ def kick(settings: config.Config, user: str) -> int:
 def drain(settings: config.Config, node: str) -> int:
     """Move NODE's clients to other nodes and stop it.
 
-    Sending the node SIGTERM has the same effect. Under zmqchat up, the node is then restarted.
+    Sending SIGTERM to the node has the same effect. Under zmqchat up, the node is then restarted.
     """
     from zmqchat.web.ops import DRAIN_PATH
 

@@ -136,7 +136,7 @@ def _export_user(settings: Config, name: str, output: Path | None) -> None:
 
 @contextlib.contextmanager
 def _open_output(output: Path | None) -> Iterator[IO[bytes]]:
-    """Open a file that only its owner can read; remove it if writing fails."""
+    """Yield stdout, or a new file with owner-only permissions that is removed if writing fails."""
     if output is None:
         yield sys.stdout.buffer
         return

@@ -23,7 +23,7 @@ from zmqchat.process import EXIT_REPLACED
 _MAX_LINE_BYTES = 65_536
 _OUTPUT_DRAIN_TIMEOUT_S = 1.0  # timeout for reading the last output of a child
 _MAX_POLL_S = 1.0  # maximum interval between heartbeat checks
-_MIN_POLLS = 5  # minimum number of checks before a deadline expires
+_MIN_POLLS = 5  # minimum number of checks within each deadline
 _MAX_STATE_BYTES = 4096
 
 WriteLine = Callable[[str, str], None]  # takes the name of the source, and a line
@@ -74,7 +74,7 @@ class Phase(enum.Enum):
 class Watchdog:
     """Detects a frozen child by missing heartbeats, with the protocol of sd_notify(3).
 
-    Heartbeats work on Linux only. Elsewhere a child is killed only if it does not stop.
+    Heartbeats work on Linux only. Elsewhere, only the deadline for stopping is enforced.
     """
 
     def __init__(self, timeouts: Timeouts) -> None:

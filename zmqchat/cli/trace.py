@@ -108,14 +108,16 @@ def _format_time(at_ms: int) -> str:
 
 
 def _explain_missing(node: MessageTrace, stored_ms: float) -> str | None:
-    """Explain why a node recorded no steps for a message, or return None if it has steps."""
+    """Explain why a node recorded no steps for a message; return None if it recorded some."""
     if node.steps:
         return None
     if node.since_ms is not None and node.since_ms > stored_ms:
         return f"has no records before {_format_time(node.since_ms)}"
     if node.follows:
-        return "has not received it since it started, but a session there follows the conversation"
-    return "has not received it since it started, and no session there follows the conversation"
+        return (
+            "has not seen the message since startup, but a session there follows the conversation"
+        )
+    return "has not seen the message since startup, and no session there follows the conversation"
 
 
 def _trace_lines(node: MessageTrace) -> Iterator[TraceLine]:

@@ -42,7 +42,7 @@ def default_address() -> str:
             listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)  # as nodes do
             listener.bind(("127.0.0.1", port))
             return f"127.0.0.1:{listener.getsockname()[1]}"
-    return f"127.0.0.1:{DEFAULT_PORT}"  # the node will report the error
+    return f"127.0.0.1:{DEFAULT_PORT}"  # binding failed; the node will report the error
 
 
 def build_stages(config: Config, file: Path | None, *, insecure: bool) -> list[list[Program]]:
@@ -246,6 +246,6 @@ class _ClusterRunner:
         except OSError as error:
             if error.errno not in (errno.EPIPE, errno.EIO):
                 return  # a full disk only loses log lines
-            # Stop, because the terminal or the pipe (to `tee`, for example) was closed.
+            # Stop the cluster: the terminal or the pipe (to `tee`, for example) was closed.
             os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
             self._stop(1)

@@ -78,7 +78,7 @@ def user_add(
 def user_passwd(settings: Config, name: str, password_stdin: bool) -> None:
     """Change NAME's password.
 
-    NAME has to sign in again in every browser.
+    NAME must sign in again in every browser.
     """
     from zmqchat.store import accounts
 
@@ -92,7 +92,7 @@ def user_passwd(settings: Config, name: str, password_stdin: bool) -> None:
 @with_config
 @_name_argument
 def user_reset_factors(settings: Config, name: str) -> None:
-    """Remove NAME's second factors and close its sessions."""
+    """Remove NAME's second factors and end their sessions."""
     from zmqchat.store import factors
 
     with open_database(settings) as transactions:

@@ -16,7 +16,7 @@ _Email = Annotated[bool, "Send an e-mail to each agent."]
 
 
 class AssigneeStep(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Immediately alerts the assigned agent, or all agents on duty if there is none."""
+    """Immediately alerts the assignee or, for unassigned conversations, all agents on duty."""
 
     push: _Push = True
     email: _Email = False
@@ -48,7 +48,7 @@ class Alerts(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     show_content: Annotated[
         bool,
         EDITABLE,
-        "Include the customer's first words in all alerts, and their name in push notifications.",
+        "Include a message preview in all alerts, and the customer's name in push notifications.",
     ] = False
     morning_email: Annotated[
         bool, EDITABLE, "At opening time, e-mail a list of the customers who wrote while closed."

@@ -63,7 +63,7 @@ class CardId(NamedTuple):
 
 @functools.cache
 def editable_keys(section: str) -> dict[str, KeySpec]:
-    """Return the keys of a section's cards, by path."""
+    """Return a section's editable keys, by dotted path."""
     return dict(_walk_editable_keys(type(DEFAULTS[section]), ""))
 
 

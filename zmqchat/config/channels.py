@@ -1,4 +1,4 @@
-"""The ``channels`` section of nodes.yaml, and the secret that holds a channel's address."""
+"""The ``channels`` section of nodes.yaml, and the parser for a channel's secret URL."""
 
 from __future__ import annotations
 

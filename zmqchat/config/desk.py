@@ -20,7 +20,7 @@ class AutoClose(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         86_400
     )
     close_after_s: Annotated[_Delay, "Seconds from the reminder to closing."] = 86_400
-    reminder: Annotated[dict[str, str], "The reminder, instead of the built-in text."] = {}
+    reminder: Annotated[dict[str, str], "Custom text for the reminder."] = {}
 
 
 class DeskConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -33,6 +33,6 @@ class DeskConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         bool, EDITABLE, "Do not reopen a conversation if the customer only says thanks."
     ] = True
     agent_statistics: Annotated[
-        bool, EDITABLE, "Show statistics and ratings per agent. This may require their consent."
+        bool, EDITABLE, "Show statistics and ratings per agent. Agents may need to consent."
     ] = True
     auto_close: Annotated[AutoClose, EDITABLE] = AutoClose()

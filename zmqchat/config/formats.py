@@ -1,6 +1,6 @@
 """Formats of single values in nodes.yaml: a description, a check and a normal form.
 
-Rules for combinations of values are in `rules`.
+`rules` validates combinations of values.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ _DEFAULT_PORTS = {"http": "80", "https": "443"}
 class ValueFormat(NamedTuple):
     """The format of a string value: ``expected`` describes it, ``is_valid`` checks it.
 
-    ``normalize`` returns the canonical spelling, or the text itself if it is invalid.
+    ``normalize`` returns the canonical spelling, and leaves invalid text unchanged.
     If ``secret`` is set, error messages never show the value.
     """
 
@@ -106,7 +106,7 @@ def parse_network(text: str) -> ipaddress.IPv4Network | ipaddress.IPv6Network | 
 
 
 def _is_origin(text: str) -> bool:
-    # Browsers send an origin in lower case and without a default port; it is compared as text.
+    # Browsers send an origin in lower case and without a default port; origins match as text.
     if (match := _ORIGIN.fullmatch(text)) is None or text != text.lower():
         return False
     scheme, host, port = match.groups()

@@ -69,7 +69,7 @@ class Limits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     message_bytes: Annotated[
         int,
         Meta(ge=1, le=MAX_MESSAGE_BYTES),
-        "Maximum size of a message text, in bytes of UTF-8. Longer ones are rejected as too large.",
+        "Maximum size of a message text, in bytes of UTF-8. Longer messages are rejected.",
     ] = MAX_MESSAGE_BYTES
     file_bytes: Annotated[
         int,
@@ -79,7 +79,7 @@ class Limits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     file_bytes_per_conversation: Annotated[
         int,
         Meta(ge=1, le=_PETABYTE),
-        "Maximum total size of the files in a conversation, in bytes, from all users. A file counts"
+        "Maximum total size in bytes of all files in a conversation. Each file counts"
         " as at least 4 KiB. Further files are rejected until some are purged or erased.",
     ] = 100 * 1024 * 1024
     free_disk_bytes: Annotated[

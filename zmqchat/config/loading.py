@@ -150,8 +150,8 @@ def join(
 ) -> tuple[Config, Node]:
     """Add a node to a loaded configuration. Return the new configuration and the node.
 
-    Raise `ConfigError` with one line per error. A name that the file lists is an error, so that
-    options never override the file.
+    Raise `ConfigError` with one line per error. A name that is already in the file is rejected,
+    so that options never override the file.
     """
     if name is not None and any(node.name == name for node in config.nodes):
         raise ConfigError(f"--http: the file already lists {name} and its address")
@@ -220,7 +220,7 @@ def find_errors(value: object, key: KeySpec, path: str) -> Iterator[str]:
             yield from find_errors(text, key.translation, f"{path}.{_format_value(tag)}")
     elif not _is_valid(value, key):
         advice = _quoting_hint(value, key)
-        # A single value supplied in place of a list may also be a secret.
+        # Also hide a secret that was given as a single value where a list is expected.
         value_format = (key.item or key).value_format
         is_secret = (
             value_format is not None and value_format.secret and isinstance(value, str | int)

@@ -108,8 +108,8 @@ class Node(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         str,
         ENDPOINT,
         "Endpoint for other nodes in the 'direct' topology, IPv4 or IPv6. Port 0 picks a free"
-        " port. The port must be below 32768: with a higher one, a link that is down may connect to"
-        " itself.",
+        " port. The port must be below 32768: in the ephemeral range, a reconnecting socket may"
+        " connect to itself.",
     ] = "tcp://127.0.0.1:0"
     url: Annotated[
         str | None,

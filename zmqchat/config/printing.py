@@ -59,7 +59,7 @@ def _format_file(header: str, names: Iterable[str]) -> str:
     return "\n\n".join([header, *entries]) + "\n"
 
 
-# Sections that may differ between nodes, such as file paths and proxies.
+# Sections that may differ between nodes, and are therefore not hashed.
 _PER_NODE_SECTIONS = frozenset({"nodes", "database", "tls", "trusted_proxies", "operators", "log"})
 # Keys that the previous release lacks. They are hashed only when set, so that both releases compute
 # the same hashes for the same file.
@@ -81,7 +81,8 @@ _NEW_KEYS: dict[type, set[str]] = {
     Webhook: {"paused", "teams"},
     Mail: {"name", "colour", "internal"},
 }
-# Fixed at the value of the previous release, since the default grows with each new file type.
+# The previous release's hash of the default `files` section. It is hard-coded because adding a file
+# type changes the default.
 _DEFAULT_FILES_HASH = "e7123912"
 
 

@@ -34,7 +34,7 @@ def find_warnings(config: Config) -> Iterator[str]:
     yield from _find_duplicates(
         (f"nodes[{index}].url", node.url)
         for index, node in enumerate(config.nodes)
-        if node.url is not None  # a browser picks a node by its url
+        if node.url is not None  # browsers tell nodes apart by URL
     )
 
 

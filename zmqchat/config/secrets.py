@@ -58,7 +58,7 @@ def new_key() -> str:
 
 
 def fingerprint(key: str) -> str:
-    """Return eight digits that identify a key without revealing it."""
+    """Return eight hexadecimal digits that identify a key without revealing it."""
     digest = hashlib.blake2b(bytes.fromhex(key), digest_size=4, person=b"mesh key")
     return digest.hexdigest()
 
@@ -198,7 +198,7 @@ def _read_secret(key: str, path: Path) -> bytes:
 
 def _read_file(key: str, path: Path) -> bytes:
     try:
-        return text_file.secret(path.read_bytes())
+        return text_file.strip_secret(path.read_bytes())
     except OSError as error:
         raise ConfigError(f"{key}: {path}: cannot be read: {describe_os_error(error)}") from error
 

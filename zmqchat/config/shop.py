@@ -32,7 +32,7 @@ class Hours(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """Opening hours of the desk."""
 
     time_zone: Annotated[str, ZONE, "Time zone of all hours below."] = "UTC"
-    weekdays: Annotated[str, SHIFTS, "Monday to Friday, except days with hours of their own."] = ""
+    weekdays: Annotated[str, SHIFTS, "Default for Monday to Friday; mon to fri override it."] = ""
     mon: Annotated[str, SHIFTS, "Monday."] = ""
     tue: Annotated[str, SHIFTS, "Tuesday."] = ""
     wed: Annotated[str, SHIFTS, "Wednesday."] = ""
@@ -65,13 +65,13 @@ class Support(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     visits: Annotated[
         bool,
         EDITABLE,
-        "Show agents the customer's current page, language, browser and local time. With false,"
-        " browsers do not send them.",
+        "Show agents the customer's current page, language, browser and local time. If false,"
+        " browsers do not send these details.",
     ] = True
     show_agents: Annotated[
         bool,
         EDITABLE,
-        "Show customers the picture and first name of agents who agree to it in their profile.",
+        "Show customers the picture and first name of agents who opt in on their profile page.",
     ] = False
 
 
@@ -82,7 +82,7 @@ class ContactForm(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         Literal["off", "optional", "required"], "Whether the form is hidden, optional or required."
     ] = "optional"
     when: Annotated[Literal["before", "after"], "Ask before or after the first message."] = "after"
-    question: Annotated[dict[str, str], "The question, instead of the built-in one."] = {}
+    question: Annotated[dict[str, str], "Custom text for the form's question."] = {}
 
 
 class Look(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -108,7 +108,7 @@ class Look(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Site(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A web site that embeds the chat, and can identify its signed-in users."""
+    """A website that embeds the chat and can identify its signed-in users."""
 
     name: Annotated[
         str,

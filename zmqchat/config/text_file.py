@@ -1,7 +1,6 @@
-"""Decoding of text files: with a byte-order mark, in UTF-16, or in an older code page.
+"""Decodes text files in UTF-8, or in UTF-16 with a byte-order mark (BOM).
 
-Windows editors write all three. A byte-order mark determines the encoding; code pages are never
-guessed.
+Windows editors write both. Legacy code pages are rejected, not guessed.
 """
 
 from __future__ import annotations
@@ -28,7 +27,7 @@ def decode(data: bytes, errors: str = "strict") -> str:
         raise ValueError(f"line {line} is not {encoding.upper()}; save the file as UTF-8") from None
 
 
-def secret(data: bytes) -> bytes:
+def strip_secret(data: bytes) -> bytes:
     """Return a secret without the white space and byte-order mark that editors add.
 
     A secret may also be random bytes that happen to start with a BOM. It is therefore treated as

@@ -15,7 +15,7 @@ from zmqchat.file_access import describe_os_error
 _MAX_DEPTH = 20  # maximum nesting of lists and mappings; the schema needs 5
 _REPLACEMENT_CHAR = "\ufffd"  # replaces a byte that could not be decoded
 
-# Typos that YAML accepts as something else, or reports in a later line.
+# Typos that the YAML parser misinterprets, or reports on a later line.
 _KEY = r"^[\s-]*[A-Za-z_]+"
 _TYPOS = (
     (
@@ -112,7 +112,7 @@ def read_yaml(path: Path, *, strict: bool = False) -> object:
 
 
 def _error_position(text: str, error: yaml.MarkedYAMLError) -> str:
-    """Return the position of an error; YAML reports some in a later line than their cause."""
+    """Return the position of an error; the parser may report it on a line after its cause."""
     mark, start = error.problem_mark or error.context_mark, error.context_mark
     assert mark is not None  # nosec B101 # noqa: S101 - the caller has checked it
     current_line = mark.line + 1
@@ -133,7 +133,7 @@ def _error_position(text: str, error: yaml.MarkedYAMLError) -> str:
     is_unclosed = is_at_line_start and "flow" in (
         error.context or ""
     )  # a bracket that was not closed
-    # A key without a colon, and the next line, are read as one long key.
+    # The parser joins a key that lacks its colon with the key on the next line.
     is_joined = "mapping values are not allowed" in (error.problem or "")
     if (
         is_unclosed or (is_joined and ":" not in lines[previous_line - 1])

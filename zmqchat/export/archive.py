@@ -28,7 +28,7 @@ _encode_lines = msgspec.json.Encoder().encode_lines
 
 
 class _Pipe(io.BytesIO):
-    """A buffer without a position, which makes `zipfile` write sequentially."""
+    """A buffer whose `tell` fails, so that `zipfile` writes sequentially and never seeks."""
 
     def tell(self) -> int:
         raise io.UnsupportedOperation

@@ -35,7 +35,7 @@ class Language(NamedTuple):
 
 @functools.cache
 def languages(catalogue: str = "common") -> Mapping[str, Language]:
-    """Return the languages that have a catalogue, by tag."""
+    """Return the languages that have this catalogue, by tag."""
     by_tag = {tag: _read_metadata(tag) for tag in LANGUAGE_FILES}
     return {tag: language for tag, language in by_tag.items() if catalogue in language.catalogues}
 

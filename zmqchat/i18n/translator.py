@@ -32,7 +32,7 @@ class Translator:
         }
 
     def __call__(self, key: str, /, **values: object) -> str:
-        """Format a text. ``count`` selects the plural form; 1 prefers ``KEY_one``."""
+        """Format a text. ``count`` selects the plural form; for 1, ``KEY_one`` takes precedence."""
         phrase, count = self._phrases[key], values.get("count")
         if count == 1:
             phrase = self._phrases.get(f"{key}_one", phrase)
@@ -52,7 +52,7 @@ class Translator:
 
 
 class StaffTranslator(Translator):
-    """Returns texts for the team, which exist in fewer languages."""
+    """Returns texts for staff. These texts are translated into fewer languages."""
 
     _catalogue = "server"
 

@@ -140,7 +140,7 @@ def set_secret(
             raise SettingConflict(card)
         if secret and (key := SECRET_SERVER_KEYS.get(card_id)) and card.values[key] is None:
             raise InvalidSetting(
-                [make_problem(card_id, key, "required", "enter it before the secret")]
+                [make_problem(card_id, key, "required", "must be set before the secret")]
             )
         if card_id.section == "channel":
             _check_channel_secret(card_id, secret, edit.merged)
@@ -186,7 +186,7 @@ def reencrypt_secrets(transactions: Transactions, sources: SettingsSources) -> N
 
 @contextlib.contextmanager
 def _edit_transaction(transactions: Transactions, editor: Editor) -> Iterator[_Edit]:
-    """Run a transaction; roll it back if it violates a rule that was not violated before."""
+    """Run a transaction; roll it back if it introduces a rule violation."""
     with transactions.exclusive() as now_ms:
         edit = _Edit(transactions, editor, now_ms)
         existing_violations = list(edit.merged.violations.values())
@@ -247,7 +247,7 @@ class _Edit:
     def save(self, card: Card, changes: Values) -> None:
         if card.id not in self.merged.cards and len(self.merged.cards) >= MAX_CARDS:
             raise Refused(ErrorCode.BAD_ARGUMENT, "too many sites, webhooks, channels and teams")
-        # Keep the keys of a newer release, and the safe values that replace corrupt values.
+        # Preserve keys from a newer release, and any fail-closed replacements for corrupt values.
         stored = (decode_values(card.row) or {}) | card.stored
         values = {path: value for path, value in stored.items() if path not in changes}
         text = msgspec.json.encode(values | without_defaults(card.id.section, changes)).decode()

@@ -118,5 +118,5 @@ class LiveSettings:
 def _read_snapshot(
     database: Database,
 ) -> tuple[frozenset[str], StoredSettings, dict[str, teams.StaffMember]]:
-    # The order of the reads matters: it keeps a concurrently created team from appearing deleted.
+    # Read the teams in use first; otherwise a concurrently created team could appear deleted.
     return teams.in_use(database), shop_settings.read(database), teams.read_staff(database)

@@ -1,6 +1,6 @@
-"""Merges nodes.yaml, stored settings and defaults, in this order of precedence.
+"""Merges nodes.yaml, stored settings and defaults, from highest to lowest precedence.
 
-A stored value that is invalid is ignored and reported, so that it can never stop a node.
+Invalid stored values are reported and ignored, so they cannot stop a node.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ from zmqchat.store.transactions import Transactions
 
 MAIL, AUTH, ROUTING = CardId("mail"), CardId("auth"), CardId("routing")
 SSO = CardId("sso")
-# For each secret that is sent to a server, the key that names the server.
+# Cards whose secret is sent to a server, and the key that holds the server's address.
 SECRET_SERVER_KEYS = {MAIL: "server", SSO: "issuer"}
 _WEEKDAYS = [f"hours.{day}" for day in ("mon", "tue", "wed", "thu", "fri")]
 

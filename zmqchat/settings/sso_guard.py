@@ -27,7 +27,10 @@ def sso_problems(
             text = "sign in through the provider before switching passwords off"
             yield make_problem(SSO, "passwords", "sso_untested", text)
     elif not _will_stay_admin(groups, old, new):
-        text = "this change could lock you out; it requires an admin who can use a password"
+        text = (
+            "this change could lock you out;"
+            " first make sure that at least one admin can sign in with a password"
+        )
         yield make_problem(SSO, "passwords", "sso_lockout", text)
 
 

@@ -17,7 +17,7 @@ log = logging.getLogger(__name__)
 
 
 class _Caller(Protocol):
-    """The fields of `chat.permissions.Identity` that this lower layer needs."""
+    """The required fields of `chat.permissions.Identity`, which this layer cannot import."""
 
     @property
     def user(self) -> str: ...

@@ -112,7 +112,7 @@ def _flatten(section: str, part: dict[str, Any], prefix: str = "") -> Iterator[t
 
 def _expect_mapping(path: str, value: object) -> dict[str, Any]:
     if not isinstance(value, dict):
-        raise ConfigError(f"{path}: expected keys with values")
+        raise ConfigError(f"{path}: expected a mapping (key: value pairs)")
     return {str(name): item for name, item in value.items()}
 
 

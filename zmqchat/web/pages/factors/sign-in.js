@@ -1,5 +1,5 @@
 /**
- * The second step of a sign-in, and sign-in with a passkey only.
+ * Two sign-in flows: the second-factor step, and passwordless sign-in with a passkey.
  *
  * @typedef {import("../net/account.js").Account} Account
  */
@@ -12,7 +12,7 @@ import { getPasskey, SUPPORTS_PASSKEYS } from "./passkeys.js";
 
 /**
  * Finish a sign-in that requires a second factor.
- * @param {unknown} error any other error is rethrown
+ * @param {unknown} error the sign-in error; rethrown unless it contains a challenge
  * @param {import("./dialogs.js").Send} [send] submits an existing factor
  * @returns {Promise<Account | null>} null if the user cancels
  */

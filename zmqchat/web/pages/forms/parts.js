@@ -17,7 +17,7 @@ export function ensureId(element) {
 }
 
 /**
- * Name an element that has no visible label.
+ * Set the accessible name of an element that has no visible label.
  * @template {Element} T
  * @param {T} element
  * @param {string} label
@@ -63,7 +63,7 @@ export function disclosure(summary, ...children) {
 }
 
 /**
- * Create an element whose changes screen readers announce.
+ * Create an ARIA live region. Screen readers announce changes to its content.
  * @param {string} [className]
  * @param {"status" | "alert"} [role]
  */

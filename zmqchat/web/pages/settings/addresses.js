@@ -1,5 +1,5 @@
 /**
- * The addresses of a site, each with the time when the widget was last loaded from it.
+ * Edits a site's addresses, and shows when each address last loaded the widget.
  *
  * @typedef {{origin: string, seenAt: string}} LastSeen
  */

@@ -1,5 +1,5 @@
 /**
- * The "Alerts" page: who is alerted about a waiting customer, when and how.
+ * The "Alerts" page: the recipients, timing and delivery of alerts about waiting customers.
  *
  * @typedef {import("./cards.js").Card} Card
  */

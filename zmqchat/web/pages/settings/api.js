@@ -1,5 +1,5 @@
 /**
- * API client for the settings pages. Requests go to the node that served the page, with its cookie.
+ * API client for the settings pages. Requests go to the page's own node and use the session cookie.
  */
 
 import { requireSignIn, staySignedIn } from "../desk/agent.js";

@@ -1,5 +1,6 @@
 /**
- * Server settings, grouped into cards. A card is a site, a webhook or a section of nodes.yaml.
+ * Server settings, grouped into cards. A card is a section of nodes.yaml or one list item, such as
+ * a site or a webhook.
  *
  * @typedef {Record<string, any>} Values Setting values by dotted path.
  */

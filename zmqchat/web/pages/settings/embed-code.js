@@ -1,4 +1,4 @@
-/** The script tag that embeds the chat, and a link to e-mail it to a developer. */
+/** The script tag that embeds the chat, and a link that e-mails the tag to a developer. */
 
 import { IS_LOCALHOST } from "../forms/local-address.js";
 import { codeBlock, link, panel } from "../forms/parts.js";

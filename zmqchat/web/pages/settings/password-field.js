@@ -1,4 +1,4 @@
-/** A field for the secret with which nodes authenticate to another server. */
+/** A field for the password or client secret of an external server. */
 
 import { guardUnload } from "../compose/unload-guard.js";
 import { input } from "../forms/controls.js";
@@ -45,7 +45,7 @@ export function makePasswordField(card, serverKey, label, help) {
         if (!card.values[serverKey]) pendingPassword = password;
         if (!(error instanceof Unreachable)) return field.showError(describeProblem(error));
         field.showPending(t("form.offline"));
-        // Save the server first, because changing it deletes the password.
+        // Save the server address first, because changing the address deletes the password.
         setTimeout(() => saveAll().then(() => save(password)), RETRY_MS);
       }
     });

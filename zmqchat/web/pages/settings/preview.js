@@ -30,7 +30,7 @@ export class Preview {
     this.frame.contentWindow?.postMessage(message, location.origin);
   }
 
-  /** Return the preview as a column, and the button that shows it on narrow screens. */
+  /** Return the preview column, and a button that toggles the column on narrow screens. */
   asColumn() {
     const state = segmentedControl([
       [true, t("preview.open")],

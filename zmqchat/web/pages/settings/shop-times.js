@@ -2,8 +2,7 @@
  * Parses informal opening times, such as "2-6" for 14:00 to 18:00.
  *
  * Ambiguous times are resolved only in this form, where the user sees the result. The server
- * receives 24-hour times, so
- * nodes.yaml, imports and the API keep their literal meaning.
+ * receives 24-hour times. Times in nodes.yaml, imports and API requests are taken literally.
  *
  * @typedef {[start: number, end: number]} Period Minutes since midnight; may end the next day.
  * @typedef {{minutes: number, isAmbiguous: boolean, is24Hour: boolean}} Time
@@ -19,7 +18,7 @@ const DAY = 24 * HOUR;
 
 /**
  * Parse a day's hours. A period inside an earlier one is a break; other overlaps are merged.
- * @param {string} text comma-separated periods; returned unchanged as `hours` if invalid
+ * @param {string} text comma-separated periods; invalid text is returned unchanged in `hours`
  */
 export function parseDay(text) {
   /** @type {Period[]} */

@@ -33,7 +33,7 @@ const DEFAULTS = Object.freeze({
   "contact.question": {},
 });
 
-/** A site that is not stored yet. Its main language is the admin's. */
+/** A site that is not stored yet. Its main language defaults to the admin's language. */
 class NewSite extends Card {
   /** @param {string} item */
   constructor(item) {
@@ -80,7 +80,7 @@ export function makeSiteMenu(current, choices = getCards("site")) {
   menu.set(current);
   menu.element.addEventListener("change", async () => {
     await navigate(`?site=${menu.get().item}`);
-    menu.set(current); // the user may choose to stay
+    menu.set(current); // reset the menu in case the user cancels the navigation
   });
   return [new Field(t("sites.menu"), menu.element).element];
 }

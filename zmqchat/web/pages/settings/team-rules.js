@@ -26,7 +26,7 @@ import { siteName } from "./sites.js";
 export function makeRulesCard(team) {
   const summary = liveRegion();
   team.watch(() => setText(summary, describeRules(team)));
-  // Deleted sites stay listed, so that a rule that refers to one can be removed.
+  // Deleted sites stay listed, so that the admin can remove them from the rule.
   const ids = [...new Set([...getCards("site").map(({ item }) => item), ...team.values["sites"]])];
   const checklist = checklistControl(ids.map((id) => [id, getSiteLabel(id)]));
   const sites = settingField(team, "sites", t("rules.sites"), checklist);
@@ -83,7 +83,7 @@ function languagesControl() {
   const list = make("ul", "members");
   const element = make("div", "", list, row(setAriaLabel(menu.element, t("texts.choose")), add));
   for (const type of ["input", "change"]) {
-    // The value is unchanged.
+    // Choosing a language in the menu does not change the value until the user adds it.
     menu.element.addEventListener(type, (event) => event.stopPropagation());
   }
   return { element, set, get: () => selected, describe: (all) => all.map(languageName).join(", ") };

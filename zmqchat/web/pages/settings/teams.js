@@ -1,4 +1,4 @@
-/** The "Teams and routing" page: the list of teams, their conversations, and who can see them. */
+/** The "Teams and routing" page: the teams, and the routing and visibility of conversations. */
 
 import { input, menuControl, segmentedControl, switchControl } from "../forms/controls.js";
 import { Field } from "../forms/field.js";

@@ -83,7 +83,10 @@ function showWorkload({ agents, others, unassigned }) {
   setText(updatedLabel, t("now.updated", { time: formatTime(new Date()) }));
 }
 
-/** @param {Row[]} colleagues not reordered while the pointer is over the table */
+/**
+ * Sort by wait time, but keep the current order while the pointer is over the table.
+ * @param {Row[]} colleagues
+ */
 function sortRows(colleagues) {
   const frozenOrder = body.matches(":hover") ? rows.map(({ user }) => user) : [];
   const states = Object.keys(STATE_KEYS);

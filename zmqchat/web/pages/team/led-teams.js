@@ -1,4 +1,4 @@
-/** The cards on which team leads manage their own teams. */
+/** Shows a team lead one member editor for each team that they lead. */
 
 import { formCard } from "../forms/parts.js";
 import { KeyedList } from "../ui/keyed-list.js";

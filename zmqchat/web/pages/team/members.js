@@ -109,11 +109,11 @@ export class MemberEditor {
    * @param {string} name
    */
   async #remove(user, name) {
-    const exposedTeam = this.#roster
+    const unstaffedTeam = this.#roster
       .teamsExposedByRemoving(user)
       .find(({ id }) => id === this.#team);
-    if (exposedTeam) {
-      const question = t("members.last", { name, teams: exposedTeam.name });
+    if (unstaffedTeam) {
+      const question = t("members.last", { name, teams: unstaffedTeam.name });
       const answers = { yes: t("members.remove", { name }), no: t("form.cancel") };
       if (!(await confirmDialog(question, answers))) return;
     }

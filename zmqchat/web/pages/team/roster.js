@@ -62,7 +62,8 @@ export class Roster {
   }
 
   /**
-   * List the teams whose conversations would become visible to all agents without this account.
+   * List the teams in which this account is the only active member, if visibility is restricted.
+   * Removing the account would make those teams' conversations visible to all agents.
    * @param {string} user
    */
   teamsExposedByRemoving(user) {
