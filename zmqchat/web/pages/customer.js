@@ -112,7 +112,7 @@ async function resumeChat(person) {
   try {
     await signIn.renew();
   } catch (error) {
-    if (!(error instanceof Refused)) throw error; // the connection reports this error later
+    if (!(error instanceof Refused)) throw error; // the connection reports `Refused` later
   }
   startChat(signIn.current ?? person);
 }
@@ -198,7 +198,7 @@ function startChat({ user, displayName }, chosenName = "") {
       [KEY.TYPING]: ({ data }) => typingLine.onTyping(data),
       [KEY.ERASED]: ({ data }) => {
         if (data.conversation === user) connection.stop("erased");
-        else chat.reopen(); // reloading reveals whether this customer was erased
+        else chat.reopen(); // a reload shows if this is the erased customer
       },
     },
     extraRows: () => [greeting(), ...erasedNotices, ...availability.extraRows],
@@ -206,7 +206,7 @@ function startChat({ user, displayName }, chosenName = "") {
     beforeSend: (event) => routing.addRoute(event),
     onDisconnected: () => queue.show(null),
     onEnded: (kind, cause) => {
-      // A site's user gets their conversation back once the site identifies them again.
+      // A user with a site account regains the conversation once the site identifies them again.
       const isExpired = kind === "unknown" && cause !== "erased" && user.includes(SITE_SEPARATOR);
       if (isExpired && hostPage.user?.token) hostPage.onExpired();
       else if (kind === "unknown") resetAndReload(user, !(isExpired && hostPage.user));
@@ -234,7 +234,7 @@ function startChat({ user, displayName }, chosenName = "") {
     contactForm.setAway(!isAvailable);
   }
 
-  /** Disable the composer. Keep the identity; otherwise a reload would bypass the block. */
+  /** Hide the composer. Keep the identity; otherwise a reload would bypass the block. */
   function showBlocked() {
     clearLocalData(user);
     for (const id of ["composer", "reach", "reach-open"]) byId(id, HTMLElement).hidden = true;

@@ -7,8 +7,8 @@
  * @typedef {import("./customer/host.js").HostUser} HostUser
  */
 
-// These modules must not import i18n.js: it reads the saved language from the host's storage, which
-// is not available yet.
+// The modules imported above must not import i18n.js, which reads the saved language on load. The
+// host's storage is not available that early.
 import { hostPage } from "./customer/visit.js";
 import { byId, make, metaContent } from "./ui/dom.js";
 import { Host, isHosted } from "./customer/host.js";
@@ -19,7 +19,7 @@ import { browserStorage, tabStorage } from "./ui/storage.js";
 
 const TOUCH_QUERY = "(pointer: coarse)"; // matches devices with an on-screen keyboard
 const FIELD_IDS = ["text", "rating-line", "name", "reach-name", "reach-email"];
-// While one of these elements is open, Escape closes it instead of the chat.
+// While one of these overlays is open, Escape closes the overlay instead of the chat.
 const OVERLAY_SELECTOR =
   "dialog[open], [aria-expanded='true'], :focus-within > .reply-bar:not([hidden])";
 
@@ -106,8 +106,8 @@ async function applySiteSettings(appearance) {
   const { applyAppearance } = await import("./customer/appearance.js");
   const { site } = await import("./customer/site-settings.js");
   Object.assign(site, JSON.parse(metaContent("zmqchat-site")));
-  // `data-greeting` applies to every language, but the widget sends it as equal "en" and "zh"
-  // texts.
+  // The widget sends `data-greeting` as identical "en" and "zh" texts. That greeting is meant for
+  // every language, so also use it for the site's language.
   const { en, zh } = appearance.greeting ?? {};
   if (en && en === zh) appearance.greeting = { [site.language]: en, ...appearance.greeting };
   const overrides = Object.fromEntries(Object.entries(appearance).filter(([, value]) => value));

@@ -39,7 +39,7 @@ let numberFormat = new Intl.NumberFormat(DEFAULT_LANGUAGE);
 /** @type {Phrases} */
 let phrases;
 let requested = DEFAULT_LANGUAGE; // the language being loaded
-/** @type {Partial<Record<Key, string>>} a site's texts for all languages */
+/** @type {Partial<Record<Key, string>>} a site's texts, used whatever the language */
 let overrides = {};
 
 await loadLanguage(preferredTags().map(findLanguage).find(Boolean) ?? fallback);
@@ -114,7 +114,7 @@ function createDateFormat(options) {
 
 /**
  * @param {string[]} items
- * @param {"narrow" | "long"} style "long" always has an "and"
+ * @param {"narrow" | "long"} style "long" always puts "and" before the last item
  */
 export function formatList(items, style = "narrow") {
   return hasLocaleData() ? new Intl.ListFormat(locale, { style }).format(items) : items.join(", ");
@@ -168,8 +168,8 @@ async function loadLanguage(code) {
 }
 
 /**
- * Choose a fallback locale for browsers that list only other languages. The US month-day order
- * would confuse most of those users.
+ * Choose a locale for a language that the browser does not list. English uses en-GB, because the US
+ * month-day order would confuse most users whose browser does not list English.
  * @param {string} code
  */
 function guessLocale(code) {
@@ -215,8 +215,8 @@ function formatValue(value) {
 
 /**
  * Wrap a text in Unicode bidi isolates, like `<bdi>`, if its direction may differ from the page's.
- * Numbers are not wrapped: a visitor's default name contains one, and names reject these
- * characters.
+ * Numbers are not wrapped: a visitor's default name contains a number, and isolates are not allowed
+ * in names.
  * @param {string} text
  */
 export function isolate(text) {

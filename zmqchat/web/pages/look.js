@@ -4,7 +4,7 @@ import { byId, setText } from "./ui/dom.js";
 import "./ui/theme.js";
 import { t, currentLanguage } from "./i18n.js";
 
-const DEBOUNCE_MS = 400; // debounce delay for preview updates
+const DEBOUNCE_MS = 400; // delays preview updates during typing
 const DEFAULTS = { name: "", colour: "#5b3cc4", greeting: "", position: "auto", theme: "" };
 
 const form = byId("look", HTMLFormElement);
@@ -50,12 +50,14 @@ function updatePreview() {
   setText(tag, buildScriptTag({ site, ...appearance }));
   const focused = /** @type {HTMLElement} */ (document.activeElement);
   widget("boot", { ...appearance, site: "" });
-  if (matchMedia("(min-width: 801px)").matches) widget("open"); // covers the form on phones
+  if (matchMedia("(min-width: 801px)").matches) widget("open"); // on phones it would hide the form
   /** @type {HTMLElement} */ (document.activeElement).blur();
   focused.focus({ preventScroll: true }); // keep the focus in the form
 }
 
-/** @param {Record<string, string>} look the appearance; values that match nodes.yaml are omitted */
+/**
+ * @param {Record<string, string>} values the form's values; site defaults are left out of the tag
+ */
 function buildScriptTag({ site, ...appearance }) {
   const defaults = { ...DEFAULTS, ...getSiteAppearance() };
   const custom = Object.entries(appearance).filter(

@@ -1,6 +1,7 @@
 /**
- * The service worker. It shows push messages, handles clicks on notifications, and replaces the
- * desk with an offline page while no node responds. It caches no scripts and no conversations.
+ * The service worker. It shows push messages, handles clicks on notifications, and serves an
+ * offline page instead of the desk while no node responds. It caches no scripts and no
+ * conversations.
  *
  * It is a classic script, because not all browsers support modules in service workers.
  */
@@ -37,7 +38,7 @@ function isDesk(url) {
 
 /** @param {{title: string, body: string, tag: string, url: string, lang: string}} push */
 async function showPush({ title, body, tag, url, lang }) {
-  // A hidden desk uses the same tag for its own notification, so only one of the two remains.
+  // A desk page in a background tab uses the same tag, so only one notification is shown.
   const [previous] = await scope.registration.getNotifications({ tag });
   const isRepeat = Date.now() - previous?.timestamp < RENOTIFY_AFTER_MS;
   await scope.registration.showNotification(title, {
@@ -63,7 +64,7 @@ async function focusPage({ tag, data }) {
 }
 
 /**
- * Send a new subscription to the server. On failure, the desk sends it when it next loads.
+ * Send a new subscription to the server. If this fails, the next desk page load sends it.
  * @param {PushSubscription | null | undefined} replacement not every browser provides one
  */
 async function renewSubscription(replacement) {

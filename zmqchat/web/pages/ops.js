@@ -24,7 +24,7 @@ import { activateAppHeader } from "./ui/app-header.js";
 import { t, watchLanguage } from "./i18n.js";
 
 const POLL_MS = 1000;
-const FULL_POLL_EVERY = 5; // expensive or slow-changing data is loaded on every nth poll
+const FULL_POLL_EVERY = 5; // sessions and queue statistics are loaded on every fifth poll
 const MAX_SESSIONS = 100; // maximum rows in the session table
 const MIB = 2 ** 20;
 
@@ -320,7 +320,7 @@ async function confirmAndRun(question, confirmLabel, action) {
 
 /** @param {ClusterProblem} problem */
 function describeProblem(problem) {
-  // A node that is configured but not registered is also reported as "silent".
+  // The server reports "silent" for stopped nodes too: those are configured but not registered.
   const isRegistered = status?.nodes.some(({ name }) => name === problem.subject);
   const isStopped = problem.kind === "silent" && !isRegistered;
   return t(isStopped ? "ops.stopped" : PROBLEM_KEYS[problem.kind], { ...problem });

@@ -6,8 +6,7 @@
  * @property {boolean} [open]
  * @property {string} [language] the simulated visitor's language
  * @property {boolean} [away] show the chat as if no agent were available
- * @property {boolean} [contact] show the contact form even if it normally appears only after the
- *   first message
+ * @property {boolean} [contact] show the contact form without waiting for the first message
  */
 
 import { byId, isRightToLeft, make, setText } from "./ui/dom.js";
@@ -20,7 +19,7 @@ const { chooseLanguage, DEFAULT_LANGUAGE, t } = await import("./i18n.js");
 const { Thread } = await import("./chat/thread.js");
 const { applyAppearance } = await import("./customer/appearance.js");
 const { Availability } = await import("./customer/availability.js");
-const { getContactPrompt: contactQuestion } = await import("./customer/contact-form.js");
+const { getContactPrompt } = await import("./customer/contact-form.js");
 const { Intro } = await import("./customer/intro.js");
 const { greeting, site } = await import("./customer/site-settings.js");
 
@@ -107,7 +106,7 @@ function showContactForm(isRequested, isAway) {
   const form = byId("reach", HTMLElement);
   form.hidden = ask === "off" || !(isRequested || when === "before");
   form.classList.toggle("required", ask === "required");
-  setText(byId("reach-words", HTMLElement), contactQuestion(isAway));
+  setText(byId("reach-words", HTMLElement), getContactPrompt(isAway));
 }
 
 /** @param {boolean} isOpen */

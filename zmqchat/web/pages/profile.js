@@ -93,7 +93,7 @@ function makePictureField() {
 
   /** @param {File | null} file */
   async function setPicture(file) {
-    if (file === null) upload.focus(); // the other button disappears
+    if (file === null) upload.focus(); // the remove button disappears
     await save(field, async () => update({ picture: file ? await uploadPicture(file) : "" }));
     remove.hidden = profile.picture === null;
   }
@@ -137,7 +137,7 @@ function makePasswordCard() {
   const field = new Field(t("first_password.password"), password, t("profile.password_hint"));
   const send = async () => {
     await changePassword(account.user, current.value, password.value);
-    // Also shares the new token with other tabs.
+    // `requireSignIn` also sends the new XSRF token to other tabs.
     credentials.useCookie((await requireSignIn()).xsrf);
     current.value = password.value = "";
   };

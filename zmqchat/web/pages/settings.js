@@ -1,5 +1,6 @@
 /**
- * The settings pages. To add one, list it here, in settings-nav.html and in the server's routes.
+ * The settings pages. To add a page, list it in `PAGES`, in settings-nav.html and in the server's
+ * routes.
  *
  * @typedef {object} Page
  * @property {Node[]} cards

@@ -1,6 +1,7 @@
 /**
- * The sign-in page for agents: by name and password, by a one-time link, or by a password reset. An
- * agent who uses a link and has no password is asked to set one, since the link will not work again.
+ * The page where agents sign in or reset their password. They sign in with a password, a passkey,
+ * single sign-on or a one-time link. An agent who uses a link and has no password is asked to set a
+ * password, because the link works only once.
  *
  * @typedef {import("./net/account.js").Account} Account
  */
@@ -103,7 +104,7 @@ function describeSsoError(error) {
   return hasCode(error, "name_in_use") ? t("sso.name_in_use") : describeError(error);
 }
 
-/** Use the link token. Strip it from the URL so that it is not copied or left in the history. */
+/** Use the token of a sign-in or reset link, and remove it from the URL and the history. */
 async function followLink() {
   const [, kind, token] = LINK_PATTERN.exec(location.hash) ?? [];
   if (!token) return;
@@ -298,8 +299,8 @@ function redirect(destination) {
 }
 
 /**
- * Return the requested page, if any. Otherwise return the setup wizard for the admin of a new
- * installation, or the desk.
+ * Return the page to open after sign-in: the requested page, or else the desk. The admin of a new
+ * installation gets the setup wizard instead of the desk.
  * @param {Account} account
  */
 async function chooseDestination({ role, sso: isLinked }) {

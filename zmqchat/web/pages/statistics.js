@@ -1,4 +1,6 @@
-/** The statistics page for admins, leads and auditors. A period in the URL selects "Over time". */
+/**
+ * The statistics page for admins, leads and auditors. A date range in the URL opens "Over time".
+ */
 
 import { requireSignIn } from "./desk/agent.js";
 import { hasLeadAccess } from "./net/account.js";

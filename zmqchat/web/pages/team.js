@@ -87,7 +87,7 @@ async function poll() {
   try {
     await reload();
   } catch (error) {
-    if (!(error instanceof Unreachable)) handleError(error); // otherwise the next poll retries
+    if (!(error instanceof Unreachable)) handleError(error); // the next poll retries
   }
 }
 

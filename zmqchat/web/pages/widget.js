@@ -32,12 +32,12 @@
   const listeners = {};
   /** @type {any} */
   let hostUser = null; // the user passed to `identify`
-  /** @type {any} signed out by another tab; restored if the same user signs in again */
+  /** @type {any} the user whom another tab signed out; restored if they sign in again */
   let formerUser = null;
   /** @type {HTMLIFrameElement | null} */
   let frame = null;
   /** @type {any} */
-  let lastFocused; // the previously focused element
+  let lastFocused; // gets the focus back when the chat closes
   /** @type {AnswerCard | undefined} */
   let card; // loaded with the first answer
   /** @type {import("./customer/answer-preview.js").Answer | null} */
@@ -141,7 +141,7 @@
     const isKnown =
       (hostUser && hostUser.token) || (localData.all()[IDENTITY_KEY] && ownsStorage());
     if (frame || !root.isConnected || !(isOpen || isKnown)) return;
-    if (location.protocol === "file:") return fail("file", "a page from a file has no origin");
+    if (location.protocol === "file:") return fail("file", "file:// URLs are not supported");
     if (!ownsStorage()) reset(); // the previous user left without `shutdown`
     frame = make("iframe");
     const query = siteQuery();
@@ -181,8 +181,8 @@
     if (frame && isReady) frame.focus();
     else closeButton.focus();
     post("open", { isReply });
-    // Emit this error only on opening: the host's handler could end the chat in the other tab.
-    if (formerUser) emit("error", { code: "unauthenticated", message: "another tab ended it" });
+    // Deferred until the chat opens: the host's error handler could end the chat in the other tab.
+    if (formerUser) emit("error", { code: "unauthenticated", message: "ended in another tab" });
     formerUser = null;
   }
 
@@ -214,7 +214,7 @@
   }
 
   function retry() {
-    fail("unreachable", `no answer from ${origin()}; does your policy allow frames of it?`);
+    fail("unreachable", `no response from ${origin()}; does your CSP frame-src allow it?`);
     nodeIndex += 1;
     attempts += 1;
     if (attempts < 5) schedule(1000 * (2 ** attempts - 2), load); // the first retry is immediate
@@ -253,7 +253,7 @@
       setUnread(0);
       setAnswer(null);
       const storedValues = { browser: localData.all(), tab: tabData.all() };
-      // Only the frames of 0.2 read `lang`.
+      // Only frames served by release 0.2 read `lang`.
       const [, lang] = /,(en|zh)/.exec(`,${languages()},${navigator.languages}`) || [];
       const state = { isOpen, hasFocus: hasFocus() };
       post("start", { lang, look: getAppearance(), kept: storedValues, who: hostUser, ...state });
@@ -264,7 +264,7 @@
     },
     not_listed({ isFinal }) {
       unload();
-      // Older nodes know only the sites in nodes.yaml: try the others.
+      // Older nodes know only the sites in nodes.yaml, so try the other nodes.
       if (!isFinal && ++nodeIndex % ORIGINS.length) load();
       else fail("not_listed", `no site "${settings.site}" lists ${location.origin}`);
     },

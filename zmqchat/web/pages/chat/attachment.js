@@ -46,8 +46,8 @@ export function unsentAttachment({ clientId, file, state }, source) {
 }
 
 /**
- * Return the caption, if any. A file without a caption has its name in `msg`, for text-only
- * clients.
+ * Return a message's text, or "" for a file without a caption. For such a file, `msg` holds the
+ * file name, which text-only clients display.
  * @param {{msg: string, file?: SentFile | null}} message
  */
 export function getCaption({ msg, file }) {

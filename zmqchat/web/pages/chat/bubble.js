@@ -34,12 +34,11 @@
  * @property {number} seq 0 until the message is stored
  * @property {Date} date when the message was stored or, if unsent, written
  * @property {DeliveryState | "stored"} state
- * @property {boolean} isRead whether the viewer's side sent the message and the other side has read
- *   it
+ * @property {boolean} isRead whether this is an own message that the other side has read
  * @property {string} status delivery status text
  * @property {string} clientId "" once the message is stored
- * @property {number | null} afterSeq seq of the message to show this unsent message after; null to
- *   show it last
+ * @property {number | null} afterSeq for an unsent message, the seq of the message above it; null
+ *   to show the unsent message last
  */
 
 import {
@@ -158,13 +157,13 @@ function getState({ state, isOverdue, refusal }) {
 }
 
 /**
- * Label the viewer's newest message "sent", and the newest one that the other side has read "read".
+ * Add the status "sent" to the newest own message, and "read" to the newest one that has been read.
  * @param {Entry[]} entries in order; changed in place
  */
 export function addReceipts(entries) {
-  const isOwn = entries.filter((entry) => entry.isOwn && entry.seq > 0).reverse();
-  const newest = isOwn[0];
-  const newestRead = isOwn.find(({ isRead }) => isRead);
+  const own = entries.filter((entry) => entry.isOwn && entry.seq > 0).reverse();
+  const newest = own[0];
+  const newestRead = own.find(({ isRead }) => isRead);
   if (newest) newest.status = t("message.sent");
   if (newestRead) newestRead.status = t("message.read");
 }
@@ -224,7 +223,6 @@ function findVisibleEnd(text) {
 }
 
 /**
- * Bring a bubble up to date.
  * @param {HTMLElement} bubble
  * @param {Entry} entry
  * @param {boolean} isGrouped whether it is grouped with the previous message
@@ -246,7 +244,7 @@ export function updateBubble(bubble, entry, isGrouped) {
   updateAvatar(findPart(bubble, ".avatar"), person);
   const author = findPart(bubble, ".author");
   setText(author, entry.author);
-  // Hide a customer's own account name.
+  // The tooltip shows the account name, except on a customer's own messages.
   if (entry.isFromDesk || !entry.isOwn) author.title = entry.account;
   if (entry.seq > 0) showTime(bubble, entry.date);
   const moreButton = /** @type {HTMLElement | null} */ (bubble.querySelector("[data-action=more]"));
@@ -317,7 +315,7 @@ function renderKey(entry, isGrouped) {
 }
 
 /**
- * Show buttons for exactly these actions. They are created on demand, as most messages need none.
+ * Show one button per action. Buttons are created on demand, because most messages need none.
  * @param {HTMLElement} footer
  * @param {readonly string[]} actions
  */

@@ -290,7 +290,7 @@ export class Chat {
   }
 
   /**
-   * Treat a stored message as acknowledged, since its ACK event may have been lost.
+   * Treat an own message received from a node as acknowledged: its ACK may have been lost.
    * @param {Message} message
    */
   #markStoredIfOwn({ sender, clientId, seq }) {
@@ -370,7 +370,7 @@ export class Chat {
   #getReadPosition() {
     const { name, isLoaded, upTo } = this.#current?.state ?? {};
     if (!name || !isLoaded || !upTo) return null;
-    // Otherwise opening a conversation would mark all of it as read.
+    // Wait for the initial scroll position, or opening a conversation would mark it all as read.
     if (this.#watermarks.unread === null || !this.#thread.isPositioned) return null;
     return { conversation: name, seq: upTo };
   }

@@ -16,7 +16,7 @@ export class Conversation {
   hasOlder = false;
   /** @type {Map<number, Message>} */
   #bySeq = new Map();
-  /** @type {Map<number, Message>} edited and quoted messages, also outside the loaded range */
+  /** @type {Map<number, Message>} edited and quoted messages, even outside the loaded range */
   #updates = new Map();
   /** @type {Message[] | null} */
   #sorted = null;
@@ -50,7 +50,8 @@ export class Conversation {
   }
 
   /**
-   * Record that the node has sent every message up to `upTo`, so remaining gaps are permanent.
+   * Record that the node has sent every message up to `upTo`, so any seq still missing does not
+   * exist.
    * @param {number} upTo
    */
   markResumed(upTo) {

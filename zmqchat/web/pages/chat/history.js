@@ -49,7 +49,7 @@ export class History {
     return this.#newerLoad.request();
   }
 
-  /** Like `loadNewer`, but include the messages already loaded, which may have been edited. */
+  /** Like `loadNewer`, but also fetch the loaded messages again, as they may have been edited. */
   reload() {
     this.#pendingReloads += 1;
     return this.loadNewer();
@@ -94,8 +94,8 @@ export class History {
   }
 
   /**
-   * Load the pages before and after a message together. Otherwise that message would briefly appear
-   * to be the newest.
+   * Load the history pages on both sides of a message, and merge them at the same time. Otherwise
+   * that message would briefly appear to be the newest.
    * @param {number} seq
    */
   async #loadAround(seq) {

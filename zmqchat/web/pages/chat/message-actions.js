@@ -1,5 +1,5 @@
 /**
- * Actions on a stored message: reply, edit, withdraw, and go to the message that it quotes.
+ * Actions on a stored message: reply, edit, withdraw, and jump to the quoted message.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  * @typedef {import("./chat.js").Chat} Chat

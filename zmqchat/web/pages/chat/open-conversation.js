@@ -2,7 +2,7 @@
  * Keeps the open conversation complete: merges live messages by seq, requests missed messages with
  * a RESUME event after each reconnect, and fills remaining gaps from the history.
  *
- * Live messages are accepted before the history is loaded, so none is lost in between.
+ * Live messages are accepted before the history is loaded, so none is lost during loading.
  *
  * A seq is a message's sequence number in its conversation.
  *
@@ -74,7 +74,7 @@ export class OpenConversation {
     this.#pendingResume.stop();
   }
 
-  /** Extend the RESUME timeout after a message that may be part of the reply. */
+  /** Extend the RESUME timeout, because a message has arrived that may be part of the replay. */
   extendTimeout() {
     this.#pendingResume.extendTimeout();
   }
@@ -128,7 +128,7 @@ export class OpenConversation {
     this.#reportErrors(this.#history.loadNewer());
   }
 
-  /** Reload the loaded messages too: without RESUME, missed edits are not replayed. */
+  /** Fetch old and new messages. Without RESUME, this is the only way to get missed edits. */
   #reload() {
     this.#reportErrors(this.#history.reload());
   }

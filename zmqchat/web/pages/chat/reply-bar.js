@@ -1,5 +1,5 @@
 /**
- * The bar above the message field that quotes the message being replied to.
+ * Quotes the message being replied to, in a bar above the message field.
  *
  * A seq is a message's sequence number in its conversation.
  */

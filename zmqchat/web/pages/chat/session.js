@@ -21,7 +21,7 @@ import { t } from "../i18n.js";
 /** The desk's account name, as configured for this cluster. */
 export const desk = metaContent("zmqchat-desk");
 
-/** Whether the cluster uses accounts. In open mode it trusts every name. */
+/** Whether the cluster uses accounts. If false (open mode), every name is trusted. */
 export const accounts = metaContent("zmqchat-auth") === "accounts";
 
 /** Whether customers need an identity signed by their site: "off", "optional" or "required". */

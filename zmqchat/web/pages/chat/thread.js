@@ -1,9 +1,9 @@
 /**
  * Renders the message list and manages its scroll position.
  *
- * Near the end, the thread follows the newest message. Elsewhere it keeps its position when rows
- * are added above or below. A conversation opens at the end and jumps to the first unread message
- * once that is known, unless the user has already scrolled.
+ * While scrolled near the end, the thread follows new messages. Otherwise it keeps its position
+ * when rows are added. A conversation opens at the end. Once the read marks have loaded, the thread
+ * jumps to the first unread message, unless the user has already scrolled.
  *
  * A seq is a message's sequence number in its conversation.
  *
@@ -122,7 +122,7 @@ export class Thread {
   }
 
   /**
-   * Scroll to a search result as soon as it is rendered.
+   * Scroll to a row, such as a search result, and highlight it as soon as it is rendered.
    * @param {number | string} key a message's seq, or an extra row's key
    */
   seek(key) {
@@ -156,7 +156,7 @@ export class Thread {
     const bubble = this.#rows.child(this.#targetKey);
     if (bubble === undefined || this.#log.clientHeight === 0) return;
     const middle = (this.#log.clientHeight - bubble.offsetHeight) / 2;
-    // Room for the unread divider.
+    // Centre a search result; otherwise leave room for the unread divider.
     const margin = this.#isSearchResult ? Math.max(0, middle) : NEAR_PX;
     this.#log.scrollTop = bubble.offsetTop - margin;
     this.#targetKey = "";
@@ -265,7 +265,7 @@ export class Thread {
       const clicked = /** @type {HTMLElement} */ (event.target);
       const bubble = clicked.closest("li");
       actions[clicked.dataset.action ?? ""]?.(bubble?.dataset.clientId ?? "");
-      // Expanding changed the scroll height.
+      // Expanding a long message changes the scroll height.
       if (clicked.dataset.action === "more") this.#onScroll();
     });
   }

@@ -36,7 +36,7 @@ export function interleave(stored, unsent) {
   for (const entry of unsent) {
     const afterSeq = entry.afterSeq ?? Infinity;
     while (next < stored.length && stored[next].seq <= afterSeq) entries.push(stored[next++]);
-    // This device's clock may be ahead of the database clock.
+    // Never show a later time than the next stored message: this device's clock may be fast.
     const latest = stored[next]?.date ?? entry.date;
     entries.push(latest < entry.date ? { ...entry, date: latest } : entry);
   }

@@ -2,8 +2,8 @@
  * Typing and viewing indicators (events with key 7).
  *
  * `TypingReporter` sends this page's activity on every change and repeats it every few seconds.
- * `TypingTracker` tracks the activity of other users and expires it unless it is repeated, since
- * their node or network may have failed.
+ * `TypingTracker` tracks the activity of other users. An activity that is not repeated expires,
+ * because the user's node or network may have failed.
  *
  * @typedef {object} UserActivity A user's activity in a conversation.
  * @property {string} user

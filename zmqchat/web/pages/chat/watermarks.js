@@ -1,6 +1,6 @@
 /**
  * Read marks of both sides of the open conversation. A read mark (watermark) is the seq, or message
- * number, up to which a side has read. It only increases, so late and duplicate events are
+ * number, up to which a side has read. A mark only increases, so late and duplicate events are
  * harmless.
  *
  * The unread range is fixed when the conversation is opened and does not change as messages are

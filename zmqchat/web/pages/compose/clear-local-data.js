@@ -1,6 +1,5 @@
 /**
- * Removes a user's data from this browser, so that the next user of a shared computer cannot see
- * it.
+ * Removes a user's drafts and unsent messages from this browser, which may be shared.
  */
 
 import { Drafts, NOTE_PREFIX } from "./drafts.js";

@@ -1,9 +1,9 @@
 /**
  * Drafts per user and conversation, persisted in browser storage.
  *
- * A draft is saved when the user pauses or the page is hidden. After sending, the draft is retained
- * until the message is stored. It refers to the message by client id, which this page generates.
- * The composer does not show sent drafts.
+ * A draft is saved when the user pauses or the page is hidden. A sent draft is retained until a
+ * node has stored the message, but the composer does not show it. The draft refers to its message
+ * by the client id that this page generated.
  *
  * @typedef {{text: string, sentAs: string}} Draft `sentAs` is the client id, "" until sent
  */

@@ -38,8 +38,8 @@ export function watchFiles({ zone, hint, button, picker, onFiles }) {
 }
 
 /**
- * Return the pasted files. Some applications add a picture to copied text, so text takes
- * precedence. The exception is text that lists the copied file names.
+ * Return the pasted files, unless the clipboard also has text: some applications add a picture to
+ * copied text. Text that lists the names of the copied files is ignored.
  * @param {DataTransfer | null} clipboard
  * @returns {File[]} empty if the text should be pasted
  */
@@ -52,7 +52,7 @@ function getPastedFiles(clipboard) {
 }
 
 /**
- * Listen on the whole window: a drop outside the zone would navigate away and lose the input.
+ * Listen on the whole window: an unhandled drop would open the file and discard the user's input.
  * @param {HTMLElement} zone
  * @param {HTMLElement} hint
  * @param {(files: File[]) => void} onFiles

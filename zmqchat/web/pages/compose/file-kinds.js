@@ -15,7 +15,7 @@ const HEIC = "image/heic";
 const OFFICE = "application/vnd.openxmlformats-officedocument";
 const OPEN_DOCUMENT = "application/vnd.oasis.opendocument";
 
-/** File types that only the node can detect, from their magic bytes. */
+/** Reported types that are not validated here; the node detects the real type from the content. */
 const SNIFFED_TYPES = /^($|application\/octet-stream$|image\/(?!svg))/;
 
 /** @type {Readonly<Record<string, string>>} fallback media types by file extension */
@@ -71,8 +71,8 @@ export function getAcceptValue() {
 }
 
 /**
- * Return the media type. Browser-reported types depend on installed software, so fall back to the
- * extension.
+ * Return the media type. The type reported by the browser depends on installed software, so use the
+ * file extension if that type is not allowed.
  * @param {File} file
  */
 export function getMediaType(file) {

@@ -2,7 +2,7 @@
  * Persists unsent messages in browser storage, across reloads and tabs.
  *
  * Each message has a separate key, so tabs cannot overwrite each other. A message whose file is
- * still uploading is stored per tab, because no other tab has the file.
+ * still uploading is stored only for its own tab, because no other tab has the file.
  *
  * A seq is a message's sequence number in its conversation.
  *

@@ -1,6 +1,6 @@
 /**
- * Asks for confirmation before leaving a page with selected or uploading files, which would not
- * survive a reload.
+ * Asks for confirmation before the user leaves a page that would lose data, such as files that are
+ * selected or still uploading.
  */
 
 /** @type {(() => boolean)[]} */

@@ -92,7 +92,7 @@ export class UnsentMessages {
     }
   }
 
-  /** Requeue in-flight messages, which will not be acknowledged now. */
+  /** Requeue in-flight messages, because their acknowledgements can no longer arrive. */
   disconnected() {
     for (const unsent of this.#byClientId.values()) {
       if (canSend(unsent)) this.#setState(unsent, "waiting");
@@ -243,8 +243,8 @@ export class UnsentMessages {
   }
 
   /**
-   * Schedule a retry of all waiting messages in the conversation. Retrying only this message could
-   * overtake earlier messages.
+   * Schedule a retry of all waiting messages in the conversation. If only this message were
+   * retried, it could overtake earlier ones.
    * @param {Unsent} unsent
    * @param {number} delayMs minimum delay
    */

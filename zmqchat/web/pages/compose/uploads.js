@@ -2,7 +2,8 @@
  * Uploads the files of unsent messages one at a time, which keeps the messages in order.
  *
  * While no node responds, the upload is retried until the user cancels it. A file is retained until
- * its message is stored, because the upload may expire on the node before then.
+ * its message is stored, because the uploaded copy may expire on the node and have to be sent
+ * again.
  *
  * @typedef {import("../net/protocol.js").SentFile} SentFile
  * @typedef {import("../net/files.js").UploadRequest} UploadRequest

@@ -12,8 +12,8 @@
  * @property {string} announcement for screen readers
  * @property {string} label
  * @property {string} dismissLabel
- * @property {ImageBitmap | string} picture a URL for a picture on another origin; "" if there is no
- *   picture
+ * @property {ImageBitmap | string} picture a bitmap, the URL of a picture on another origin, or ""
+ *   if there is no picture
  * @property {boolean} isLogo
  */
 

@@ -1,8 +1,8 @@
 /**
  * Applies a site's appearance: colour, name, logo, greeting and theme.
  *
- * A site sets one colour. The palette is derived by mixing it with black or white until text
- * reaches the WCAG 2 contrast ratio of 4.5:1.
+ * A site sets one colour. To derive the palette, that colour is mixed with black or white until
+ * text reaches the WCAG 2 contrast ratio of 4.5:1.
  *
  * @typedef {object} Appearance Omitted properties keep their defaults.
  * @property {string} [colour] "#rrggbb"
@@ -19,7 +19,7 @@ import { overridePhrases } from "../i18n.js";
 import { site } from "./site-settings.js";
 
 const MIN_CONTRAST = 4.5;
-// With less contrast, coloured text on a dark background looks disabled.
+// Dark backgrounds need more contrast, or coloured text looks disabled.
 const MIN_DARK_CONTRAST = 6.5;
 const BLACK = [0, 0, 0];
 const WHITE = [255, 255, 255];

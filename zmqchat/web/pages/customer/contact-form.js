@@ -1,7 +1,8 @@
 /**
  * Asks for the customer's name after their first message, and for an e-mail address if no agent is
- * available. Both can be changed later in the settings. A site can ask before the first message,
- * turn the question off, or require an answer. A required form replaces the message field.
+ * available. The customer can change both later in the preferences menu. A site can show the form
+ * before the first message, disable it, or make it required. A required form replaces the message
+ * field.
  */
 
 import { byId, setText } from "../ui/dom.js";
@@ -41,7 +42,7 @@ export class ContactForm {
   #hasName; // whether the customer or the site has already given a name
   #isRequired = site.contact.ask === "required";
   #isAway = false;
-  #isOpenedByUser = false; // opened from the settings
+  #isOpenedByUser = false; // opened from the preferences menu
   #savedEmail = "";
 
   /**
@@ -60,8 +61,8 @@ export class ContactForm {
     this.#name.required = this.#isRequired && canRename;
     this.#email.required = this.#isRequired;
     this.#hasName = name !== "";
-    // In a frame, the browser may delete the identity within days. E-mail is then the only way to
-    // reach the customer.
+    // In the widget, ask even if the name is known. The browser may delete the identity within
+    // days, and e-mail is then the only way to reach the customer.
     const canSkipForm = this.#hasName && !browserStorage.isDelegated;
     if (canSkipForm && !browserStorage.get(STATE_KEY)) browserStorage.set(STATE_KEY, ASKED_NAME);
     this.#form.addEventListener("submit", (event) => {

@@ -1,9 +1,9 @@
 /**
- * Reports events to the host page, which embeds the chat: live messages, the unread count and
- * newest answer while the frame is hidden, and the connection status.
+ * Reports live messages and the connection status to the host page, which embeds the chat. While
+ * the frame is hidden, also reports the unread count and the newest answer.
  *
- * A message is live if it was written after the connection opened, by the database clock. Replayed
- * messages are older than that.
+ * A message is live, rather than replayed, if it was written after the connection opened. Both
+ * times come from the database clock.
  *
  * A seq is a message's sequence number in its conversation.
  *

@@ -6,7 +6,7 @@
  * chat once this page has replied.
  *
  * @typedef {object} StartMessage
- * @property {string} lang for widgets up to 0.2; newer ones put their languages in the URL
+ * @property {string} lang used with widgets up to 0.2; newer widgets put the languages in the URL
  * @property {{browser: Record<string, string>, tab: Record<string, string>}} kept the stored data
  * @property {HostUser | null} who the user that the host passed to `identify`
  * @property {boolean} isOpen whether the frame is shown

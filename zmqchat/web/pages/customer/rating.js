@@ -66,7 +66,7 @@ export class RatingForm {
     this.#needsResend = true;
   }
 
-  /** @param {import("../net/protocol.js").RatingState} rated */
+  /** @param {import("../net/protocol.js").RatingState} state */
   update({ mayRate, rating, msg }) {
     if (mayRate && this.#pendingRating && this.#needsResend) {
       return this.#sendRating(this.#pendingRating);
@@ -113,7 +113,7 @@ export class RatingForm {
   }
 
   /**
-   * Show or hide the comment field. It takes the composer's height, so that the buttons do not
+   * Show or hide the comment field. The field is as tall as the composer, so the buttons do not
    * move.
    * @param {boolean} isShown
    */

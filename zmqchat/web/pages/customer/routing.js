@@ -1,6 +1,7 @@
 /**
- * Lets the customer choose a topic, and adds the topic, site, page and language to the first
- * message. The node uses these values to route the conversation to a team.
+ * Lets the customer choose a team by its subject ("topic"). Adds that team, the site, the page and
+ * the language to the first message. The node uses these values to route the conversation to a
+ * team.
  *
  * @typedef {object} Topic A team that customers can choose.
  * @property {string} id
@@ -63,7 +64,7 @@ export class Routing {
   /** @param {{key?: number, data?: object}} event an outgoing event */
   addRoute(event) {
     if (this.#settings === null || event.key !== KEY.MESSAGE) return event;
-    // Use the preferred language even if the chat has no translation for it: a team may speak it.
+    // Send the preferred language, which a team may speak even if the chat has no such translation.
     const { site, address, language, chatLanguage } = describeVisit(this.#page, preferredTags()[0]);
     const route = {
       site,

@@ -11,7 +11,10 @@ import { storeIdentity, loadIdentity } from "./visitor.js";
 
 export const SITE_SEPARATOR = ":"; // separates site and user in an account name
 
-/** Whether a fresh site identity is stored. (The host deletes other users' identities.) */
+/**
+ * Whether a site identity is stored and not yet due for renewal. It belongs to the current user,
+ * because the host page deletes the identities of other users.
+ */
 export function hasSiteIdentity() {
   const identity = loadIdentity();
   if (identity === null) return false;

@@ -17,7 +17,7 @@
 import { closestTag, preferredTags } from "../ui/language-choice.js";
 import { currentLanguage, DEFAULT_LANGUAGE, t } from "../i18n.js";
 
-/** @type {SiteSettings} the defaults apply to the chat without a site */
+/** @type {SiteSettings} these defaults apply if the chat belongs to no site */
 export const site = { contact: {}, language: DEFAULT_LANGUAGE };
 
 /** @type {() => import("../chat/timeline.js").ExtraRow} the first row of a conversation */

@@ -1,6 +1,6 @@
 /**
- * Reports the customer's current page, and the details provided by the host (the page that embeds
- * the chat), to the desk.
+ * Sends the desk the customer's current page, and the customer details that the host provides. The
+ * host is the page that embeds the chat.
  *
  * A visit consists of the page's title and URL (without the query), the chat's language, and the
  * browser's name, language and time zone. The setting `visits: false` disables these reports.
@@ -30,7 +30,7 @@ export const hostPage = {
   reportError: () => {},
   /** Called when the host's user or location changes. */
   onChanged: () => {},
-  /** Called when nodes no longer accept the identity issued for the site's token. */
+  /** Called when nodes no longer accept the identity that was obtained with the site's token. */
   onExpired: () => {},
 };
 

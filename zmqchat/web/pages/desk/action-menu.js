@@ -1,4 +1,4 @@
-/** The overflow menu, which lists the action buttons that do not fit and are hidden by CSS. */
+/** The overflow menu, which lists the action buttons that CSS has hidden for lack of space. */
 
 import { byId, make } from "../ui/dom.js";
 import { loadStyles } from "../ui/on-demand.js";

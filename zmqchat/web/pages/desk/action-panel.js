@@ -38,7 +38,7 @@ export class ActionPanel {
    * @param {HTMLElement} options.focus
    * @param {string} options.hint
    * @param {import("../chat/timeline.js").ExtraRow[]} [options.entries] the conversation's entries,
-   *   if the agent needs to read its notes while the panel is open
+   *   passed if the agent needs to read the notes while the panel is open
    * @param {() => Fields | null} options.getFields returns null if the input is incomplete
    * @param {(fields: Fields) => Promise<unknown>} options.submit throws if the request fails
    */
@@ -101,14 +101,14 @@ export class ActionPanel {
 }
 
 /**
- * On phones, a panel covers the conversation, so it repeats the latest note.
+ * Repeat the latest note inside the panel, because on phones the panel covers the conversation.
  * @param {import("../chat/timeline.js").ExtraRow[]} [entries]
  */
 function quoteLatestNote(entries = []) {
   const notes = entries.filter(({ kind }) => kind === "note").slice(-1);
   return notes.map(({ title, text }) => {
     const quote = make("p", "latest-note", make("strong", "", title), make("bdi", "", text));
-    quote.tabIndex = 0; // it may scroll
+    quote.tabIndex = 0; // allows keyboard scrolling
     return quote;
   });
 }

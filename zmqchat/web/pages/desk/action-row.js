@@ -68,7 +68,7 @@ async function offerDownload() {
   (await loadTranscriptPanel())?.openTranscriptPanel(downloadButton, api, name, names.get(name));
 }
 
-/** Load writing-tools.js when a conversation is opened. If that fails, retry with the next one. */
+/** Load writing-tools.js when a conversation is opened. On failure, retry at the next opening. */
 function activateWritingTools() {
   /** @type {import("./writing-tools.js").WritingTools | null} */
   let tools = null;

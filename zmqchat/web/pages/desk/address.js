@@ -11,7 +11,7 @@ export function assigneePath(assignee) {
 
 /** @param {string | null} conversation */
 export function deskPath(conversation) {
-  if (conversation === null || /^\.\.?$/.test(conversation)) return "/desk"; // URLs drop such segments
+  if (conversation === null || /^\.\.?$/.test(conversation)) return "/desk"; // URLs drop . and ..
   return `/desk/c/${encodeURIComponent(conversation)}`;
 }
 

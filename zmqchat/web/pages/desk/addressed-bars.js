@@ -60,7 +60,7 @@ function addUnopenedBar(mentions) {
   const bar = new NotificationBar("unopened", (item) => navigation.resume(item.conversation));
   const region = make("div", "", bar.element);
   bar.element.prepend(icon("bell"));
-  // On larger screens, the bell's toast makes the announcement.
+  // Announce the bar only on phones. On larger screens, screen readers announce the bell's toast.
   watchPhoneLayout((isPhone) => region.setAttribute("aria-live", isPhone ? "polite" : "off"));
   byId("case-reminder", HTMLElement).before(region);
   renderers.push(() => {

@@ -55,8 +55,8 @@ export async function requireSignIn() {
 }
 
 /**
- * Renew the cookie while the page is open, because it would expire during a working day. Signing in
- * again in another tab replaces the cookie, so that tab broadcasts the new XSRF token.
+ * Renew the cookie periodically, so that it does not expire during a working day. Also adopt the
+ * new XSRF token that another tab broadcasts after signing in again.
  * @param {Account} account
  * @param {import("../net/credentials.js").Credentials} credentials
  */
@@ -114,7 +114,9 @@ export function watchSignOut({ user }, session) {
   });
 }
 
-/** Leave the page if the sign-in has ended, so that it shows no customer data. Drafts remain. */
+/**
+ * Leave the page if the sign-in has ended, so no customer data stays on screen. Drafts are kept.
+ */
 export async function leaveIfSignedOut() {
   try {
     await currentAccount(); // with a valid cookie, the sign-in page would redirect straight back

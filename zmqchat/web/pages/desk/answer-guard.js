@@ -1,7 +1,7 @@
 /**
- * Blocks the first attempt at an action and shows a warning; the second attempt succeeds. This
- * applies to sending if a colleague has just answered, to "Send and done" if the customer has
- * written in the meantime, and to "Done" if there is a draft.
+ * Blocks the first attempt at an action and shows a warning; the second attempt succeeds. "Send" is
+ * blocked if a colleague has just answered. "Send and done" is blocked if the customer has written
+ * in the meantime. "Done" is blocked if there is a draft.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  */
@@ -10,14 +10,14 @@ import { byId, make, truncate } from "../ui/dom.js";
 import { t } from "../i18n.js";
 
 const MAX_QUOTE_CHARS = 200;
-const UNNOTICED_MS = 15_000; // an agent who starts typing this soon may have missed an answer
+const UNNOTICED_MS = 15_000; // an agent may overlook a message that is this recent
 
 export class AnswerGuard {
   #hasDraft;
   #notice = byId("answered-first", HTMLElement);
   /** @type {Set<string>} client ids sent from this page; display names are not unique */
   #ownIds = new Set();
-  /** @type {Map<string, Message>} answers to show before sending, by conversation */
+  /** @type {Map<string, Message>} colleagues' answers to show before sending, by conversation */
   #answers = new Map();
   /** @type {Map<string, Message>} customers' messages to show before closing, by conversation */
   #questions = new Map();

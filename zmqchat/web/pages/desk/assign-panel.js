@@ -100,7 +100,7 @@ export function openAssignPanel(options) {
 }
 
 /**
- * Prefer the start of a name, so that "Ben" selects Ben and not Ruben.
+ * Match the start of a name, so that "Ben" selects Ben and not Ruben.
  * @param {Recipient[]} recipients
  * @param {string} query
  */

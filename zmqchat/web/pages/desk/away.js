@@ -57,7 +57,8 @@ export class AwayStatus {
   }
 
   /**
-   * Adopt a status that the agent set on another page. Input on this page clears the away status.
+   * Adopt a status that the agent set on another page. An adopted away status counts as automatic,
+   * so input on this page clears it.
    * @param {string[]} here accounts of the available agents
    */
   onTeamEvent(here) {

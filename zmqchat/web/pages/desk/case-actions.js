@@ -1,5 +1,6 @@
 /**
- * Actions on the open conversation. Closing, snoozing and assigning then open the next waiting one.
+ * Actions on the open conversation. After closing, snoozing or assigning it, the desk opens the
+ * next waiting conversation.
  *
  * A case is a conversation's handling state, such as its assignee and whether it is done.
  *
@@ -66,7 +67,7 @@ export async function markDone() {
   if (await askForLabel()) await close(target);
 }
 
-/** Send the answer, and close the case once it is stored, unless anyone else wrote meanwhile. */
+/** Send the answer. Once it is stored, close the case, unless anyone else wrote meanwhile. */
 export async function sendAndDone() {
   const target = snapshot();
   const { conversation } = target;
@@ -80,8 +81,8 @@ export async function sendAndDone() {
   const seqs = await Promise.all(
     unsent.map(({ clientId }) => new Promise((resolve) => onStored.set(clientId, resolve))),
   );
-  // The page must check for other messages. The node cannot: once the answer is stored, the
-  // customer no longer counts as waiting, even if the agent never saw their latest message.
+  // Check whether other messages arrived meanwhile. The node cannot check this: once the answer is
+  // stored, the customer no longer counts as waiting, even if the agent missed a message.
   const seq = Math.max(...seqs);
   if (seq <= target.seq + seqs.length) return close({ ...target, seq }, input);
   showError(t("case.kept_open"));

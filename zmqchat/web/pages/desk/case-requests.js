@@ -1,5 +1,6 @@
 /**
- * Sends case actions, and remembers recent handovers to explain why a conversation disappears.
+ * Sends case actions, and remembers recent handovers (assignments to a colleague or team) so that
+ * the desk can explain why a conversation disappeared.
  *
  * A seq is a message's sequence number in its conversation. A case is a conversation's handling
  * state, such as its assignee and whether it is done.
@@ -45,7 +46,7 @@ export class CaseRequests {
 
   /**
    * @param {string} conversation
-   * @returns {Promise<string>} the team or colleague that just received it from this agent, or ""
+   * @returns {Promise<string>} the recipient of this agent's recent handover, or ""
    */
   async popRecipient(conversation) {
     const name = this.#handovers.get(conversation);

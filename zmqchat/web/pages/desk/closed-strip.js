@@ -1,4 +1,4 @@
-/** The strip above the lists that counts the customers who wrote outside the opening hours. */
+/** Shows, above the lists, how many waiting customers wrote outside the opening hours. */
 
 import { byId, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
@@ -34,7 +34,7 @@ export class ClosedStrip {
   }
 
   #render() {
-    // Do not count a customer again who writes after being answered.
+    // Forget answered customers, so that they are not counted if they write again.
     const remaining = this.#waiting.filter((name) => this.#wroteWhileClosed.has(name));
     this.#wroteWhileClosed = new Set(remaining);
     byId("closed-strip", HTMLElement).hidden = remaining.length === 0;

@@ -220,7 +220,7 @@ export function onCase(change) {
   reportErrors(directory?.reloadIfUnknown(change.case.team));
   if (entry?.kind === "done") mentions?.onDone(conversation);
   if (entry?.kind === "note" && entry.author === account?.user) mentions?.dismiss(conversation);
-  // Do not warn about the colleague's last answer, which only announces the handover.
+  // After a handover, do not warn about the previous agent's last answer, which is expected.
   if (entry?.kind === "give" && team?.isMine(change.case)) answerGuard.reset(conversation);
   if (change.mentions) noteForm.showMentions(change.mentions);
   render();

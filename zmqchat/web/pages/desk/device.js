@@ -1,4 +1,7 @@
-/** Sets up this device for alerts: reports it to the server, and offers to turn on web push. */
+/**
+ * Sets up this device for alerts: registers the device with the server, and offers to turn on web
+ * push.
+ */
 
 import { currentLanguage, t, watchLanguage } from "../i18n.js";
 import { postSignedIn } from "../net/account.js";

@@ -113,7 +113,7 @@ export class CaseEntries {
     if (updated.version > (this.case?.version ?? -1)) this.case = updated;
     const loaded = this.#entries;
     const existing = entry && loaded.find(({ id }) => id === entry.id);
-    // A changed rating counts as another entry.
+    // A changed rating keeps its id, but the case counts it as a new entry.
     if (entry && (existing?.kind !== entry.kind || existing.msg !== entry.msg)) {
       this.#count += 1;
       const others = loaded.filter((other) => other !== existing);
@@ -128,7 +128,7 @@ export class CaseEntries {
     return this.#entries.some(({ kind }) => kind === "done" || kind === "block");
   }
 
-  /** @returns {string} when the case was marked as done; "" if an agent has reopened it since */
+  /** @returns {string} the time of the last "Done"; "" if an agent has reopened the case since */
   get closedAt() {
     const kinds = ["done", "block", "reopen", "wait", "urgent"];
     const last = this.#entries.filter(({ kind }) => kinds.includes(kind)).pop();

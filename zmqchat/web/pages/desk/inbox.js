@@ -15,8 +15,8 @@ import { Refused } from "../net/rest.js";
 
 const BATCH_SIZE = 2000; // conversations per batch
 const PAGE_SIZE = 500;
-const CATCH_UP_ROWS = 50; // rows likely to contain the missing data
-const MAX_CATCH_UP_ROWS = 1000; // as for RESUME (replay of missed events)
+const CATCH_UP_ROWS = 50; // page size of `catchUp`; one page is usually enough
+const MAX_CATCH_UP_ROWS = 1000; // the same limit as for RESUME (replay of missed events)
 
 export class Inbox {
   #api;
@@ -83,7 +83,7 @@ export class Inbox {
     return this.#catchUpLoader.request();
   }
 
-  /** @param {number} label load its newest conversations, even if they are far down the list */
+  /** @param {number} label id of the label whose latest page of conversations to load */
   async loadLabelled(label) {
     this.#merge(await this.#api.conversations(undefined, PAGE_SIZE, undefined, label));
   }

@@ -1,6 +1,7 @@
 /**
- * All labels, and whether to ask for one when closing. No event reports label changes, so the
- * list is reloaded when an unknown id appears, or on use if the list is older than `MAX_AGE_MS`.
+ * Caches all labels, and the setting that asks for a label when a case is closed. No event reports
+ * label changes, so the list is reloaded when an unknown id appears, or when it is used and older
+ * than `MAX_AGE_MS`.
  *
  * @typedef {import("../ui/label-chip.js").Label} Label
  */
@@ -18,7 +19,7 @@ class LabelDirectory {
   asksOnClose = false;
   /** @type {Set<() => void>} called after each load */
   watchers = new Set([render]);
-  /** @type {Set<number>} requested only once, since a case may list a deleted label */
+  /** @type {Set<number>} ids already looked up; a deleted label must cause only one reload */
   #requested = new Set();
   #requestedAt = Date.now();
   #loader = new CoalescedLoad(() => this.#load());

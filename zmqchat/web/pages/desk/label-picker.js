@@ -1,7 +1,7 @@
 /**
  * The panel that adds a label to the current topic, removes one, or creates one from typed text.
  *
- * A topic is the part of a conversation from a question until it is marked as done.
+ * A topic starts with a customer's question and ends when the case is closed.
  *
  * @typedef {import("../ui/listbox.js").ListOption & {id?: number, name: string}} LabelOption
  *

@@ -1,7 +1,7 @@
 /**
  * Labels at the desk: the button above the conversation, the list filter, and the topic history.
  *
- * A topic is the part of a conversation from a question until it is marked as done.
+ * A topic starts with a customer's question and ends when the case is closed.
  */
 
 import { KEY } from "../net/protocol.js";

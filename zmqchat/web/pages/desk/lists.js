@@ -179,7 +179,7 @@ export class Lists {
     return [...names].filter((name) => roster.has(name));
   }
 
-  /** @returns {string[]} everything that needs this agent's attention */
+  /** @returns {string[]} conversations with unopened notifications, then the waiting ones */
   get queue() {
     return [...new Set([...this.addressed, ...this.waiting])];
   }
@@ -188,8 +188,8 @@ export class Lists {
    * @param {string | null} current the open conversation
    * @param {boolean} [fromTop] start at the top of the list instead of after `current`
    * @returns {string | null} the oldest conversation with a notification, or else the next waiting
-   *   one. Those that a colleague is viewing are skipped unless assigned to this agent. Those of
-   *   other teams come last.
+   *   one. A conversation that a colleague is viewing is skipped, unless it is assigned to this
+   *   agent. Conversations of other teams come last.
    */
   nextWaiting(current, fromTop = false) {
     const addressed = this.addressed.find((name) => name !== current);

@@ -14,7 +14,7 @@ import { Listbox } from "../ui/listbox.js";
 import { fold } from "../ui/search-text.js";
 import { formatList, t } from "../i18n.js";
 
-// An @ that is not part of an e-mail address or a URL, and the text up to the cursor.
+// Matches an @ and the text from there to the cursor, except in an e-mail address or a URL.
 const QUERY = /(?:^|[^\p{Script=Latin}\p{N}_.+/-])[@＠]((?:[^\s@＠][^\n@＠]{0,63})?)$/u;
 
 export class MentionPicker {
@@ -69,7 +69,7 @@ export class MentionPicker {
     this.#hasOptions = options.length > 0;
     const hits = options.filter(({ key, label }) => matches(label) || matches(key));
     const isComplete = hits.length === 1 && fold(hits[0].key) === fold(typed);
-    this.#list.show(isComplete ? [] : hits); // Enter then adds the note
+    this.#list.show(isComplete ? [] : hits); // without a list, Enter submits the note
   }
 
   /** @param {KeyboardEvent} event */

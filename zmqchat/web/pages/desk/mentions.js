@@ -1,7 +1,7 @@
 /**
- * Connects the bell (the notification list in the header) to the desk. A conversation with an
- * unread mention or assignment is marked in the lists, and opening it marks its notifications as
- * read.
+ * Connects the bell (the notification list in the header) to the desk. The lists highlight each
+ * conversation with an unread mention or assignment. Opening the conversation marks its
+ * notifications as read.
  *
  * A case is a conversation's handling state, such as its assignee and whether it is done.
  *
@@ -23,8 +23,8 @@ export class Mentions {
   #options;
   /** @type {Map<string, string>} the latest author's display name, by conversation */
   #authors = new Map();
-  #openConversation = ""; // the open conversation, if it was marked
-  #isRequested = false; // whether the notifications already read have been requested
+  #openConversation = ""; // the open conversation, if it was highlighted when opened
+  #isRequested = false; // whether the full list, with read notifications, was requested
   #badge = byId("mentions", HTMLElement);
 
   /**
@@ -74,8 +74,7 @@ export class Mentions {
   }
 
   /**
-   * @param {string} conversation a conversation whose notifications are handled, and so need no
-   *   notification bar
+   * @param {string} conversation a handled conversation, whose notification bar can be hidden
    */
   dismiss(conversation) {
     this.opened = this.opened.filter((item) => item.conversation !== conversation);
@@ -115,7 +114,7 @@ export class Mentions {
     return newest.createTime <= item.time || newest.agent === item.authorName ? item.time : null;
   }
 
-  /** Show the number of marked conversations on the "mine" tab, for screen readers. */
+  /** Show the number of highlighted conversations on the "mine" tab, for screen readers. */
   showCount() {
     const count = this.#authors.size;
     this.#badge.hidden = count === 0;

@@ -151,7 +151,7 @@ export class NoteForm {
     this.#drafts.save(conversation, text);
     if (conversation !== this.#name) return;
     this.#field.value = text;
-    this.mode.show(this.mode.isOn); // marks the draft
+    this.mode.show(this.mode.isOn); // updates the draft indicator
   }
 
   async #startPicker() {

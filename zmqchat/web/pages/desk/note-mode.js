@@ -1,6 +1,6 @@
 /**
- * Switches the composer between the answer and a note. Each has its own field and draft, so that
- * switching never sends a note to the customer.
+ * Switches the composer between answer mode and note mode. Each mode has its own field and draft,
+ * so that switching never sends a note to the customer.
  */
 
 import { byId } from "../ui/dom.js";

@@ -40,7 +40,7 @@ export class Panes {
       else this.#switchTo("customer", buttons.close);
     });
     buttons.close.addEventListener("click", () => this.#switchTo("chat", buttons.details));
-    // On phones the customer panel hides the thread, so it repeats the count of unseen messages.
+    // Repeat the count of unseen messages in the customer panel, which hides the thread on phones.
     const [newest, unseen] = ["newest", "customer-unseen"].map((id) => byId(id, HTMLElement));
     const observer = new MutationObserver(() => (unseen.textContent = newest.textContent));
     observer.observe(newest, { childList: true });

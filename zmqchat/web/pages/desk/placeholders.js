@@ -32,7 +32,8 @@ export function fillPlaceholders(text, { name, agent }) {
 }
 
 /**
- * Return the first word, or the full name if that word is a title, an initial or a family name.
+ * Return the first word of a name. If that word looks like a title, an initial or a family name,
+ * return the full name.
  * @param {string} name
  */
 function firstName(name) {

@@ -2,7 +2,7 @@
  * Tracks who is online, by applying the numbered changes that one node sends.
  *
  * The full list is reloaded after switching nodes or missing a change. Changes that arrive during
- * the load are buffered and applied on top, so the result matches the node's list.
+ * the load are buffered and applied afterwards, so the result matches the node's list.
  *
  * @typedef {import("../net/protocol.js").PresenceChange} PresenceChange
  *

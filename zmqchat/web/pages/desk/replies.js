@@ -1,6 +1,6 @@
 /**
  * The saved replies picker. A slash in the empty composer opens it, and further text filters it.
- * A button also toggles it, and leaves the text as it is.
+ * A button also toggles the picker, without changing the composer's text.
  * The chosen reply is inserted in the customer's language.
  *
  * @typedef {import("../net/api.js").Api} Api
@@ -74,7 +74,7 @@ export class ReplyPicker {
     this.#field.setSelectionRange(0, 0); // restore the caret, or typing has no effect
   }
 
-  /** @param {string} text such as "Yes. /ref", if a reply is named "refund" */
+  /** @param {string} text "Yes. /ref" matches if a saved reply is named "refund" */
   endsWithSearch(text) {
     const query = TRAILING_SEARCH.exec(text)?.[1];
     return query !== undefined && this.#replies.some(({ name }) => matcher(query)(name));
@@ -176,7 +176,7 @@ export class ReplyPicker {
     const action = actions[event.key];
     if (action === undefined) return;
     event.preventDefault();
-    event.stopImmediatePropagation(); // an Enter would send the slash
+    event.stopImmediatePropagation(); // otherwise Enter would send the filter text
     action();
   }
 

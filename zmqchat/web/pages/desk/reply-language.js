@@ -15,7 +15,7 @@ const SCRIPTS = [
   [/\p{sc=Grek}/u, ["Grek"]],
   [/\p{sc=Hebr}/u, ["Hebr"]],
   [/\p{sc=Thai}/u, ["Thai"]],
-  [/(^|\s)\p{sc=Latn}[a-zß-ÿ]{2,}[,.!?]*(\s|$)/u, ["Latn"]], // not "OK", a code or an address
+  [/(^|\s)\p{sc=Latn}[a-zß-ÿ]{2,}[,.!?]*(\s|$)/u, ["Latn"]], // a word; not "OK", a code or a URL
 ];
 
 /**

@@ -1,9 +1,9 @@
 /**
  * A summary of every conversation: its latest message, its case and the desk's read mark.
  *
- * Presence is tracked elsewhere. Counters are merged by maximum, so a stale list that arrives after
- * an event does no harm, and all desks converge. A full load removes the conversations that it does
- * not list, unless an event named them during the load.
+ * Presence is tracked elsewhere. Merging keeps the higher value of each counter, so a stale list
+ * that arrives after an event does no harm, and all desks converge. A full load removes the
+ * conversations that it does not list, unless an event named them during the load.
  *
  * A seq is a message's sequence number in its conversation. A case is a conversation's handling
  * state, such as its assignee and whether it is done.
@@ -164,7 +164,8 @@ export class Roster {
   }
 
   /**
-   * Whether the case stayed done after a message. A case's version is the time of its last change.
+   * Whether the case is done, and its last change is not older than the message. A case's version
+   * is the time of its last change.
    * @param {Message} message
    */
   isDoneAfter({ conversation, createTime }) {

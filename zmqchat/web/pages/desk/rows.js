@@ -11,7 +11,7 @@
  * @property {boolean} [isSelected]
  * @property {boolean} [isOverdue]
  * @property {boolean} [isInQueue] whether every row of the list is waiting
- * @property {boolean} [isInMine] whether the list is "Mine", whose rows name any other assignee
+ * @property {boolean} [isInMine] in "Mine", a row names its assignee if that is a colleague
  * @property {boolean} [hasDuplicateName] whether another customer has the same display name
  */
 
@@ -187,7 +187,7 @@ export class RowRenderer {
   #preview(message) {
     const { sender, agent } = message;
     const msg = displayText(message);
-    // Remove half of a surrogate pair.
+    // Drop the lone surrogate that the cut may leave.
     const start = msg.slice(0, MAX_LINE_CHARS).replace(/[\ud800-\udbff]$/, "");
     const text = start.replace(/\s+/g, " ");
     if (sender !== this.#desk) return text;

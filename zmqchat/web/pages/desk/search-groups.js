@@ -72,7 +72,7 @@ const findCustomers = ({ query, customers }, sources) => {
   const { names, roster, presence } = sources;
   const matches = matcher(query);
   const emails = new Map(customers.map(({ user, email }) => [user, email]));
-  // A generated account name must not match an order number or a word by chance.
+  // Search generated account names only for hex-like queries, not for order numbers or words.
   const isAccountId = /^(?=.*\d)(?=.*[a-f])\w{4,}$/.test(query);
   const loaded = [...roster.names, ...presence.people.keys()].filter(
     (name) => matches(names.get(name)) || (isAccountId && name.startsWith(`v-${query}`)),

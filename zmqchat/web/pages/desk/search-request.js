@@ -47,7 +47,8 @@ export class SearchRequest {
         this.hasMoreNotes = page.hasMoreNotes;
         this.hits = [];
       }
-      // A message can match both by its text alone and with its customer's name.
+      // Remove duplicates: a message can match once by its text, and again with the customer's
+      // name.
       this.hits = [...new Map([...this.hits, ...page.hits].map((hit) => [hit.cursor, hit])).values()];
       this.next = page.next;
       this.isComplete = page.complete;

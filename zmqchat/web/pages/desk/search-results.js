@@ -1,7 +1,8 @@
 /**
  * Searches as the agent types, and shows the results in groups. The focus stays in the field.
  *
- * A node runs one search at a time, so requests wait for a pause in typing and for each other.
+ * A node runs one search at a time. A request is therefore sent only when typing pauses and the
+ * previous request has finished.
  *
  * @typedef {import("./search-groups.js").SearchGroup} SearchGroup
  * @typedef {import("../ui/listbox.js").ListOption & {open: () => void}} SearchOption

@@ -1,4 +1,4 @@
-/** The search field. Its results are loaded on demand, and replace the lists while it has text. */
+/** The search field. While it has text, search results replace the lists. */
 
 import { byId } from "../ui/dom.js";
 import { watchComposition } from "../ui/ime.js";

@@ -44,7 +44,7 @@ export function openSendLaterPanel(anchor, onAttempt) {
   setText(panel.button, t("later.schedule"));
 }
 
-/** Return a function that schedules the current draft once, however often it is retried. */
+/** Return a function that schedules the current draft. Calling it again creates no duplicate. */
 function makeScheduler() {
   const { name: receiver, composer, replyBar } = chat;
   const { text } = composer;

@@ -1,10 +1,10 @@
 /**
  * Global keyboard shortcuts: one table defines the handlers, the tooltips and the help.
  *
- * They use Alt, except with D, E and F (Chrome, Edge) and B, H, S, T and V (Firefox's menus). On
- * Apple devices Option types characters and accents, so they use Control+Option. Elsewhere that
- * combination is AltGr, and is ignored. They can be disabled, because users with speech input or
- * motor impairments may trigger them by accident.
+ * Most shortcuts use Alt. They avoid the letters that browsers reserve: D, E and F in Chrome and
+ * Edge, and B, H, S, T and V in Firefox. Apple devices use Control+Option instead, because Option
+ * alone types characters. On other devices, Control+Alt acts as AltGr and is ignored. Shortcuts can
+ * be disabled, because users with speech input or motor impairments may trigger them by accident.
  *
  * @typedef {"waiting" | "mine" | "next" | "previous" | "write" | "search"} Command
  *
@@ -13,8 +13,9 @@
  * @property {import("../i18n.js").Key} text
  * @property {string} [button] id of the element with the tooltip; clicked if there is no command
  * @property {Command} [command] runs instead of the click
- * @property {boolean} [startsTyping] whether it focuses a text field. Such a shortcut closes any
- *   open panel instead of being ignored, so that the text typed next cannot reach a customer
+ * @property {boolean} [startsTyping] whether it focuses a text field. Other shortcuts are ignored
+ *   while a panel is open; this kind closes the panel, so that the text typed next goes to the
+ *   intended field and cannot reach a customer
  * @property {boolean} [repeats] whether holding the key repeats it
  */
 

@@ -1,4 +1,4 @@
-/** The menu in which agents set themselves available or away, and pause their alerts. */
+/** The menu in which agents set their status (available or away) and pause their alerts. */
 
 import { make } from "../ui/dom.js";
 import { Listbox } from "../ui/listbox.js";

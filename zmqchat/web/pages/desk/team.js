@@ -1,8 +1,8 @@
 /**
  * The agent's colleagues, their availability and their assignments.
  *
- * A conversation is reserved for its assignee while they are available. After two minutes of
- * absence, as reported by the node, any agent may take it.
+ * A conversation is reserved while its assignee is available. Once the node reports that the
+ * assignee has been absent for two minutes, any agent may take the conversation.
  *
  * @typedef {import("../net/protocol.js").Colleague} Colleague
  * @typedef {import("../net/protocol.js").Case} Case
@@ -81,7 +81,8 @@ export class Team {
 
   /**
    * @param {Case | null} caseState
-   * @returns {string | null} the colleague it is reserved for, null if this agent may take it
+   * @returns {string | null} the colleague for whom the case is reserved; null if this agent may
+   *   take it
    */
   reservedFor(caseState) {
     const assignee = caseState?.assignee ?? null;

@@ -13,7 +13,7 @@ const button = byId("thanks-correct", HTMLButtonElement);
 
 export function activateThanksBar() {
   renderers.push(show);
-  // Loading older messages does not render the desk, so watch the thread as well.
+  // Loading older messages does not trigger the desk's renderers, so watch the thread as well.
   new MutationObserver(show).observe(byId("log", HTMLElement), { childList: true, subtree: true });
   button.hidden = isReadOnly;
   button.addEventListener("click", ({ detail }) => {

@@ -1,12 +1,12 @@
 /**
  * The topics of the open conversation: dividers in the thread, and a list in the customer panel.
  *
- * A topic is the part of a conversation from a question until it is marked as done.
+ * A topic starts with a customer's question and ends when the case is closed.
  *
  * @typedef {object} Topic
  * @property {number} firstSeq
  * @property {string} startedAt
- * @property {string | null} agent who closed it; "" if it was closed automatically
+ * @property {string | null} agent the agent who closed the case; "" if it closed automatically
  * @property {number[]} labels
  * @property {"good" | "bad" | null} rating
  */

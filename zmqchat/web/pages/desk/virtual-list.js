@@ -190,8 +190,8 @@ export class VirtualList {
   }
 
   /**
-   * Return the most common offset by which the visible rows move. A single row that jumps to the
-   * top then does not scroll the list.
+   * Return by how many positions most of the visible rows move. Following the majority keeps the
+   * list still when a single row jumps to the top.
    * @param {string[]} keys the new order
    */
   #computeShift(keys) {

@@ -1,8 +1,4 @@
-/**
- * The parts of the desk that load when the first conversation is opened.
- *
- * In open mode, the cluster has no authentication.
- */
+/** The parts of the desk that load when the first conversation is opened. */
 
 import { activateMessageActions, messagePath } from "../chat/message-actions.js";
 import { closestBubble } from "../chat/message-toolbar.js";
@@ -29,7 +25,7 @@ export class WritingTools {
 
   constructor() {
     if (mentions) addNotificationBars(mentions);
-    if (account) new ColleaguesScheduled(); // in open mode, all agents share one account
+    if (account) new ColleaguesScheduled(); // without accounts, agents are indistinguishable
     activateThanksBar();
     activateMessageActions(chat, () => noteForm.mode.switchTo(false));
     byId("log", HTMLElement).addEventListener("click", (event) => {

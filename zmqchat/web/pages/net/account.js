@@ -53,7 +53,8 @@ export async function signOut(xsrf) {
 }
 
 /**
- * Send a request for the browser's current sign-in, which another tab may have replaced.
+ * Send a POST request as the account that is signed in now. Another tab may have changed the
+ * account since this page loaded.
  * @param {string} path
  * @param {object} body
  * @returns {Promise<string>} the account that made the request

@@ -36,7 +36,7 @@ const SEARCH_PAGE_SIZE = 30;
 const SEARCH_TIMEOUT_MS = 15_000; // a node runs searches one at a time
 
 export class Api {
-  #hasPartialReplies = false; // an older node lists only English and Chinese
+  #hasPartialReplies = false; // an older node returned only English and Chinese texts
   #nodes;
   #credentials;
 
@@ -170,8 +170,8 @@ export class Api {
   }
 
   /**
-   * Fetch a page of conversations: all (newest first), waiting (longest wait first), or open and
-   * assigned to this agent.
+   * Fetch a page of a conversation list. "all" starts with the newest conversation, and "waiting"
+   * with the longest wait. "mine" lists the open cases assigned to this agent.
    * @param {string | undefined} before the cursor of the last loaded row
    * @param {number} limit
    * @param {"all" | "waiting" | "mine" | "snoozed"} [list]
@@ -276,7 +276,7 @@ export class Api {
     await this.#request({ path: "/api/notifications/read", body: { entries } });
   }
 
-  /** @param {boolean} away whether this agent is on a break */
+  /** @param {boolean} away whether this agent is away */
   async setAway(away) {
     await this.#request({ path: "/api/team", body: { away } });
   }

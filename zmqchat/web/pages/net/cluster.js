@@ -74,7 +74,7 @@ export class ClusterApi {
 
   /** @returns {Promise<QueueStats>} */
   queueStats() {
-    // Every report includes the queue, and a day without data is fastest to query.
+    // Every statistics report includes the current queue. A day without data is fastest to query.
     const day = "2000-01-01";
     return this.#request({ path: "/api/numbers", query: { from: day, to: day } });
   }

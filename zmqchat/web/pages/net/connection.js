@@ -4,10 +4,10 @@
  * Handles the events WELCOME (the session is open), DRAIN (the node is shutting down) and PING.
  * Every event except DRAIN and PING is passed to `onEvent`.
  *
- * There is at most one socket and one timer: scheduling an action cancels the previous one. The
- * `continue`
- * token from WELCOME, held in memory only, lets a node distinguish a reconnect from a new login. A
- * login is a user's claim to their single session; a newer login ends the older one.
+ * There is at most one socket and one timer: scheduling an action cancels the previous one.
+ *
+ * Under the single-session rule, a newer login ends the older one. The `continue` token from
+ * WELCOME lets a node distinguish a reconnect from a new login. The token is held in memory only.
  *
  * @typedef {import("./api.js").Api} Api
  * @typedef {import("./nodes.js").NodeList} NodeList
@@ -187,8 +187,8 @@ export class Connection {
   }
 
   /**
-   * The single-use ticket in the address expires within seconds and does not survive a node
-   * restart.
+   * Whether to retry with a new ticket after this close code. The single-use ticket in the socket
+   * address expires within seconds and does not survive a node restart.
    * @param {number} code
    */
   #mayTryNewTicket(code) {

@@ -4,14 +4,12 @@
  * Throws the error classes of rest.js. Uploads use XMLHttpRequest because fetch reports no
  * progress.
  *
- * In open mode, the cluster has no authentication.
- *
  * @typedef {import("./rest.js").Auth} Auth
  * @typedef {import("./protocol.js").SentFile} SentFile
  *
  * @typedef {object} UploadRequest
  * @property {string} conversation
- * @property {string} uploader the sender's account, needed in open mode
+ * @property {string} uploader the sender's account, needed in open mode (no authentication)
  * @property {File} file
  * @property {string} type
  */

@@ -3,7 +3,7 @@
  *
  * A test checks the numbers against zmqchat/protocol/client_events.py and zmqchat/errors.py.
  *
- * A login is a user's claim to their single session; a newer login ends the older one.
+ * Under the single-session rule, a newer login ends the older one.
  *
  * @typedef {object} Message A stored message, as sent in key 3 events and history pages.
  * @property {string} id
@@ -104,7 +104,7 @@
  * @property {string} agent the author's display name
  * @property {string | null} to the new assignee
  * @property {string} [team] the new team's id; "" if the case was removed from its team
- * @property {string} [reason] why the assignee was changed automatically
+ * @property {string} [reason] the cause of an automatic change, or a subtype such as "snoozed"
  * @property {string} msg
  * @property {string} createTime
  *
@@ -168,6 +168,7 @@
  * @property {Counts[]} sites
  * @property {Counts[]} days
  * @property {Names} displayNames
+ *
  * @typedef {object} SiteDetails Details that a site provides about its user.
  * @property {string} [email]
  * @property {Record<string, string>} [fields]
@@ -255,7 +256,7 @@
  * @property {string | null} next
  * @property {boolean} complete false while some messages are not indexed yet
  *
- * @typedef {Record<string, string>} Names Display names by account name, where they differ.
+ * @typedef {Record<string, string>} Names Display names by account; omitted if the two are equal.
  *
  * @typedef {object} Identity A visitor's account and authentication token.
  * @property {string} token

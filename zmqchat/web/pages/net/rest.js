@@ -15,8 +15,8 @@
  * @property {Record<string, string | number | undefined>} [query]
  * @property {object} [body] if present, the request is a POST
  * @property {number} [timeoutMs]
- * @property {string} [timeoutCode] on timeout, throw `Refused` with this code, so that failover
- *   does not add database load
+ * @property {string} [timeoutCode] if set, a timeout throws `Refused` with this code. The request
+ *   is then not retried on another node, which would add database load.
  */
 
 const RESPONSE_TIMEOUT_MS = 4000;

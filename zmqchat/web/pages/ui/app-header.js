@@ -1,8 +1,6 @@
 /**
  * The header of the agents' pages (app-header.html): page links and the account menu.
  *
- * In open mode, the cluster has no authentication.
- *
  * @typedef {import("../net/protocol.js").Account} Account
  */
 
@@ -15,7 +13,7 @@ import { activatePreferencesMenu } from "./preferences-menu.js";
 
 /**
  * Fill in the header, and reveal the elements for the account's role.
- * @param {Account | null} account null in open mode
+ * @param {Account | null} account null in open mode (no authentication)
  * @param {import("../desk/agent.js").DeskSession} [session] passed only by the desk page
  */
 export function activateAppHeader(account, session) {

@@ -66,7 +66,7 @@ export class BellView {
     for (const toast of [...this.#toasts.children]) {
       const item = items.find((one) => toastId(one) === toast.id);
       if (item === undefined) toast.remove();
-      // The desk may be opening its conversation.
+      // Deferred, because the desk may be about to open the toast's conversation.
       else queueMicrotask(() => this.#markIfShown(toast, item));
     }
     if (this.#panel === null || this.#shown === JSON.stringify(items)) return;

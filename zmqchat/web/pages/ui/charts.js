@@ -44,7 +44,7 @@ export function drawLineChart(values, capacity) {
 }
 
 /**
- * Draw a network graph: points on a circle, `inner` points inside it, and the links between them.
+ * Draw a network graph: the `outer` vertices on an ellipse, the `inner` ones inside, and the edges.
  * @param {Vertex[]} outer
  * @param {Vertex[]} inner
  * @param {Edge[]} lines
@@ -66,18 +66,19 @@ export function drawNetworkGraph(outer, inner, lines) {
 }
 
 /**
- * @param {Vertex[]} points
- * @param {number} width
- * @param {number} height
+ * @param {Vertex[]} vertices
+ * @param {number} radiusX
+ * @param {number} radiusY
  * @returns {[string, {x: number, y: number}][]}
  */
-function placeOnEllipse(points, width, height) {
-  if (points.length === 1 && height === 0) return [[points[0].name, CENTRE]];
-  return points.map(({ name }, index) => {
-    const angle = (2 * Math.PI * index) / points.length - Math.PI / 2 - (height ? 0 : Math.PI / 2);
+function placeOnEllipse(vertices, radiusX, radiusY) {
+  if (vertices.length === 1 && radiusY === 0) return [[vertices[0].name, CENTRE]];
+  return vertices.map(({ name }, index) => {
+    const angle =
+      (2 * Math.PI * index) / vertices.length - Math.PI / 2 - (radiusY ? 0 : Math.PI / 2);
     return [
       name,
-      { x: CENTRE.x + width * Math.cos(angle), y: CENTRE.y + height * Math.sin(angle) },
+      { x: CENTRE.x + radiusX * Math.cos(angle), y: CENTRE.y + radiusY * Math.sin(angle) },
     ];
   });
 }

@@ -2,8 +2,8 @@
  * Detects key events that belong to an input method editor (IME).
  *
  * Chrome and Firefox set `isComposing` on the Enter that picks a candidate. Safari ends the
- * composition before that Enter and only reports key code 229. Some builds also report
- * 229 for a later, real Enter, so 229 counts only right after a composition.
+ * composition before that Enter and only reports key code 229. Some Safari builds also report 229
+ * for a later, real Enter, so that code is treated as IME input only right after a composition.
  */
 
 const SAFARI_ENTER_MS = 50;

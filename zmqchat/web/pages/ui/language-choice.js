@@ -17,8 +17,8 @@ export const LANGUAGE_KEY = "zmqchat-language"; // storage key of the user's own
 export const languageSettings = JSON.parse(metaContent("zmqchat-languages"));
 
 /**
- * Return the user's language tags in order of preference. A tag without a region takes the region
- * from the browser's settings.
+ * Return the user's language tags in order of preference. A tag without a region, such as "de", is
+ * replaced by the browser's tag for that language, such as "de-CH".
  */
 export function preferredTags() {
   const tags = [browserStorage.get(LANGUAGE_KEY), ...languageSettings.requested].filter(Boolean);

@@ -1,9 +1,9 @@
 /**
  * Alerts the user to new messages with a sound and a browser notification.
  *
- * There is no alert for the user's own messages, for messages written before the connection opened,
- * or while any tab has the conversation in focus. Only one tab shows the alert, and the sound plays
- * once per burst of messages.
+ * The user's own messages and messages written before the connection opened cause no alert. Neither
+ * do messages in a conversation that has the focus in any tab. Only one tab shows the alert, and
+ * the sound plays once per burst of messages.
  *
  * A seq is a message's sequence number in its conversation.
  *

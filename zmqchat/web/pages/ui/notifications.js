@@ -1,9 +1,9 @@
 /**
  * Shows browser notifications.
  *
- * They are shown through the service worker when one is registered, so that a push message with the
- * same tag replaces them. Android always needs the worker, because `new Notification()` throws
- * there.
+ * They are shown through the service worker when one is registered, so that a push message can
+ * replace a notification with the same tag. Android always needs the worker, because `new
+ * Notification()` throws there.
  */
 
 import {

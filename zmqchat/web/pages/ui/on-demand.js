@@ -5,7 +5,7 @@ import { byId, make } from "./dom.js";
 import { showError } from "./toasts.js";
 
 /**
- * Defer a module until it is needed, or until the user first interacts with the page. Waiting
+ * Load a module when it is needed, or at the user's first input if that comes earlier. Waiting
  * longer is unsafe: a page stays open for days, and its node may stop or be upgraded meanwhile.
  * @template T
  * @param {() => Promise<T>} load an arrow function that only imports a module without side effects

@@ -1,5 +1,5 @@
 /**
- * Loads the setup status, and shows restore-banner.html while a restore is unconfirmed.
+ * Loads the setup status, and shows restore-banner.html until a database restore is confirmed.
  *
  * @typedef {object} Setup
  * @property {boolean} restoreHold

@@ -27,7 +27,7 @@ class SafeStorage {
     this.#delegate = delegate;
   }
 
-  /** Whether storage is delegated. An unloading page can no longer reach the delegate. */
+  /** Whether storage is delegated. If so, writes made while the page unloads are lost. */
   get isDelegated() {
     return this.#delegate !== null;
   }
@@ -63,7 +63,7 @@ class SafeStorage {
     this.#memory.delete(key);
     // Overwrite without removing first: other tabs would see a deletion.
     if (text && this.#tryStorage((storage) => (storage.setItem(key, text), true))) return;
-    // Also removes the old value if storage is full.
+    // Delete the key. If the write above failed, this removes the outdated value.
     this.#tryStorage((storage) => storage.removeItem(key));
     if (text) this.#memory.set(key, text);
   }

@@ -34,7 +34,6 @@ export function setAway(isAway) {
   isAvailable = !isAway;
 }
 
-/** Record user activity. */
 export function recordActivity() {
   lastInputAt = performance.now();
 }

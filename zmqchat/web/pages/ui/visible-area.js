@@ -44,7 +44,7 @@ function setSizeClasses(width, height) {
   classList.toggle("narrow", isNarrow);
   classList.toggle("cramped", isNarrow || isShort);
   classList.toggle("small", isNarrow || isShort || (hasTouchKeyboard() && heightEm < 42));
-  classList.toggle("lowest", isVeryShort); // a very short viewport
-  // Puts the message field on a separate row.
+  classList.toggle("lowest", isVeryShort);
+  // "stacked" puts the message field on a separate row.
   classList.toggle("stacked", widthEm < 16 || (isNarrow && !isVeryShort));
 }

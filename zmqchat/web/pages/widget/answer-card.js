@@ -85,7 +85,7 @@ class AnswerCard {
 }
 
 /**
- * Draw on a canvas: unlike an image, a bitmap needs no Content-Security-Policy source.
+ * Draw on a canvas, because a Content-Security-Policy can block image URLs but not bitmaps.
  * @param {ImageBitmap | string} picture a bitmap, a URL, or "" for none
  */
 function drawPicture(picture) {

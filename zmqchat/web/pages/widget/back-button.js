@@ -1,4 +1,4 @@
-/** On phones the chat covers the page: *Back* closes it instead of leaving the page. */
+/** On phones, where the chat covers the page, Back closes the chat instead of navigating. */
 class BackButton {
   /** @param {() => void} close */
   constructor(close) {

@@ -26,7 +26,7 @@ class HostStorage {
   put(key, text) {
     delete this.memory[key];
     if (text && this.access((storage) => storage.setItem(this.prefix + key, text))) return;
-    // Also removes the old value if storage is full.
+    // Delete the key. If the write above failed, this removes the outdated value.
     this.access((storage) => storage.removeItem(this.prefix + key));
     if (text) this.memory[key] = text;
   }

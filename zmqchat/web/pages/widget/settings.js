@@ -33,8 +33,8 @@ function parseSettings(raw) {
 }
 
 /**
- * Load a script, which returns its result as a property of its tag. The documented
- * Content-Security-Policy does not allow fetch.
+ * Load a script that stores its result as a property of its tag. `fetch` is not an option,
+ * because the Content-Security-Policy documented for sites does not allow it.
  * @param {HTMLScriptElement} script the widget's tag
  * @param {string} path
  * @param {(tag: any) => void} onLoad
@@ -71,7 +71,7 @@ function toHex(text) {
   if (digits) return `#${digits[1].length === 3 ? digits[1].replace(/./g, "$&$&") : digits[1]}`;
   const ctx = /^[a-z]+$/.test(text) && make("canvas").getContext("2d");
   if (!ctx) return "";
-  const sentinel = "#010203"; // sentinel: no named colour has this value
+  const sentinel = "#010203"; // no named colour has this value
   ctx.fillStyle = sentinel;
   ctx.fillStyle = text;
   return /^#/.test(ctx.fillStyle) && ctx.fillStyle !== sentinel ? ctx.fillStyle : "";
@@ -87,7 +87,7 @@ function applyTheme(root, { colour = "#5b3cc4", position = "auto", theme }) {
   root.toggleAttribute("dark", theme === "dark" || (theme !== "light" && matches));
 }
 
-/** @param {string} colour @returns {boolean} whether white would be hard to read on it */
+/** @param {string} colour @returns {boolean} whether white text on it is hard to read */
 function isLight(colour) {
   const [r, g, b] = [1, 3, 5].map((i) => parseInt(colour.slice(i, i + 2), 16) / 255);
   return 0.2126 * r ** 2.2 + 0.7152 * g ** 2.2 + 0.0722 * b ** 2.2 > 0.183;

@@ -9,7 +9,7 @@ function createView({ toggle, close, retry, onRemount }) {
   const launcher = make("button", "launcher", make("i"), badge);
   launcher.onclick = toggle;
 
-  // The placeholder hides the frame until it responds, and provides a close button in the meantime.
+  // Until the frame responds, a placeholder covers it and provides a close button.
   const heading = make("b");
   const closeButton = make("button", "", "×");
   closeButton.onclick = close;
@@ -42,7 +42,7 @@ function createView({ toggle, close, retry, onRemount }) {
     }).observe(document, { childList: true });
   }
 
-  /** Append to <html>: sites may replace <body>, or transform it, which moves the launcher. */
+  /** Append to <html>: sites may replace <body>, and a transform on <body> moves the launcher. */
   function mount() {
     document.documentElement.append(root);
   }
