@@ -177,7 +177,7 @@ function describeTeams({ user, role, auditor }) {
  * @param {string} user
  */
 function getLastMemberWarning(user) {
-  const teams = formatList(roster.teamsExposedByRemoving(user).map(({ name }) => name));
+  const teams = formatList(roster.teamsLeftUnstaffedWithout(user).map(({ name }) => name));
   return teams && t("members.last", { name: findColleague(user).displayName, teams });
 }
 

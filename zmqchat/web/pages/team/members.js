@@ -110,7 +110,7 @@ export class MemberEditor {
    */
   async #remove(user, name) {
     const unstaffedTeam = this.#roster
-      .teamsExposedByRemoving(user)
+      .teamsLeftUnstaffedWithout(user)
       .find(({ id }) => id === this.#team);
     if (unstaffedTeam) {
       const question = t("members.last", { name, teams: unstaffedTeam.name });

@@ -66,7 +66,7 @@ export class Roster {
    * Removing the account would make those teams' conversations visible to all agents.
    * @param {string} user
    */
-  teamsExposedByRemoving(user) {
+  teamsLeftUnstaffedWithout(user) {
     return this.teams.filter(({ id }) => {
       const members = this.activeMembers(id);
       return this.isRestricted && members.length === 1 && members[0].user === user;
