@@ -6,7 +6,7 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from zmqchat.protocol.search_text import PIECE, fold, fold_letters
+from zmqchat.protocol.search_text import CHUNK, fold, fold_letters
 
 
 @pytest.mark.parametrize(
@@ -42,6 +42,6 @@ def test_long_texts_are_folded_like_short_ones(words: list[str]) -> None:
     """They are folded in pieces, since a long run of combining marks would take minutes."""
     many = words * 50
     assert fold_letters(" ".join(many)) == " ".join(map(fold_letters, many))
-    pieces = PIECE.findall("".join(many) + 1000 * "\u0301\u0323")
+    pieces = CHUNK.findall("".join(many) + 1000 * "\u0301\u0323")
     assert "".join(pieces) == "".join(many) + 1000 * "\u0301\u0323"
     assert max(map(len, pieces)) <= 100

@@ -40,8 +40,8 @@ class AgentAvailability:
         self._hub = hub
         self._teams = teams
         self._loop = asyncio.get_running_loop()
-        self._online: frozenset[str] = frozenset()
-        self._connected: frozenset[str] = frozenset()  # online accounts with a known away status
+        self._connected: frozenset[str] = frozenset()
+        self._status_loaded: frozenset[str] = frozenset()  # their away status is known
         self._away: Set[str] = frozenset()
         self._bots: frozenset[str] = frozenset()
         self._available: frozenset[str] = frozenset()  # agents who are here, and bots
@@ -56,7 +56,7 @@ class AgentAvailability:
 
     def get_presence(self, user: str) -> str:
         """Return an agent's presence: ``here``, ``away`` (but connected) or ``gone``."""
-        if user in self._connected:
+        if user in self._status_loaded:
             return "here" if user in self._available else "away"
         return "gone"
 
@@ -64,11 +64,11 @@ class AgentAvailability:
         session.push(self._team_frame())
 
     def on_agents(self, connected: Sequence[str]) -> None:
-        """Update the accounts that have an open session anywhere in the cluster."""
-        self._online = frozenset(connected)
-        self._connected &= self._online
+        """Record which accounts have an open session anywhere in the cluster."""
+        self._connected = frozenset(connected)
+        self._status_loaded &= self._connected
         self._update()
-        if self._connected != self._online:
+        if self._status_loaded != self._connected:
             self.recheck.run_soon()
 
     async def set_away(self, user: str, *, away: bool) -> None:
@@ -81,16 +81,16 @@ class AgentAvailability:
         await self._tasks.cancel()
 
     async def _load_away_status(self) -> None:
-        online = self._online
+        online = self._connected
         absent = await self._store.read(absence.list_absent)
-        self._connected = online & self._online
+        self._status_loaded = online & self._connected
         self._bots = frozenset(user for user, is_bot in absent.items() if is_bot)
         self._away = absent.keys() - self._bots
         self._update()
 
     def _update(self) -> None:
         now, previously_here, previously_available = self._loop.time(), self.here, self._available
-        self._available = self._connected - self._away - self._teams.auditors
+        self._available = self._status_loaded - self._away - self._teams.auditors
         self.here = self._available - self._bots
         deadlines = self._grace_deadlines | dict.fromkeys(
             previously_available - self._available, now + GRACE_S

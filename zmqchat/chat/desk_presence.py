@@ -65,7 +65,7 @@ class DeskPresence:
         await self._tasks.cancel()
 
     def _list_for(self, viewer: Viewer) -> OnlineUsers | OnlineList:
-        return self.restricted.reported(viewer) if viewer.restricted else self._cluster.online
+        return self.restricted.last_sent_list(viewer) if viewer.restricted else self._cluster.online
 
     def _send_restricted(self, sessions: Sequence[Session], change: PresenceChange) -> None:
         for session in sessions:
@@ -95,7 +95,7 @@ class DeskPresence:
             await self._send_lists(legacy_sessions, UNRESTRICTED, key)
 
     async def send_current(self, session: Session) -> None:
-        """Send a new session the online list. V1 clients get only a version, and use REST."""
+        """Send a new session the online list. V1 clients get its version, and load it by REST."""
         online = self._list_for(session.viewer)
         if session.v1:
             no_change = PresenceChange(Key.OPEN, [], [], [], len(online.users), online.version)

@@ -76,22 +76,22 @@ class RestrictedPresence:
         self._tasks = Tasks()
         self.busy = False
 
-    def reported(self, viewer: Viewer) -> OnlineList:
+    def last_sent_list(self, viewer: Viewer) -> OnlineList:
         return self._lists.get(viewer) or OnlineList()
 
     async def read(self, viewer: Viewer) -> OnlineList:
         """Return an up-to-date list, even for an agent without a session on this node."""
         async with self._read_lock:
-            names = dict.fromkeys([*self._cluster.online.users, *self.reported(viewer).users])
+            names = dict.fromkeys([*self._cluster.online.users, *self.last_sent_list(viewer).users])
             owner_by_name = await self._update(names, [viewer])
         return OnlineList(
-            self._filter_visible(viewer, owner_by_name), self.reported(viewer).version
+            self._filter_visible(viewer, owner_by_name), self.last_sent_list(viewer).version
         )
 
     def on_agents_changed(self) -> None:
         previous_lists = self._lists
         viewers = {session.viewer for session in self._hub.restricted}
-        self._lists = {viewer: self.reported(viewer) for viewer in viewers}
+        self._lists = {viewer: self.last_sent_list(viewer) for viewer in viewers}
         if viewers - previous_lists.keys():
             self.recheck(self._cluster.online.users)
 

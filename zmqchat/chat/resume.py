@@ -31,12 +31,12 @@ log = logging.getLogger(__name__)
 
 MAX_MISSED = 500  # a client that missed more messages than this reloads the history instead
 MAX_HEADS = 1000
-# A `ResumeHeads` response includes only recent edits, because sending them is not recorded in
-# the read log. To get older edits, a client must open the conversation.
+# A `ResumeHeads` response includes only recent edits, because they bypass the log of who has read
+# which conversation. To get older edits, a client must open the conversation.
 MAX_EDIT_AGE_MS = 24 * 3600 * 1000
 MAX_QUEUED = 100  # maximum pending resume requests per session
 MAX_CONCURRENT_READS = 2  # leaves the remaining database threads free for other requests
-# Rate limit per reader, so that encoding does not starve the event loop.
+# Rate limit per read slot, so that encoding does not starve the event loop.
 BYTES_PER_S = 32 * 1024 * 1024
 INITIAL_READ_SIZE = 16  # messages in the first read; later reads grow until they fill a page
 
@@ -197,7 +197,7 @@ class CatchUp:
         resuming[self._conversation] = True
         edited_ids = await self._find_edited()
         while resuming[self._conversation]:
-            # Reset before the head is read: a live message from now on may have a higher seq.
+            # Clear the flag first: a live message that arrives during the read forces another pass.
             resuming[self._conversation] = False
             async with self._read_slots:
                 head = await self._store.read(conversations.last_seq, self._conversation)

@@ -33,6 +33,8 @@ class DeskConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         bool, EDITABLE, "Do not reopen a conversation if the customer only says thanks."
     ] = True
     agent_statistics: Annotated[
-        bool, EDITABLE, "Show statistics and ratings per agent. Agents may need to consent."
+        bool,
+        EDITABLE,
+        "Show statistics and ratings per agent. Local law may require their consent.",
     ] = True
     auto_close: Annotated[AutoClose, EDITABLE] = AutoClose()

@@ -32,7 +32,7 @@ MIN_PHONE_DIGITS = 7  # adjacent numbers with fewer digits in total are not join
 
 # Unicode normalization is quadratic in the number of unordered combining marks, and holds the GIL.
 # Text is therefore folded in chunks, split before a non-combining character where possible.
-PIECE = re.compile(r"(?s).{30,100}?(?=[\0-\x7f\u4e00-\u9fff])|.{1,100}")
+CHUNK = re.compile(r"(?s).{30,100}?(?=[\0-\x7f\u4e00-\u9fff])|.{1,100}")
 
 
 def fold(text: str) -> str:
@@ -48,7 +48,7 @@ def fold_letters(text: str) -> str:
     """Fold characters without joining phone numbers; used for query terms."""
     if text.isascii():
         return text.lower()
-    return "".join(map(_fold_chunk, PIECE.findall(text)))
+    return "".join(map(_fold_chunk, CHUNK.findall(text)))
 
 
 def _fold_chunk(chunk: str) -> str:

@@ -1,7 +1,8 @@
 """Daily deletion of data that is older than the retention periods, using the rules in `purge`.
 
-A run consists of short steps. Each step deletes and saves progress in one transaction, so any node
-can continue the run, and the audit log counts are exact. Each step uses the current periods, so
+A run consists of short steps. Each step deletes a batch and saves its progress in one transaction,
+so any node can continue the run, and the audit log counts are exact.
+Each step uses the current periods, so
 extending a period also affects a run that is in progress.
 """
 
@@ -32,7 +33,7 @@ class _Run(msgspec.Struct):
     """The progress of the latest run."""
 
     started_ms: int = 0
-    deleted: list[int] = []  # rows per rule, up to the current one; empty when the run has ended
+    deleted: list[int] = []  # rows deleted by each rule so far; empty when the run has ended
     after: int = -1  # the last key checked for the current rule
 
 

@@ -116,14 +116,14 @@ def remove_from_queue(database: Database, now_ms: int, conversation: str) -> Non
 
 
 def record_answer(database: Database, conversation: str) -> None:
-    """If the desk has replied during a snooze, record the customer's wait as answered."""
+    """If the desk has replied during a snooze, record that a reply ended the customer's wait."""
     row = _lock_and_read(database, conversation)
     if row.snoozed_at is not None and row.back_since is None and row.waiting_since is None:
         waits.correct_after_snooze(database, row.id, row.customer, row.snoozed_at, None)
 
 
 def purge_reminders(database: Database, purged_entries: Sequence[int]) -> None:
-    """Clear the text of reminders whose entries were purged; their cases still wake up."""
+    """Clear the text of reminders whose entries were purged. The snoozes stay in effect."""
     table, entry = ConversationTable, CaseEntryTable
     is_snooze = (entry.conversation == table.id) & (entry.reason == str(SnoozeReason.SNOOZED))
     remaining = entry.select().where(is_snooze & entry.id.not_in(purged_entries))

@@ -34,7 +34,7 @@
  * @property {number} seq 0 until the message is stored
  * @property {Date} date when the message was stored or, if unsent, written
  * @property {DeliveryState | "stored"} state
- * @property {boolean} isRead whether this is an own message that the other side has read
+ * @property {boolean} isRead whether this user sent it, and the other side has read it
  * @property {string} status delivery status text
  * @property {string} clientId "" once the message is stored
  * @property {number | null} afterSeq for an unsent message, the seq of the message above it; null

@@ -44,7 +44,7 @@ export class Chat {
   #extraRows;
   #outgoing;
   #attachments;
-  #watermarks;
+  #readMarks;
   /** @type {Thread} */
   #thread;
   /** @type {Composer} */
@@ -107,7 +107,7 @@ export class Chat {
       },
     });
     const isDeskSide = side === desk;
-    this.#watermarks = new Watermarks({ api, desk, isDeskSide, onChanged: this.#scheduleRender });
+    this.#readMarks = new Watermarks({ api, desk, isDeskSide, onChanged: this.#scheduleRender });
     this.#attachments = new AttachmentPreview({
       zone: byId("chat", HTMLElement),
       onChanged: () => this.composer.filesChanged(),
@@ -180,7 +180,7 @@ export class Chat {
     if (startSeq) this.#thread.seek(startSeq);
     this.#attachments.open(name);
     this.composer.text = this.#outgoing.getDraft(name);
-    this.#watermarks.open(name);
+    this.#readMarks.open(name);
     this.#scheduleRender();
   }
 
@@ -235,7 +235,7 @@ export class Chat {
   /** Send queued messages and request missed ones. */
   connected() {
     this.#readReporter.reset(); // the last read mark may have been lost
-    if (this.name !== null) this.#watermarks.refresh();
+    if (this.name !== null) this.#readMarks.refresh();
     this.#outgoing.connected();
     this.#current?.connected();
   }
@@ -264,7 +264,7 @@ export class Chat {
 
   /** @param {ReadMark} mark */
   onRead(mark) {
-    this.#watermarks.onRead(mark);
+    this.#readMarks.onRead(mark);
   }
 
   /** @param {Ack} ack */
@@ -290,7 +290,7 @@ export class Chat {
   }
 
   /**
-   * Treat an own message received from a node as acknowledged: its ACK may have been lost.
+   * Treat the echo of a message that this user sent as its ACK, which may have been lost.
    * @param {Message} message
    */
   #markStoredIfOwn({ sender, clientId, seq }) {
@@ -346,16 +346,16 @@ export class Chat {
     this.replyBar.render();
     if (this.#current === null) return;
     const { name, messages, isLoaded, hasOlder, newest } = this.#current.state;
-    const view = { ...this.view, otherRead: this.#watermarks.otherRead };
+    const view = { ...this.view, otherRead: this.#readMarks.otherRead };
     const stored = messages.map((message) => storedEntry(message, view));
     addReceipts(stored);
-    if (isLoaded) this.#outgoing.pinStuck(name, newest);
+    if (isLoaded) this.#outgoing.anchorStalled(name, newest);
     const [oldest] = hasOlder ? stored : [];
     const unsent = this.#outgoing
       .messagesIn(name)
       .filter(({ after }) => !oldest || typeof after !== "number" || after >= oldest.seq - 1)
       .map((item) => unsentEntry(item, view));
-    const { unread } = this.#watermarks;
+    const { unread } = this.#readMarks;
     scrollToUnread(this.#thread, this.#current, unread, stored);
     const extraRows = isLoaded ? this.#extraRows() : [];
     const inRange = extraRows.filter(({ date }) => !oldest || date >= oldest.date);
@@ -371,7 +371,7 @@ export class Chat {
     const { name, isLoaded, upTo } = this.#current?.state ?? {};
     if (!name || !isLoaded || !upTo) return null;
     // Wait for the initial scroll position, or opening a conversation would mark it all as read.
-    if (this.#watermarks.unread === null || !this.#thread.isPositioned) return null;
+    if (this.#readMarks.unread === null || !this.#thread.isPositioned) return null;
     return { conversation: name, seq: upTo };
   }
 }

@@ -88,8 +88,8 @@ export class Outgoing {
    * @param {string} conversation
    * @param {number} newestSeq the conversation's newest seq
    */
-  pinStuck(conversation, newestSeq) {
-    this.#unsent.pinStuck(conversation, newestSeq);
+  anchorStalled(conversation, newestSeq) {
+    this.#unsent.anchorStalled(conversation, newestSeq);
   }
 
   /**

@@ -122,7 +122,7 @@ export class UnsentMessages {
    * @param {string} conversation
    * @param {number} newestSeq the conversation's newest seq
    */
-  pinStuck(conversation, newestSeq) {
+  anchorStalled(conversation, newestSeq) {
     for (const unsent of this.messagesIn(conversation)) {
       const isStuck = unsent.isOverdue || !canSend(unsent);
       if (isStuck && typeof unsent.after !== "number") this.#pin(unsent, newestSeq);

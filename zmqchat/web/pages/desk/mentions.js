@@ -74,7 +74,7 @@ export class Mentions {
   }
 
   /**
-   * @param {string} conversation a handled conversation, whose notification bar can be hidden
+   * @param {string} conversation the agent has dealt with it, so its notification bar is hidden
    */
   dismiss(conversation) {
     this.opened = this.opened.filter((item) => item.conversation !== conversation);
@@ -105,7 +105,7 @@ export class Mentions {
   /**
    * @param {string} conversation a conversation assigned to this agent
    * @param {import("../net/protocol.js").Message | null} newest its latest message
-   * @returns {string | null} when a colleague handed it over, if no one else has written since
+   * @returns {string | null} the handover time; null if anyone but its sender has written since
    */
   handedOverAt(conversation, newest) {
     if (!this.#isRequested) this.reload();

@@ -23,7 +23,7 @@ import { translationsControl } from "./translations.js";
 const GREETING_PATH = "look.greeting";
 const SUGGESTIONS_PATH = "questions";
 const AWAY_PATH = "away_message";
-const QUESTION_PATH = "contact.question";
+const CONTACT_PROMPT_PATH = "contact.question";
 
 export function makeTextsPage() {
   const site = currentSite();
@@ -39,7 +39,7 @@ export function makeTextsPage() {
   );
   const contact = makeContactCard(
     site,
-    makeTextField(QUESTION_PATH, t("texts.question"), t("reach.here")),
+    makeTextField(CONTACT_PROMPT_PATH, t("texts.question"), t("reach.here")),
   );
   contact.addEventListener("focusin", () => preview.show({ contact: true }));
   const languages = makeLanguagesCard(site, (tag) => {
@@ -66,7 +66,7 @@ export function makeTextsPage() {
     if (!site.locked.includes(path)) editableControls.push(control);
     control.element.addEventListener("focusin", ({ target }) => {
       const language = /** @type {HTMLElement} */ (target).lang;
-      preview.show({ language, away: path === AWAY_PATH, contact: path === QUESTION_PATH });
+      preview.show({ language, away: path === AWAY_PATH, contact: path === CONTACT_PROMPT_PATH });
     });
     return settingField(site, path, label, control, { help });
   }
@@ -77,7 +77,7 @@ export function makeTextsPage() {
  * @returns {string[]} the main language first; may contain duplicates
  */
 export function usedLanguages({ values, unsavedValues: typed }) {
-  const paths = [GREETING_PATH, SUGGESTIONS_PATH, AWAY_PATH, QUESTION_PATH];
+  const paths = [GREETING_PATH, SUGGESTIONS_PATH, AWAY_PATH, CONTACT_PROMPT_PATH];
   const texts = paths.map((path) => typed[path] ?? values[path]);
   return [values["language"], ...texts.flatMap(Object.keys)];
 }
