@@ -283,6 +283,9 @@ def test_what_is_addressed_to_me_comes_first(windows, staff, queue):
     expect(page.locator("#waiting-panel .name")).to_have_text(["Bea", "Cem"])
     desk.say("here I am")
     expect(page.locator("#waiting-panel .name")).to_have_text(["Bea"])
+    with page.expect_response("**/api/notifications/read"):
+        colleague.request(f"/api/conversations/{cem.user}/entries", {"msg": "it has shipped"})
+    expect(page.locator("#waiting-panel .name")).to_have_text(["Bea", "Cem"])
 
 
 def test_a_bad_rating_stays_out_of_the_queue(windows, staff, queue):

@@ -233,15 +233,15 @@ export class Lists {
   }
 
   /**
-   * Return the case as the queue treats it: a case that was handed over to this agent counts as
-   * waiting, even if the customer has been answered.
+   * Return the case as the queue treats it: after a colleague's handover or note, this agent's
+   * own case counts as waiting, even if the customer has been answered.
    * @param {string} name
    */
   #getQueuedCase(name) {
     const { roster, mentions } = this.#sources;
     const { case: state, newest } = roster.summary(name);
     if (state?.status !== "open" || state.waitingSince || state.snoozed || !this.#isMine(name)) return state;
-    return { ...state, waitingSince: mentions?.handedOverAt(name, newest) ?? null };
+    return { ...state, waitingSince: mentions?.addressedAt(name, newest) ?? null };
   }
 
   /** Split the waiting customers; `others` are reserved for available colleagues. */

@@ -16,6 +16,8 @@ import { t } from "../i18n.js";
 // The bell on other pages links here with this fragment. Read it before the desk rewrites the URL.
 const link = /^#(entry|reply)-(\d+)$/.exec(location.hash);
 
+const FROM_COLLEAGUE = ["assigned", "mention", "note"]; // kinds of notifications
+
 export class Mentions {
   /** @type {BellItem[]} this agent's notifications about the open conversation, oldest first */
   opened = [];
@@ -105,11 +107,14 @@ export class Mentions {
   /**
    * @param {string} conversation a conversation assigned to this agent
    * @param {import("../net/protocol.js").Message | null} newest its latest message
-   * @returns {string | null} the handover time; null if anyone but its sender has written since
+   * @returns {string | null} the time of the latest handover or note for this agent; null if
+   *   anyone but its author has written to the customer since
    */
-  handedOverAt(conversation, newest) {
+  addressedAt(conversation, newest) {
     if (!this.#isRequested) this.reload();
-    const item = this.#bell.items.find((one) => one.conversation === conversation && one.kind === "assigned");
+    const item = this.#bell.items.find(
+      (one) => one.conversation === conversation && FROM_COLLEAGUE.includes(one.kind),
+    );
     if (!item?.author || !newest) return null;
     return newest.createTime <= item.time || newest.agent === item.authorName ? item.time : null;
   }
