@@ -31,8 +31,8 @@ from zmqchat.web.static import (
     PageScriptHandler,
 )
 
+_PAGES = r"/pages/(?:v[0-9a-f]{12}/)?"  # the version hash is optional
 # Matches only valid asset names, which excludes paths with null bytes or other special characters.
-_PAGES = r"/pages/(?:v[0-9a-f]{12}/)?"
 PAGE_FILE = _PAGES + r"((?:[a-z0-9]+/)?[a-z0-9-]+\.(?:js|css|svg|png))"
 
 CATALOGUE = _PAGES + rf"i18n/(?:({'|'.join(PAGE_CATALOGUES)})-)?([a-z0-9-]+)\.js"
@@ -42,6 +42,7 @@ PAGE_SCRIPT = _PAGES + r"(page|lazy)-([a-z-]+\.js)"
 APP_FILE = r"/(notification-worker\.js|desk\.webmanifest)"
 
 _DESK = "/desk(?:/c/[^/]+)?"
+# Pages by path. Auth mode "open" has no sign-in; mode "accounts" authenticates users.
 OPEN_MODE_PAGES = {_DESK: "desk.html", "/look": "look.html"}
 _SETTINGS_PAGES = "website|texts|hours|mail|webhooks|data|teams|assignment|desk|alerts|sign-in"
 ACCOUNTS_MODE_PAGES = {
@@ -78,7 +79,11 @@ def make_app(services: Services, sockets: OpenSockets) -> Application:
                 if has_accounts or not route.accounts_only
             ),
             *((path, PageHandler, {"services": services, "page": pages[path]}) for path in pages),
-            (r"/", PageHandler, {"services": services, "page": "customer.html", "framed": True}),
+            (
+                r"/",
+                PageHandler,
+                {"services": services, "page": "customer.html", "embeddable": True},
+            ),
             (r"/chat", SitePageHandler, {"services": services, "page": "framed.html"}),
             (r"/widget\.js", WidgetHandler, {"services": services}),
             (r"/widget-card\.js", WidgetCardHandler, {"services": services}),
@@ -97,7 +102,7 @@ def make_app(services: Services, sockets: OpenSockets) -> Application:
         origins=services.access.origins,
         versions=versions,
         site_origins=SiteOrigins(services),
-        log_function=count_rate_limited,  # instead of an access log
+        log_function=count_rate_limited,  # there is no access log; this hook counts 429s
     )
     app.add_transform(Compression)
     return app

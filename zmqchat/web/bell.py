@@ -50,6 +50,6 @@ class ReadNotificationsHandler(ApiHandler):
     )
     async def post(self) -> None:
         """Entries without an unread notification for the caller are ignored."""
-        entries = self.body(ReadNotifications).entries
+        entries = self.parse_body(ReadNotifications).entries
         await self.services.chat.bell.mark_read(self.caller.user, entries)
         self.respond(None)

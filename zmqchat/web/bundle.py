@@ -78,7 +78,7 @@ def read_minified(path: Path) -> bytes:
 
 
 @functools.lru_cache(maxsize=512)  # large enough to cache every file
-def _minify_cached(path: Path, _changed_ns: int) -> bytes:
+def _minify_cached(path: Path, _mtime_ns: int) -> bytes:
     minify = _MINIFY.get(path.suffix)
     text = path.read_bytes()
     return text if minify is None else minify(text.decode()).encode()
@@ -151,15 +151,16 @@ def _shorten_private_names(text: str) -> str:
 
 
 def _as_function(name: str, text: str, ids: Mapping[str, int]) -> str:
-    def use(match: re.Match[str]) -> str:
+    def rewrite_import(match: re.Match[str]) -> str:
         names = match["names"]
         binding = "" if names is None else f"const{{{names.replace(' as ', ':')}}}="
         return f"{binding}await $use({ids[_resolve(name, match['module'])]});"
 
-    def use_dynamic(match: re.Match[str]) -> str:
+    def rewrite_dynamic_import(match: re.Match[str]) -> str:
         call = "()=>$lazy" if match["lazy"] else "$use"
         return f"{call}({ids[_resolve(name, match['module'])]})"
 
     exported = ",".join(match["name"] for match in _EXPORT.finditer(text))
-    text = _DYNAMIC_IMPORT.sub(use_dynamic, _IMPORT.sub(use, _shorten_private_names(text)))
+    text = _IMPORT.sub(rewrite_import, _shorten_private_names(text))
+    text = _DYNAMIC_IMPORT.sub(rewrite_dynamic_import, text)
     return f"{_EXPORT.sub('', text)}\nreturn{{{exported}}}"

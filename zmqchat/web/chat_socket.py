@@ -3,8 +3,9 @@
 An invalid event is answered with an ERROR, and the connection stays open; only a violation of the
 WebSocket protocol closes it.
 
-A *session* is one WebSocket, and its *outbox* is the queue of events to send. Where a user may have
-only one session, a *login* is the claim to that session.
+A *session* is one WebSocket, and its *outbox* is the queue of events to send. A user who may have
+only one session claims it by storing a *login*. A reconnecting client resumes its login with the
+*proof* from its last WELCOME. ``v1`` marks clients that use protocol version 1.
 """
 
 from __future__ import annotations
@@ -57,12 +58,12 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         self._session: Session | None = None
         self._pending_session: Session | None = None  # set until WELCOME is queued
         self._is_disconnected = False
-        self._allowance: Allowance | None = None
+        self._allowance: Allowance | None = None  # the token bucket for incoming events
         self._is_writing = False
         self._has_received_data = True
         self._missed_pongs = 0
-        self._end_code: CloseCode | None = None
-        self._end_after_writing: CloseCode | None = None
+        self._end_code: CloseCode | None = None  # set if the server ends the connection
+        self._deferred_end_code: CloseCode | None = None  # see `end_when_written`
 
     # The handshake.
 
@@ -106,7 +107,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             phase = "starting" if state is State.JOINING else "stopping"
             return self._reject(ErrorCode.UNAVAILABLE, f"this node is {phase}")
         try:
-            identity = self._services.access.authenticator.admit(
+            identity = self._services.access.authenticator.identify_socket(
                 user, self.get_query_argument("ticket", None)
             )
         except BadTicket as error:
@@ -128,7 +129,9 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         """Open a session and queue its WELCOME, or set the close code for `open`."""
         chat, user, agent = self._services.chat, identity.user, identity.is_agent
         proof = find_proof(self.request.headers.get("Sec-WebSocket-Protocol", ""))
-        slot = self._slot = self._limiter.sockets.open_websocket(self.request, user, agent=agent)
+        slot = self._slot = self._limiter.sockets.take_websocket_slot(
+            self.request, user, agent=agent
+        )
         session = self._pending_session = self._new_session(identity)
         try:
             next_proof = await chat.open(session, proof, self._has_ended)
@@ -171,7 +174,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             next(self._sockets.session_numbers),
             identity,
             v1=self._offers_v1(),
-            wake=self._wake,
+            wake=self._schedule_write,
             drain=self._drain_outbox,
             end=self._end_session,
             since_ms=self._services.clock.now_ms(),
@@ -190,7 +193,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             return
         self.set_nodelay(True)
         self._sockets.add(session.number, self)
-        self._wake()  # `Session.push` calls `wake` only if the outbox was empty
+        self._schedule_write()  # `Session.push` calls `wake` only if the outbox was empty
         await self._services.chat.announce(session)
 
     def _build_welcome(self, session: Session, next_proof: str | None) -> bytes:
@@ -272,9 +275,9 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         if self._session is not None:
             self._session.push(event)
 
-    def _wake(self) -> None:
+    def _schedule_write(self) -> None:
         if not self._is_writing:
-            self._sockets.wake(self)
+            self._sockets.schedule_write(self)
 
     def _drain_outbox(self) -> None:
         """Empty a full outbox.
@@ -319,8 +322,8 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             self._session.in_flight_bytes = 0
         if not future.cancelled() and future.exception() is None:
             self.write_outbox()
-            if self._end_after_writing is not None and not self._is_writing:
-                self.end(self._end_after_writing)
+            if self._deferred_end_code is not None and not self._is_writing:
+                self.end(self._deferred_end_code)
 
     # Closing.
 
@@ -352,7 +355,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
 
     def end_when_written(self, code: CloseCode) -> None:
         if self._is_writing:
-            self._end_after_writing = code
+            self._deferred_end_code = code
         else:
             self.end(code)
 

@@ -1,4 +1,7 @@
-"""Cluster status: collects the status of all nodes and finds problems."""
+"""Cluster status: collects the status of all nodes and finds problems.
+
+A *forwarder* is the ZeroMQ proxy between nodes. A node's *incarnation* is its start time.
+"""
 
 from __future__ import annotations
 
@@ -162,8 +165,8 @@ def find_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
     for name, status in nodes.items():
         if status.database:
             yield ClusterProblem.create(ProblemKind.DATABASE, name, status.database)
-        if status.runs_twice:
-            yield ClusterProblem.create(ProblemKind.DUPLICATE_NODE, name, status.runs_twice)
+        if status.duplicate_instance:
+            yield ClusterProblem.create(ProblemKind.DUPLICATE_NODE, name, status.duplicate_instance)
         if unreachable := [
             other for other, health in status.hears.items() if health != "alive" and other in nodes
         ]:
@@ -208,14 +211,14 @@ def _find_forwarder_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[Cluste
 def _find_mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
     if not nodes:
         return
-    level = max(status.feature_level for status in nodes.values())
+    newest_level = max(status.feature_level for status in nodes.values())
     is_restricted = any(status.restricted for status in nodes.values())
     for name, status in nodes.items():
         if is_restricted and status.restricted is None:
             yield ClusterProblem.create(ProblemKind.VISIBILITY, name, "")
-        elif status.feature_level < level:
+        elif status.feature_level < newest_level:
             yield ClusterProblem.create(ProblemKind.OUTDATED, name, "")
-    nodes = {name: status for name, status in nodes.items() if status.feature_level == level}
+    nodes = {name: status for name, status in nodes.items() if status.feature_level == newest_level}
     version = _most_common(status.version for status in nodes.values())
     sections = sorted({section for status in nodes.values() for section in status.config})
     expected = {

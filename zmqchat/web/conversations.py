@@ -46,7 +46,7 @@ class OnlineHandler(ApiHandler):
         `unknown` lists the returned customers whose node may be down.
         """
         after = self.get_query_argument("after", "")
-        limit = self.limit(LIST_DEFAULT, LIST_MAX)
+        limit = self.limit_argument(LIST_DEFAULT, LIST_MAX)
         online, version = await self.services.chat.presence.online_for(self.caller)
         candidates = heapq.nsmallest(limit + 1, (name for name in online if name > after))
         names = candidates[:limit]
@@ -82,9 +82,9 @@ class ConversationsHandler(ApiHandler):
         `waiting` returns those with a waiting customer, longest wait first. `mine` returns those
         that are assigned to the caller and not done, and `snoozed` those that are snoozed.
         """
-        limit = self.limit(LIST_DEFAULT, LIST_MAX)
+        limit = self.limit_argument(LIST_DEFAULT, LIST_MAX)
         before = self.get_query_argument("before", None) or None
-        label = self.number("label", 1, MAX_NUMBER)
+        label = self.int_argument("label", 1, MAX_NUMBER)
         version = self.services.chat.presence.version_for(self.caller)
         list_name, store = self.get_query_argument("list", "all"), self.services.store
         if list_name == "waiting":
@@ -187,7 +187,7 @@ class SearchHandler(ApiHandler):
         that contain the other words. `named` is the maximum number of these extra messages. Only
         the newest 200 messages of at most ten customers are searched.
         """
-        limit = self.limit(SEARCH_DEFAULT, SEARCH_MAX)
+        limit = self.limit_argument(SEARCH_DEFAULT, SEARCH_MAX)
         before = self.get_query_argument("before", None) or None
         # Tornado removes control characters, which the search treats as spaces.
         query = self.get_query_argument("q", "")
@@ -198,9 +198,13 @@ class SearchHandler(ApiHandler):
         notes, has_more_notes = (
             ([], False) if before else await store.search_notes(query, limit, self.viewer)
         )
-        wanted = None if before else self.number("named", 1, SEARCH_MAX)
-        named = await store.read(named_messages.find, query, wanted, self.viewer) if wanted else []
-        names = {hit.conversation for hit in (*results.hits, *named)}
+        named_limit = None if before else self.int_argument("named", 1, SEARCH_MAX)
+        named_hits = (
+            await store.read(named_messages.find, query, named_limit, self.viewer)
+            if named_limit
+            else []
+        )
+        names = {hit.conversation for hit in (*results.hits, *named_hits)}
         names |= {customer.user for customer in customers}
         names |= {note.conversation for note in notes}
         display_names = await store.read(accounts.display_names, names)
@@ -213,5 +217,5 @@ class SearchHandler(ApiHandler):
             customers=customers,
             notes=notes,
             hasMoreNotes=has_more_notes,
-            named=named,
+            named=named_hits,
         )

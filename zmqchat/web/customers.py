@@ -28,7 +28,7 @@ class ProfileUpdate(msgspec.Struct):
 
     email: str | None = None  # entered by the customer, "" to remove it
     visit: Visit | None = None
-    said: RawFacts | None = None  # unverified details, supplied by the page
+    unverified: RawFacts | None = msgspec.field(default=None, name="said")  # supplied by the page
     token: str | None = None  # a site token that carries verified details
 
 
@@ -85,9 +85,9 @@ class CustomerHandler(ApiHandler):
         as `"fields: Plan: expected at most 200 characters, got '201'"`.
         """
         name = await self.checked_conversation(user)
-        changes, ignored = self._validate(name, self.body(ProfileUpdate))
+        changes, ignored = self._validate(name, self.parse_body(ProfileUpdate))
         services = self.services
-        services.limiter.requests.check_renewal(name)
+        services.limiter.requests.check_customer_update(name)
         profile, has_changed = await services.store.write(customer_profile.update, name, changes)
         if has_changed:
             account = await services.store.read(accounts.find, name)
@@ -97,7 +97,10 @@ class CustomerHandler(ApiHandler):
         self.respond(ProfileUpdateResult(profile.preferred_email, ignored))
 
     def _validate(self, name: str, update: ProfileUpdate) -> tuple[dict[str, Any], list[str]]:
-        """Return the valid details and the reasons for ignoring the rest. May raise `Refused`."""
+        """Return the valid details and the reasons for ignoring the rest. May raise `Refused`.
+
+        Unverified details are stored under the key ``said``, and verified ones under ``proven``.
+        """
         changes: dict[str, Any] = {}
         ignored: list[str] = []
         if update.email is not None:
@@ -108,8 +111,8 @@ class CustomerHandler(ApiHandler):
                     ErrorCode.FORBIDDEN, "visits are not accepted, since support.visits is false"
                 )
             changes["visit"] = check_visit(update.visit)
-        if update.said is not None:
-            changes["said"], ignored = check_attributes(update.said)
+        if update.unverified is not None:
+            changes["said"], ignored = check_attributes(update.unverified)
         sign_ins = self.services.access.sign_ins
         if update.token is not None and sign_ins is not None:
             verified_details = sign_ins.verified_details(update.token, name)

@@ -1,6 +1,7 @@
 """REST API for the desk: cases, notes, colleagues and saved replies. For agents only.
 
 The *desk* is the agents' interface. A *case* is a conversation's status, assignee and team.
+An *entry* is an action or a note in the history of a case.
 """
 
 from __future__ import annotations
@@ -32,7 +33,7 @@ class CaseAct(msgspec.Struct):
 
     act: Act
     to: str | None = None  # the new assignee
-    seen: str | None = None  # the assignee that the agent's page shows
+    seen: str | None = None  # the assignee that the agent last saw, to detect conflicts
     seq: Number | None = None  # the newest message that the agent's page shows
     team: str | None = None  # the new team's id; "" removes the case from its team
     msg: str = ""  # a note for the new assignee, or the reminder of a snooze
@@ -61,7 +62,7 @@ class ReplyChange(msgspec.Struct, rename="camel"):
     name: str
     en: str | msgspec.UnsetType | None = msgspec.UNSET
     zh: str | msgspec.UnsetType = msgspec.UNSET
-    instead_of: str | None = None  # the reply's previous name
+    previous_name: str | None = msgspec.field(default=None, name="insteadOf")
     texts: Annotated[replies.Texts, msgspec.Meta(max_length=MAX_LANGUAGES)] | None = None
 
 
@@ -98,7 +99,7 @@ class CaseActsHandler(ApiHandler):
         `until`, at most a year ahead. Its `msg` is the reminder, and `seq` works as for `done`.
         """
         conversation = await self.checked_conversation(user)
-        body = self.body(CaseAct)
+        body = self.parse_body(CaseAct)
         if body.team and body.team not in self.services.teams.by_id:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"team: unknown team {body.team[:40]!r}")
         _check_length(body.msg)
@@ -144,7 +145,7 @@ class CaseEntriesHandler(ApiHandler):
         extra={"case": Case | None},
     )
     async def get(self, user: str) -> None:
-        after_id = self.number("after", 0, MAX_NUMBER) or 0
+        after_id = self.int_argument("after", 0, MAX_NUMBER) or 0
         conversation, store = await self.checked_conversation(user), self.services.store
         states = await store.read(conversations.get_states, [conversation])
         rows = await store.read(case_entries.list_entries, conversation, after_id)
@@ -160,7 +161,7 @@ class CaseEntriesHandler(ApiHandler):
     )
     async def post(self, user: str) -> None:
         conversation = await self.checked_conversation(user)
-        note = self.body(Note)
+        note = self.parse_body(Note)
         if is_blank(note.msg):
             raise Refused(ErrorCode.EMPTY_MESSAGE)
         _check_length(note.msg)
@@ -226,9 +227,9 @@ def _reply_texts(body: ReplyChange) -> replies.Texts:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"texts: expected {LANGUAGE.expected}")
         texts[language] = text.strip()
     # `en` and `zh` take precedence, because older clients send `texts` back unchanged.
-    for language, column in (("en", body.en), ("zh", body.zh)):
-        if isinstance(column, str):
-            texts[language] = column.strip()
+    for language, value in (("en", body.en), ("zh", body.zh)):
+        if isinstance(value, str):
+            texts[language] = value.strip()
     for text in texts.values():
         _check_length(text)
     return texts
@@ -257,12 +258,12 @@ class RepliesHandler(ApiHandler):
         During an upgrade, send `en: null` along with `texts`. Current nodes ignore the null. Nodes
         too old to support `texts` reject the request with `bad_json` instead of losing the texts.
         """
-        body = self.body(ReplyChange)
+        body = self.parse_body(ReplyChange)
         reply = await self.services.store.write(
             replies.save,
             parse_name(body.name),
             _reply_texts(body),
-            replaces=body.instead_of,
+            replaces=body.previous_name,
             keep_other_languages=body.texts is None,
         )
         self.respond(reply)
@@ -286,7 +287,7 @@ class Colleague(msgspec.Struct, rename="camel"):
     user: str
     display_name: str
     role: Role
-    here: bool  # online and not away
+    here: bool  # available: online and not away
     picture: str | None  # the picture's URL
 
 
@@ -313,7 +314,7 @@ class TeamHandler(ApiHandler):
     @operation("/api/team", Right.AGENT, "Start or end a break", request=AwayRequest, response=Away)
     async def post(self) -> None:
         """An `idle` request is declined while you view another desk tab. Bots cannot be away."""
-        body, services, user = self.body(AwayRequest), self.services, self.caller.user
+        body, services, user = self.parse_body(AwayRequest), self.services, self.caller.user
         if self.caller.role is Role.BOT:
             raise Refused(ErrorCode.FORBIDDEN, "a bot cannot be away")
         now_ms = services.clock.now_ms()

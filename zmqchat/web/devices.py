@@ -85,12 +85,12 @@ class CurrentDeviceHandler(AuthHandler):
 
         `language` applies to this device's notifications and to your alert e-mails.
         """
-        body, store, user = self.body(DeviceReport), self.services.store, self.caller.user
+        body, store, user = self.parse_body(DeviceReport), self.services.store, self.caller.user
         language = body.language.lower()
         if language and not LANGUAGE.is_valid(language):
             raise Refused(ErrorCode.BAD_ARGUMENT, f"language: expected {LANGUAGE.expected}")
         update = DeviceUpdate(installed=body.installed, language=language)
-        device = await self.use_device(self.caller, update)
+        device = await self.record_device_use(self.caller, update)
         if language and language != (await store.read(alert_preferences.get, user)).language:
             await store.write(alert_preferences.update, user, language=language)
         self.respond(_to_own_device(device, self.caller.sign_in))
@@ -166,7 +166,7 @@ class OwnAlertsHandler(AuthHandler):
         self._respond_with(await store.write(alert_preferences.update, self.caller.user, **changes))
 
     def _read_changes(self) -> dict[str, Any]:
-        body, now_ms = self.body(OwnAlertsChange), self.services.clock.now_ms()
+        body, now_ms = self.parse_body(OwnAlertsChange), self.services.clock.now_ms()
         if isinstance(body.quiet_hours, QuietHours):
             body.quiet_hours.check()
         until_ms = body.paused_until

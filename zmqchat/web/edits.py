@@ -38,7 +38,7 @@ class MessageChangeHandler(SenderHandler):
     async def post(self, user: str, seq: str) -> None:
         """The time limit is 15 minutes; see [the protocol](protocol.md#edit-or-withdraw)."""
         conversation = await self.checked_conversation(user)
-        body = self.body(MessageChange)
+        body = self.parse_body(MessageChange)
         author = self.sender_identity(body.sender)
         text = self._checked_text(body.msg) if body.act == "edit" else None
         edits = self.services.chat.edits

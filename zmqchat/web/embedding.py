@@ -42,11 +42,11 @@ class SiteOrigins:
     def __init__(self, services: Services) -> None:
         self._services = services
         self._origins_by_site: dict[str, dict[str, str]] = {}  # allowed -> configured origin
-        self._next_write: dict[tuple[str, str], float] = {}
+        self._next_write_at: dict[tuple[str, str], float] = {}
         services.settings.on_change(self._reload)
         self._reload()
 
-    def allowed(self, site: str) -> list[str] | None:
+    def allowed_origins(self, site: str) -> list[str] | None:
         """Return the origins that may embed a site's chat, None if there is no such site."""
         origins = self._origins_by_site.get(site) or self._services.access.frame_ancestors.for_site(
             site
@@ -55,17 +55,17 @@ class SiteOrigins:
 
     def record_last_seen(self, site: str, host: str) -> None:
         """Record that a configured origin loaded the widget. Writes at most once per minute."""
-        listed = self._origins_by_site.get(site, {})
-        origin = listed.get(host)
+        allowed = self._origins_by_site.get(site, {})
+        origin = allowed.get(host)
         now = time.monotonic()
-        if origin is None or now < self._next_write.get((site, origin), now):
+        if origin is None or now < self._next_write_at.get((site, origin), now):
             return
-        self._next_write[site, origin] = now + LAST_SEEN_INTERVAL_S
-        self._services.tasks.spawn(self._write(site, origin, list(listed.values())))
+        self._next_write_at[site, origin] = now + LAST_SEEN_INTERVAL_S
+        self._services.tasks.spawn(self._write(site, origin, list(allowed.values())))
 
-    async def _write(self, site: str, origin: str, listed: list[str]) -> None:
+    async def _write(self, site: str, origin: str, origins: list[str]) -> None:
         with contextlib.suppress(StoreUnavailable):  # retried on a later page view
-            await self._services.store.write(sightings.record, site, origin, listed)
+            await self._services.store.write(sightings.record, site, origin, origins)
 
     def _reload(self) -> None:
         """Rebuild the origin map.
@@ -73,13 +73,13 @@ class SiteOrigins:
         Origins added on the Settings page also allow their www alias; those in nodes.yaml do not.
         """
         self._origins_by_site.clear()
-        self._next_write.clear()
+        self._next_write_at.clear()
         auth = self._services.config.auth
         for site in auth.sites if auth.mode == "accounts" else ():
-            listed = self._origins_by_site[site.name] = {origin: origin for origin in site.origins}
+            allowed = self._origins_by_site[site.name] = {origin: origin for origin in site.origins}
             if not self._services.settings.is_locked("site", site.name, "origins"):
                 for origin in site.origins:
-                    listed.setdefault(www_alias(origin), origin)
+                    allowed.setdefault(www_alias(origin), origin)
 
 
 class _SiteScriptHandler(FileHandler):
@@ -148,7 +148,7 @@ class SitePageHandler(PageHandler):
         site_origins: SiteOrigins = self.settings["site_origins"]
         site = self.get_query_argument("site", NO_SITE)
         host = self.get_query_argument("host", None)
-        origins = site_origins.allowed(site)
+        origins = site_origins.allowed_origins(site)
         if origins is None or (host is not None and host not in origins):
             self.set_status(404)
             await render_page(

@@ -60,7 +60,7 @@ class FileUploadHandler(ApiHandler):
         if (length := content_length(self.request.headers)) > max_bytes:
             raise too_large_error(length, max_bytes)
         self._uploader = self._uploader_name(conversation)
-        self.services.limiter.requests.check_file(self.request, self._uploader)
+        self.services.limiter.requests.check_upload(self.request, self._uploader)
         content_type = self.request.headers.get("Content-Type", "")
         allowed = self.services.config.files.types
         self._incoming = IncomingFile(content_type, self._requested_name(), allowed, max_bytes)
@@ -75,8 +75,8 @@ class FileUploadHandler(ApiHandler):
         if self.request.method != "POST" or self._error is not None:
             return
         try:
-            for part in self._incoming.feed(chunk):
-                await self._store_chunk(part)
+            for filtered_chunk in self._incoming.feed(chunk):
+                await self._store_chunk(filtered_chunk)
         except (Refused, StoreUnavailable) as error:
             self._error = error
 
@@ -85,7 +85,7 @@ class FileUploadHandler(ApiHandler):
             self.services.limiter.counts[_LIMIT_LABELS[code]] += 1
         super().refuse(code, text, data)
 
-    async def _store_chunk(self, part: bytes) -> None:
+    async def _store_chunk(self, chunk: bytes) -> None:
         store = self.services.store
         upload = self._upload
         if upload is None:
@@ -94,7 +94,7 @@ class FileUploadHandler(ApiHandler):
         if self._is_disconnected:
             await self._abort_upload()
         else:
-            await store.add_chunk(upload, self._chunk_count, part)
+            await store.add_chunk(upload, self._chunk_count, chunk)
             self._chunk_count += 1
 
     @operation(
@@ -111,8 +111,8 @@ class FileUploadHandler(ApiHandler):
         try:
             if self._error is not None:
                 raise self._error
-            for part in self._incoming.finish():
-                await self._store_chunk(part)
+            for chunk in self._incoming.finish():
+                await self._store_chunk(chunk)
             file = self._build_file()
             if self._upload is not None:
                 await self.services.store.write(files.finish_upload, self._upload, file)

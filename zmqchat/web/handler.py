@@ -29,7 +29,7 @@ from zmqchat.protocol.names import check_name
 from zmqchat.protocol.tokens import BadToken
 from zmqchat.store import conversations, read_log
 from zmqchat.store.visibility import Viewer
-from zmqchat.web.auth.audit_trail import UNKNOWN
+from zmqchat.web.auth.audit_trail import UNKNOWN_ACTOR
 from zmqchat.web.auth.authentication import AccountRefused
 from zmqchat.web.auth.rights import Right, check_right
 from zmqchat.web.server.compression import compress_in_thread
@@ -53,7 +53,7 @@ SECURITY_HEADERS = ASSET_HEADERS | {
 }
 
 _encode = msgspec.json.Encoder().encode
-_COMMAND_RIGHTS = (Right.OPTIONAL_AUTH, Right.OPERATOR, Right.COMMAND)  # open to command tokens
+_COMMAND_RIGHTS = (Right.OPTIONAL_AUTH, Right.OPERATOR, Right.COMMAND)  # these accept CLI tokens
 _ERROR_CODES = {404: ErrorCode.NOT_FOUND, 405: ErrorCode.METHOD_NOT_ALLOWED}
 
 Body = TypeVar("Body")
@@ -175,7 +175,7 @@ class ApiHandler(ReadHandler):
             check_right(self._right, self.identity, is_operator=is_operator)
             self._check_read_only()
         except Refused as refused:
-            actor = refused.user if isinstance(refused, AccountRefused) else UNKNOWN
+            actor = refused.user if isinstance(refused, AccountRefused) else UNKNOWN_ACTOR
             actor = actor if self.identity is None else self.identity.user
             services.access.audit_trail.record_rejection(
                 "refused", self.request, refused.text, user=actor
@@ -229,8 +229,8 @@ class ApiHandler(ReadHandler):
     async def checked_conversation(self, user: str) -> str:
         """Return the conversation's name if the caller may access it, or raise `Refused`.
 
-        An agent who is restricted to teams gets the same error for hidden and missing
-        conversations.
+        A conversation is named after its customer, ``user``. An agent who is restricted to teams
+        gets the same error for hidden and missing conversations.
         """
         name, viewer, store = check_user_name(user), self.viewer, self.services.store
         check_may_read(name, self.caller)
@@ -249,7 +249,7 @@ class ApiHandler(ReadHandler):
             access = read_log.ReadAccess(caller.user, kind, conversation, detail)
             await services.store.write(read_log.record, access)
 
-    def body(self, kind: type[Body]) -> Body:
+    def parse_body(self, kind: type[Body]) -> Body:
         """Decode the JSON body, or raise `Refused` if it is invalid."""
         body = self.request.body
         try:
@@ -326,7 +326,7 @@ class ApiHandler(ReadHandler):
 
     # Arguments.
 
-    def number(self, name: str, low: int, high: int) -> int | None:
+    def int_argument(self, name: str, low: int, high: int) -> int | None:
         """Return an integer query argument, or None if it is missing.
 
         Raises `Refused` if the value is not a number from ``low`` to ``high``.
@@ -343,8 +343,8 @@ class ApiHandler(ReadHandler):
             )
         return int(text)
 
-    def limit(self, default: int, maximum: int) -> int:
-        limit = self.number("limit", 1, maximum)
+    def limit_argument(self, default: int, maximum: int) -> int:
+        limit = self.int_argument("limit", 1, maximum)
         return default if limit is None else limit
 
 

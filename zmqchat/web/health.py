@@ -42,7 +42,7 @@ class ReadyHandler(ApiHandler):
     )
     async def get(self) -> None:
         """The status is 200 or 503. Only operators see the details."""
-        checks = await self.services.monitor.checks()
+        checks = await self.services.monitor.run_checks()
         problems = [f"{name}: {problem}" for name, problem in checks.items() if problem]
         details = self._details(checks) if self.is_operator() else None
         if not problems:
@@ -66,6 +66,6 @@ class MetricsHandler(ApiHandler):
 
     @operation("/metrics", Right.OPERATOR, "Get the metrics in Prometheus format", response=bytes)
     async def get(self) -> None:
-        await self.services.monitor.checks()
+        await self.services.monitor.run_checks()
         self.set_header("Content-Type", CONTENT_TYPE_LATEST)
         self.finish(generate_latest(self.services.registry))

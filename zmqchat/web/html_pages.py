@@ -28,12 +28,12 @@ _templates = Loader(str(PAGES_DIR))
 
 
 class PageHandler(LimitedHandler):
-    """One HTML page; ``framed`` allows the configured sites to embed it."""
+    """One HTML page; ``embeddable`` allows the configured sites to embed it."""
 
-    def initialize(self, services: Services, page: str, *, framed: bool = False) -> None:
+    def initialize(self, services: Services, page: str, *, embeddable: bool = False) -> None:
         self.services = services
         self._page = page
-        self._is_embeddable = framed
+        self._is_embeddable = embeddable
 
     def set_default_headers(self) -> None:
         set_security_headers(self)
@@ -197,7 +197,7 @@ async def _asset_origin(handler: PageHandler | NotFoundHandler) -> str:
     if node_origin.endswith(f"//{handler.request.host}".lower()):
         return ""
     versions: OtherVersions = handler.settings["versions"]
-    return node_origin if await versions.differ_from(version()) else ""
+    return node_origin if await versions.any_peer_differs_from(version()) else ""
 
 
 def _is_returning_visitor(handler: PageHandler | NotFoundHandler) -> bool:

@@ -22,7 +22,7 @@ _MAX_TAGS = 20  # per header or query argument
 
 
 class PageLanguage(NamedTuple):
-    """The values for ``base.html``."""
+    """The language variables for the ``base.html`` template."""
 
     tag: str
     locale: str
@@ -32,12 +32,12 @@ class PageLanguage(NamedTuple):
 
 
 class Localizer(NamedTuple):
-    """The language tags of a request, in order of precedence."""
+    """Chooses a language for a request. The first three fields are in order of precedence."""
 
     requested: Sequence[str]  # explicit choices: user, widget tag, host page, site settings
     browser: Sequence[str]
     fallback: str
-    custom: CustomPhrases
+    custom: CustomPhrases  # translations that the configuration overrides
 
     @classmethod
     def for_request(cls, handler: RequestHandler, config: Config, site: Site | None) -> Localizer:

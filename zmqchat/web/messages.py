@@ -60,7 +60,7 @@ class ScheduledMessageAct(msgspec.Struct):
 
 
 class SenderHandler(ApiHandler):
-    """Base class for acting on a user's behalf, with the same limits as a WebSocket session."""
+    """Base class of handlers that send or change messages, under the WebSocket rate limits."""
 
     def sender_identity(self, sender: str | None) -> Identity:
         """Return the sender's identity. Open mode trusts the given name, as on a WebSocket.
@@ -69,7 +69,7 @@ class SenderHandler(ApiHandler):
         """
         access, identity = self.services.access, self.caller
         if sender is not None and access.sign_ins is None:
-            identity = access.authenticator.admit(check_user_name(sender), None)
+            identity = access.authenticator.identify_socket(check_user_name(sender), None)
         size = len(self.request.body)
         self.services.limiter.events.check(identity.user, size, agent=identity.is_agent)
         return identity
@@ -87,7 +87,7 @@ class MessagesHandler(SenderHandler):
     )
     async def post(self) -> None:
         """[The protocol](protocol.md) describes scheduling, retries and limits."""
-        body = self.body(NewMessage)
+        body = self.parse_body(NewMessage)
         identity = self.sender_identity(body.sender)
         try:
             self.respond(await self._send(body, identity))
@@ -163,10 +163,10 @@ class ScheduledMessageActsHandler(SenderHandler):
     )
     async def post(self, client_id: str) -> None:
         """`act` is `deliver` or `cancel`."""
-        body = self.body(ScheduledMessageAct)
+        body = self.parse_body(ScheduledMessageAct)
         identity, messages = self.sender_identity(body.sender), self.services.chat.scheduled
-        act = messages.release if body.act is SenderAct.DELIVER else messages.cancel
-        self.respond(await act(identity, check_name(client_id, "clientId")))
+        handle = messages.release if body.act is SenderAct.DELIVER else messages.cancel
+        self.respond(await handle(identity, check_name(client_id, "clientId")))
 
 
 class NewAnnouncement(msgspec.Struct):
@@ -191,5 +191,5 @@ class AnnouncementsHandler(ApiHandler):
 
         The recipients get an [ANNOUNCEMENT](protocol.md#18-announcement) event.
         """
-        body, announcements = self.body(NewAnnouncement), self.services.chat.announcements
+        body, announcements = self.parse_body(NewAnnouncement), self.services.chat.announcements
         self.respond(await announcements.send(body.text, body.to, by=self.caller.user))

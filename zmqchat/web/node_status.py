@@ -58,8 +58,9 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     clock_behind: float  # how far the system clock lags behind the database clock
     open_files: int | None  # including connections; None if the system does not report it
     file_limit: int
-    runs_twice: str = ""  # the address of another instance that recently ran under this name
-    failing: dict[str, float] = {}  # event receivers -> how long delivery has been failing
+    # The address of another instance that recently ran under this node's name.
+    duplicate_instance: str = msgspec.field(default="", name="runsTwice")
+    failing: dict[str, float] = {}  # webhook, channel or mail -> how long it has been failing
     answers: dict[str, str] = {}  # failing receivers -> most recent error
     is_ready: bool = True  # the result of /readyz
     clock_jump: str = ""  # a recent jump of the system clock
@@ -94,7 +95,7 @@ class NodeMonitor:
         certificate: Certificate | None = None,
         teams: TeamDirectory | None = None,
     ) -> None:
-        self.last_checks: dict[str, str | None] = {}  # the last result of `checks`
+        self.last_checks: dict[str, str | None] = {}  # the last result of `run_checks`
         self._outbound = outbound
         self._forwarder_monitor = ForwarderMonitor()
         self._clock_jumps = ClockJumpDetector()
@@ -142,7 +143,7 @@ class NodeMonitor:
         expires_at = self._certificate.expires_at if self._certificate else None
         return None if expires_at is None else expires_at.timestamp()
 
-    async def checks(self) -> dict[str, str | None]:
+    async def run_checks(self) -> dict[str, str | None]:
         """Run the readiness checks. Map each check to its problem, or to None if it passed."""
         node = self._chat.cluster.problem()
         self.last_checks = {"node": node, **await self._database_problems(READY_TIMEOUT_S)}
@@ -186,7 +187,7 @@ class NodeMonitor:
             clock_behind=self.clock_behind_s,
             open_files=await asyncio.to_thread(count_open_files),
             file_limit=file_limit(),
-            runs_twice=duplicate_instance,
+            duplicate_instance=duplicate_instance,
             failing=failing,
             answers={} if self._outbound is None else self._outbound.problems(failing),
             is_ready=cluster.problem() is None and database_error is None,

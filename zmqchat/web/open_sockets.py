@@ -49,7 +49,7 @@ class OpenSockets:
         self._open: dict[int, Socket] = {}
         self._dirty: list[Socket] = []
         self.session_numbers = itertools.count(1)
-        self._all_closed: asyncio.Event | None = None  # set during shutdown, once all are closed
+        self._all_closed: asyncio.Event | None = None  # lets shutdown wait for the last socket
         self.close_counts: collections.Counter[str] = collections.Counter()  # by close code
 
     def add(self, number: int, socket: Socket) -> None:
@@ -65,7 +65,7 @@ class OpenSockets:
         is_known = code in set(CloseCode) or 1000 <= code < 1016
         self.close_counts[str(code) if is_known else "other"] += 1
 
-    def wake(self, socket: Socket) -> None:
+    def schedule_write(self, socket: Socket) -> None:
         """Write a socket's outbox at the end of this event-loop iteration."""
         if not self._dirty:
             asyncio.get_running_loop().call_soon(self._flush)
@@ -84,7 +84,7 @@ class OpenSockets:
         await run_in_batches(self._open, ping)
 
     async def drain(self, pick_node: Callable[[], NodeRecord | None], rng: random.Random) -> None:
-        """Ask v1 clients to move to other nodes, spread over time, and wait until they have left.
+        """Ask clients to move to other nodes at staggered times, and wait until they have left.
 
         Clients that do not leave in time, or do not support DRAIN, are left to `close_all`.
         """

@@ -65,7 +65,7 @@ class OpsHandler(ApiHandler):
     """Identifies the operator, and forwards requests to other nodes."""
 
     def actor(self, forwarded_by: str = "") -> str:
-        """Return the operator for the audit log; a forwarded request names the admin."""
+        """Return the name for the audit log. ``forwarded_by`` is the original caller, if any."""
         return (forwarded_by or OPERATOR) if self.identity is None else self.identity.user
 
     @property
@@ -159,7 +159,7 @@ class NodeSessionsHandler(OpsHandler):
         response=Kicked,
     )
     async def post(self) -> None:
-        body = self.body(Kick)
+        body = self.parse_body(Kick)
         count = self.services.chat.revocation.kick(check_user_name(body.user), self.actor(body.by))
         self.respond(Kicked(count))
 
@@ -195,7 +195,7 @@ class ClusterSessionsHandler(OpsHandler):
         response=Kicked,
     )
     async def post(self) -> None:
-        user = check_user_name(self.body(Kick).user)
+        user = check_user_name(self.parse_body(Kick).user)
         self.respond(
             merge_kick_results(await self.forward(SESSIONS_PATH, Kick(user, self.actor())))
         )
@@ -212,7 +212,7 @@ class NodeDrainHandler(OpsHandler):
         response=str,
     )
     async def post(self) -> None:
-        actor = self.actor(self.body(Stop).by)
+        actor = self.actor(self.parse_body(Stop).by)
         self.services.access.audit_trail.record("node_stopped", actor, self.request)
         self.respond(self.own_name)
         self.services.stopping.set()
@@ -230,7 +230,7 @@ class ClusterDrainHandler(OpsHandler):
     )
     async def post(self) -> None:
         (response,) = await self.forward(
-            DRAIN_PATH, Stop(self.actor()), node=self.body(DrainRequest).node
+            DRAIN_PATH, Stop(self.actor()), node=self.parse_body(DrainRequest).node
         )
         if response.problem:
             raise Refused(ErrorCode.UNAVAILABLE, f"{response.node.name}: {response.problem}")

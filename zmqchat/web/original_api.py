@@ -1,4 +1,7 @@
-"""The three REST calls of the original application: WebSocket URL, history and user list."""
+"""REST calls for the WebSocket URL, the history and the user list.
+
+Their paths are those of the original application that zmqchat replaces.
+"""
 
 from __future__ import annotations
 
@@ -51,8 +54,8 @@ class HistoryHandler(ApiHandler):
     )
     async def get(self, user: str) -> None:
         """Return the newest messages, or those `before` or `after` a `seq`."""
-        before = self.number("before", 1, MAX_NUMBER)
-        after = self.number("after", 0, MAX_NUMBER)
+        before = self.int_argument("before", 1, MAX_NUMBER)
+        after = self.int_argument("after", 0, MAX_NUMBER)
         if before is not None and after is not None:
             raise Refused(ErrorCode.BAD_ARGUMENT, "before and after are mutually exclusive")
         conversation = await self.checked_conversation(user)
@@ -61,7 +64,7 @@ class HistoryHandler(ApiHandler):
             conversation,
             before=before,
             after=after,
-            limit=self.limit(HISTORY_DEFAULT, HISTORY_MAX),
+            limit=self.limit_argument(HISTORY_DEFAULT, HISTORY_MAX),
         )
         # The client may have missed the ERASED event.
         if not page.messages and await self.services.store.is_erased(conversation):

@@ -61,7 +61,7 @@ class OtherVersions:
         self._files: dict[str, PageFile] = {}
         self._lock = asyncio.Lock()
 
-    async def differ_from(self, own_version: str) -> bool:
+    async def any_peer_differs_from(self, own_version: str) -> bool:
         """Whether any live peer has a different version of the pages."""
         return any(version != own_version for version, _ in await self._peer_versions())
 

@@ -47,7 +47,7 @@ class PictureUploadHandler(ApiHandler):
         Use the `url` in a profile or as a logo within an hour; unused pictures are deleted.
         """
         user = self.caller.user
-        self.services.limiter.requests.check_file(self.request, user)
+        self.services.limiter.requests.check_upload(self.request, user)
         picture = _read_picture(self.request.body)
         self.respond(UploadedPicture(await self.services.store.write(pictures.add, picture, user)))
 

@@ -70,7 +70,7 @@ class ProfileHandler(AuthHandler):
         password reset links go to that address. `isPublic` is your consent to show your first name
         and picture to customers. Bots cannot change their profile.
         """
-        body, user = self.body(ProfileChange), self.caller.user
+        body, user = self.parse_body(ProfileChange), self.caller.user
         if self.caller.role is Role.BOT and body != ProfileChange():
             raise Refused(ErrorCode.FORBIDDEN, "a bot cannot change its profile")
         name = None if body.display_name is None else parse_name(body.display_name, "displayName")
@@ -140,7 +140,7 @@ class PasswordHandler(AuthHandler):
 
         A wrong `currentPassword` counts as a failed sign-in.
         """
-        body, sign_ins, request = self.body(PasswordChange), self.sign_ins, self.request
+        body, sign_ins, request = self.parse_body(PasswordChange), self.sign_ins, self.request
         account = await sign_ins.check_credentials(self.caller.user, body.current_password, request)
         identity = await sign_ins.replace_password(account, body.password, "password_set", request)
         self.services.chat.notify_account_changed()

@@ -65,14 +65,14 @@ class PushSubscribeHandler(AuthHandler):
     )
     async def post(self) -> None:
         """Replaces the subscription of the current sign-in; safe to repeat."""
-        body = self.body(NewSubscription)
+        body = self.parse_body(NewSubscription)
         subscription = PushSubscription(body.endpoint, body.keys.p256dh, body.keys.auth)
         try:
             check_subscription(*subscription, allow_http=self.services.config.alerts.internal_push)
         except ValueError as error:
             raise Refused(ErrorCode.BAD_ARGUMENT, str(error)) from None
         update = DeviceUpdate(subscription=subscription, language=body.language)
-        await self.use_device(self.caller, update)
+        await self.record_device_use(self.caller, update)
         self.respond(None)
 
 

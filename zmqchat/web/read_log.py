@@ -30,12 +30,12 @@ class ReadLogHandler(ApiHandler):
         `kind` is `opened`, `searched` or `exported`. `displayNames` has the customers' names;
         `enabled` and `days` are the current `read_log` settings.
         """
-        limit = self.limit(PAGE_DEFAULT, PAGE_MAX)
+        limit = self.limit_argument(PAGE_DEFAULT, PAGE_MAX)
         agent = self.get_query_argument("agent", "")
         store, settings = self.services.store, self.services.config.read_log
         entries = await store.read(
             read_log.list_entries,
-            before=self.number("before", 1, MAX_NUMBER),
+            before=self.int_argument("before", 1, MAX_NUMBER),
             agent=check_user_name(agent) if agent else None,
             limit=limit + 1,
         )

@@ -81,7 +81,7 @@ class StaffHandler(ApiHandler):
         await self.services.settings.changed()
         self.respond(SignInLink(user, link, expires_at))
 
-    def to_staff_account(self, account: AccountRecord, enrolled: set[str]) -> StaffAccount:
+    def to_staff_account(self, account: AccountRecord, users_with_factor: set[str]) -> StaffAccount:
         may_see_email = self.caller.role is Role.ADMIN or self.caller.is_auditor
         return StaffAccount(
             account.name,
@@ -94,7 +94,7 @@ class StaffHandler(ApiHandler):
             account.picture_url,
             account.auditor,
             bool(account.sso_issuer),
-            account.name in enrolled,
+            account.name in users_with_factor,
         )
 
 
@@ -106,9 +106,11 @@ class AccountsHandler(StaffHandler):
     )
     async def get(self) -> None:
         """`presence` is `here`, `away` or `gone`. Team leads do not see e-mail addresses."""
-        team = await self.services.store.read(accounts.list_agents, disabled=True)
-        enrolled = await self.services.store.read(factors.enrolled_users)
-        await self.respond_large([self.to_staff_account(account, enrolled) for account in team])
+        members = await self.services.store.read(accounts.list_agents, disabled=True)
+        users_with_factor = await self.services.store.read(factors.enrolled_users)
+        await self.respond_large(
+            [self.to_staff_account(account, users_with_factor) for account in members]
+        )
 
     @operation(
         "/api/team/accounts",
@@ -119,7 +121,7 @@ class AccountsHandler(StaffHandler):
     )
     async def post(self) -> None:
         """Append the returned `link` to `/sign-in#link=`, and send that URL to the colleague."""
-        body = self.body(Invitation)
+        body = self.parse_body(Invitation)
         name = parse_name(body.user, "user name")
         display_name = parse_name(body.display_name.strip() or name, "displayName")
         await self.services.store.write(
@@ -147,7 +149,7 @@ class AccountChangesHandler(StaffHandler):
     )
     async def post(self, user: str) -> None:
         """Send only the fields to change."""
-        body, by, store = self.body(AccountChange), self.caller.user, self.services.store
+        body, by, store = self.parse_body(AccountChange), self.caller.user, self.services.store
         account = await self.get_team_member(user)
         name = account.name
         email = None if body.email is None else check_email(body.email)

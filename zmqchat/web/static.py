@@ -203,7 +203,7 @@ def _cache_control(path: str) -> str:
 
 
 def version() -> str:
-    """Return a hash of all files. Checking for changes is slow, so it is done once per second."""
+    """Return a hash of all assets. Checking for changes is slow, so it runs once per second."""
     return _version_at(int(monotonic()))
 
 
@@ -213,7 +213,7 @@ def _version_at(_second: int) -> str:
 
 
 @functools.lru_cache(maxsize=1)
-def _hash_files(_changed_ns: tuple[int, ...]) -> str:
+def _hash_files(_mtimes_ns: tuple[int, ...]) -> str:
     return (
         "v" + hashlib.sha256(b"".join(map(read_minified, _list_versioned_files()))).hexdigest()[:12]
     )

@@ -56,7 +56,10 @@ class _ReportHandler(ApiHandler):
         name = self.get_query_argument("agent", "")
         if name and not per_agent:
             raise Refused(ErrorCode.FORBIDDEN, "agent: statistics per agent are switched off")
-        label, agent = self.number("label", 1, MAX_NUMBER), check_user_name(name) if name else None
+        label, agent = (
+            self.int_argument("label", 1, MAX_NUMBER),
+            check_user_name(name) if name else None,
+        )
         return ReportScope(self._parse_teams(), label, agent, per_agent, self.viewer)
 
     def _parse_teams(self) -> frozenset[str] | None:
@@ -143,8 +146,9 @@ class RatingsHandler(_ReportHandler):
     )
     async def get(self) -> None:
         """The filters are those of `/api/numbers`. `offset` skips that many ratings."""
-        page = self.number("offset", 0, MAX_NUMBER) or 0, self.limit(MAX_RATINGS, MAX_RATINGS)
+        offset = self.int_argument("offset", 0, MAX_NUMBER) or 0
+        limit = self.limit_argument(MAX_RATINGS, MAX_RATINGS)
         rating_page = await self.services.store.read(
-            ratings.read, self._parse_days(), self._parse_scope(), *page
+            ratings.read, self._parse_days(), self._parse_scope(), offset, limit
         )
         await self.respond_large(rating_page)

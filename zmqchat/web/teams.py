@@ -74,7 +74,7 @@ class TeamMembersHandler(ApiHandler):
     )
     async def post(self, team: str) -> None:
         """Leads can change only their own teams, and only admins can appoint or remove a lead."""
-        body, services = self.body(MembershipChange), self.services
+        body, services = self.parse_body(MembershipChange), self.services
         user = check_user_name(body.user)
         await services.settings.reload()
         if team not in services.teams.by_id:

@@ -53,9 +53,9 @@ class TopicsHandler(ApiHandler):
     )
     async def get(self, user: str) -> None:
         conversation = await self.checked_conversation(user)
-        items = await self.services.store.read(topics.list_topics, conversation)
+        topic_list = await self.services.store.read(topics.list_topics, conversation)
         await self.log_read(ReadKind.OPENED, conversation)
-        await self.respond_large(items)
+        await self.respond_large(topic_list)
 
 
 class TopicLabelsHandler(ApiHandler):
@@ -70,7 +70,7 @@ class TopicLabelsHandler(ApiHandler):
     )
     async def post(self, user: str) -> None:
         conversation, store = await self.checked_conversation(user), self.services.store
-        body = self.body(TopicLabelChange)
+        body = self.parse_body(TopicLabelChange)
         case = await store.write(labels.apply, conversation, body.add, body.remove, self.viewer)
         self.services.chat.cases.publish(conversation, case)
         self.respond(case)
@@ -88,15 +88,15 @@ class LabelsHandler(ApiHandler):
     )
     async def get(self) -> None:
         """`askLabel` is the setting `desk.ask_label`."""
-        items = await self.services.store.read(labels.read)
-        await self.respond_large(items, askLabel=self.services.config.desk.ask_label)
+        all_labels = await self.services.store.read(labels.read)
+        await self.respond_large(all_labels, askLabel=self.services.config.desk.ask_label)
 
     @operation(
         "/api/labels", Right.AGENT, "Create a label", request=NewLabel, response=labels.Label
     )
     async def post(self) -> None:
         """If a label with this name exists (ignoring case), that label is returned unchanged."""
-        body = self.body(NewLabel)
+        body = self.parse_body(NewLabel)
         self.respond(await self.services.store.write(labels.create, body.name, body.colour))
 
 
@@ -111,7 +111,7 @@ class LabelHandler(ApiHandler):
         response=labels.Label,
     )
     async def post(self, label: str) -> None:
-        body, store = self.body(LabelChange), self.services.store
+        body, store = self.parse_body(LabelChange), self.services.store
         self.respond(await store.write(labels.update, int(label), body.name, body.colour))
 
 

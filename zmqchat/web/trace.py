@@ -21,7 +21,7 @@ class TracedSession(msgspec.Struct, rename="camel"):
 
     session: str
     user: str | None  # None if the session has since ended
-    waits: bool  # whether the session's outbox still has unsent events
+    waits: bool  # whether the session still has unsent events
 
 
 class TracedStep(msgspec.Struct, rename="camel"):
@@ -38,7 +38,7 @@ class MessageTrace(msgspec.Struct, rename="camel"):
 
     node: str
     steps: list[TracedStep]
-    since_ms: int | None  # when the retained trace starts, or None if nothing was dropped
+    since_ms: int | None  # steps before this time were discarded; None if all are retained
     follows: bool  # whether a session on this node is subscribed to the conversation
 
 

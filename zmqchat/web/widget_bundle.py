@@ -8,7 +8,7 @@ import re
 
 from zmqchat.web.bundle import PAGES_DIR, read_minified
 
-_HELPERS = ("dom", "identity-storage", "back-button", "settings", "view")
+_HELPER_MODULES = ("dom", "identity-storage", "back-button", "settings", "view")
 _APPEARANCES_VARIABLE = "LOOKS"  # never renamed: `WidgetHandler` fills it in by name
 
 _STRING = r'"(?:\\.|[^"\\])*"|`[^`]*`'
@@ -25,7 +25,7 @@ _INTERPOLATION = re.compile(r"\$\{[^}]*\}")
 
 @functools.lru_cache(maxsize=1)  # requested on every page of an embedding site
 def widget_script(_version: str) -> str:
-    return _build([*(f"widget/{name}.js" for name in _HELPERS), "widget.js"], "widget.css")
+    return _build([*(f"widget/{name}.js" for name in _HELPER_MODULES), "widget.js"], "widget.css")
 
 
 @functools.lru_cache(maxsize=1)
@@ -33,8 +33,8 @@ def card_script(_version: str) -> str:
     return _build(["widget/dom.js", "widget/answer-card.js"], "widget-card.css")
 
 
-def _build(parts: list[str], style_sheet: str) -> str:
-    code = "".join(f"{read_minified(PAGES_DIR / part).decode()}\n" for part in parts)
+def _build(scripts: list[str], style_sheet: str) -> str:
+    code = "".join(f"{read_minified(PAGES_DIR / script).decode()}\n" for script in scripts)
     style = read_minified(PAGES_DIR / "styles" / style_sheet).decode()
     code = _STRING_OR_OPTIONAL_PUNCTUATION.sub(r"\1\2", _shorten_variables(code))
     return f"(()=>{{{code}}})();".replace('"{{style}}"', json.dumps(style))

@@ -54,9 +54,9 @@ class WorkloadHandler(ApiHandler):
         store, get_presence = self.services.store, self.services.chat.availability.get_presence
         staff = await store.read(accounts.list_agents)
         pictures = {agent.name: agent.picture_url for agent in staff if agent.role is not Role.BOT}
-        counts = await store.read(workload.read, pictures, self.viewer)
-        others = sorted(user for user in counts if user and user not in pictures)
-        names = await store.read(accounts.display_names, [*pictures, *others])
+        counts = await store.read(workload.read, pictures, self.viewer)  # None: unassigned
+        other_assignees = sorted(user for user in counts if user and user not in pictures)
+        names = await store.read(accounts.display_names, [*pictures, *other_assignees])
 
         def make_row(user: str) -> AgentWorkload:
             return AgentWorkload(
@@ -68,7 +68,9 @@ class WorkloadHandler(ApiHandler):
             )
 
         self.respond(
-            DeskWorkload([*map(make_row, pictures)], counts[None], [*map(make_row, others)])
+            DeskWorkload(
+                [*map(make_row, pictures)], counts[None], [*map(make_row, other_assignees)]
+            )
         )
 
 
@@ -84,7 +86,7 @@ class ShareOutHandler(ApiHandler):
     )
     async def post(self) -> None:
         """Conversations stay within their teams. `routing.max_open` does not apply."""
-        body, assigner = self.body(ShareOutRequest), self.services.chat.assigner
+        body, assigner = self.parse_body(ShareOutRequest), self.services.chat.assigner
         recipients = await assigner.share_out(self.caller, body.assignee, dry_run=body.dry_run)
         shares = collections.Counter(filter(None, recipients))
         self.respond(ShareOutResult(dict(shares), recipients.count(None)))

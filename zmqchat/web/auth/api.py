@@ -1,7 +1,7 @@
 """REST API for signing in and out, and for customer identities; only in accounts mode.
 
 An *identity* is a token for a customer who has no password: an anonymous visitor, or a user of an
-embedding site.
+embedding site. A *sign-in* is a login session of one browser; its id is the cookie's ``jti``.
 """
 
 from __future__ import annotations
@@ -102,7 +102,7 @@ class AuthHandler(ApiHandler):
         attributes = {"path": "/", "httponly": True, "samesite": "Lax", "secure": secure}
         return cookie_name(purpose, secure=secure), attributes
 
-    async def use_device(self, identity: Identity, update: DeviceUpdate) -> Device:
+    async def record_device_use(self, identity: Identity, update: DeviceUpdate) -> Device:
         """Record the use of a team member's device, and renew its cookie if that is due."""
         if identity.role is Role.BOT or not identity.sign_in:
             raise Refused(ErrorCode.FORBIDDEN, "requires a sign-in by password or link")
@@ -117,11 +117,11 @@ class AuthHandler(ApiHandler):
         self.renew_cookie(device.sign_in, (device.expires_at_ms - device.used_at_ms) // 1000)
         return device
 
-    def renew_cookie(self, sign_in: str, lifetime_s: int) -> None:
+    def renew_cookie(self, sign_in_id: str, lifetime_s: int) -> None:
         authenticator = self.sign_ins.authenticator
         cookie = authenticator.read_sign_in_cookie(self.request)
-        if cookie and cookie.jti == sign_in and authenticator.needs_renewal(cookie, lifetime_s):
-            renewed = authenticator.cookie(cookie, lifetime_s)
+        if cookie and cookie.jti == sign_in_id and authenticator.needs_renewal(cookie, lifetime_s):
+            renewed = authenticator.make_sign_in_cookie(cookie, lifetime_s)
             self.set_auth_cookie(Purpose.COOKIE, renewed, lifetime_s)
 
     async def complete_sign_in(self, identity: Identity, sign_in: UserToken | None = None) -> None:
@@ -134,12 +134,14 @@ class AuthHandler(ApiHandler):
         authenticator = self.sign_ins.authenticator
         sign_in = sign_in or authenticator.new_sign_in(identity)
         if identity.is_agent:
-            with contextlib.suppress(StoreUnavailable):  # do not fail: a link works only once
-                await self.use_device(identity._replace(sign_in=sign_in.jti), DeviceUpdate())
-        cookie = authenticator.cookie(sign_in, COOKIE_TTL_S)
+            with contextlib.suppress(StoreUnavailable):  # a used link cannot be retried
+                await self.record_device_use(identity._replace(sign_in=sign_in.jti), DeviceUpdate())
+        cookie = authenticator.make_sign_in_cookie(sign_in, COOKIE_TTL_S)
         self.set_auth_cookie(Purpose.COOKIE, cookie, COOKIE_TTL_S)
-        self.set_auth_cookie(Purpose.DEVICE, authenticator.device_cookie(identity), DEVICE_TTL_S)
-        return authenticator.xsrf(sign_in)
+        self.set_auth_cookie(
+            Purpose.DEVICE, authenticator.make_device_cookie(identity), DEVICE_TTL_S
+        )
+        return authenticator.xsrf_token(sign_in)
 
     def respond_with_account(self, identity: Identity, xsrf: str | None) -> None:
         fields = (identity.user, identity.role, identity.display_name, identity.has_password)
@@ -171,12 +173,12 @@ class SignInHandler(AuthHandler):
     )
     async def post(self) -> None:
         """Send `{name, password}` or `{link}`. The response sets a cookie."""
-        credentials = self.body(Credentials)
+        credentials = self.parse_body(Credentials)
         if credentials.link is not None:
-            identity = await self.sign_ins.by_link(credentials.link, self.request)
+            identity = await self.sign_ins.sign_in_with_link(credentials.link, self.request)
         elif credentials.name is not None and credentials.password is not None:
             name, password = credentials.name.strip(), credentials.password
-            identity = await self.sign_ins.by_password(name, password, self.request)
+            identity = await self.sign_ins.sign_in_with_password(name, password, self.request)
         else:
             raise Refused(ErrorCode.BAD_JSON, "request body: expected name and password, or link")
         await self.complete_sign_in(identity)
@@ -213,8 +215,10 @@ class MeHandler(AuthHandler):
         if cookie is not None and identity.is_agent:
             with contextlib.suppress(StoreUnavailable, TimeoutError):
                 async with asyncio.timeout(RECORD_USE_TIMEOUT_S):
-                    await self.use_device(identity, DeviceUpdate())
-        self.respond_with_account(identity, None if cookie is None else authenticator.xsrf(cookie))
+                    await self.record_device_use(identity, DeviceUpdate())
+        self.respond_with_account(
+            identity, None if cookie is None else authenticator.xsrf_token(cookie)
+        )
 
     @operation(
         "/api/me",
@@ -227,9 +231,11 @@ class MeHandler(AuthHandler):
     )
     async def post(self) -> None:
         """All earlier sign-ins of the account are revoked."""
-        body = self.body(FirstPassword)
+        body = self.parse_body(FirstPassword)
         cookie = self.sign_ins.authenticator.read_sign_in_cookie(self.request)
-        if cookie is None or not self.sign_ins.authenticator.is_fresh(cookie, LINK_MINUTES * 60):
+        if cookie is None or not self.sign_ins.authenticator.is_recent_sign_in(
+            cookie, LINK_MINUTES * 60
+        ):
             raise Refused(ErrorCode.FORBIDDEN, "sign in with a new link first")
         identity = await self.sign_ins.set_first_password(
             self.caller, body.password, body.display_name, body.email, self.request
@@ -258,13 +264,13 @@ class IdentitiesHandler(AuthHandler):
         `{token}` signs in [a user of your site](embed.md). `{mail}` signs in a customer who
         followed the link in [an e-mail](mail.md).
         """
-        body = self.body(IdentityRequest)
+        body = self.parse_body(IdentityRequest)
         if body.token is not None:
-            grant = await self.sign_ins.by_site_token(body.token, self.request)
+            grant = await self.sign_ins.exchange_site_token(body.token, self.request)
         elif body.mail is not None:
-            grant = await self.sign_ins.by_mail(body.mail, self.request)
+            grant = await self.sign_ins.exchange_mail_link(body.mail, self.request)
         elif self.identity is not None:
-            grant = await self.sign_ins.renew(self.identity, body.display_name)
+            grant = await self.sign_ins.renew_visitor(self.identity, body.display_name)
             if body.display_name is not None:
                 renamed = grant.identity
                 self.services.chat.typing.notify_customer_changed(
@@ -273,7 +279,7 @@ class IdentitiesHandler(AuthHandler):
         elif body.display_name is not None:
             if body.site is not None:
                 self._check_site(body.site)
-            grant = await self.sign_ins.new_visitor(body.display_name, self.request, body.site)
+            grant = await self.sign_ins.create_visitor(body.display_name, self.request, body.site)
         else:
             raise Refused(ErrorCode.BAD_ARGUMENT, "expected displayName or token, got neither")
         customer = grant.identity

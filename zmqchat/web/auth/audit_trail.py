@@ -24,7 +24,7 @@ from zmqchat.web.server.proxies import Proxies
 
 log = logging.getLogger(__name__)
 
-UNKNOWN = "?"  # placeholder for an unidentified actor
+UNKNOWN_ACTOR = "?"  # placeholder for an unidentified actor
 ENTRIES_PER_MIN = 20  # both the rate and the burst size, for each action and user
 
 
@@ -50,10 +50,10 @@ class AuditTrail:
             self._write_in_background(action, actor, request, None)
 
     def record_rejection(
-        self, action: str, request: HTTPServerRequest, reason: str, *, user: str = UNKNOWN
+        self, action: str, request: HTTPServerRequest, reason: str, *, user: str = UNKNOWN_ACTOR
     ) -> None:
         if self._throttled_log.warn(action, self._proxies.client_address(request), reason):
-            self._write_in_background(action, user or UNKNOWN, request, reason)
+            self._write_in_background(action, user or UNKNOWN_ACTOR, request, reason)
 
     def _write_in_background(
         self, action: str, actor: str, request: HTTPServerRequest, detail: str | None

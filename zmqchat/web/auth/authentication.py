@@ -1,9 +1,8 @@
 """The authentication interface, the customer policy, and the authenticator for open mode.
 
-See `zmqchat.web.auth.token_authentication` for accounts mode.
-
-Accounts mode authenticates every user; open mode trusts the name that a client sends. A *ticket* is
-a single-use token that opens one WebSocket.
+Open mode trusts the name that a client sends. Accounts mode authenticates every user; see
+`zmqchat.web.auth.token_authentication`. A *ticket* is a single-use token that opens one WebSocket.
+``desk`` is the name of the account that all agents share.
 """
 
 from __future__ import annotations
@@ -55,7 +54,7 @@ class ClientAuthenticator(Protocol):
         Raise `Refused` if ``user`` does not match ``identity``.
         """
 
-    def admit(self, user: str, ticket: str | None) -> Identity:
+    def identify_socket(self, user: str, ticket: str | None) -> Identity:
         """Return the identity for a new WebSocket, or raise `BadTicket`."""
 
     def renewal_token(self, identity: Identity) -> str | None:
@@ -76,7 +75,7 @@ class CustomerPolicy:
         self._sites = frozenset(sites)
 
     def check(self, name: str) -> None:
-        """Raise `Refused` for a customer without access."""
+        """Raise `Refused` for a customer without access. Site users are named ``site:id``."""
         site, colon, _ = name.partition(":")
         if not colon:
             self.check_visitors()
@@ -101,13 +100,13 @@ class OpenAuthenticator:
         *,
         trust_customers: bool = False,  # noqa: ARG002
     ) -> Identity | None:
-        return self.admit(self._desk, None)
+        return self.identify_socket(self._desk, None)
 
     def websocket_query(self, identity: Identity, user: str, node: NodeRecord) -> str:  # noqa: ARG002
         return ""
 
-    def admit(self, user: str, ticket: str | None) -> Identity:  # noqa: ARG002
-        """Trust the name; the desk's account is the only agent."""
+    def identify_socket(self, user: str, ticket: str | None) -> Identity:  # noqa: ARG002
+        """Trust the name. Only the desk's account counts as an agent."""
         role = Role.AGENT if user == self._desk else Role.CUSTOMER
         return Identity(user, role, self._desk, user)
 

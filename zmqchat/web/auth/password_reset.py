@@ -20,7 +20,7 @@ from zmqchat.store.passwords import validate_new_password
 from zmqchat.store.profiles import RESET_MINUTES
 from zmqchat.store.records import AccountRecord, AuditEntry
 from zmqchat.web.auth.api import AuthHandler, SignedIn
-from zmqchat.web.auth.audit_trail import UNKNOWN
+from zmqchat.web.auth.audit_trail import UNKNOWN_ACTOR
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.auth.second_factor.challenges import FactorAnswer
 from zmqchat.web.operations import operation
@@ -89,7 +89,7 @@ class PasswordResetHandler(AuthHandler):
 
         The response is sent before the account is looked up, and is the same for unknown names.
         """
-        body = self.body(ResetRequest)
+        body = self.parse_body(ResetRequest)
         self.services.limiter.sign_ins.check_reset_request(self.request)
         address = self.services.access.proxies.client_address(self.request)
         self.respond(None)
@@ -107,7 +107,7 @@ class PasswordResetHandler(AuthHandler):
             if not await self._is_available():
                 return
             for account in await store.read(profiles.find_for_reset, name):
-                entry = AuditEntry("password_reset_requested", UNKNOWN, account.name, address)
+                entry = AuditEntry("password_reset_requested", UNKNOWN_ACTOR, account.name, address)
                 if await store.write(profiles.record_reset_request, entry):
                     self._send_link(account, body.language)
         except StoreUnavailable as error:
@@ -133,7 +133,7 @@ class ResetLinkHandler(AuthHandler):
     async def account_for(self, link: ResetLink) -> AccountRecord:
         """Return the link's account, or raise `Refused` if the link is invalid."""
         try:
-            token = self.sign_ins.authenticator.read(Purpose.PASSWORD_RESET, link.token)
+            token = self.sign_ins.authenticator.read_token(Purpose.PASSWORD_RESET, link.token)
         except BadToken as error:
             reason = str(error)
         else:
@@ -157,7 +157,7 @@ class PasswordResetCheckHandler(ResetLinkHandler):
         accounts_only=True,
     )
     async def post(self) -> None:
-        self.respond(ResetAccount((await self.account_for(self.body(ResetLink))).name))
+        self.respond(ResetAccount((await self.account_for(self.parse_body(ResetLink))).name))
 
 
 class PasswordResetCompletionHandler(ResetLinkHandler):
@@ -177,7 +177,7 @@ class PasswordResetCompletionHandler(ResetLinkHandler):
         If the account has a second factor, the request fails with `data.challenge` and changes
         nothing. Repeat it with the challenge and a code or passkey in `factor`.
         """
-        body = self.body(ResetPassword)
+        body = self.parse_body(ResetPassword)
         account = await self.account_for(body)
         self.sign_ins.check_local_sign_in(account, self.request)
         validate_new_password(body.password, account.name)  # before a recovery code is used up
@@ -187,7 +187,7 @@ class PasswordResetCompletionHandler(ResetLinkHandler):
         )
         self.services.chat.notify_account_changed()
         if body.factor is None:  # the role may require the user to add a second factor
-            await self.sign_ins.factors.check(identity, "reset", self.request)
+            await self.sign_ins.factors.challenge_if_needed(identity, "reset", self.request)
         await self.complete_sign_in(identity)
 
 

@@ -10,7 +10,7 @@ from zmqchat.protocol.client_events import Role
 
 
 class Right(enum.Enum):
-    """What a route requires."""
+    """What a route requires. Each value completes the error text "requires …"."""
 
     ANYBODY = "nothing"
     OPTIONAL_AUTH = "an identity, if one is sent"
@@ -22,7 +22,7 @@ class Right(enum.Enum):
     OPERATOR = (
         "an admin's identity, or a request from an operator address to a node's own host name"
     )
-    COMMAND = "an admin's identity, or a command token"
+    COMMAND = "an admin's identity, or a command token"  # the CLI sends command tokens
 
 
 def check_right(right: Right, identity: Identity | None, *, is_operator: bool) -> None:

@@ -32,7 +32,7 @@ from zmqchat.store import accounts, alert_preferences, customer_profile, devices
 from zmqchat.store.database import Store
 from zmqchat.store.passwords import hash_password, validate_new_password, verify_password
 from zmqchat.store.records import AccountRecord
-from zmqchat.web.auth.audit_trail import UNKNOWN, AuditTrail
+from zmqchat.web.auth.audit_trail import UNKNOWN_ACTOR, AuditTrail
 from zmqchat.web.auth.authentication import CustomerPolicy
 from zmqchat.web.auth.second_factor.challenges import FactorAnswer, SecondFactors
 from zmqchat.web.auth.token_authentication import TokenAuthenticator
@@ -41,7 +41,7 @@ from zmqchat.web.limits.limiter import Limiter
 VISITOR_ID_BYTES = 8
 VISITOR_TTL_S = 365 * 24 * 3600
 SITE_USER_TTL_S = 12 * 3600  # after this, the site must confirm the user again
-MAX_QUEUED = 20  # maximum queued sign-ins; passwords are checked one at a time
+MAX_QUEUED = 20  # sign-ins that may wait for a password check; checks run one at a time
 
 
 class IdentityGrant(NamedTuple):
@@ -80,7 +80,9 @@ class SignIns:
 
     # Accounts.
 
-    async def by_password(self, name: str, password: str, request: HTTPServerRequest) -> Identity:
+    async def sign_in_with_password(
+        self, name: str, password: str, request: HTTPServerRequest
+    ) -> Identity:
         """Sign in with an account name or an e-mail address."""
         name = normalize_name(name)
         account = await self._store.read(profiles.find_by_name_or_email, name)
@@ -113,6 +115,7 @@ class SignIns:
         self, name: str, account: AccountRecord | None, password: str, request: HTTPServerRequest
     ) -> AccountRecord:
         """Verify a password; raise `Refused` without revealing whether the account exists."""
+        # Failures count under the name as entered (`account_key`) and under the stored name.
         account_key = None if name_problem(name) else name_key(name)[:MAX_NAME_CHARS]
         device = self.authenticator.find_known_device(request, account)
         account_name = account.name if account and device is None else None
@@ -132,17 +135,19 @@ class SignIns:
                 raise Refused(ErrorCode.SIGN_IN_FAILED, "wrong name or password")
         return account
 
-    async def by_link(self, link: str, request: HTTPServerRequest) -> Identity:
+    async def sign_in_with_link(self, link: str, request: HTTPServerRequest) -> Identity:
         self._limiter.sign_ins.check(None, request)
         account = await self._store.write(accounts.redeem_link, link)
         if account is None:
             self._limiter.sign_ins.record_failure(None, request)
-            self._audit_failure(request, UNKNOWN, "invalid or expired link")
+            self._audit_failure(request, UNKNOWN_ACTOR, "invalid or expired link")
             raise Refused(ErrorCode.SIGN_IN_FAILED, "the link has expired or was already used")
         await self._check_second_factor(account, "link", request)
         return self._complete_sign_in(account, "sign_in_by_link", request)
 
-    async def by_passkey(self, answer: FactorAnswer, request: HTTPServerRequest) -> Identity:
+    async def sign_in_with_passkey(
+        self, answer: FactorAnswer, request: HTTPServerRequest
+    ) -> Identity:
         account = await self.factors.verify_passkey(answer, request)
         self.check_local_sign_in(account, request)
         return self._complete_sign_in(account, "sign_in_by_passkey", request)
@@ -151,7 +156,9 @@ class SignIns:
         self, account: AccountRecord, method: str, request: HTTPServerRequest
     ) -> None:
         if not account.disabled:  # `_complete_sign_in` refuses disabled accounts
-            await self.factors.check(self.authenticator.make_identity(account), method, request)
+            await self.factors.challenge_if_needed(
+                self.authenticator.make_identity(account), method, request
+            )
 
     async def set_first_password(
         self,
@@ -223,7 +230,7 @@ class SignIns:
 
     # Customers.
 
-    async def new_visitor(
+    async def create_visitor(
         self, display_name: str, request: HTTPServerRequest, site: str | None
     ) -> IdentityGrant:
         """Create an identity; the account name ends with the visitor's ``site``."""
@@ -236,17 +243,17 @@ class SignIns:
             name, self._check_visitor_name(display_name), VISITOR_TTL_S
         )
 
-    async def renew(self, identity: Identity, display_name: str | None) -> IdentityGrant:
+    async def renew_visitor(self, identity: Identity, display_name: str | None) -> IdentityGrant:
         """Renew a visitor's identity for a year, optionally with a new display name."""
         if not identity.user.startswith(VISITOR_PREFIX):
             raise Refused(ErrorCode.FORBIDDEN, "only visitors can renew their identity")
-        self._limiter.requests.check_renewal(identity.user)
+        self._limiter.requests.check_customer_update(identity.user)
         new_name = identity.display_name if display_name is None else display_name
         return await self._grant_identity(
             identity.user, self._check_visitor_name(new_name), VISITOR_TTL_S
         )
 
-    async def by_site_token(self, token: str, request: HTTPServerRequest) -> IdentityGrant:
+    async def exchange_site_token(self, token: str, request: HTTPServerRequest) -> IdentityGrant:
         """Exchange a site's token for an identity, or raise `Refused`."""
         try:
             claims = self._sites.read(token, self._now_ms())
@@ -260,7 +267,7 @@ class SignIns:
             name, clean_name(str(claims.name or "")) or name, SITE_USER_TTL_S
         )
 
-    async def by_mail(self, link: str, request: HTTPServerRequest) -> IdentityGrant:
+    async def exchange_mail_link(self, link: str, request: HTTPServerRequest) -> IdentityGrant:
         """Exchange a link e-mailed to a customer for an identity, or raise `Refused`."""
         self._limiter.requests.check_new_identity(request)
         identity = await self.authenticator.verify_account(
@@ -268,7 +275,9 @@ class SignIns:
         )
         self.audit_trail.record("opened_by_mail", identity.user, request)
         lifetime_s = VISITOR_TTL_S if identity.user.startswith(VISITOR_PREFIX) else SITE_USER_TTL_S
-        return IdentityGrant(identity, *self.authenticator.customer_token(identity, lifetime_s))
+        return IdentityGrant(
+            identity, *self.authenticator.make_customer_token(identity, lifetime_s)
+        )
 
     async def unsubscribe(self, link: str, request: HTTPServerRequest) -> None:
         """Unsubscribe an address from e-mails. Raises `Refused` if the link is invalid."""
@@ -286,7 +295,7 @@ class SignIns:
         self, purpose: Purpose, link: str, request: HTTPServerRequest
     ) -> UserToken:
         try:
-            return self.authenticator.read(purpose, link)
+            return self.authenticator.read_token(purpose, link)
         except BadToken as error:
             self.audit_trail.record_rejection("identity_refused", request, str(error))
             raise Refused(ErrorCode.UNAUTHENTICATED, str(error)) from None
@@ -309,7 +318,9 @@ class SignIns:
     async def _grant_identity(self, name: str, display_name: str, lifetime_s: int) -> IdentityGrant:
         account = await self._store.write(accounts.save_customer, name, display_name)
         identity = self.authenticator.make_identity(account)
-        return IdentityGrant(identity, *self.authenticator.customer_token(identity, lifetime_s))
+        return IdentityGrant(
+            identity, *self.authenticator.make_customer_token(identity, lifetime_s)
+        )
 
 
 def _parse_display_name(text: str) -> str:

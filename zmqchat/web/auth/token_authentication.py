@@ -9,6 +9,7 @@
 A device cookie proves that an account has signed in with this browser before. It grants no access:
 see `zmqchat.web.limits.failed_sign_ins`.
 
+In a token, ``sub`` is the account, ``pv`` its password version, and ``jti`` the id of the sign-in.
 The role always comes from the database: a token only proves the account. The one exception is
 customers without a password who request a WebSocket URL: their account is checked when the
 WebSocket opens.
@@ -64,7 +65,7 @@ class TokenAuthenticator:
         tokens: Tokens,
         store: Store,
         desk: str,
-        own: NodeRecord,
+        own_node: NodeRecord,
         *,
         now_ms: Callable[[], int],
         customers: CustomerPolicy,
@@ -74,7 +75,7 @@ class TokenAuthenticator:
         self._tokens = tokens
         self._store = store
         self.desk = desk
-        self._own = own
+        self._own_node = own_node
         self._now_ms = now_ms
         self._customers = customers
         self._settings = settings
@@ -104,7 +105,10 @@ class TokenAuthenticator:
         return identity
 
     async def _check_sign_in_rules(self, token: UserToken) -> None:
-        """Apply `sign_in_rules` to a renewal token; the periodic check skips expired devices."""
+        """Apply `sign_in_rules` to a renewal token.
+
+        The periodic check of these rules is not enough, because it skips expired devices.
+        """
         config = self._settings.config
         if sign_in_rules.any_rule_enabled(config) and await self._store.read(
             sign_in_rules.must_expire, config, self._now_ms(), token.sub, token.jti
@@ -146,10 +150,10 @@ class TokenAuthenticator:
             raise BadToken("expected a Bearer token in the Authorization header")
         text = authorization[len(_BEARER) :].strip()
         try:
-            return self.read(Purpose.IDENTITY, text)
+            return self.read_token(Purpose.IDENTITY, text)
         except BadToken as identity_error:
             try:
-                return self.read(Purpose.BEARER, text)
+                return self.read_token(Purpose.BEARER, text)
             except BadToken:
                 raise identity_error from None
 
@@ -164,14 +168,14 @@ class TokenAuthenticator:
 
     def _read_cookie(self, purpose: Purpose, request: HTTPServerRequest) -> UserToken | None:
         value = self.cookie_value(purpose, request)
-        return self.read(purpose, value) if value else None
+        return self.read_token(purpose, value) if value else None
 
     def cookie_value(self, purpose: Purpose, request: HTTPServerRequest) -> str:
-        # `request.cookies` takes 15 ms for thousands of cookies.
+        # Avoid `request.cookies`, which takes 15 ms if a client sends thousands of cookies.
         cookies = parse_cookie(request.headers.get("Cookie", ""))
         return cookies.get(cookie_name(purpose, secure=self._is_secure(request)), "")
 
-    def read(self, purpose: Purpose, text: str) -> UserToken:
+    def read_token(self, purpose: Purpose, text: str) -> UserToken:
         return self._tokens.read(purpose, UserToken, text, self._now_ms())
 
     async def verify_account(self, token: UserToken) -> Identity:
@@ -245,7 +249,7 @@ class TokenAuthenticator:
             jti,
         )
 
-    def customer_token(self, identity: Identity, lifetime_s: int) -> tuple[str, int]:
+    def make_customer_token(self, identity: Identity, lifetime_s: int) -> tuple[str, int]:
         """Return a token and its expiry, in ms since 1970."""
         token = self._make_claims(identity, lifetime_s)
         return self._tokens.make(Purpose.IDENTITY, token), token.exp * 1000
@@ -255,12 +259,12 @@ class TokenAuthenticator:
             identity, COOKIE_TTL_S, sign_in_id or secrets.token_hex(NONCE_BYTES)
         )
 
-    def cookie(self, sign_in: UserToken, lifetime_s: int) -> str:
+    def make_sign_in_cookie(self, sign_in: UserToken, lifetime_s: int) -> str:
         """Return a new or renewed cookie. All cookies of a sign-in share one XSRF token."""
         claims = msgspec.structs.replace(sign_in, exp=self._now_ms() // 1000 + lifetime_s)
         return self._tokens.make(Purpose.COOKIE, claims)
 
-    def device_cookie(self, identity: Identity) -> str:
+    def make_device_cookie(self, identity: Identity) -> str:
         device = self._make_claims(identity, DEVICE_TTL_S, secrets.token_hex(NONCE_BYTES))
         return self._tokens.make(Purpose.DEVICE, device)
 
@@ -268,11 +272,11 @@ class TokenAuthenticator:
         """Whether a renewal would extend the cookie by more than half of `COOKIE_TTL_S`."""
         return (cookie.exp - lifetime_s + COOKIE_TTL_S // 2) * 1000 < self._now_ms()
 
-    def is_fresh(self, cookie: UserToken, within_s: int) -> bool:
-        """Whether the last sign-in was at most ``within_s`` ago. Cookie renewals do not count."""
-        return self._now_ms() // 1000 - cookie.iat <= within_s
+    def is_recent_sign_in(self, cookie: UserToken, max_age_s: int) -> bool:
+        """Whether the last sign-in was at most ``max_age_s`` ago. Cookie renewals do not count."""
+        return self._now_ms() // 1000 - cookie.iat <= max_age_s
 
-    def xsrf(self, cookie: UserToken) -> str:
+    def xsrf_token(self, cookie: UserToken) -> str:
         return self._tokens.xsrf(cookie.jti)
 
     def renewal_token(self, identity: Identity) -> str | None:
@@ -301,7 +305,7 @@ class TokenAuthenticator:
         )
         return f"?ticket={self._tokens.make(Purpose.TICKET, ticket)}"
 
-    def admit(self, user: str, ticket: str | None) -> Identity:
+    def identify_socket(self, user: str, ticket: str | None) -> Identity:
         """Verify a ticket, and mark it as used."""
         if ticket is None:
             raise BadTicket("no ticket")
@@ -313,7 +317,7 @@ class TokenAuthenticator:
             raise BadTicket(str(error)) from None
         if claims.sub != user:
             raise BadTicket("ticket was issued to another user")
-        if (claims.node, claims.inc) != (self._own.number, self._own.incarnation):
+        if (claims.node, claims.inc) != (self._own_node.number, self._own_node.incarnation):
             raise BadTicket("ticket for another node or incarnation")
         if not self._nonces.use(claims.jti, claims.exp * 1000, now_ms):
             raise BadTicket("ticket was used before")

@@ -42,7 +42,7 @@ class VisitorCookieHandler(AuthHandler):
         `act` is `keep` to store the bearer token's identity, `use` to get the stored identity or
         null, or `drop` to delete it.
         """
-        action = self.body(CookieAct).act
+        action = self.parse_body(CookieAct).act
         if action == "keep":
             await self._save_identity()
             self.respond(None)
@@ -59,7 +59,7 @@ class VisitorCookieHandler(AuthHandler):
             raise Refused(ErrorCode.UNAUTHENTICATED, "requires an identity")
         # Other customers need no cookie: they sign in again through their site or a link.
         if identity.user.startswith(VISITOR_PREFIX):
-            token, _ = authenticator.customer_token(identity, VISITOR_TTL_S)
+            token, _ = authenticator.make_customer_token(identity, VISITOR_TTL_S)
             self.set_auth_cookie(Purpose.IDENTITY, token, VISITOR_TTL_S)
 
     async def _load_identity(self) -> NewIdentity | None:
@@ -67,7 +67,7 @@ class VisitorCookieHandler(AuthHandler):
         if token is None:
             return None
         try:
-            grant = await self.sign_ins.renew(
+            grant = await self.sign_ins.renew_visitor(
                 await self.sign_ins.authenticator.verify_account(token), None
             )
         except Limited:

@@ -32,7 +32,7 @@ class ConnectionLimiter:
         self._context = context
         self._limits = limits = context.limits
         self._max_connections = max_connections
-        self._all = SlotCounter()
+        self._total = SlotCounter()
         self._addresses = SlotCounter()
         self._half_open = HalfOpenConnections[IOStream](limits.half_open)
         self._half_open_by_address = SlotCounter()
@@ -47,15 +47,15 @@ class ConnectionLimiter:
 
     @property
     def count(self) -> int:
-        return self._all.count("")
+        return self._total.count("")
 
-    def connect(self, peer: str) -> tuple[Slot, Slot] | None:
+    def take_connection_slots(self, peer: str) -> tuple[Slot, Slot] | None:
         """Take a connection slot and a half-open slot, or record a rejection and return None.
 
         The half-open slot must be released when the connection's first request arrives.
         """
         slot, half_open = Slot(), Slot()
-        if not slot.take(self._all, "", self._max_connections):
+        if not slot.take(self._total, "", self._max_connections):
             self._context.record_rejection(
                 "connections", "reached the system's connection limit", peer
             )
@@ -124,7 +124,7 @@ class ConnectionLimiter:
             self._context.record_rejection("handshakes_per_s", text, "all addresses")
             raise Limited(ErrorCode.BUSY, text, self._handshakes.wait_s())
 
-    def open_websocket(self, request: HTTPServerRequest, user: str, *, agent: bool) -> Slot:
+    def take_websocket_slot(self, request: HTTPServerRequest, user: str, *, agent: bool) -> Slot:
         """Take a slot for a user's WebSocket, or raise `Limited`."""
         slot, maximum = Slot(), self._context.role_limits(agent=agent).connections_per_user
         if not slot.take(self._users, user, maximum):

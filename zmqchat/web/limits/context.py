@@ -1,7 +1,7 @@
 """State and helpers that all limiters share.
 
 Rejections are counted per limit. Configurable limits are named after their key in the ``limits``
-section. Each rejected address is logged once per minute.
+section of the configuration. Each rejected address is logged once per minute.
 """
 
 from __future__ import annotations
@@ -20,8 +20,9 @@ from zmqchat.web.server.proxies import Proxies, limit_key
 
 log = logging.getLogger(__name__)
 
-_NOT_COUNTED = {"customer", "agent", "idle_timeout_s"}  # idle timeouts are routine
-LIMITS = (
+# "customer" and "agent" are subsections rather than limits, and idle timeouts are routine.
+_NOT_COUNTED = {"customer", "agent", "idle_timeout_s"}
+LIMIT_NAMES = (
     *(limit for limit in Limits.__struct_fields__ if limit not in _NOT_COUNTED),
     "messages_per_s",  # agents and customers share one counter
     "connections_per_user",
@@ -40,7 +41,7 @@ class LimitContext:
     def __init__(self, limits: Limits, proxies: Proxies, now: Callable[[], float]) -> None:
         self.limits = limits
         self.now = now
-        self.counts = collections.Counter(dict.fromkeys(LIMITS, 0))  # rejections, by limit
+        self.counts = collections.Counter(dict.fromkeys(LIMIT_NAMES, 0))  # rejections, by limit
         self.proxies = proxies
         self._throttled_log = RateLimitedLog(log)
 

@@ -7,7 +7,7 @@ from zmqchat.web.limits.context import LimitContext
 from zmqchat.web.limits.rates import Allowance, Allowances
 
 # Disconnect a client once its count of rejected events reaches this multiple of the burst size.
-FLOOD_BURSTS = 10
+FLOOD_FACTOR = 10
 
 
 class EventLimiter:
@@ -31,7 +31,7 @@ class EventLimiter:
         """Return the error for a rate-limited event, or None if the client must be disconnected."""
         error = self._count_rejection(agent=agent)
         limits = self._context.role_limits(agent=agent)
-        return None if allowance.rejected_count >= FLOOD_BURSTS * limits.message_burst else error
+        return None if allowance.rejected_count >= FLOOD_FACTOR * limits.message_burst else error
 
     def check(self, user: str, size: int, *, agent: bool) -> None:
         """Apply the session event limit to a REST request; raise `Limited` if it is exceeded."""

@@ -39,7 +39,7 @@ class Bucket:
         self._tokens = max(0.0, self._tokens - cost)
 
     def wait_s(self) -> float:
-        """Return the time from the last `take` until the next one can succeed."""
+        """Return the retry delay: the time from the last `take` until the next can succeed."""
         return max(0.0, (1.0 - self._tokens) / self._rate_per_s)
 
     def delay_s(self) -> float:

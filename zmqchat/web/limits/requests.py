@@ -10,7 +10,7 @@ from zmqchat.web.limits.context import LimitContext
 from zmqchat.web.limits.rates import Buckets, per_minute, per_second
 
 REQUESTS_BURST_S = 10.0  # an office may open many pages at once
-RESPONSE_BYTES = 16 * 1024  # a response costs one extra request per this many bytes
+RESPONSE_BYTES_PER_TOKEN = 16 * 1024  # a response costs one extra request per this many bytes
 
 
 class RequestLimiter:
@@ -37,8 +37,11 @@ class RequestLimiter:
 
     def charge_response(self, request: HTTPServerRequest, size: int) -> None:
         """Count a large response as several requests, in proportion to its size."""
-        if size >= RESPONSE_BYTES and (key := self._context.address_key(request)) is not None:
-            self._requests_by_address.charge(key, size / RESPONSE_BYTES)
+        if (
+            size >= RESPONSE_BYTES_PER_TOKEN
+            and (key := self._context.address_key(request)) is not None
+        ):
+            self._requests_by_address.charge(key, size / RESPONSE_BYTES_PER_TOKEN)
 
     async def check_page(self, request: HTTPServerRequest) -> None:
         """Throttle a page request, and raise `Limited` if it is over the limit."""
@@ -50,7 +53,7 @@ class RequestLimiter:
         finally:
             await self._delay(request, self._pages_by_address)
 
-    def check_file(self, request: HTTPServerRequest, user: str) -> None:
+    def check_upload(self, request: HTTPServerRequest, user: str) -> None:
         text = f"more than {self._limits.files_per_min:g} files per minute from one user"
         self._context.take(user, self._files, "files_per_min", text)
         if (key := self._context.address_key(request)) is not None:
@@ -64,7 +67,7 @@ class RequestLimiter:
             request, self._identities_by_address, "identities_per_address_per_min", text
         )
 
-    def check_renewal(self, user: str) -> None:
+    def check_customer_update(self, user: str) -> None:
         """Rate-limit a customer's identity renewals and profile updates, which may cause writes."""
         text = f"more than {self._limits.identities_per_address_per_min:g} renewals per minute"
         self._context.take(

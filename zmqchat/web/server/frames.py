@@ -36,7 +36,7 @@ class Violation(NamedTuple):
 MAX_FRAMES = 256  # maximum fragments per message; each costs as much to parse as a short message
 _CLOSE_CODES = frozenset({1000, 1001, 1002, 1003, *range(1007, 1015), *range(3000, 5000)})
 
-Received = bytes | tuple[Opcode, bytes] | Violation
+ReceivedMessage = bytes | tuple[Opcode, bytes] | Violation
 Unmask = Callable[[bytes, bytes], bytes]
 
 PROTOCOL_ERROR = 1002
@@ -67,7 +67,7 @@ class FrameReader:
         self._fragments: bytearray | None = None
         self._fragment_count = 0  # number of fragments in the current message
 
-    def feed(self, data: bytes) -> list[Received]:
+    def feed(self, data: bytes) -> list[ReceivedMessage]:
         """Add received bytes; return the complete messages, up to the first violation."""
         buffer = data
         if self._partial:
@@ -77,7 +77,7 @@ class FrameReader:
             buffer, self._partial = bytes(self._partial), bytearray()
         self._frame_size = 0
         position, end = 0, len(buffer)
-        received: list[Received] = []
+        received: list[ReceivedMessage] = []
         while end - position >= 2:
             first_byte, second_byte = buffer[position], buffer[position + 1]
             size = second_byte & 0x7F
@@ -122,7 +122,7 @@ class FrameReader:
             return Violation(CloseCode.TOO_BIG, text)
         return None
 
-    def _assemble(self, first_byte: int, payload: bytes) -> Received | None:
+    def _assemble(self, first_byte: int, payload: bytes) -> ReceivedMessage | None:
         """Process a control frame or fragment; return None if the message is still incomplete."""
         opcode = first_byte & _OPCODE
         if opcode == Opcode.CLOSE and (violation := _check_close(payload)) is not None:

@@ -65,7 +65,7 @@ MAX_ARGUMENTS = 100  # maximum query arguments; the web UI sends at most five
 MAX_RATE_LIMITED_RESPONSES = 20  # the connection is closed after this many 429s in a row
 MAX_DIGITS = 19  # maximum digits parsed from Content-Length
 
-IDLE = "idle_timeout_s"  # not counted as a limit hit, since every browser has idle connections
+IDLE_LIMIT = "idle_timeout_s"  # not counted as a rejection, since idle connections are normal
 
 _FINAL_RESPONSE = "HTTP/1.1 {}\r\nServer: zmqchat\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"
 
@@ -104,7 +104,7 @@ class ClientStream(CallbackStream):
         self._timer = None
         if connection.stream is not self:  # a WebSocket has taken over
             return
-        if limit != IDLE:
+        if limit != IDLE_LIMIT:
             self.limiter.counts[limit] += 1
         if limit in ("body_timeout_s", "upload_timeout_s"):
             self._send_final_response("408 Request Timeout")
@@ -201,7 +201,7 @@ class Server(HTTPServer):
         if self._certificate is not None and not self._limiter.sockets.allows_tls(peer):
             connection.close()
             return
-        slots = self._limiter.sockets.connect(peer)
+        slots = self._limiter.sockets.take_connection_slots(peer)
         if slots is None:
             connection.close()
             return
@@ -250,7 +250,7 @@ class _Request(HTTPMessageDelegate):
         self._stream: ClientStream = connection.stream
         limits = limiter.limits
         if self._stream.had_request:
-            self._set_timeout(IDLE, limits.idle_timeout_s)
+            self._set_timeout(IDLE_LIMIT, limits.idle_timeout_s)
         else:
             self._set_timeout("header_timeout_s", limits.header_timeout_s)
 

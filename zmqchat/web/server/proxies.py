@@ -21,7 +21,7 @@ from zmqchat.protocol.tokens import BadToken, Tokens
 
 FORWARDED_FOR = "X-Forwarded-For"
 MAX_HOPS = 32
-MAX_CHARS = 100  # maximum address length, including an interface name
+MAX_ADDRESS_CHARS = 100  # maximum address length, including an interface name
 
 # Headers that only proxies add. A request with any of these headers came through a proxy.
 PROXY_HEADERS = (
@@ -117,9 +117,9 @@ class Operators:
         with contextlib.suppress(BadToken):
             if self.has_command_token(request):
                 return True
-        return self._is_listed(request)
+        return self._is_from_operator_address(request)
 
-    def _is_listed(self, request: HTTPServerRequest) -> bool:
+    def _is_from_operator_address(self, request: HTTPServerRequest) -> bool:
         """Whether a request verifiably comes from a configured operator address.
 
         Requests through an untrusted proxy never count, because the proxy may run on this machine.
@@ -158,7 +158,7 @@ class _Address(NamedTuple):
 
 def _parse(text: str) -> _Address | None:
     """Parse an address, converting IPv4-mapped IPv6 addresses to IPv4."""
-    return _parse_cached(text) if len(text) <= MAX_CHARS else None
+    return _parse_cached(text) if len(text) <= MAX_ADDRESS_CHARS else None
 
 
 @functools.lru_cache(maxsize=4096)  # used several times per request, and slow to parse

@@ -27,23 +27,23 @@ _buffer = memoryview(bytearray(READ_BYTES))  # shared: data is copied out before
 class CallbackStream(IOStream):
     """An `IOStream` that can pass received data to a callback."""
 
-    _sink: Callable[[bytes], None] | None = None
+    _on_data: Callable[[bytes], None] | None = None
 
-    def start_reading(self, sink: Callable[[bytes], None]) -> None:
-        """Call ``sink`` with received data, starting with any that is already buffered.
+    def start_reading(self, on_data: Callable[[bytes], None]) -> None:
+        """Call ``on_data`` with received data, starting with any that is already buffered.
 
         Each socket read is limited to `READ_BYTES`, so that other connections are served in
         between. The close callback reports the end of the stream.
         """
-        self._sink = sink
+        self._on_data = on_data
         if self._read_buffer_size:
-            sink(self._consume(self._read_buffer_size))
-        if self._sink is not None:
+            on_data(self._consume(self._read_buffer_size))
+        if self._on_data is not None:
             self._add_io_state(_READ)
 
     def stop_reading(self) -> None:
         """Return to reading with `IOStream`'s methods."""
-        self._sink = None
+        self._on_data = None
 
     def send(self, data: bytes) -> asyncio.Future[None] | None:
         """Write data, directly to the socket if possible.
@@ -76,11 +76,11 @@ class CallbackStream(IOStream):
         self.socket.shutdown(socket.SHUT_WR)
 
     def reading(self) -> bool:
-        return self._sink is not None or super().reading()
+        return self._on_data is not None or super().reading()
 
     def _handle_events(self, fd: Any, events: int) -> None:
         """Skip Tornado's bookkeeping for a read into the callback, which changes no state."""
-        if events != _READ or self._sink is None or self._closed:
+        if events != _READ or self._on_data is None or self._closed:
             super()._handle_events(fd, events)
             return
         try:
@@ -90,8 +90,8 @@ class CallbackStream(IOStream):
             raise
 
     def _handle_read(self) -> None:
-        sink = self._sink
-        if sink is None:
+        on_data = self._on_data
+        if on_data is None:
             super()._handle_read()
             return
         try:
@@ -100,7 +100,7 @@ class CallbackStream(IOStream):
             self.close(exc_info=error)
             return
         if size:
-            sink(bytes(_buffer[:size]))
+            on_data(bytes(_buffer[:size]))
         elif size == 0:
             self.close()
 
@@ -119,9 +119,9 @@ class CallbackTlsStream(CallbackStream, SSLIOStream):
 
     def _handle_read(self) -> None:
         super()._handle_read()
-        if self._sink is not None and not self.closed() and self.socket.pending():
+        if self._on_data is not None and not self.closed() and self.socket.pending():
             self.io_loop.add_callback(self._continue_reading)
 
     def _continue_reading(self) -> None:
-        if self._sink is not None and not self.closed():
+        if self._on_data is not None and not self.closed():
             self._handle_read()

@@ -19,7 +19,7 @@ from tornado.websocket import (
 
 from zmqchat.errors import CloseCode
 from zmqchat.protocol.mesh_codec import MAX_FRAME_BYTES
-from zmqchat.web.server.frames import FrameReader, Opcode, Received, Violation
+from zmqchat.web.server.frames import FrameReader, Opcode, ReceivedMessage, Violation
 from zmqchat.web.server.stream import READ_BYTES, CallbackStream
 
 DISCARD_S = 1.0  # time for the client to read the close frame after a violation
@@ -150,7 +150,7 @@ class WebSocketConnection(WebSocketProtocol13):
             self._abort()
 
 
-def _is_close(received: Received) -> bool:
+def _is_close(received: ReceivedMessage) -> bool:
     return not isinstance(received, bytes) and received[0] is Opcode.CLOSE
 
 

@@ -1,4 +1,8 @@
-"""REST handlers that read and change settings. A *card* is a group of related settings."""
+"""REST handlers that read and change settings.
+
+A *card* is a group of related settings. It is identified by a ``section``, such as "site", and an
+``item``, which is its id within that section.
+"""
 
 from __future__ import annotations
 
@@ -124,7 +128,7 @@ class SettingsCardHandler(CardsHandler):
         from its value in `expected`, the error is `setting_conflict`, with the current `card` in
         `data`.
         """
-        body = self.body(CardChange)
+        body = self.parse_body(CardChange)
         try:
             card = await self.services.store.write(
                 editing.change, self.editor, check_id(section, item), body.changes, body.expected
@@ -172,7 +176,7 @@ class SettingsSecretHandler(CardsHandler):
         A generated secret is returned only this once. If `expected` differs from the card's
         `secret`, the error is `setting_conflict`, with the current `card` in `data`.
         """
-        card_id, body = check_id(section, item), self.body(SecretChange)
+        card_id, body = check_id(section, item), self.parse_body(SecretChange)
         secret, generated = body.value, None
         if section in ("site", "webhook") and secret is None:
             secret = generated = secrets.token_hex(32)

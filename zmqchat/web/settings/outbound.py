@@ -33,7 +33,7 @@ class MailTestHandler(ApiHandler):
     )
     async def post(self) -> None:
         """Returns the reply of the mail server, or the `reason` why it was not contacted."""
-        body = self.body(MailTest)
+        body = self.parse_body(MailTest)
         try:
             to = clean_email(body.to)
         except ValueError:
@@ -53,10 +53,10 @@ class ChannelTestHandler(ApiHandler):
         response=SendResult,
         accounts_only=True,
     )
-    async def post(self, item: str) -> None:
+    async def post(self, card_id: str) -> None:
         """Returns the start of the response, or the `reason` why the service was not contacted."""
         await self.services.settings.reload()  # another node may have just saved the channel
-        self.respond(await self.services.outbound.test_channel(item))
+        self.respond(await self.services.outbound.test_channel(card_id))
 
 
 class WebhookTestHandler(ApiHandler):
@@ -69,9 +69,9 @@ class WebhookTestHandler(ApiHandler):
         response=SendResult,
         accounts_only=True,
     )
-    async def post(self, item: str) -> None:
+    async def post(self, card_id: str) -> None:
         """Returns the start of the response, or the `reason` why the webhook was not contacted."""
-        self.respond(await self.services.outbound.test_webhook(item))
+        self.respond(await self.services.outbound.test_webhook(card_id))
 
 
 class WebhookDeliveriesHandler(ApiHandler):
@@ -84,6 +84,6 @@ class WebhookDeliveriesHandler(ApiHandler):
         response=list[WebhookDelivery],
         accounts_only=True,
     )
-    async def get(self, item: str) -> None:
+    async def get(self, card_id: str) -> None:
         """At most 50 attempts, newest first. `status` is null if there was no response."""
-        self.respond(await self.services.outbound.webhook_deliveries(item))
+        self.respond(await self.services.outbound.webhook_deliveries(card_id))

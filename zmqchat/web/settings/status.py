@@ -91,6 +91,6 @@ class RetentionPreviewHandler(ApiHandler):
     )
     async def post(self) -> None:
         """`conversations` is the number of conversations that would lose any messages."""
-        periods = Retention(**msgspec.structs.asdict(self.body(RetentionPeriods)))
+        periods = Retention(**msgspec.structs.asdict(self.parse_body(RetentionPeriods)))
         now_ms = self.services.clock.now_ms()
         self.respond(await self.services.store.read(retention.preview, periods, now_ms))

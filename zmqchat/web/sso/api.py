@@ -54,9 +54,9 @@ class SsoHandler(AuthHandler):
         origin = self.request.headers.get("Origin", self.services.cluster.peers.own.url)
         return f"{origin}/sign-in"
 
-    async def start(self, linking: str = "") -> None:
+    async def start(self, link_sign_in_id: str = "") -> None:
         with self.audit_rejections():
-            url, cookie = await self.services.sso.start(self.redirect_uri(), linking)
+            url, cookie = await self.services.sso.start(self.redirect_uri(), link_sign_in_id)
         self.set_auth_cookie(Purpose.SSO, cookie, ATTEMPT_TTL_S)
         self.respond(SsoRedirect(url))
 
@@ -93,9 +93,9 @@ class SsoLinkHandler(SsoHandler):
         await self.services.sso.provider()
         authenticator = self.sign_ins.authenticator
         cookie = authenticator.read_sign_in_cookie(self.request)
-        if cookie is None or not authenticator.is_fresh(cookie, LINK_MINUTES * 60):
+        if cookie is None or not authenticator.is_recent_sign_in(cookie, LINK_MINUTES * 60):
             raise Refused(ErrorCode.FORBIDDEN, "sign in again before linking your account")
-        await self.start(linking=cookie.jti)
+        await self.start(link_sign_in_id=cookie.jti)
 
 
 class SsoCompletionHandler(SsoHandler):
@@ -111,12 +111,16 @@ class SsoCompletionHandler(SsoHandler):
     )
     async def post(self) -> None:
         """Send the query parameters of the provider's redirect. The response sets a cookie."""
-        response, sso = self.body(AuthorizationResponse), self.services.sso
+        response, sso = self.parse_body(AuthorizationResponse), self.services.sso
         authenticator = self.sign_ins.authenticator
         with self.audit_rejections():
             cookie = authenticator.cookie_value(Purpose.SSO, self.request)
-            attempt = await sso.resume(cookie, response.state)
-            link_to = await self._signed_in_user(attempt.linking) if attempt.linking else None
+            attempt = await sso.redeem_attempt(cookie, response.state)
+            link_to = (
+                await self._signed_in_user(attempt.link_sign_in_id)
+                if attempt.link_sign_in_id
+                else None
+            )
             account, sign_in = await sso.complete(attempt, response, link_to)
         self.sign_ins.audit_trail.record("sign_in_by_sso", account.name, self.request)
         self.delete_cookie(Purpose.SSO)

@@ -38,7 +38,8 @@ class SsoAttempt(msgspec.Struct):
     issuer: str
     request: AuthorizationRequest
     expires_at_ms: int
-    linking: str  # the id of the sign-in whose account will be linked, or ""
+    # The sign-in whose account will be linked to the provider, or "".
+    link_sign_in_id: str = msgspec.field(name="linking")
 
 
 class AuthorizationResponse(msgspec.Struct):
@@ -95,16 +96,18 @@ class SingleSignOn:
 
     # Signing in.
 
-    async def start(self, redirect_uri: str, linking: str) -> tuple[str, str]:
-        """Return the URL of the provider's sign-in page, and the cookie for `resume`."""
+    async def start(self, redirect_uri: str, link_sign_in_id: str) -> tuple[str, str]:
+        """Return the URL of the provider's sign-in page, and the cookie with the attempt."""
         provider = await self.provider()
         request = AuthorizationRequest(redirect_uri, *(secrets.token_urlsafe() for _ in range(3)))
         expires_at_ms = self._now_ms() + ATTEMPT_TTL_S * 1000
-        attempt = msgspec.json.encode(SsoAttempt(provider.issuer, request, expires_at_ms, linking))
+        attempt = msgspec.json.encode(
+            SsoAttempt(provider.issuer, request, expires_at_ms, link_sign_in_id)
+        )
         cookie = self._cipher.encrypt(attempt.decode(), _ATTEMPT_PURPOSE)
         return await provider.authorization_url(request), cookie
 
-    async def resume(self, cookie: str, state: str) -> SsoAttempt:
+    async def redeem_attempt(self, cookie: str, state: str) -> SsoAttempt:
         """Return the attempt stored in the cookie, and mark it as used to prevent a replay."""
         decrypted = self._cipher.decrypt(cookie, _ATTEMPT_PURPOSE)
         attempt = None if decrypted is None else msgspec.json.decode(decrypted, type=SsoAttempt)

@@ -27,6 +27,8 @@ _EMPTY_EXIF = bytes(4) + build_exif(UPRIGHT)  # the first bytes are the offset o
 
 
 class _Extent(NamedTuple):
+    """A byte range that holds data of one item."""
+
     item: int
     is_in_meta: bool  # offsets are relative to the idat box inside meta, not to the file
     start: int
@@ -51,7 +53,7 @@ class HeifFilter(PictureFilter):
             raise self._corrupt_error()
         return b""
 
-    def _next_part(self) -> bytes | None:
+    def _next_output(self) -> bytes | None:
         if self._remaining:
             return self._read_box_content() if self._buffer else None
         if len(self._buffer) < _HEADER_BYTES:
@@ -69,7 +71,7 @@ class HeifFilter(PictureFilter):
             raise self._corrupt_error()
         if kind in {b"ftyp", b"meta"}:
             return self._read_box(size, kind)
-        self._count_part()
+        self._count_element()
         self._remaining = size - header_bytes
         self._is_mdat = kind == b"mdat"
         header = self._take(header_bytes)
@@ -86,11 +88,11 @@ class HeifFilter(PictureFilter):
     def _read_meta(self, box: bytes) -> bytes:
         """Find the ranges of the file to keep, and return the filtered box."""
         try:
-            parts = {
+            children = {
                 kind: (start, end) for kind, start, end in _boxes(box, _HEADER_BYTES + 4, len(box))
             }
-            kinds = _item_kinds(box, *parts[b"iinf"])
-            extents = list(itertools.islice(_extents(box, *parts[b"iloc"]), _MAX_EXTENTS + 1))
+            kinds = _item_kinds(box, *children[b"iinf"])
+            extents = list(itertools.islice(_extents(box, *children[b"iloc"]), _MAX_EXTENTS + 1))
         except (KeyError, IndexError, struct.error):
             raise self._corrupt_error() from None
         if len(extents) > _MAX_EXTENTS:
@@ -107,7 +109,7 @@ class HeifFilter(PictureFilter):
             (extent.start, extent.end) for extent in image_extents if not extent.is_in_meta
         )
         self._exif_range = (exif[0].start, exif[0].end) if exif else (0, 0)
-        start, end = parts.get(b"idat", (0, 0))
+        start, end = children.get(b"idat", (0, 0))
         idat_ranges = _merge_ranges(
             (start + extent.start, start + extent.end)
             for extent in image_extents
@@ -119,10 +121,10 @@ class HeifFilter(PictureFilter):
         if self._kept_ranges is None and self._is_mdat:  # data before meta cannot be filtered
             raise self._corrupt_error()
         offset = self._offset
-        part = self._take(min(self._remaining, len(self._buffer)))
-        self._remaining -= len(part)
+        data = self._take(min(self._remaining, len(self._buffer)))
+        self._remaining -= len(data)
         # Any box before meta is non-image data, such as a uuid box with C2PA provenance.
-        return _blank_exif(_mask(part, offset, self._kept_ranges or []), offset, *self._exif_range)
+        return _blank_exif(_mask(data, offset, self._kept_ranges or []), offset, *self._exif_range)
 
 
 class AvifFilter(HeifFilter):
@@ -153,7 +155,7 @@ def _item_kinds(data: bytes, start: int, end: int) -> dict[int, bytes]:
 
 
 def _extents(data: bytes, start: int, end: int) -> Iterator[_Extent]:
-    """Yield the location of each part of each item."""
+    """Yield the extents of all items, from the content of an ``iloc`` box."""
     offset = start + 4
 
     def read_int(size: int) -> int:
@@ -177,10 +179,10 @@ def _extents(data: bytes, start: int, end: int) -> Iterator[_Extent]:
             yield _Extent(item, method == 1, first, first + read_int(length_size))
 
 
-def _merge_ranges(parts: Iterator[tuple[int, int]]) -> list[tuple[int, int]]:
+def _merge_ranges(ranges: Iterator[tuple[int, int]]) -> list[tuple[int, int]]:
     """Sort ranges and merge those that overlap."""
     merged: list[tuple[int, int]] = []
-    for start, end in sorted(parts):
+    for start, end in sorted(ranges):
         if merged and start <= merged[-1][1]:
             merged[-1] = (merged[-1][0], max(end, merged[-1][1]))
         else:
@@ -188,22 +190,22 @@ def _merge_ranges(parts: Iterator[tuple[int, int]]) -> list[tuple[int, int]]:
     return merged
 
 
-def _mask(part: bytes, offset: int, ranges: list[tuple[int, int]]) -> bytes:
-    """Zero all bytes outside ``ranges``; ``offset`` is the position of ``part`` in the file."""
-    masked = bytearray(len(part))
+def _mask(data: bytes, offset: int, ranges: list[tuple[int, int]]) -> bytes:
+    """Zero all bytes outside ``ranges``; ``offset`` is the position of ``data`` in the file."""
+    masked = bytearray(len(data))
     first = max(bisect.bisect(ranges, (offset, 0)) - 1, 0)
     for start, end in itertools.islice(ranges, first, None):
-        if start >= offset + len(part):
+        if start >= offset + len(data):
             break
         begin, stop = max(start - offset, 0), max(end - offset, 0)
-        masked[begin:stop] = part[begin:stop]
+        masked[begin:stop] = data[begin:stop]
     return bytes(masked)
 
 
-def _blank_exif(part: bytes, offset: int, start: int, end: int) -> bytes:
+def _blank_exif(data: bytes, offset: int, start: int, end: int) -> bytes:
     """Write an empty Exif block, because some programs reject images with invalid Exif."""
-    if end - start < len(_EMPTY_EXIF) or not offset - len(_EMPTY_EXIF) < start < offset + len(part):
-        return part
+    if end - start < len(_EMPTY_EXIF) or not offset - len(_EMPTY_EXIF) < start < offset + len(data):
+        return data
     begin = max(start - offset, 0)
-    replacement = _EMPTY_EXIF[max(offset - start, 0) :][: len(part) - begin]
-    return part[:begin] + replacement + part[begin + len(replacement) :]
+    replacement = _EMPTY_EXIF[max(offset - start, 0) :][: len(data) - begin]
+    return data[:begin] + replacement + data[begin + len(replacement) :]

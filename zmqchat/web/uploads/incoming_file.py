@@ -34,15 +34,15 @@ class IncomingFile:
         self._filter: Filter | None = None
         self._output = bytearray()
 
-    def feed(self, piece: bytes) -> Iterator[bytes]:
+    def feed(self, data: bytes) -> Iterator[bytes]:
         """Add received bytes; yield complete chunks."""
-        self._received_bytes += len(piece)
+        self._received_bytes += len(data)
         if self._received_bytes > self._max_bytes:
             raise too_large_error(self._received_bytes, self._max_bytes)
         if self._filter is not None:
-            self._output += self._filter.feed(piece)
+            self._output += self._filter.feed(data)
         else:
-            self._first_bytes += piece
+            self._first_bytes += data
             if len(self._first_bytes) < HEAD_BYTES:
                 return
             self._start_filter()

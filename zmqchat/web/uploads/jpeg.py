@@ -54,12 +54,12 @@ class JpegFilter(PictureFilter):
             raise self._corrupt_error()
         return bytes(self._buffer)
 
-    def _next_part(self) -> bytes | None:
+    def _next_output(self) -> bytes | None:
         if self._state is _JpegState.START:
             return self._read_start()
         if self._state is _JpegState.SEGMENT:
             if (segment := self._read_segment()) is not None:
-                self._count_part()
+                self._count_element()
             return segment
         if self._state is _JpegState.SCAN:
             return self._read_scan()

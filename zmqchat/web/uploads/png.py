@@ -35,19 +35,19 @@ class PngFilter(ChunkFilter):
         self._kind = b""  # type of the current chunk
         self._exif = b""
 
-    def _on_start(self, start: bytes) -> bytes:
-        if start != _SIGNATURE:
+    def _on_file_header(self, header: bytes) -> bytes:
+        if header != _SIGNATURE:
             raise self._corrupt_error()
-        return start
+        return header
 
-    def _on_header(self, header: bytes) -> bytes:
+    def _on_chunk_header(self, header: bytes) -> bytes:
         length, kind = struct.unpack(">I4s", header)
         is_first = not self._kind
         if length > _MAX_CHUNK_BYTES or not kind.isalpha() or is_first != (kind == _IHDR):
             raise self._corrupt_error()
         self._kind = kind
         self._remaining = length + _CRC_BYTES
-        self._is_last = kind == _IEND
+        self._is_last_chunk = kind == _IEND
         if kind == _EXIF:
             self._exif = b""
             self._transform = self._read_exif

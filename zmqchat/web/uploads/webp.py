@@ -11,7 +11,7 @@ import struct
 from zmqchat.protocol.file_types import FileFormat
 from zmqchat.web.uploads.picture import ChunkFilter, keep_all
 
-_START_BYTES, _HEADER_BYTES = 12, 8
+_FILE_HEADER_BYTES, _CHUNK_HEADER_BYTES = 12, 8
 _EXTENDED = b"VP8X"  # the first chunk in the extended file format
 _EXTENDED_BYTES = 10
 _EXIF_FLAG, _XMP_FLAG = 0x08, 0x04
@@ -26,26 +26,26 @@ class WebpFilter(ChunkFilter):
     file_format = FileFormat.WEBP
 
     def __init__(self) -> None:
-        super().__init__(_START_BYTES)
+        super().__init__(_FILE_HEADER_BYTES)
         self._kind = b""  # type of the current chunk
         self._file_remaining = 0  # bytes left for further chunks, according to the file header
 
-    def _on_start(self, start: bytes) -> bytes:
-        riff, size, webp = struct.unpack("<4sI4s", start)
+    def _on_file_header(self, header: bytes) -> bytes:
+        riff, size, webp = struct.unpack("<4sI4s", header)
         if (riff, webp) != (b"RIFF", b"WEBP"):
             raise self._corrupt_error()
         self._file_remaining = _pad_to_even(size) - len(webp)
-        return start
+        return header
 
-    def _on_header(self, header: bytes) -> bytes:
+    def _on_chunk_header(self, header: bytes) -> bytes:
         kind, length = struct.unpack("<4sI", header)
         is_first = not self._kind
         self._kind = kind
         self._remaining = _pad_to_even(length)
-        self._file_remaining -= _HEADER_BYTES + self._remaining
-        self._is_last = self._file_remaining == 0
+        self._file_remaining -= _CHUNK_HEADER_BYTES + self._remaining
+        self._is_last_chunk = self._file_remaining == 0
         is_misplaced = is_first and kind not in _IMAGE_CHUNKS | {_EXTENDED}
-        if is_misplaced or 0 != self._file_remaining < _HEADER_BYTES:
+        if is_misplaced or (not self._is_last_chunk and self._file_remaining < _CHUNK_HEADER_BYTES):
             raise self._corrupt_error()
         if kind == _EXTENDED:
             if length < _EXTENDED_BYTES:

@@ -62,7 +62,9 @@ class SecondFactorHandler(AuthHandler):
         Send the challenge with a `passkey`, or with a `code` (authenticator app or recovery code).
         The response sets a cookie.
         """
-        identity = await self.sign_ins.factors.verify_second(self.body(FactorAnswer), self.request)
+        identity = await self.sign_ins.factors.verify_second_step(
+            self.parse_body(FactorAnswer), self.request
+        )
         await self.complete_sign_in(identity)
 
 
@@ -79,7 +81,9 @@ class EnrolmentHandler(AuthHandler):
     )
     async def post(self) -> None:
         """Use this if the refused sign-in also has `data.setup`. The response sets a cookie."""
-        identity, codes = await self.sign_ins.factors.add(self.body(FactorAnswer), self.request)
+        identity, codes = await self.sign_ins.factors.add(
+            self.parse_body(FactorAnswer), self.request
+        )
         self.sign_ins.audit_trail.record("sign_in", identity.user, self.request)
         self.services.chat.notify_account_changed()
         await self.set_sign_in_cookies(identity)
@@ -114,7 +118,9 @@ class PasskeySignInHandler(AuthHandler):
     )
     async def post(self) -> None:
         """The authenticator must have verified the user, for example by PIN or fingerprint."""
-        identity = await self.sign_ins.by_passkey(self.body(FactorAnswer), self.request)
+        identity = await self.sign_ins.sign_in_with_passkey(
+            self.parse_body(FactorAnswer), self.request
+        )
         await self.complete_sign_in(identity)
 
 
@@ -125,12 +131,12 @@ class FactorOwnerHandler(AuthHandler):
 
     async def reauthenticate(self) -> None:
         """Require the password or a recent sign-in, since the browser may be unattended."""
-        password = self.body(OwnerProof).current_password
+        password = self.parse_body(OwnerProof).current_password
         authenticator = self.sign_ins.authenticator
         cookie = authenticator.read_sign_in_cookie(self.request)
         if password is not None:
             await self.sign_ins.check_credentials(self.caller.user, password, self.request)
-        elif cookie is None or not authenticator.is_fresh(cookie, LINK_MINUTES * 60):
+        elif cookie is None or not authenticator.is_recent_sign_in(cookie, LINK_MINUTES * 60):
             raise Refused(ErrorCode.FORBIDDEN, "send currentPassword, or sign in again")
 
 
@@ -167,12 +173,14 @@ class FactorsHandler(FactorOwnerHandler):
     )
     async def get(self) -> None:
         store, user = self.services.store, self.caller.user
-        own = [
+        enrolled = [
             OwnFactor(factor.key, factor.kind, factor.label, factor.created_at, factor.used_at)
             for factor in await store.read(factors.list_for_user, user)
         ]
         codes_left = await store.read(factors.count_recovery_codes, user)
-        self.respond(OwnFactors(own, codes_left, self.sign_ins.factors.is_required(self.caller)))
+        self.respond(
+            OwnFactors(enrolled, codes_left, self.sign_ins.factors.is_required(self.caller))
+        )
 
     @operation(
         "/api/me/factors",
@@ -184,7 +192,7 @@ class FactorsHandler(FactorOwnerHandler):
     )
     async def post(self) -> None:
         """Adding your first factor also returns recovery codes and signs out your other devices."""
-        answer = self.body(FactorAnswer)
+        answer = self.parse_body(FactorAnswer)
         _, codes = await self.sign_ins.factors.add(answer, self.request, self.caller)
         self.services.chat.notify_account_changed()
         self.respond(RecoveryCodes(codes))

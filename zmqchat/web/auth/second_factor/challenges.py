@@ -26,7 +26,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.factors import Factor, FactorKind
 from zmqchat.store.records import AccountRecord
 from zmqchat.store.roles import role_name
-from zmqchat.web.auth.audit_trail import UNKNOWN, AuditTrail
+from zmqchat.web.auth.audit_trail import UNKNOWN_ACTOR, AuditTrail
 from zmqchat.web.auth.device_label import device_label
 from zmqchat.web.auth.second_factor import totp
 from zmqchat.web.auth.second_factor.passkeys import RelyingParty, WebAuthnJson
@@ -58,7 +58,7 @@ class FactorAnswer(msgspec.Struct):
 
 
 class FactorRequired(Refused):
-    """A sign-in needs a second step. Older clients know the error code, and report the text."""
+    """A sign-in needs a second step. Older clients treat this as a failure and show the text."""
 
     def __init__(self, challenge: FactorChallenge) -> None:
         super().__init__(
@@ -98,7 +98,7 @@ class SecondFactors:
 
     # Challenges.
 
-    async def check(
+    async def challenge_if_needed(
         self,
         identity: Identity,
         method: str,
@@ -108,10 +108,10 @@ class SecondFactors:
         """Raise `FactorRequired` unless the first factor, named by ``method``, is sufficient."""
         if identity.role is Role.CUSTOMER:
             return
-        if own := await self._store.read(factors.list_for_user, identity.user):
-            nonce, token = self._issue(purpose, identity)
-            options = self._party(request).request_options(nonce, own)
-            has_totp = any(factor.kind is FactorKind.TOTP for factor in own)
+        if enrolled := await self._store.read(factors.list_for_user, identity.user):
+            nonce, token = self._issue_challenge(purpose, identity)
+            options = self._relying_party(request).request_options(nonce, enrolled)
+            has_totp = any(factor.kind is FactorKind.TOTP for factor in enrolled)
             challenge = FactorChallenge(token, options, has_totp)
         elif self.is_required(identity):
             challenge = await self.begin_setup(Purpose.ENROLMENT, identity, request)
@@ -121,64 +121,72 @@ class SecondFactors:
         raise FactorRequired(challenge)
 
     def begin_passkey_sign_in(self, request: HTTPServerRequest) -> FactorChallenge:
-        nonce, token = self._issue(Purpose.PASSKEY, None)
-        return FactorChallenge(token, self._party(request).request_options(nonce, []))
+        nonce, token = self._issue_challenge(Purpose.PASSKEY, None)
+        return FactorChallenge(token, self._relying_party(request).request_options(nonce, []))
 
     async def begin_setup(
         self, purpose: Purpose, identity: Identity, request: HTTPServerRequest
     ) -> FactorChallenge:
-        user, party = identity.user, self._party(request)
-        own = await self._store.read(factors.list_for_user, user)
+        user, party = identity.user, self._relying_party(request)
+        enrolled = await self._store.read(factors.list_for_user, user)
         setup = await asyncio.to_thread(totp.make_setup, user, party.domain or request.host_name)
-        encrypted = self._cipher.encrypt(setup.secret, factors.secret_purpose(user))
-        nonce, token = self._issue(purpose, identity, encrypted)
+        encrypted_secret = self._cipher.encrypt(setup.secret, factors.secret_purpose(user))
+        nonce, token = self._issue_challenge(purpose, identity, encrypted_secret)
         handle = factors.make_key(self._store.name_hash(user))  # must not reveal the name
-        options = party.creation_options(nonce, identity, handle, own)
+        options = party.creation_options(nonce, identity, handle, enrolled)
         return FactorChallenge(token, options, setup=setup)
 
-    def _issue(
-        self, purpose: Purpose, identity: Identity | None, encrypted: str = ""
+    def _issue_challenge(
+        self, purpose: Purpose, identity: Identity | None, encrypted_secret: str = ""
     ) -> tuple[str, str]:
         """Return a nonce and its token. The ``name`` claim carries a new TOTP secret."""
         nonce, now_s = secrets.token_hex(16), self._now_ms() // 1000
         user, version = (identity.user, identity.password_version) if identity else ("unknown", 0)
-        claims = UserToken(user, "", encrypted, now_s, now_s + CHALLENGE_TTL_S, version, nonce)
+        claims = UserToken(
+            user, "", encrypted_secret, now_s, now_s + CHALLENGE_TTL_S, version, nonce
+        )
         return nonce, self._tokens.make(purpose, claims)
 
-    def _read(self, purpose: Purpose, answer: FactorAnswer, user: str | None = None) -> UserToken:
+    def _read_challenge(
+        self, purpose: Purpose, answer: FactorAnswer, user: str | None = None
+    ) -> UserToken:
         try:
-            token = self._authenticator.read(purpose, answer.challenge)
+            token = self._authenticator.read_token(purpose, answer.challenge)
         except BadToken as error:
             raise Refused(ErrorCode.UNAUTHENTICATED, f"challenge: {error}") from None
         if user not in (None, token.sub):
             raise Refused(ErrorCode.UNAUTHENTICATED, "the challenge is for another account")
         return token
 
-    def _party(self, request: HTTPServerRequest) -> RelyingParty:
+    def _relying_party(self, request: HTTPServerRequest) -> RelyingParty:
         origin = request.headers.get("Origin", "")  # `ApiHandler` has checked it
         return RelyingParty.from_origin(origin, self._settings.config.auth.passkey_domain)
 
     # Answers.
 
-    async def verify_second(self, answer: FactorAnswer, request: HTTPServerRequest) -> Identity:
-        return await self._verify(self._read(Purpose.SECOND_FACTOR, answer), answer, request)
+    async def verify_second_step(
+        self, answer: FactorAnswer, request: HTTPServerRequest
+    ) -> Identity:
+        return await self._verify(
+            self._read_challenge(Purpose.SECOND_FACTOR, answer), answer, request
+        )
 
     async def confirm_reset(
         self, account: AccountRecord, answer: FactorAnswer | None, request: HTTPServerRequest
     ) -> None:
         """Raise `Refused` unless ``answer`` is valid, or the account has no factor."""
         if answer is not None:
-            token = self._read(Purpose.CONFIRM_RESET, answer, account.name)
+            token = self._read_challenge(Purpose.CONFIRM_RESET, answer, account.name)
             await self._verify(token, answer, request)
         elif await self._store.read(factors.list_for_user, account.name):
             identity = self._authenticator.make_identity(account)
-            await self.check(identity, "reset", request, Purpose.CONFIRM_RESET)
+            await self.challenge_if_needed(identity, "reset", request, Purpose.CONFIRM_RESET)
 
     async def _verify(
         self, token: UserToken, answer: FactorAnswer, request: HTTPServerRequest
     ) -> Identity:
         identity = await self._authenticator.verify_account(token)
-        with self._attempt(token.sub, request):
+        with self._throttled_attempt(token.sub, request):
             if answer.passkey is not None:
                 factor = await self._check_passkey(token.sub, token.jti, answer.passkey, request)
             elif len(answer.code) == totp.DIGITS:
@@ -193,10 +201,12 @@ class SecondFactors:
         self, answer: FactorAnswer, request: HTTPServerRequest
     ) -> AccountRecord:
         """Return the owner of a passkey that is used without a password."""
-        token = self._read(Purpose.PASSKEY, answer)
-        with self._attempt(None, request):
+        token = self._read_challenge(Purpose.PASSKEY, answer)
+        with self._throttled_attempt(None, request):
             factor = await self._check_passkey(None, token.jti, answer.passkey or {}, request)
-            account = await self._store.read(accounts.get, factor.user)  # before a reset can commit
+            # Read the account first, before `use` confirms that the factor still exists. A reset
+            # of the factors after that invalidates the password version in this record.
+            account = await self._store.read(accounts.get, factor.user)
             await self._store.write(factors.use, factor, token.jti)
         return account
 
@@ -205,21 +215,22 @@ class SecondFactors:
     ) -> tuple[Identity, list[str]]:
         """Add a factor and return any recovery codes. ``caller`` is None during a sign-in."""
         purpose = Purpose.FACTOR_SETUP if caller else Purpose.ENROLMENT
-        token = self._read(purpose, answer, caller.user if caller else None)
+        token = self._read_challenge(purpose, answer, caller.user if caller else None)
         identity = await self._authenticator.verify_account(token)
         if answer.passkey is None:
             app = Factor(token.sub, FactorKind.TOTP, secrets.token_hex(16), token.name)
             factor = self._match_code(app, answer.code)
         else:
-            register = self._party(request).register
+            register = self._relying_party(request).register
             factor = await asyncio.to_thread(register, token.sub, token.jti, answer.passkey)
             factor = factor._replace(label=device_label(request.headers.get("User-Agent", "")))
         sign_in = caller.sign_in if caller else ""
         return identity, await self._store.write(factors.add, factor, token.jti, sign_in)
 
     @contextlib.contextmanager
-    def _attempt(self, user: str | None, request: HTTPServerRequest) -> Iterator[None]:
+    def _throttled_attempt(self, user: str | None, request: HTTPServerRequest) -> Iterator[None]:
         """Throttle and audit failures. ``user`` is None unless a first factor has been verified."""
+        # A made-up device id gives the user's second factor its own failure count.
         device = user and f"second factor {user}"
         self._limiter.check(None, request, device)
         try:
@@ -229,7 +240,7 @@ class SecondFactors:
         except Refused as error:
             self._limiter.record_failure(None, request, device)
             self._audit_trail.record_rejection(
-                "factor_failed", request, error.detail, user=user or UNKNOWN
+                "factor_failed", request, error.detail, user=user or UNKNOWN_ACTOR
             )
             raise
 
@@ -240,7 +251,7 @@ class SecondFactors:
         factor = await self._store.read(factors.find, FactorKind.PASSKEY, key)
         if factor is None or user not in (None, factor.user):
             raise Refused(ErrorCode.SIGN_IN_FAILED, "unknown passkey")
-        verify = self._party(request).verify
+        verify = self._relying_party(request).verify
         return await asyncio.to_thread(verify, factor, nonce, credential, is_only_factor=not user)
 
     async def _check_app_code(self, user: str, code: str) -> Factor:

@@ -65,21 +65,21 @@ class RelyingParty(NamedTuple):
             "timeout": TIMEOUT_MS,
         }
 
-    def request_options(self, challenge: str, own: list[Factor]) -> WebAuthnJson | None:
-        """Ask for a passkey among an account's ``own`` factors; if ``own`` is empty, for any."""
-        allowed = self._descriptors(own)
-        if not is_installed() or (own and not allowed):
+    def request_options(self, challenge: str, enrolled: list[Factor]) -> WebAuthnJson | None:
+        """Return options that accept the ``enrolled`` passkeys, or any if the list is empty."""
+        allowed = self._descriptors(enrolled)
+        if not is_installed() or (enrolled and not allowed):
             return None
         return {
             "challenge": _base64(challenge.encode()),
             "rpId": self.domain,
             "allowCredentials": allowed,
-            "userVerification": "discouraged" if own else "required",
+            "userVerification": "discouraged" if enrolled else "required",
             "timeout": TIMEOUT_MS,
         }
 
-    def _descriptors(self, own: list[Factor]) -> list[WebAuthnJson]:
-        stored = (_decode(factor) for factor in own if factor.kind is FactorKind.PASSKEY)
+    def _descriptors(self, enrolled: list[Factor]) -> list[WebAuthnJson]:
+        stored = (_decode(factor) for factor in enrolled if factor.kind is FactorKind.PASSKEY)
         return [{"type": "public-key", "id": key.id} for key in stored if key.domain == self.domain]
 
     def register(self, user: str, challenge: str, credential: WebAuthnJson) -> Factor:
