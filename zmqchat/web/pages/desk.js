@@ -46,7 +46,7 @@ activateShortcuts({
     search.focus();
   },
 });
-activateAppHeader(account, { chat, connection, waiting: () => lists.myWaiting.length });
+activateAppHeader(account, { chat, connection, countWaiting: () => lists.myWaiting.length });
 if (account) staySignedIn(account, credentials);
 activateDevice(account);
 panes.followHistory((name) => {

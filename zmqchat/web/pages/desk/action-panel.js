@@ -2,8 +2,9 @@
  * The base of the panels for assigning, snoozing and scheduling. A panel stays open until its
  * request has succeeded, so that nothing typed is lost.
  *
- * @typedef {{act: string, msg: string, to?: string, team?: string, until?: string | null}} ActFields
- * @typedef {(fields: ActFields) => Promise<unknown>} SubmitAct throws if the request fails
+ * @typedef {{act: string, msg: string, to?: string, team?: string,
+ *   until?: string | null}} ActionFields `act` names the action, such as "snooze"
+ * @typedef {(fields: ActionFields) => Promise<unknown>} SubmitAction throws if the request fails
  */
 
 import { describeError } from "../net/failures.js";
@@ -22,7 +23,7 @@ const drafts = new Map();
 /** @template Fields */
 export class ActionPanel {
   button = make("button");
-  #problem = make("p", "problem");
+  #errorLabel = make("p", "problem");
   #popover;
   #getFields;
   #submit;
@@ -37,7 +38,7 @@ export class ActionPanel {
    * @param {HTMLElement[]} options.content
    * @param {HTMLElement} options.focus
    * @param {string} options.hint
-   * @param {import("../chat/timeline.js").ExtraRow[]} [options.entries] the conversation's entries,
+   * @param {import("../chat/timeline.js").ExtraRow[]} [options.entries] the notes and actions,
    *   passed if the agent needs to read the notes while the panel is open
    * @param {() => Fields | null} options.getFields returns null if the input is incomplete
    * @param {(fields: Fields) => Promise<unknown>} options.submit throws if the request fails
@@ -45,11 +46,11 @@ export class ActionPanel {
   constructor({ content, hint, entries, getFields, submit, ...options }) {
     this.#getFields = getFields;
     this.#submit = submit;
-    this.#problem.setAttribute("role", "alert");
-    const foot = make("div", "popover-foot", make("span", "", hint), this.button);
+    this.#errorLabel.setAttribute("role", "alert");
+    const footer = make("div", "popover-foot", make("span", "", hint), this.button);
     this.#popover = new Popover({
       ...options,
-      content: [...quoteLatestNote(entries), ...content, this.#problem, foot],
+      content: [...quoteLatestNote(entries), ...content, this.#errorLabel, footer],
       focus: hasTouchKeyboard() ? undefined : options.focus, // a keyboard would cover the options
     });
     const { element } = this.#popover;
@@ -78,9 +79,9 @@ export class ActionPanel {
     save();
   }
 
-  /** @param {string} text */
-  showProblem(text) {
-    if (this.#popover.element.open) setText(this.#problem, text);
+  /** @param {string} text shown in the panel, or in a toast if the panel has closed */
+  showError(text) {
+    if (this.#popover.element.open) setText(this.#errorLabel, text);
     else showError(text);
   }
 
@@ -93,7 +94,7 @@ export class ActionPanel {
       drafts.delete(this.#draftKey);
       this.#popover.close();
     } catch (error) {
-      this.showProblem(describeError(error));
+      this.showError(describeError(error));
     } finally {
       this.#isSending = false;
     }

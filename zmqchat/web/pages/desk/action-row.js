@@ -1,4 +1,8 @@
-/** The buttons that act on the open conversation. Buttons that do not fit move to a menu. */
+/**
+ * The buttons that act on the open conversation. Buttons that do not fit move to a menu.
+ *
+ * A case is a conversation's handling state, such as its assignee and whether it is done.
+ */
 
 import { api, names } from "../chat/session.js";
 import { byId, setText } from "../ui/dom.js";
@@ -15,7 +19,7 @@ const loadWritingTools = onDemand(() => import("./writing-tools.js"), () => {});
 
 const downloadButton = byId("customer-download", HTMLButtonElement);
 const group = byId("case", HTMLElement);
-const [give, snoozeButton, done, take, wait, more, urgent, sendDone] = [
+const [assignButton, snoozeButton, done, take, wait, more, urgent, sendDone] = [
   "case-give",
   "case-snooze",
   "case-done",
@@ -28,16 +32,16 @@ const [give, snoozeButton, done, take, wait, more, urgent, sendDone] = [
 
 export function activateActionRow() {
   // Toggle buttons use the last rendered state, because that is what the agent saw when clicking.
-  let shown = currentCase();
-  renderers.push(() => render((shown = currentCase())));
-  onClick(give, () => assign(anchorFor(give)));
+  let shownCase = currentCase();
+  renderers.push(() => render((shownCase = currentCase())));
+  onClick(assignButton, () => assign(anchorFor(assignButton)));
   onClick(snoozeButton, () =>
-    shown?.snoozed ? changeCase("unsnooze") : snooze(anchorFor(snoozeButton)),
+    shownCase?.snoozed ? changeCase("unsnooze") : snooze(anchorFor(snoozeButton)),
   );
-  onClick(done, () => (shown?.status === "done" ? changeCase("reopen") : markDone()));
-  onClick(take, () => changeCase(team?.isMine(shown) ? "give_back" : "take"));
+  onClick(done, () => (shownCase?.status === "done" ? changeCase("reopen") : markDone()));
+  onClick(take, () => changeCase(team?.isMine(shownCase) ? "give_back" : "take"));
   onClick(wait, () => changeCase("wait"));
-  onClick(urgent, () => changeCase(shown?.urgent ? "not_urgent" : "urgent"));
+  onClick(urgent, () => changeCase(shownCase?.urgent ? "not_urgent" : "urgent"));
   onClick(more, async () => (await loadMenu())?.openActionMenu(more, group));
   onClick(downloadButton, offerDownload);
   onClick(sendDone, sendAndDone);
@@ -68,7 +72,7 @@ async function offerDownload() {
   (await loadTranscriptPanel())?.openTranscriptPanel(downloadButton, api, name, names.get(name));
 }
 
-/** Load writing-tools.js when a conversation is opened. On failure, retry at the next opening. */
+/** Load writing-tools.js when a conversation is opened. If that fails, the next one retries. */
 function activateWritingTools() {
   /** @type {import("./writing-tools.js").WritingTools | null} */
   let tools = null;
@@ -95,7 +99,7 @@ function render(current) {
   group.hidden = urgent.hidden = current === null || isReadOnly;
   if (current === null) return;
   const isDone = current.status === "done";
-  give.hidden = take.hidden = team === null;
+  assignButton.hidden = take.hidden = team === null;
   wait.disabled = isDone || current.waitingSince !== null;
   urgent.setAttribute("aria-pressed", String(current.urgent));
   urgent.setAttribute("aria-label", t("case.mark_urgent"));
@@ -113,7 +117,7 @@ function onClick(button, action) {
   button.addEventListener("click", ({ detail }) => detail > 1 || action());
 }
 
-/** @param {HTMLElement} button */
+/** @param {HTMLElement} button if it is hidden, its panel opens at the overflow menu instead */
 function anchorFor(button) {
   return button.offsetParent === null ? more : button;
 }

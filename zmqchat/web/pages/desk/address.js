@@ -1,6 +1,6 @@
 /** The desk's URLs: `/desk`, and `/desk/c/{customer}` for a conversation. */
 
-/** @type {string | undefined} read early, because the desk rewrites its URL */
+/** @type {string | undefined} the assignee filter; read before the desk rewrites its URL */
 export const linkedAssignee =
   new URLSearchParams(location.search).get("assignee") ?? history.state?.assignee;
 

@@ -6,7 +6,7 @@
  * @typedef {object} DeskSession The desk components that a sign-out affects.
  * @property {import("../chat/chat.js").Chat} chat
  * @property {import("../net/connection.js").Connection} connection
- * @property {() => number} waiting counts the agent's waiting customers
+ * @property {() => number} countWaiting counts the agent's waiting customers
  */
 
 import { goToSignIn, signOut, currentAccount } from "../net/account.js";
@@ -95,7 +95,7 @@ export function watchSignOut({ user }, session) {
   });
   button.addEventListener("click", async () => {
     const hasUnsent = session?.chat.hasUnsent ?? hasLocalData(user);
-    if (!(await confirmSignOut(hasUnsent, session?.waiting() ?? 0))) return;
+    if (!(await confirmSignOut(hasUnsent, session?.countWaiting() ?? 0))) return;
     button.disabled = true;
     try {
       const current = await currentAccount(); // another tab may have replaced the cookie
@@ -119,7 +119,7 @@ export function watchSignOut({ user }, session) {
  */
 export async function leaveIfSignedOut() {
   try {
-    await currentAccount(); // with a valid cookie, the sign-in page would redirect straight back
+    await currentAccount(); // succeeds if the cookie is still valid
   } catch (error) {
     if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
     goToSignIn();
@@ -137,7 +137,7 @@ export function onDisabled(user) {
 
 /**
  * @param {boolean} hasUnsent
- * @param {number} waiting
+ * @param {number} waiting the number of the agent's waiting customers
  */
 async function confirmSignOut(hasUnsent, waiting) {
   const reasons = [];

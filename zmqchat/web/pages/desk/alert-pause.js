@@ -10,8 +10,8 @@ import { formatDueTime, watchTime } from "./relative-time.js";
 
 const PATH = "/api/me/alerts";
 
-let endMs = 0;
-let changeCount = 0;
+let endMs = 0; // end of the pause, in milliseconds since 1970
+let changeCount = 0; // lets `load` ignore a response that predates a change
 
 export function activatePause() {
   byId("pause-end", HTMLElement).addEventListener("click", () => setPause(null));

@@ -16,12 +16,12 @@ export class AnswerGuard {
   #hasDraft;
   #notice = byId("answered-first", HTMLElement);
   /** @type {Set<string>} client ids sent from this page; display names are not unique */
-  #ownIds = new Set();
+  #ownClientIds = new Set();
   /** @type {Map<string, Message>} colleagues' answers to show before sending, by conversation */
-  #answers = new Map();
+  #unseenAnswers = new Map();
   /** @type {Map<string, Message>} customers' messages to show before closing, by conversation */
-  #questions = new Map();
-  #warnedOfDraft = ""; // the conversation in which the draft warning was shown
+  #unseenQuestions = new Map();
+  #draftWarningFor = ""; // the conversation in which the draft warning was shown
 
   /** @param {(conversation: string) => boolean} hasDraft */
   constructor(hasDraft) {
@@ -30,7 +30,7 @@ export class AnswerGuard {
 
   /** @param {{clientId?: string}} [data] the data of an outgoing event */
   onSending(data) {
-    if (data?.clientId) this.#ownIds.add(data.clientId);
+    if (data?.clientId) this.#ownClientIds.add(data.clientId);
   }
 
   /**
@@ -39,18 +39,19 @@ export class AnswerGuard {
    */
   onMessage(message, answersOpenChat) {
     const { conversation, receiver, clientId } = message;
-    if (this.#ownIds.has(clientId ?? "")) return;
-    const expire = () => this.#hasDraft(conversation) || this.#answers.delete(conversation);
+    if (this.#ownClientIds.has(clientId ?? "")) return;
+    const expire = () => this.#hasDraft(conversation) || this.#unseenAnswers.delete(conversation);
     if (this.#hasDraft(conversation) || answersOpenChat) {
-      (receiver === conversation ? this.#answers : this.#questions).set(conversation, message);
+      const unseen = receiver === conversation ? this.#unseenAnswers : this.#unseenQuestions;
+      unseen.set(conversation, message);
       setTimeout(expire, UNNOTICED_MS);
-    } else if (receiver !== conversation) expire(); // a new question needs a new answer
+    } else if (receiver !== conversation) expire(); // the answer predates this new question
   }
 
   /** @param {string | null} conversation */
   maySend(conversation) {
-    const answer = this.#answers.get(conversation ?? "");
-    this.#answers.delete(conversation ?? "");
+    const answer = this.#unseenAnswers.get(conversation ?? "");
+    this.#unseenAnswers.delete(conversation ?? "");
     this.#notice.replaceChildren();
     if (answer === undefined) return true;
     const { agent, sender, msg } = answer;
@@ -64,28 +65,28 @@ export class AnswerGuard {
    * @param {string} name the customer's display name
    */
   maySendAndClose(conversation, name) {
-    const question = this.#questions.get(conversation);
-    this.#questions.delete(conversation);
+    const question = this.#unseenQuestions.get(conversation);
+    this.#unseenQuestions.delete(conversation);
     if (question) this.#showMessage(t("composer.wrote_meanwhile", { name }), question.msg);
     return !question;
   }
 
   /** @param {string} conversation */
   mayCloseWithDraft(conversation) {
-    if (this.#warnedOfDraft === conversation) return true;
-    this.#warnedOfDraft = conversation;
+    if (this.#draftWarningFor === conversation) return true;
+    this.#draftWarningFor = conversation;
     this.#notice.replaceChildren(t("composer.done_with_draft"));
     return false;
   }
 
-  /** @param {string | null} conversation a conversation whose draft is gone */
+  /** @param {string | null} conversation a conversation whose warnings no longer apply */
   reset(conversation) {
-    for (const held of [this.#answers, this.#questions]) held.delete(conversation ?? "");
+    for (const map of [this.#unseenAnswers, this.#unseenQuestions]) map.delete(conversation ?? "");
     this.hideNotice();
   }
 
   hideNotice() {
-    this.#warnedOfDraft = "";
+    this.#draftWarningFor = "";
     this.#notice.replaceChildren();
   }
 

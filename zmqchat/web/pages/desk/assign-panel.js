@@ -3,7 +3,7 @@
  *
  * @typedef {import("../ui/listbox.js").ListOption} ListOption
  * @typedef {Omit<ListOption, "label"> & {label: string, to?: string, team?: string}} Recipient
- * @typedef {import("../net/protocol.js").Colleague} Colleague
+ * @typedef {import("../net/protocol.js").Colleague} Colleague `here` is true if available
  */
 
 import { t } from "../i18n.js";
@@ -25,7 +25,7 @@ import { entries } from "./components.js";
  * @param {string} options.conversation
  * @param {string | null} options.assignee
  * @param {string} [options.typed] text that was typed while the panel was loading
- * @param {import("./action-panel.js").SubmitAct} options.submit
+ * @param {import("./action-panel.js").SubmitAction} options.submit
  */
 export function openAssignPanel(options) {
   const { anchor, api, team, directory, conversation, assignee, typed = "", submit } = options;
@@ -110,7 +110,8 @@ function findByPrefix(recipients, query) {
 }
 
 /**
- * The order does not depend on the workload, which arrives later and must not move any row.
+ * List available colleagues, then teams, then colleagues who are away. The workload does not affect
+ * the order, because it arrives later and must not move any row.
  * @param {Colleague[]} colleagues
  * @param {import("../net/protocol.js").TeamInfo[]} teams
  * @param {import("../net/protocol.js").AgentWorkload[]} workload
@@ -119,7 +120,7 @@ function findByPrefix(recipients, query) {
 function listRecipients(colleagues, teams, workload) {
   const available = colleagues.filter(({ here }) => here);
   /** @param {Colleague} colleague */
-  const describe = ({ user, displayName, picture, here }) => {
+  const toRecipient = ({ user, displayName, picture, here }) => {
     const [avatar, load] = [makeAvatar(), workload.find((agent) => agent.user === user)];
     updateAvatar(avatar, { account: user, displayName, picture });
     const group = t(here ? "assign.available" : "assign.away");
@@ -128,10 +129,12 @@ function listRecipients(colleagues, teams, workload) {
   };
   const noTeam = teams.length > 0 ? [{ id: "", name: t("case.no_team"), members: [] }] : [];
   const teamOptions = [...teams, ...noTeam].map(({ id, name, members }) => {
-    const count = available.filter(({ user }) => members.some((one) => one.user === user)).length;
+    const count = available.filter(({ user }) => {
+      return members.some((member) => member.user === user);
+    }).length;
     const [group, detail] = [t("case.teams"), id && t("assign.team_available", { count })];
     return { key: `team ${id}`, team: id, label: name, group, detail, icon: icon("group") };
   });
   const away = colleagues.filter(({ here }) => !here);
-  return [...available.map(describe), ...teamOptions, ...away.map(describe)];
+  return [...available.map(toRecipient), ...teamOptions, ...away.map(toRecipient)];
 }

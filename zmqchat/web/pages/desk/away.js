@@ -59,10 +59,10 @@ export class AwayStatus {
   /**
    * Adopt a status that the agent set on another page. An adopted away status counts as automatic,
    * so input on this page clears it.
-   * @param {string[]} here accounts of the available agents
+   * @param {string[]} available accounts of the available agents
    */
-  onTeamEvent(here) {
-    const isAvailable = here.includes(this.#user);
+  onTeamEvent(available) {
+    const isAvailable = available.includes(this.#user);
     if (isAvailable !== this.#wasAvailable && isAvailable === this.#isAway) {
       this.#isAway = !isAvailable;
       this.#isManual = false;
@@ -74,24 +74,26 @@ export class AwayStatus {
 
   /** @param {EventTarget | null} target */
   #onInput(target) {
-    if (target instanceof Element && target.closest("#away, #status-menu")) return; // see #choose
+    // Input in the status menu is handled by `setManually`.
+    if (target instanceof Element && target.closest("#away, #status-menu")) return;
     this.#restartIdleTimer();
     if (this.#isAway && !this.#isManual) this.#setStatus(false, false);
   }
 
   async #openMenu() {
-    (await loadMenu())?.openStatusMenu(this.#button, this.#isAway, (away) => this.#choose(away));
+    const menu = await loadMenu();
+    menu?.openStatusMenu(this.#button, this.#isAway, (away) => this.#setManually(away));
   }
 
   /** @param {boolean} isAway */
-  async #choose(isAway) {
+  async #setManually(isAway) {
     this.#restartIdleTimer();
     if (await this.#setStatus(isAway, isAway)) {
       showToast(t(isAway ? "away.left" : "away.back"), "good");
     }
   }
 
-  /** @param {number} [attempts] idle reports that were declined or failed since the last input */
+  /** @param {number} [attempts] the number of unsuccessful idle reports since the last input */
   #restartIdleTimer(attempts = 0) {
     const delayMs = attempts === 0 ? IDLE_MS : retryDelayMs(attempts);
     clearTimeout(this.#idleTimer);

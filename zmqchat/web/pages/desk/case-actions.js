@@ -2,10 +2,12 @@
  * Actions on the open conversation. After closing, snoozing or assigning it, the desk opens the
  * next waiting conversation.
  *
- * A case is a conversation's handling state, such as its assignee and whether it is done.
+ * A case is a conversation's handling state, such as its assignee and whether it is done. In a
+ * request, `act` names the action ("give" assigns, "give_back" unassigns), and `seen` is the
+ * assignee that the agent saw. A seq is a message's sequence number in its conversation.
  *
  * @typedef {import("./case-requests.js").Action} Action
- * @typedef {import("./case-requests.js").SeenCase} SeenCase
+ * @typedef {import("./case-requests.js").CaseSnapshot} CaseSnapshot
  */
 
 import { api, names, observers } from "../chat/session.js";
@@ -32,21 +34,21 @@ import {
 import { askForLabel } from "./labels.js";
 
 /** @type {Readonly<Record<string, string>>} */
-const UNDO_ACTS = Object.freeze({ done: "reopen", snooze: "unsnooze" });
+const UNDO_ACTIONS = Object.freeze({ done: "reopen", snooze: "unsnooze" });
 
 const loadAssignPanel = onDemand(() => import("./assign-panel.js"));
 const loadSnoozePanel = onDemand(() => import("./snooze-panel.js"));
 
 /** @type {Set<string>} conversations with a pending "done" request */
 const closing = new Set();
-/** @type {Map<string, (seq: number) => void>} callbacks for unsent messages, by client id */
-const onStored = new Map();
+/** @type {Map<string, (seq: number) => void>} called when a message is stored, by client id */
+const ackCallbacks = new Map();
 
 observers.push({
   onEvent: ({ key, data }) => {
     if (key !== KEY.ACK && key !== KEY.MESSAGE) return;
-    onStored.get(data.clientId)?.(data.seq);
-    onStored.delete(data.clientId);
+    ackCallbacks.get(data.clientId)?.(data.seq);
+    ackCallbacks.delete(data.clientId);
   },
 });
 
@@ -55,8 +57,9 @@ export function changeCase(act) {
   return showFailure(caseRequests.send(snapshot(), { act }));
 }
 
+/** Close the case again, because the customer's last message was only a thank-you. */
 export function markAsThanks() {
-  return showFailure(finish(snapshot(), { act: "done", thanks: true }));
+  return showFailure(sendAndAdvance(snapshot(), { act: "done", thanks: true }));
 }
 
 export async function markDone() {
@@ -64,7 +67,7 @@ export async function markDone() {
   const target = snapshot();
   const hasDraft = chat.composer.hasContent || noteForm.text.trim() !== "";
   if (hasDraft && !answerGuard.mayCloseWithDraft(target.conversation)) return;
-  if (await askForLabel()) await close(target);
+  if (await askForLabel()) await closeCase(target);
 }
 
 /** Send the answer. Once it is stored, close the case, unless anyone else wrote meanwhile. */
@@ -79,12 +82,12 @@ export async function sendAndDone() {
   const unsent = chat.unsent.filter(({ refusal }) => !refusal);
   /** @type {number[]} */
   const seqs = await Promise.all(
-    unsent.map(({ clientId }) => new Promise((resolve) => onStored.set(clientId, resolve))),
+    unsent.map(({ clientId }) => new Promise((resolve) => ackCallbacks.set(clientId, resolve))),
   );
   // Check whether other messages arrived meanwhile. The node cannot check this: once the answer is
   // stored, the customer no longer counts as waiting, even if the agent missed a message.
   const seq = Math.max(...seqs);
-  if (seq <= target.seq + seqs.length) return close({ ...target, seq }, input);
+  if (seq <= target.seq + seqs.length) return closeCase({ ...target, seq }, input);
   showError(t("case.kept_open"));
   await showFailure(caseRequests.send(target, { act: "wait" }));
 }
@@ -117,12 +120,12 @@ export async function snooze(anchor) {
   warnIfDraft(panel);
 }
 
-/** @param {{showProblem: (text: string) => void} | undefined} panel */
+/** @param {{showError: (text: string) => void} | undefined} panel */
 function warnIfDraft(panel) {
-  if (chat.composer.hasContent) panel?.showProblem(t("composer.unsent"));
+  if (chat.composer.hasContent) panel?.showError(t("composer.unsent"));
 }
 
-/** Scroll to messages that have arrived but have not been on the screen, if there are any. */
+/** Scroll to messages that have not been on the screen yet. Return whether there were any. */
 function revealUnseen() {
   const newest = byId("newest", HTMLElement);
   if (newest.hidden) return false;
@@ -131,7 +134,7 @@ function revealUnseen() {
   return true;
 }
 
-/** @returns {SeenCase} */
+/** @returns {CaseSnapshot} */
 function snapshot() {
   const conversation = chat.name ?? "";
   const seen = currentCase()?.assignee ?? null;
@@ -150,35 +153,35 @@ function getInputState() {
 function makeSubmitter() {
   let target = snapshot();
   return (/** @type {Action} */ action) =>
-    finish(target, action).finally(() => {
+    sendAndAdvance(target, action).finally(() => {
       if (chat.name === target.conversation) target = snapshot();
     });
 }
 
 /**
- * @param {SeenCase} target
- * @param {string} [input] see `finish`
+ * @param {CaseSnapshot} target
+ * @param {string} [input] see `sendAndAdvance`
  */
-async function close(target, input) {
+async function closeCase(target, input) {
   if (closing.has(target.conversation)) return;
   closing.add(target.conversation);
-  await showFailure(finish(target, { act: "done" }, input));
+  await showFailure(sendAndAdvance(target, { act: "done" }, input));
   closing.delete(target.conversation);
 }
 
 /**
  * Send an action, then open the next waiting conversation, unless the agent has started typing or
  * has already switched to another conversation.
- * @param {SeenCase} target
+ * @param {CaseSnapshot} target
  * @param {Action} action
  * @param {string} [input] the input state when the agent chose the action
  */
-async function finish(target, action, input = getInputState()) {
+async function sendAndAdvance(target, action, input = getInputState()) {
   const { conversation } = target;
   const reverse = reverseAction(target, action);
   await caseRequests.send(target, action);
   const undo = () => {
-    navigation.resume(conversation);
+    navigation.openForReply(conversation);
     showFailure(caseRequests.send({ ...target, seen: action.to ?? null }, reverse));
   };
   // Deferred until a modal panel has closed and released the focus.
@@ -193,12 +196,12 @@ async function finish(target, action, input = getInputState()) {
 }
 
 /**
- * @param {SeenCase} target
+ * @param {CaseSnapshot} target
  * @param {Action} action not yet applied
  * @returns {Action}
  */
 function reverseAction({ conversation, seen }, { act, team: newTeam }) {
-  if (act !== "give") return { act: UNDO_ACTS[act] };
+  if (act !== "give") return { act: UNDO_ACTIONS[act] };
   const oldTeam = roster.summary(conversation).case?.team ?? "";
   if (newTeam !== undefined) return { act, to: seen ?? undefined, team: oldTeam };
   return seen ? { act, to: seen } : { act: "give_back" };

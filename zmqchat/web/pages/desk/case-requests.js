@@ -6,11 +6,11 @@
  * state, such as its assignee and whether it is done.
  *
  * @typedef {{act: string, to?: string, team?: string, until?: string | null, msg?: string,
- *   thanks?: boolean}} Action
+ *   thanks?: boolean}} Action `act` names the action; "give" is a handover
  *
- * @typedef {object} SeenCase What the agent saw; the node refuses actions based on stale state.
+ * @typedef {object} CaseSnapshot What the agent saw; the node refuses actions based on stale state.
  * @property {string} conversation
- * @property {string | null} seen the assignee
+ * @property {string | null} seen the assignee that the agent saw
  * @property {number} seq the newest message's seq
  */
 
@@ -35,7 +35,7 @@ export class CaseRequests {
   }
 
   /**
-   * @param {SeenCase} target
+   * @param {CaseSnapshot} target
    * @param {Action} action
    */
   async send({ conversation, ...state }, action) {

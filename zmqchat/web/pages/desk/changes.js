@@ -5,7 +5,8 @@
  * the full list if the node cannot provide the changes.
  *
  * @typedef {import("../net/protocol.js").DeskChanges} DeskChanges
- * @typedef {import("../net/protocol.js").ChangedHead} ChangedHead
+ * @typedef {import("../net/protocol.js").ChangedHead} ChangedHead a conversation's latest counters
+ *   and handling state
  */
 
 import { PendingResume } from "../net/pending-resume.js";

@@ -14,12 +14,12 @@ import { t } from "../i18n.js";
 import { account, chat, renderers, reportErrors } from "./components.js";
 import { dueText } from "./scheduled-list.js";
 
-const POLL_MS = 15_000; // no event reports these changes
+const POLL_MS = 15_000; // no event reports that a colleague has scheduled an answer
 
-export class ColleaguesScheduled {
+export class ColleagueScheduleList {
   #element = make("ul", "scheduled");
   /** @type {string | null} */
-  #name = null;
+  #conversation = null;
   /** @type {ScheduledAnswer[]} */
   #answers = [];
   #loader = new CoalescedLoad(() => this.#load());
@@ -31,8 +31,8 @@ export class ColleaguesScheduled {
     renderers.push(() => this.#render());
     observers.push({
       onEvent: ({ key, data }) => {
-        const isHere = key === KEY.MESSAGE && data.receiver === this.#name;
-        if (isHere && this.#answers.length > 0) this.#reload();
+        const isAnswer = key === KEY.MESSAGE && data.receiver === this.#conversation;
+        if (isAnswer && this.#answers.length > 0) this.#reload();
       },
     });
     setInterval(() => document.hidden || this.#reload(), POLL_MS);
@@ -44,10 +44,10 @@ export class ColleaguesScheduled {
   }
 
   async #load() {
-    const name = this.#name;
+    const name = this.#conversation;
     if (name === null) return;
     const result = await nullIfNotFound(api.request({ path: `${conversationPath(name)}/scheduled` }));
-    if (name !== this.#name) return;
+    if (name !== this.#conversation) return;
     /** @type {ScheduledAnswer[]} */
     const answers = result?.data ?? [];
     this.#answers = answers.filter(({ author }) => author !== account?.user);
@@ -55,8 +55,8 @@ export class ColleaguesScheduled {
   }
 
   #render() {
-    if (chat.name !== this.#name) {
-      this.#name = chat.name;
+    if (chat.name !== this.#conversation) {
+      this.#conversation = chat.name;
       this.#answers = [];
       this.#reload();
     }

@@ -2,7 +2,8 @@
  * Creates the desk's components and connects them to each other.
  *
  * A seq is a message's sequence number in its conversation. The roster holds the desk's summary of
- * each conversation.
+ * each conversation. A case is a conversation's handling state, such as its assignee, and its
+ * entries are notes and actions. `desk` is the shared account that all agents write as.
  */
 
 import { goToSignIn } from "../net/account.js";
@@ -10,7 +11,7 @@ import { leaveIfSignedOut, onDisabled, requireSignIn } from "./agent.js";
 import { AwayStatus } from "./away.js";
 import { ChangeSync } from "./changes.js";
 import { Checklist } from "./checklist.js";
-import { ClosedStrip } from "./closed-strip.js";
+import { AfterHoursStrip } from "./after-hours-strip.js";
 import { deskPath } from "./address.js";
 import { CustomerDetails } from "./customer-details.js";
 import { CustomerPanel } from "./customer-panel.js";
@@ -20,7 +21,7 @@ import { CaseRequests } from "./case-requests.js";
 import { CaseEntries } from "./entries.js";
 import { Inbox } from "./inbox.js";
 import { Lists } from "./lists.js";
-import { LookingReporter } from "./looking.js";
+import { AttentionReporter } from "./attention.js";
 import { describeItem } from "../ui/bell-text.js";
 import { Mentions } from "./mentions.js";
 import { focusComposer, Navigation } from "./navigation.js";
@@ -63,9 +64,9 @@ export const presence = new Presence((node) => api.listOnline(node), names, rend
 export const inbox = new Inbox(api, roster, names, render, (removed) => removal.removeFromLists(removed));
 export const typingTracker = new TypingTracker(account?.user ?? desk, render);
 export const customer = new CustomerPanel(api, { roster, names, typingTracker }, render);
-export const details = new CustomerDetails(api, render, onCase);
+export const details = new CustomerDetails(api, render, onCaseChange);
 export const away = account && !isReadOnly ? new AwayStatus(api, account.user) : null;
-export const looking = new LookingReporter((event) => connection.send(event));
+export const attention = new AttentionReporter((event) => connection.send(event));
 export const setup = account ? new SetupStatus(credentials, new Checklist(account)) : null;
 export const team = account ? new Team(account.user, names, () => api.listTeam(), render) : null;
 export const directory = account ? new TeamDirectory(account.user, api, renderWithThread) : null;
@@ -84,7 +85,7 @@ const getName = {
   agent: (user) => team?.getName(user) ?? user,
   team: (id) => directory?.getName(id) || id,
 };
-export const caseRequests = new CaseRequests(api, getName, onCase);
+export const caseRequests = new CaseRequests(api, getName, onCaseChange);
 /** @type {AnswerGuard} */
 export const answerGuard = new AnswerGuard((name) =>
   name === chat.name ? chat.composer.hasContent : chat.hasDraft(name),
@@ -105,7 +106,7 @@ export const replies = new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
   customer: () => ({ message: chat.lastReceivedText, language: details.language }),
 });
 export const getMentionable = () => ({ colleagues: team?.others ?? [], teams: directory?.all ?? [] });
-export const noteForm = new NoteForm(account?.user ?? desk, api, getMentionable, onCase);
+export const noteForm = new NoteForm(account?.user ?? desk, api, getMentionable, onCaseChange);
 renderers.push(() => noteForm.refreshPicker());
 export const lists = new Lists(
   { roster, presence, names, typingTracker, team, directory, mentions },
@@ -147,7 +148,7 @@ export const alerts = new MessageAlerts({
   onOpen: (name) => navigation.open(name),
   getUrl: deskPath,
 });
-export const closedStrip = new ClosedStrip(api, (name) => navigation.goTo(name));
+export const afterHoursStrip = new AfterHoursStrip(api, (name) => navigation.goTo(name));
 export const changes = new ChangeSync({
   send: (event) => connection.send(event),
   onHeads: (heads) => {
@@ -208,7 +209,7 @@ export function catchUp(conversations) {
 }
 
 /** @param {import("../net/protocol.js").CaseChange} change */
-export function onCase(change) {
+export function onCaseChange(change) {
   const { conversation, entry } = change;
   showTakeover(change);
   roster.onCaseChange(change);
@@ -220,7 +221,7 @@ export function onCase(change) {
   reportErrors(directory?.reloadIfUnknown(change.case.team));
   if (entry?.kind === "done") mentions?.onDone(conversation);
   if (entry?.kind === "note" && entry.author === account?.user) mentions?.dismiss(conversation);
-  // After a handover, do not warn about the previous agent's last answer, which is expected.
+  // After a handover ("give") to this agent, the previous agent's last answer needs no warning.
   if (entry?.kind === "give" && team?.isMine(change.case)) answerGuard.reset(conversation);
   if (change.mentions) noteForm.showMentions(change.mentions);
   render();
@@ -253,14 +254,14 @@ export function markReadByDesk(conversation, seq) {
 
 /**
  * @param {string} name
- * @param {number} [from] seq of the message to begin with
+ * @param {number} [from] seq of the message to scroll to
  */
 function select(name, from = 0) {
   recordActivity();
-  mentions?.open(name);
+  mentions?.markViewed(name);
   if (name === chat.name) return;
   openConversation(name, from);
-  const mention = mentions?.opened.find(({ kind }) => kind === "mention");
+  const mention = mentions?.current.find(({ kind }) => kind === "mention");
   if (!mention || from > 0) return;
   chat.goToRow(`entry ${mention.entry}`);
   noteForm.mode.show(true); // a reply to a colleague must not reach the customer
@@ -268,7 +269,7 @@ function select(name, from = 0) {
 
 /**
  * @param {string} name
- * @param {number} [from] seq of the message to begin with
+ * @param {number} [from] seq of the message to scroll to
  */
 export function openConversation(name, from) {
   // Do not wait for the next render: the heading must be visible to get the focus.
@@ -299,12 +300,16 @@ export function closeConversation() {
   render();
 }
 
+/** Render the desk, and also the notes and actions in the message thread. */
 function renderWithThread() {
   chat.extraRowsChanged();
   render();
 }
 
-/** @param {Promise<void> | undefined} request */
+/**
+ * Run a background request, and pass a rejection by the node on to the session.
+ * @param {Promise<void> | undefined} request
+ */
 export async function reportErrors(request) {
   try {
     await request;

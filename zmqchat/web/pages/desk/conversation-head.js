@@ -1,6 +1,8 @@
 /**
  * The heading of the open conversation: the customer, a status line and a link.
  *
+ * A case is a conversation's handling state, such as its assignee and whether it is done.
+ *
  * @typedef {import("../net/protocol.js").Case} Case
  */
 
@@ -57,8 +59,8 @@ function timingText({ waitingSince, snoozed, snoozedUntil }) {
 
 /** @param {Case} caseState */
 function labelsText(caseState) {
-  const marks = labels.find(caseState.labels).map(({ name }) => name);
-  return (caseState.urgent ? [t("case.urgent"), ...marks] : marks).join(" · ");
+  const labelNames = labels.find(caseState.labels).map(({ name }) => name);
+  return (caseState.urgent ? [t("case.urgent"), ...labelNames] : labelNames).join(" · ");
 }
 
 /** @param {Case} caseState */

@@ -1,6 +1,6 @@
 /**
- * Shows the selected customer's profile and whether they are blocked. Data signed by the site is
- * in `proven`, and is listed separately from the unverified data in `said`.
+ * Shows the selected customer's profile and whether they are blocked. The API returns the data that
+ * the site has signed in `proven`, and unverified data in `said`; each gets its own section.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Details} Details
@@ -21,7 +21,7 @@ import { currentLocale, t } from "../i18n.js";
 export class CustomerDetails {
   #api;
   #onChanged;
-  #onCase;
+  #onCaseChange;
   #container = byId("customer-details", HTMLElement);
   #blockButton = byId("customer-block", HTMLButtonElement);
   #name = "";
@@ -33,12 +33,12 @@ export class CustomerDetails {
   /**
    * @param {Api} api
    * @param {() => void} onChanged called when data has loaded
-   * @param {(change: CaseChange) => void} onCase
+   * @param {(change: CaseChange) => void} onCaseChange
    */
-  constructor(api, onChanged, onCase) {
+  constructor(api, onChanged, onCaseChange) {
     this.#api = api;
     this.#onChanged = onChanged;
-    this.#onCase = onCase;
+    this.#onCaseChange = onCaseChange;
     this.#blockButton.addEventListener("click", () => this.#toggleBlock());
   }
 
@@ -70,11 +70,12 @@ export class CustomerDetails {
     const isBlocked = details?.blocked ?? false;
     setText(byId("customer-blocked", HTMLElement), isBlocked ? t("details.blocked") : "");
     setText(this.#blockButton, t(isBlocked ? "details.unblock" : "details.block"));
-    const parts = details === null ? [] : makeSections(details, isOnline);
+    const sections = details === null ? [] : makeSections(details, isOnline);
     // Replace only on a change: the agent may be selecting text to copy.
     const rendered = [...this.#container.children];
-    const isSame = parts.every((part, i) => part.isEqualNode(rendered[i]));
-    if (!isSame || parts.length !== rendered.length) this.#container.replaceChildren(...parts);
+    const isSame = sections.every((node, i) => node.isEqualNode(rendered[i]));
+    if (isSame && sections.length === rendered.length) return;
+    this.#container.replaceChildren(...sections);
   }
 
   /**
@@ -103,7 +104,7 @@ export class CustomerDetails {
     if (!isBlocked && !(await confirmDialog(question, answers))) return;
     try {
       const act = isBlocked ? "unblock" : "block";
-      this.#onCase({
+      this.#onCaseChange({
         conversation: name,
         ...(await this.#api.updateCase(name, { act, seen: null })),
       });

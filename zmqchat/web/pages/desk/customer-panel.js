@@ -21,7 +21,7 @@ export class CustomerPanel {
   #name = "";
   /** @type {Message | null} the oldest stored message */
   #oldestMessage = null;
-  #isRequested = false;
+  #isOldestRequested = false;
 
   /**
    * @param {Api} api
@@ -80,10 +80,10 @@ export class CustomerPanel {
     if (name !== this.#name) {
       this.#name = name;
       this.#oldestMessage = null;
-      this.#isRequested = false;
+      this.#isOldestRequested = false;
     }
-    if (this.#isRequested || lastSeq === 0) return;
-    this.#isRequested = true;
+    if (this.#isOldestRequested || lastSeq === 0) return;
+    this.#isOldestRequested = true;
     try {
       const { messages } = await this.#api.history(name, { after: 0 }, 1);
       if (name !== this.#name) return;

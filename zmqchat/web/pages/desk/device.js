@@ -16,25 +16,25 @@ import { activatePause } from "./alert-pause.js";
 import { saveOfflinePage } from "./offline-page.js";
 
 /** @type {Partial<Record<string, import("../i18n.js").Key>>} by push state */
-const OFFERS = {
+const OFFER_TEXTS = {
   off: "push_offer.text",
   needs_install: "push_offer.install",
   failed: "push_offer.failed",
 };
 
-const installed = matchMedia("(display-mode:standalone)");
+const standalone = matchMedia("(display-mode:standalone)"); // matches in the installed app
 const offer = byId("push-offer", HTMLElement);
 const activeNote = byId("push-active", HTMLElement);
 const enableButton = byId("push-offer-enable", HTMLButtonElement);
 
-/** @param {import("../net/protocol.js").Account | null} account null in open mode */
+/** @param {import("../net/protocol.js").Account | null} account null in open mode (no sign-in) */
 export function activateDevice(account) {
   const wantsOffer = new Switch(`push-offer-${account?.user}`, true);
   const update = async () => {
     prepareOffline();
     if (account === null) return;
     try {
-      const device = { installed: installed.matches, language: currentLanguage() };
+      const device = { installed: standalone.matches, language: currentLanguage() };
       await postSignedIn("/api/me/device", device);
       const state = await refresh();
       activeNote.hidden = state !== "on";
@@ -50,14 +50,14 @@ export function activateDevice(account) {
     offer.hidden = true;
   });
   watchLanguage(update);
-  installed.addEventListener("change", update); // installing moves this page to the app's window
+  standalone.addEventListener("change", update); // installing moves this page to the app's window
   update();
   if (account && !account.auditor) activatePause();
 }
 
 /** @param {string} state */
 function showOffer(state) {
-  const key = OFFERS[state];
+  const key = OFFER_TEXTS[state];
   offer.hidden = key === undefined;
   enableButton.hidden = state === "needs_install";
   byId("push-offer-text", HTMLElement).textContent = key ? t(key) : "";
@@ -78,7 +78,7 @@ async function turnOnPush() {
 
 async function prepareOffline() {
   try {
-    if (await (installed.matches ? startWorker() : findWorker())) await saveOfflinePage();
+    if (await (standalone.matches ? startWorker() : findWorker())) await saveOfflinePage();
   } catch (error) {
     ignoreBrowserRefusal(error);
   }

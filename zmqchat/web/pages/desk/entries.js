@@ -2,7 +2,8 @@
  * The case entries (actions and notes) of the open conversation. Entries are loaded with the
  * conversation, updated by events, and reloaded if an event was missed.
  *
- * A case is a conversation's handling state, such as its assignee and whether it is done.
+ * A case is a conversation's handling state, such as its assignee and whether it is done. Among
+ * the kinds of entries, "give" assigns, "give_back" unassigns, and "good" and "bad" are ratings.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").CaseEntry} CaseEntry
@@ -35,8 +36,8 @@ const LABELS = Object.freeze({
   bad: (names) => t("entry.bad", names),
 });
 
-/** @type {Readonly<Record<string, import("../i18n.js").Key>>} */
-const REASONS = Object.freeze({
+/** @type {Readonly<Record<string, import("../i18n.js").Key>>} by reason */
+const AUTO_ASSIGN_LABELS = Object.freeze({
   known_agent: "entry.auto_known_agent",
   agent_left: "entry.auto_agent_left",
   no_response: "entry.auto_no_response",
@@ -64,7 +65,9 @@ function isNote({ kind, msg }) {
 export function entryText({ kind, agent, to, team, reason }, getName) {
   const names = { agent, name: getName.agent(to ?? ""), team: team ? getName.team(team) : "" };
   if (reason && reason in REASON_LABELS) return t(REASON_LABELS[reason], names);
-  if (reason) return t(to ? (REASONS[reason] ?? "entry.auto") : "entry.auto_released", names);
+  if (reason) {
+    return t(to ? (AUTO_ASSIGN_LABELS[reason] ?? "entry.auto") : "entry.auto_released", names);
+  }
   if (team) return t(to ? "entry.give_both" : "entry.give_team", names);
   if (team === "" && !to) return t("entry.no_team", names);
   return LABELS[kind](names);
@@ -76,10 +79,10 @@ export class CaseEntries {
   #onChanged;
   #onNotFound;
   #name = "";
-  #count = 0; // total according to the case, including purged entries
+  #count = 0; // the number of entries according to the case, including purged ones
   /** @type {import("../net/protocol.js").Case | null} loaded with the entries */
   case = null;
-  /** @type {ExtraRow[]} the dividers between topics */
+  /** @type {ExtraRow[]} the dividers between topics; closing the case ends a topic */
   topicRows = [];
   /** @type {CaseEntry[]} */
   #entries = [];

@@ -3,7 +3,8 @@
  * first, up to the requested number of rows.
  *
  * Changes during a load arrive as events, which the roster merges. A full load replaces the
- * roster's contents. Partial loads (`loadMore` and `catchUp`) are merged into the roster.
+ * roster's contents. Partial loads (`loadMore` and `catchUp`) are merged into the roster. The API
+ * calls the rows of the list "heads".
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("./roster.js").Roster} Roster

@@ -14,7 +14,7 @@ const REPLY_SEARCH = /^[/／、][^/\n]{0,30}$/;
 export class InternalTextGuard {
   #notice = byId("internal", HTMLElement);
   #noteButton = byId("internal-note", HTMLElement);
-  #confirmed = "";
+  #confirmedText = "";
 
   constructor() {
     this.#noteButton.addEventListener("click", moveToNote);
@@ -22,7 +22,7 @@ export class InternalTextGuard {
       if (noteForm.mode.isOn && hasMention(chat.composer.text)) moveToNote();
     });
     byId("internal-send", HTMLElement).addEventListener("click", () => {
-      this.#confirmed = chat.composer.text;
+      this.#confirmedText = chat.composer.text;
       chat.composer.send();
       chat.composer.focus();
     });
@@ -32,16 +32,16 @@ export class InternalTextGuard {
     const { text } = chat.composer;
     const isMention = hasMention(text);
     const isSearch = REPLY_SEARCH.test(text.trim()) || replies.endsWithSearch(text);
-    const isHeld = text !== this.#confirmed && (isMention || isSearch);
+    const isBlocked = text !== this.#confirmedText && (isMention || isSearch);
     const reason = t(isMention ? "composer.is_mention" : "composer.is_command");
-    this.#notice.hidden = !isHeld;
+    this.#notice.hidden = !isBlocked;
     this.#noteButton.hidden = !isMention;
-    setText(byId("internal-reason", HTMLElement), isHeld ? reason : "");
-    return !isHeld;
+    setText(byId("internal-reason", HTMLElement), isBlocked ? reason : "");
+    return !isBlocked;
   }
 
   reset() {
-    this.#confirmed = "";
+    this.#confirmedText = "";
     this.#notice.hidden = true;
   }
 }
@@ -52,7 +52,10 @@ function moveToNote() {
   noteForm.append(text);
 }
 
-/** @param {string} text an @ in an e-mail address or a link is not a mention */
+/**
+ * Whether the text mentions a colleague or team. An @ in an e-mail address or link does not count.
+ * @param {string} text
+ */
 function hasMention(text) {
   const { colleagues, teams } = getMentionable();
   const names = [

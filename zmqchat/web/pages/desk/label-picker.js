@@ -9,8 +9,8 @@
  * @property {HTMLElement} anchor
  * @property {string} conversation
  * @property {number[]} applied ids of the topic's labels
- * @property {string} typed
- * @property {boolean} isClosing offers to close the conversation without a label
+ * @property {string} typed text that was typed while the panel was loading
+ * @property {boolean} isClosing whether the case is being closed; adds a button to skip the label
  */
 
 import { conversationPath } from "../net/api.js";
@@ -23,7 +23,7 @@ import { Popover } from "../ui/popover.js";
 import { fold } from "../ui/search-text.js";
 import { showToast } from "../ui/toasts.js";
 import { t } from "../i18n.js";
-import { onCase } from "./components.js";
+import { onCaseChange } from "./components.js";
 import { labels } from "./label-directory.js";
 import { earlierLabels } from "./topic-history.js";
 
@@ -59,11 +59,12 @@ class LabelPicker {
       control: this.#field,
       onPick: (option) => this.#toggle(option),
     });
+    const footer = isClosing ? [this.#makeSkipButton()] : [];
     this.#popover = new Popover({
       id: "label-picker",
       title: t(isClosing ? "labels.ask" : "labels.title"),
       anchor,
-      content: [this.#makeField(typed), this.#list.element, ...(isClosing ? [this.#makeSkip()] : [])],
+      content: [this.#makeField(typed), this.#list.element, ...footer],
       focus: this.#field,
       onClose: () => {
         labels.watchers.delete(refresh);
@@ -85,7 +86,7 @@ class LabelPicker {
     return make("div", "popover-field", field, this.#error);
   }
 
-  #makeSkip() {
+  #makeSkipButton() {
     const button = make("button", "light", t("labels.skip"));
     button.addEventListener("click", () => this.#confirm());
     return make("div", "popover-foot", button);
@@ -126,7 +127,7 @@ class LabelPicker {
       id ??= (await api.request({ path: "/api/labels", body: { name } })).data.id;
       const path = `${conversationPath(conversation)}/labels`;
       const { data } = await api.request({ path, body: { [change]: [id] } });
-      onCase({ conversation, case: data, entry: null });
+      onCaseChange({ conversation, case: data, entry: null });
       showToast(t(change === "add" ? "labels.added" : "labels.removed", { name }), "good");
       this.#confirm();
     } catch (error) {

@@ -41,13 +41,13 @@ export function activateLabels() {
   watchLanguage(renderFilter);
   search.setLabels({ list: () => labels.all, open: showLabelled });
   button.disabled = isReadOnly;
-  button.addEventListener("click", () => pick(false));
+  button.addEventListener("click", () => openPicker(false));
   filter.addEventListener("change", () => filterByLabel(Number(filter.value) || null));
 }
 
 /** @returns {Promise<boolean>} whether to continue closing the open conversation */
 export async function askForLabel() {
-  return !labels.asksOnClose || currentLabels().length > 0 || pick(true);
+  return !labels.asksOnClose || currentLabels().length > 0 || openPicker(true);
 }
 
 /** @param {number | null} id null shows all conversations */
@@ -70,7 +70,7 @@ function currentLabels() {
 }
 
 /** @param {boolean} isClosing */
-async function pick(isClosing) {
+async function openPicker(isClosing) {
   const [conversation, applied] = [chat.name ?? "", currentCase()?.labels ?? []];
   const [module, typed] = await bufferKeys(loadPicker());
   if (chat.name !== conversation) return false;

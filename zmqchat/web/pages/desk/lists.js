@@ -4,7 +4,7 @@
  * The waiting and snoozed lists are sorted in queue.js, and omit cases assigned to available
  * colleagues. The other lists are sorted by latest message. Customers without messages follow in
  * name order. Closed cases are hidden or moved to the end, except in "all". Conversations with
- * unopened notifications come first in "waiting" and "mine".
+ * unread notifications come first in "waiting" and "mine".
  *
  * A case is a conversation's handling state, such as its assignee and whether it is done.
  *
@@ -22,7 +22,7 @@
  */
 
 import { byId, setText } from "../ui/dom.js";
-import { PeopleList } from "./people.js";
+import { CustomerList } from "./customer-list.js";
 import { findOverdue, sortSnoozed, sortWaiting } from "./queue.js";
 import { RowRenderer } from "./rows.js";
 import { currentLocale, t } from "../i18n.js";
@@ -36,17 +36,17 @@ export class Lists {
   allOverride = null;
   #sources;
   #onChanged;
-  #showsOthers = false; // whether "waiting" includes the customers of colleagues
+  #showsReserved = false; // whether "waiting" includes the customers of colleagues
   /** @type {CaseFilter | null} */
   #filter = null;
   /** @type {string | null} */
   #selected = null;
   /** @type {Map<string, number>} number of customers per display name */
   #nameCounts = new Map();
-  /** @type {Record<string, PeopleList>} */
+  /** @type {Record<string, CustomerList>} */
   #lists = {};
   /** @type {Record<string, string[]>} the accounts in each list */
-  #accounts = {};
+  #accountsByList = {};
   /** @type {Set<string>} the customers in the current list whose wait time is highlighted */
   #overdue = new Set();
   /** @type {import("./queue.js").CaseLookup} */
@@ -67,10 +67,10 @@ export class Lists {
     this.#onChanged = onChanged;
     this.rows = new RowRenderer(sources, desk, hasDraft);
     for (const list of LISTS) {
-      this.#lists[list] = new PeopleList(byId(`${list}-panel`, HTMLElement), {
+      this.#lists[list] = new CustomerList(byId(`${list}-panel`, HTMLElement), {
         updateRow: (item, name) => this.#updateRow(item, name, list),
         onSelect,
-        onMore: list === "waiting" ? () => this.#toggleOthers() : onMore,
+        onMore: list === "waiting" ? () => this.#toggleReserved() : onMore,
         onRelease: onChanged,
       });
     }
@@ -80,7 +80,7 @@ export class Lists {
 
   /** @returns {string[]} the accounts in the current list, in order */
   get shown() {
-    return this.#accounts[this.#currentList] ?? [];
+    return this.#accountsByList[this.#currentList] ?? [];
   }
 
   /** @param {CaseFilter | null} filter applies to every list; null removes it */
@@ -100,9 +100,9 @@ export class Lists {
     this.#selected = selected;
     this.#countNames([...roster.names, ...[...people.keys()].filter((name) => !roster.has(name))]);
     const { waiting, others } = this.#findWaiting();
-    const count = this.#showsOthers ? 0 : others.length;
+    const count = this.#showsReserved ? 0 : others.length;
     const othersText = count > 0 ? t("desk.with_colleagues", { count }) : "";
-    const toggleLabel = t(this.#showsOthers ? "desk.hide_theirs" : "desk.show_theirs");
+    const toggleText = t(this.#showsReserved ? "desk.hide_theirs" : "desk.show_theirs");
     const empty = {
       waiting: `${t("desk.nobody_waits")} ${othersText}`,
       mine: t("desk.nothing_mine"),
@@ -110,25 +110,25 @@ export class Lists {
       all: t(this.allOverride ? "people.none_match" : "desk.nobody_wrote"),
       snoozed: t("desk.nothing_snoozed"),
     };
-    const unfiltered = this.#buildLists(this.#showsOthers ? [...waiting, ...others] : waiting);
+    const unfiltered = this.#buildLists(this.#showsReserved ? [...waiting, ...others] : waiting);
     for (const list of LISTS) {
       const shown = unfiltered[list].filter((name) => this.#filter?.(this.#getCase(name)) ?? true);
-      this.#accounts[list] = shown;
+      this.#accountsByList[list] = shown;
       if (list === this.#currentList) this.#overdue = findOverdue(shown, this.#getCase, Date.now());
-      const more = inbox.isLoaded && inbox.hasMore && list === "all";
+      const hasMore = inbox.isLoaded && inbox.hasMore && list === "all";
       const emptyText = unfiltered[list].length > 0 ? t("people.none_match") : empty[list];
-      const below = list === "waiting" ? othersText : "";
-      const footer = shown.length > 0 || !inbox.isLoaded ? below : emptyText;
-      const toggle = list === "waiting" && others.length > 0 ? toggleLabel : "";
-      const moreLabel = more ? t("people.more") : toggle;
+      const reservedNote = list === "waiting" ? othersText : "";
+      const footer = shown.length > 0 || !inbox.isLoaded ? reservedNote : emptyText;
+      const toggleLabel = list === "waiting" && others.length > 0 ? toggleText : "";
+      const moreLabel = hasMore ? t("people.more") : toggleLabel;
       this.#lists[list].show(shown, { selected, footer, moreLabel });
-      setText(byId(`${list}-count`, HTMLElement), `${shown.length}${more ? "+" : ""}`);
+      setText(byId(`${list}-count`, HTMLElement), `${shown.length}${hasMore ? "+" : ""}`);
     }
     this.#showTabs({ ...unfiltered, waiting });
   }
 
-  #toggleOthers() {
-    this.#showsOthers = !this.#showsOthers;
+  #toggleReserved() {
+    this.#showsReserved = !this.#showsReserved;
     this.reset();
     this.#onChanged();
   }
@@ -172,16 +172,16 @@ export class Lists {
     return this.#findWaiting().waiting;
   }
 
-  /** @returns {string[]} conversations with unopened notifications, oldest first */
-  get addressed() {
+  /** @returns {string[]} conversations with unread notifications, oldest first */
+  get notified() {
     const { mentions, roster } = this.#sources;
-    const names = new Set(mentions?.unopened.map(({ conversation }) => conversation));
+    const names = new Set(mentions?.unread.map(({ conversation }) => conversation));
     return [...names].filter((name) => roster.has(name));
   }
 
-  /** @returns {string[]} conversations with unopened notifications, then the waiting ones */
+  /** @returns {string[]} conversations with unread notifications, then the waiting ones */
   get queue() {
-    return [...new Set([...this.addressed, ...this.waiting])];
+    return [...new Set([...this.notified, ...this.waiting])];
   }
 
   /**
@@ -192,18 +192,18 @@ export class Lists {
    *   agent. Conversations of other teams come last.
    */
   nextWaiting(current, fromTop = false) {
-    const addressed = this.addressed.find((name) => name !== current);
-    if (addressed) return addressed;
+    const notified = this.notified.find((name) => name !== current);
+    if (notified) return notified;
     const { waiting } = this;
     const start = fromTop ? 0 : waiting.indexOf(current ?? "") + 1;
-    const others = [...waiting.slice(start), ...waiting.slice(0, start)];
+    const rotated = [...waiting.slice(start), ...waiting.slice(0, start)];
     const isFree = (/** @type {string} */ name) =>
       name !== current && (this.#isMine(name) || this.#colleagueActivity(name).length === 0);
     const { roster, directory } = this.#sources;
-    const isOwn = (/** @type {string} */ name) =>
+    const isForMyTeam = (/** @type {string} */ name) =>
       this.#isMine(name) || !directory?.isOtherTeam(roster.summary(name).case?.team);
-    const free = others.filter(isFree);
-    return free.find(isOwn) ?? free[0] ?? null;
+    const free = rotated.filter(isFree);
+    return free.find(isForMyTeam) ?? free[0] ?? null;
   }
 
   /** @returns {string[]} snoozed conversations that are not reserved for a colleague */
@@ -241,7 +241,7 @@ export class Lists {
     const { roster, mentions } = this.#sources;
     const { case: state, newest } = roster.summary(name);
     if (state?.status !== "open" || state.waitingSince || state.snoozed || !this.#isMine(name)) return state;
-    return { ...state, waitingSince: mentions?.addressedAt(name, newest) ?? null };
+    return { ...state, waitingSince: mentions?.notifiedAt(name, newest) ?? null };
   }
 
   /** Split the waiting customers; `others` are reserved for available colleagues. */
@@ -263,15 +263,15 @@ export class Lists {
     withoutMessages.sort((left, right) => compare(names.get(left), names.get(right)));
     const isDone = (/** @type {string} */ name) => roster.summary(name).case?.status === "done";
     const isMine = (/** @type {string} */ name) => this.#isMine(name);
-    const { addressed, snoozed } = this;
+    const { notified, snoozed } = this;
     const mine = roster.names.filter((name) => isMine(name) && !isDone(name));
     const mentioned = roster.names.filter((name) => mentions?.isListed(name));
     const online = roster.names.filter((name) => presence.people.has(name));
     return {
-      waiting: [...new Set([...addressed, ...waiting])],
+      waiting: [...new Set([...notified, ...waiting])],
       mine: [
         ...new Set([
-          ...addressed,
+          ...notified,
           ...waiting.filter(isMine),
           ...mentioned,
           ...mine.filter((name) => !this.#getCase(name)?.snoozed),

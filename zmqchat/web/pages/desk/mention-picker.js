@@ -4,7 +4,7 @@
  * @typedef {import("../ui/listbox.js").ListOption & {label: string}} MentionOption
  *
  * @typedef {object} Mentionable
- * @property {import("../net/protocol.js").Colleague[]} colleagues available ones first
+ * @property {import("../net/protocol.js").Colleague[]} colleagues available ones (`here`) first
  * @property {import("../net/protocol.js").TeamInfo[]} teams
  */
 
@@ -57,12 +57,12 @@ export class MentionPicker {
   }
 
   /** @returns {string | undefined} the text between the @ and the cursor */
-  get #typed() {
+  get #query() {
     return QUERY.exec(this.#field.value.slice(0, this.#field.selectionStart))?.[1];
   }
 
   #suggest() {
-    const typed = this.#typed;
+    const typed = this.#query;
     if (typed === undefined || document.activeElement !== this.#field) return this.close();
     const matches = (/** @type {string} */ name) => ` ${fold(name)}`.includes(` ${fold(typed)}`);
     const options = makeOptions(this.#getMentionable());
@@ -86,7 +86,7 @@ export class MentionPicker {
 
   /** @param {string} name */
   #insert(name) {
-    const [typed, end] = [this.#typed, this.#field.selectionStart];
+    const [typed, end] = [this.#query, this.#field.selectionStart];
     if (typed !== undefined) this.#field.setRangeText(`${name} `, end - typed.length, end, "end");
     this.#field.dispatchEvent(new Event("input", { bubbles: true })); // saves the draft
     this.close();

@@ -16,17 +16,17 @@ import { t } from "../i18n.js";
 // The bell on other pages links here with this fragment. Read it before the desk rewrites the URL.
 const link = /^#(entry|reply)-(\d+)$/.exec(location.hash);
 
-const FROM_COLLEAGUE = ["assigned", "mention", "note"]; // kinds of notifications
+const COLLEAGUE_KINDS = ["assigned", "mention", "note"]; // notifications caused by a colleague
 
 export class Mentions {
   /** @type {BellItem[]} this agent's notifications about the open conversation, oldest first */
-  opened = [];
+  current = [];
   #bell;
   #options;
   /** @type {Map<string, string>} the latest author's display name, by conversation */
   #authors = new Map();
-  #openConversation = ""; // the open conversation, if it was highlighted when opened
-  #isRequested = false; // whether the full list, with read notifications, was requested
+  #pinned = ""; // the open conversation, if it was highlighted when opened; see `isListed`
+  #hasRequestedAll = false; // whether the full list, including read notifications, was requested
   #badge = byId("mentions", HTMLElement);
 
   /**
@@ -40,7 +40,7 @@ export class Mentions {
   constructor(api, options) {
     this.#options = options;
     this.#bell = new Bell(api, { ...options, onChanged: () => this.#update() });
-    watchUserInput(() => this.#openIfViewed());
+    watchUserInput(() => this.#markReadIfVisible());
   }
 
   /** @param {number} time database time at which the connection opened */
@@ -55,36 +55,40 @@ export class Mentions {
   }
 
   /** @returns {BellItem[]} oldest first; excludes ratings, which need no reply */
-  get unopened() {
+  get unread() {
     return this.#bell.unread.filter(({ kind }) => kind !== "rating").reverse();
   }
 
   reload() {
-    this.#isRequested = true;
+    this.#hasRequestedAll = true;
     return this.#bell.reload();
   }
 
-  /** @param {string} conversation the conversation that the agent is viewing */
-  open(conversation) {
-    if (conversation !== this.#openConversation) {
-      this.#openConversation = this.#authors.has(conversation) ? conversation : "";
+  /**
+   * Mark the notifications about a conversation as read, and keep them in `current`.
+   * @param {string} conversation the conversation that the agent is viewing
+   */
+  markViewed(conversation) {
+    if (conversation !== this.#pinned) {
+      this.#pinned = this.#authors.has(conversation) ? conversation : "";
     }
-    const isHere = (/** @type {BellItem} */ item) => item.conversation === conversation;
-    const items = this.#bell.unread.filter(isHere).reverse();
-    this.opened = [...this.opened.filter(isHere), ...items];
+    const matches = (/** @type {BellItem} */ item) => item.conversation === conversation;
+    const items = this.#bell.unread.filter(matches).reverse();
+    this.current = [...this.current.filter(matches), ...items];
     this.#bell.markRead(items);
   }
 
   /**
-   * @param {string} conversation the agent has dealt with it, so its notification bar is hidden
+   * Hide the notification bar once the agent has dealt with the conversation.
+   * @param {string} conversation
    */
   dismiss(conversation) {
-    this.opened = this.opened.filter((item) => item.conversation !== conversation);
+    this.current = this.current.filter((item) => item.conversation !== conversation);
   }
 
   /** @param {string} conversation */
   onDone(conversation) {
-    if (conversation === this.#openConversation) this.#openConversation = "";
+    if (conversation === this.#pinned) this.#pinned = "";
   }
 
   /**
@@ -101,7 +105,7 @@ export class Mentions {
    *   true until the case is closed or the agent opens another conversation
    */
   isListed(conversation) {
-    return this.#authors.has(conversation) || conversation === this.#openConversation;
+    return this.#authors.has(conversation) || conversation === this.#pinned;
   }
 
   /**
@@ -110,10 +114,10 @@ export class Mentions {
    * @returns {string | null} the time of the latest handover or note for this agent; null if
    *   anyone but its author has written to the customer since
    */
-  addressedAt(conversation, newest) {
-    if (!this.#isRequested) this.reload();
+  notifiedAt(conversation, newest) {
+    if (!this.#hasRequestedAll) this.reload();
     const item = this.#bell.items.find(
-      (one) => one.conversation === conversation && FROM_COLLEAGUE.includes(one.kind),
+      (item) => item.conversation === conversation && COLLEAGUE_KINDS.includes(item.kind),
     );
     if (!item?.author || !newest) return null;
     return newest.createTime <= item.time || newest.agent === item.authorName ? item.time : null;
@@ -133,15 +137,15 @@ export class Mentions {
   }
 
   #update() {
-    const marked = this.unopened.filter(({ author }) => author);
-    this.#authors = new Map(marked.map((item) => [item.conversation, item.authorName]));
-    queueMicrotask(() => this.#openIfViewed()); // the desk may be switching conversations
+    const withAuthor = this.unread.filter(({ author }) => author);
+    this.#authors = new Map(withAuthor.map((item) => [item.conversation, item.authorName]));
+    queueMicrotask(() => this.#markReadIfVisible()); // the desk may be switching conversations
     this.#options.onChanged();
   }
 
-  #openIfViewed() {
+  #markReadIfVisible() {
     if (this.#bell.unread.length === 0) return;
     const shown = this.#options.shown();
-    if (shown !== null && isPageVisible() && isUserActive()) this.open(shown);
+    if (shown !== null && isPageVisible() && isUserActive()) this.markViewed(shown);
   }
 }

@@ -39,7 +39,7 @@ export class Navigation {
 
   /**
    * @param {string} name
-   * @param {boolean} [byPointer]
+   * @param {boolean} [byPointer] whether it was clicked or tapped; then the composer gets the focus
    */
   open(name, byPointer = false) {
     this.#components.select(name);
@@ -83,28 +83,28 @@ export class Navigation {
   /** Open the oldest conversation with a notification, or else the next waiting customer. */
   openNextWaiting() {
     const name = this.#components.lists.nextWaiting(this.#components.chat.name);
-    if (name !== null) this.resume(name);
+    if (name !== null) this.openForReply(name);
     else if (!this.#nextButton.disabled) showToast(t("desk.all_viewed"), "bad");
   }
 
   /** @param {string} finished the conversation to leave, which may still be waiting */
   openFirstWaiting(finished) {
     const name = this.#components.lists.nextWaiting(finished, true);
-    if (name !== null) this.resume(name);
+    if (name !== null) this.openForReply(name);
   }
 
   /** Cycle through this agent's own waiting customers, conversations with notifications first. */
   openOwnWaiting() {
     const { chat, lists } = this.#components;
     const names = lists.myWaiting;
-    const addressed = lists.addressed.find((name) => name !== chat.name);
-    const name = addressed ?? names[names.indexOf(chat.name ?? "") + 1] ?? names[0];
+    const notified = lists.notified.find((name) => name !== chat.name);
+    const name = notified ?? names[names.indexOf(chat.name ?? "") + 1] ?? names[0];
     if (name === undefined) showToast(t("desk.none_of_mine"), "good");
-    else this.resume(name);
+    else this.openForReply(name);
   }
 
   /** @param {string} name the conversation to open, ready for typing */
-  resume(name) {
+  openForReply(name) {
     this.goTo(name);
     focusComposer();
   }

@@ -40,8 +40,8 @@ export class NoteForm {
    */
   constructor(user, api, getMentionable, onChanged) {
     this.#drafts = new Drafts(user, NOTE_PREFIX);
-    this.#drafts.watch((conversation, before, current) => {
-      if (conversation === this.#name && this.#field.value === before) this.#field.value = current;
+    this.#drafts.watch((conversation, oldText, newText) => {
+      if (conversation === this.#name && this.#field.value === oldText) this.#field.value = newText;
     });
     this.#api = api;
     this.#getMentionable = getMentionable;
@@ -76,7 +76,7 @@ export class NoteForm {
     this.#showHint();
   }
 
-  /** @param {string} name */
+  /** @param {string} name a conversation; the open one never counts as having a draft */
   hasDraft(name) {
     return name !== this.#name && this.#getDraft(name).trim() !== "";
   }

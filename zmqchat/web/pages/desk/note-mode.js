@@ -23,7 +23,10 @@ export class NoteMode {
     watchLanguage(() => this.show(this.isOn));
   }
 
-  /** @param {boolean} isOn */
+  /**
+   * Show a mode and focus its field.
+   * @param {boolean} isOn
+   */
   switchTo(isOn) {
     this.show(isOn);
     (isOn ? this.#field : byId("text", HTMLElement)).focus();

@@ -32,7 +32,7 @@ export class Panes {
     this.#focusList = focusList;
     this.#onChanged = onChanged;
     watchPhoneLayout((isPhone) => (this.#isPhone = isPhone));
-    if (history.state === null) this.#startHistory();
+    if (history.state === null) this.#initHistory();
     desk.dataset.pane = history.state.pane;
     buttons.back.addEventListener("click", () => this.showLists());
     buttons.details.addEventListener("click", () => {
@@ -74,7 +74,7 @@ export class Panes {
   }
 
   /** Add a history entry for the lists first, so that Back does not close the installed app. */
-  #startHistory() {
+  #initHistory() {
     const linked = conversationFromPath(location.pathname);
     this.saveConversation(null);
     if (linked === null) return;
@@ -101,8 +101,8 @@ export class Panes {
 
   /**
    * @param {Pane} pane
-   * @param {HTMLButtonElement} button gets the focus if visible, since the pressed button is now
-   *   hidden
+   * @param {HTMLButtonElement} button gets the focus if it is visible, because the clicked button
+   *   is now hidden
    */
   #switchTo(pane, button) {
     this.#show(pane);

@@ -24,10 +24,10 @@ const INLINE_NAME = /[,，]?[ \t]*[{｛]+\s*(?:first[ _]*)?name[\s|｜]*[}｝]+/
 export function fillPlaceholders(text, { name, agent }) {
   const isKnown = name !== "" && !GENERATED_NAME.test(name);
   const template = isKnown ? text : removeName(text);
-  return template.replace(PLACEHOLDER, (_match, isFirst, isAgent, fallback = "") => {
+  return template.replace(PLACEHOLDER, (_match, isFirstName, isAgent, fallback = "") => {
     if (isAgent) return agent;
     if (!isKnown) return fallback.trim();
-    return isFirst ? firstName(name) : name;
+    return isFirstName ? firstName(name) : name;
   });
 }
 

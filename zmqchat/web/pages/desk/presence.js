@@ -1,5 +1,5 @@
 /**
- * Tracks who is online, by applying the numbered changes that one node sends.
+ * Tracks who is online, by applying the versioned changes that the connected node sends.
  *
  * The full list is reloaded after switching nodes or missing a change. Changes that arrive during
  * the load are buffered and applied afterwards, so the result matches the node's list.

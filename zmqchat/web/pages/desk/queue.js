@@ -8,7 +8,7 @@
  */
 
 export const LONG_WAIT_MS = 10 * 60_000;
-const ROWS_PER_HIGHLIGHT = 10;
+const ROWS_PER_HIGHLIGHT = 10; // at most one row in ten is highlighted
 
 /**
  * Whether a case has woken from a snooze and is still waiting.
@@ -51,10 +51,10 @@ export function sortSnoozed(names, getCase) {
  * @param {number} now milliseconds since 1970
  */
 export function findOverdue(names, getCase, now) {
-  const since = (/** @type {string} */ name) => getCase(name)?.waitingSince ?? "";
-  const waiting = sortByKey(names, since);
+  const waitingSince = (/** @type {string} */ name) => getCase(name)?.waitingSince ?? "";
+  const waiting = sortByKey(names, waitingSince);
   const longest = waiting.slice(0, Math.max(1, Math.floor(waiting.length / ROWS_PER_HIGHLIGHT)));
-  return new Set(longest.filter((name) => now - Date.parse(since(name)) > LONG_WAIT_MS));
+  return new Set(longest.filter((name) => now - Date.parse(waitingSince(name)) > LONG_WAIT_MS));
 }
 
 /**

@@ -40,7 +40,7 @@ export class RemovalHandler {
   onErased(conversation) {
     const { chat, names, noteForm, presence, roster } = this.#components;
     if (chat.name === conversation) this.#close();
-    for (const part of [chat, names, noteForm, presence, roster]) part.forget(conversation);
+    for (const store of [chat, names, noteForm, presence, roster]) store.forget(conversation);
     this.removeFromLists([conversation]);
   }
 
@@ -75,7 +75,7 @@ export class RemovalHandler {
   }
 
   /**
-   * @param {string} name the recipient of this agent's handover, or ""
+   * @param {string} name the colleague or team that this agent handed the case to, or ""
    * @param {boolean} hasDraft
    */
   #explainHidden(name, hasDraft) {

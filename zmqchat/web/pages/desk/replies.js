@@ -25,8 +25,8 @@ export class ReplyPicker {
   #api;
   #field;
   #setText;
-  #names;
-  #customer;
+  #getNames;
+  #getCustomer;
   #list = byId("replies", HTMLElement);
   /** @type {Reply[]} */
   #replies = [];
@@ -35,7 +35,7 @@ export class ReplyPicker {
   #activeIndex = 0;
   #isLoading = false;
   #isLoaded = false;
-  #isEnterPending = false; // pressed while the replies were loading
+  #isEnterPending = false; // Enter was pressed while the replies were loading
   #isComposing;
 
   /**
@@ -51,8 +51,8 @@ export class ReplyPicker {
     this.#api = api;
     this.#field = field;
     this.#setText = setText;
-    this.#names = names;
-    this.#customer = customer;
+    this.#getNames = names;
+    this.#getCustomer = customer;
     this.#isComposing = watchComposition(field);
     field.addEventListener("input", () => this.#onInput());
     field.addEventListener("blur", () => this.#hide());
@@ -74,7 +74,10 @@ export class ReplyPicker {
     this.#field.setSelectionRange(0, 0); // restore the caret, or typing has no effect
   }
 
-  /** @param {string} text "Yes. /ref" matches if a saved reply is named "refund" */
+  /**
+   * Whether the text ends with a search for a saved reply, such as "Yes. /ref" for "refund".
+   * @param {string} text
+   */
   endsWithSearch(text) {
     const query = TRAILING_SEARCH.exec(text)?.[1];
     return query !== undefined && this.#replies.some(({ name }) => matcher(query)(name));
@@ -87,7 +90,7 @@ export class ReplyPicker {
     await this.#load();
     if (document.activeElement !== this.#field || this.#field.value !== text) return;
     this.#matches = this.#replies;
-    this.#move(0);
+    this.#highlight(0);
   }
 
   async #onInput() {
@@ -110,8 +113,8 @@ export class ReplyPicker {
     this.#matches = this.#replies.filter(
       ({ name, texts }) => matches(name, ...Object.values(texts)),
     );
-    const isNameHit = (/** @type {Reply} */ { name }) => matches(name);
-    this.#matches.sort((left, right) => Number(isNameHit(right)) - Number(isNameHit(left)));
+    const matchesName = (/** @type {Reply} */ { name }) => matches(name);
+    this.#matches.sort((left, right) => Number(matchesName(right)) - Number(matchesName(left)));
     this.#activeIndex = 0;
     if (this.#matches.length === 0 && query !== "") this.#hide(); // ordinary text, not a search
     else this.#show();
@@ -167,8 +170,8 @@ export class ReplyPicker {
     const count = this.#matches.length + 1;
     /** @type {Readonly<Record<string, () => void>>} */
     const actions = {
-      ArrowDown: () => this.#move((this.#activeIndex + 1) % count),
-      ArrowUp: () => this.#move((this.#activeIndex + count - 1) % count),
+      ArrowDown: () => this.#highlight((this.#activeIndex + 1) % count),
+      ArrowUp: () => this.#highlight((this.#activeIndex + count - 1) % count),
       Enter: () => this.#choose(this.#activeIndex),
       Tab: () => this.#choose(this.#activeIndex),
       Escape: () => this.#hide(),
@@ -181,7 +184,7 @@ export class ReplyPicker {
   }
 
   /** @param {number} index */
-  #move(index) {
+  #highlight(index) {
     this.#activeIndex = index;
     this.#show();
   }
@@ -196,12 +199,12 @@ export class ReplyPicker {
       this.edit();
       return;
     }
-    const text = fillPlaceholders(this.#pickText(reply.texts), this.#names());
+    const text = fillPlaceholders(this.#pickText(reply.texts), this.#getNames());
     this.#setText(draft.replace(/\S$/, "$& ") + text);
   }
 
   /** @param {Record<string, string>} texts */
   #pickText(texts) {
-    return chooseText(texts, this.#customer());
+    return chooseText(texts, this.#getCustomer());
   }
 }

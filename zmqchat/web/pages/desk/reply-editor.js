@@ -21,8 +21,8 @@ const EMPTY_REPLY = Object.freeze({ name: "", texts: {} });
  * @returns {Promise<void>} resolves when the dialog closes
  */
 export async function editReplies(api, initial, languages = []) {
-  const problem = make("p", "problem");
-  problem.setAttribute("role", "alert");
+  const errorLabel = make("p", "problem");
+  errorLabel.setAttribute("role", "alert");
   const status = make("p");
   status.setAttribute("role", "status");
   const replyMenu = make("select");
@@ -45,7 +45,7 @@ export async function editReplies(api, initial, languages = []) {
     replyMenu,
     make("label", "", make("span", "", t("replies.name")), name),
     texts.element,
-    make("div", "reply-footer", problem, status, make("div", "answers", remove, close, save)),
+    make("div", "reply-footer", errorLabel, status, make("div", "answers", remove, close, save)),
   );
   const dialog = make("dialog", "", form);
   dialog.setAttribute("aria-label", t("replies.title"));
@@ -61,7 +61,7 @@ export async function editReplies(api, initial, languages = []) {
     const answers = { yes: t("replies.discard"), no: t("chat.stay") };
     return isSaved || (await confirmDialog(t("replies.unsaved"), answers));
   };
-  const leave = async () => {
+  const requestClose = async () => {
     if (await confirmDiscard()) dialog.close();
   };
   const show = () => {
@@ -86,12 +86,12 @@ export async function editReplies(api, initial, languages = []) {
    * @param {string} [selected] name of the reply to show afterwards
    */
   const runAndReload = async (action, selected) => {
-    problem.textContent = status.textContent = "";
+    errorLabel.textContent = status.textContent = "";
     try {
       await action();
       await reload(selected);
     } catch (error) {
-      problem.textContent = describeError(error);
+      errorLabel.textContent = describeError(error);
     }
   };
 
@@ -99,15 +99,15 @@ export async function editReplies(api, initial, languages = []) {
     if (await confirmDiscard()) show();
     else replyMenu.value = String(replies.indexOf(current));
   });
-  close.addEventListener("click", leave);
+  close.addEventListener("click", requestClose);
   dialog.addEventListener("keydown", (event) => {
     if (event.key !== "Escape" || event.isComposing) return;
     event.preventDefault(); // "cancel" can be prevented only for the first Escape
-    leave();
+    requestClose();
   });
   dialog.addEventListener("cancel", (event) => {
     event.preventDefault();
-    leave();
+    requestClose();
   });
   remove.addEventListener("click", () =>
     runAndReload(
@@ -121,9 +121,9 @@ export async function editReplies(api, initial, languages = []) {
     const isTaken = replies.some((reply) => reply.name === edited.name.trim());
     const isEmpty = Object.keys(edited.texts).length === 0;
     status.textContent = "";
-    problem.textContent = isEmpty ? t("replies.empty") : "";
-    if (isTaken && edited.name.trim() !== previousName) problem.textContent = t("replies.taken");
-    if (problem.textContent) return;
+    errorLabel.textContent = isEmpty ? t("replies.empty") : "";
+    if (isTaken && edited.name.trim() !== previousName) errorLabel.textContent = t("replies.taken");
+    if (errorLabel.textContent) return;
     runAndReload(async () => {
       await api.saveReply({ ...edited, insteadOf: previousName });
       status.textContent = t("replies.saved", { name: name.value });

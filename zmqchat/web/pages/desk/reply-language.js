@@ -26,10 +26,10 @@ const SCRIPTS = [
  */
 export function chooseText(texts, { message, language }) {
   const all = Object.keys(texts);
-  const own = closestTag(all, language);
+  const preferred = closestTag(all, language);
   const scripts = SCRIPTS.find(([letters]) => letters.test(message))?.[1] ?? [];
   const isKanji = scripts.includes("Hans") && parseTag(language).script === "Jpan";
-  if (own && isKanji) return texts[own];
+  if (preferred && isKanji) return texts[preferred];
   const readable = all.filter((tag) => scripts.includes(parseTag(tag).script ?? ""));
   const tags = readable.length > 0 ? readable : all;
   return texts[closestTag(tags, language) ?? closestTag(tags, DEFAULT_LANGUAGE) ?? tags[0]] ?? "";

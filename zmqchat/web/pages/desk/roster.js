@@ -6,7 +6,8 @@
  * conversations that it does not list, unless an event named them during the load.
  *
  * A seq is a message's sequence number in its conversation. A case is a conversation's handling
- * state, such as its assignee and whether it is done.
+ * state, such as its assignee and whether it is done. A head is one row of the server's
+ * conversation list. The read mark is the seq of the last message that any agent has read.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  * @typedef {import("../net/protocol.js").Head} Head
@@ -36,7 +37,7 @@ export class Roster {
   /** @type {Map<string, Summary>} */
   #summaries = new Map();
   /** @type {Map<string, Summary> | null} everything received since the full load began */
-  #received = null;
+  #staged = null;
   #discardOld = false;
   /** @type {string[] | null} */
   #sorted = null;
@@ -48,7 +49,7 @@ export class Roster {
    * @param {boolean} [discardOld] discard the current data, which may be wrong rather than stale
    */
   startFullLoad(discardOld = false) {
-    this.#received = new Map();
+    this.#staged = new Map();
     this.#hidden.clear();
     this.#discardOld = discardOld;
   }
@@ -58,13 +59,13 @@ export class Roster {
    * @returns {string[]} the removed conversations
    */
   finishFullLoad() {
-    const [current, received] = [this.#summaries, this.#received ?? this.#summaries];
-    const removed = [...current.keys()].filter((name) => !received.has(name));
-    this.#summaries = received;
-    this.#received = null;
+    const [current, staged] = [this.#summaries, this.#staged ?? this.#summaries];
+    const removed = [...current.keys()].filter((name) => !staged.has(name));
+    this.#summaries = staged;
+    this.#staged = null;
     this.#sorted = null;
     if (!this.#discardOld) {
-      for (const name of received.keys()) this.#update(name, current.get(name) ?? EMPTY);
+      for (const name of staged.keys()) this.#update(name, current.get(name) ?? EMPTY);
     }
     return removed;
   }
@@ -72,7 +73,7 @@ export class Roster {
   /** @param {string} name an erased or hidden conversation */
   forget(name) {
     this.#summaries.delete(name);
-    this.#received?.delete(name);
+    this.#staged?.delete(name);
     this.#sorted = null;
   }
 
@@ -118,8 +119,8 @@ export class Roster {
   onMessage(message) {
     const { conversation, seq, createTime } = message;
     this.unhide(conversation);
-    const initial = seq === 1 ? 0 : null; // nothing precedes the first message
-    const deskReadSeq = isByDesk(message) ? seq : initial;
+    const initialReadSeq = seq === 1 ? 0 : null; // nothing precedes the first message
+    const deskReadSeq = isByDesk(message) ? seq : initialReadSeq;
     const newest = { newest: message, newestSeq: seq };
     this.#update(conversation, { lastSeq: seq, deskReadSeq, lastTime: createTime, ...newest });
   }
@@ -164,7 +165,7 @@ export class Roster {
   }
 
   /**
-   * Whether the case is done, and its last change is not older than the message. A case's version
+   * Whether the case is done and last changed at or after the time of the message. A case's version
    * is the time of its last change.
    * @param {Message} message
    */
@@ -194,8 +195,8 @@ export class Roster {
   #update(name, summary) {
     if (this.#hidden.has(name)) return;
     this.#summaries.set(name, mergeSummaries(this.summary(name), summary));
-    if (this.#received) {
-      this.#received.set(name, mergeSummaries(this.#received.get(name) ?? EMPTY, summary));
+    if (this.#staged) {
+      this.#staged.set(name, mergeSummaries(this.#staged.get(name) ?? EMPTY, summary));
     }
     this.#sorted = null;
   }

@@ -5,13 +5,13 @@
  * A case is a conversation's handling state, such as its assignee and whether it is done.
  *
  * @typedef {import("../net/protocol.js").Case} Case
- * @typedef {(className: string) => HTMLElement} PartLookup
+ * @typedef {(className: string) => HTMLElement} ElementLookup
  *
  * @typedef {object} RowState
  * @property {boolean} [isSelected]
  * @property {boolean} [isOverdue]
- * @property {boolean} [isInQueue] whether every row of the list is waiting
- * @property {boolean} [isInMine] in "Mine", a row names its assignee if that is a colleague
+ * @property {boolean} [isInQueue] whether the row is in the "Waiting" list
+ * @property {boolean} [isInMine] whether the row is in "Mine", where it names any other assignee
  * @property {boolean} [hasDuplicateName] whether another customer has the same display name
  */
 
@@ -25,19 +25,19 @@ import { presenceText } from "./presence.js";
 import { isWoken } from "./queue.js";
 import { formatDueTime, formatWaitTime, relativeTime, showTime } from "./relative-time.js";
 
-const MAX_LINE_CHARS = 120; // as much as fits in a row
+const MAX_PREVIEW_CHARS = 120; // as much as fits in a row
 
 export function makeRow() {
-  const first = make(
+  const firstLine = make(
     "span",
     "first",
     make("span", "who", make("bdi", "name"), make("bdi", "account")),
-    makeHiddenText("unread"),
+    makeScreenReaderText("unread"),
     make("span", "urgent", icon("flag"), make("span", "unseen")),
     make("span", "label", make("bdi", "label-name"), make("span", "label-count")),
     make("time", "when"),
   );
-  const second = make(
+  const secondLine = make(
     "span",
     "second",
     icon("clock"),
@@ -46,15 +46,15 @@ export function makeRow() {
     make("bdi", "tag"),
     make("bdi", "team-name"),
     make("span", "assignee", makeAvatar(), make("span", "unseen")),
-    makeHiddenText("presence"),
+    makeScreenReaderText("presence"),
   );
-  const row = make("button", "person", first, second);
+  const row = make("button", "person", firstLine, secondLine);
   row.type = "button";
   return make("li", "", row);
 }
 
 /** @param {string} className */
-function makeHiddenText(className) {
+function makeScreenReaderText(className) {
   const element = make("span", className);
   element.classList.add("unseen");
   return element;
@@ -85,72 +85,72 @@ export class RowRenderer {
    */
   update(item, name, state) {
     const { roster, presence, names, mentions } = this.#sources;
-    /** @type {PartLookup} */
-    const part = (className) => /** @type {HTMLElement} */ (item.querySelector(`.${className}`));
+    /** @type {ElementLookup} */
+    const find = (className) => /** @type {HTMLElement} */ (item.querySelector(`.${className}`));
     const summary = roster.summary(name);
     const unread = roster.unreadCount(name);
-    const from = mentions?.getAuthor(name) ?? "";
+    const notifier = mentions?.getAuthor(name) ?? "";
     const online = presence.people.get(name);
-    const row = part("person");
+    const row = find("person");
     row.dataset.name = name;
     row.dataset.presence = online ?? "offline";
-    row.dataset.unread = String(unread > 0 || from !== "" || isWoken(summary.case));
+    row.dataset.unread = String(unread > 0 || notifier !== "" || isWoken(summary.case));
     row.setAttribute("aria-current", String(state.isSelected ?? false));
-    setText(part("name"), names.get(name));
-    setText(part("account"), state.hasDuplicateName ? name : "");
-    showText(part("unread"), unread > 0 ? `${unread} ${t("presence.unread")}` : "");
-    showText(part("presence"), online ? presenceText(online) : "");
-    showSymbol(part("urgent"), summary.case?.urgent ? t("case.urgent") : "");
-    showRowTime(/** @type {HTMLTimeElement} */ (part("when")), summary, state);
-    this.#showLabels(part, summary.case);
-    this.#showLine(part, name);
-    this.#showTag(part, name, from, state);
-    this.#showAssignee(part, summary.case);
+    setText(find("name"), names.get(name));
+    setText(find("account"), state.hasDuplicateName ? name : "");
+    showText(find("unread"), unread > 0 ? `${unread} ${t("presence.unread")}` : "");
+    showText(find("presence"), online ? presenceText(online) : "");
+    showSymbol(find("urgent"), summary.case?.urgent ? t("case.urgent") : "");
+    showRowTime(/** @type {HTMLTimeElement} */ (find("when")), summary, state);
+    this.#showLabels(find, summary.case);
+    this.#showPreview(find, name);
+    this.#showTag(find, name, notifier, state);
+    this.#showAssignee(find, summary.case);
   }
 
   /**
-   * @param {PartLookup} part
+   * @param {ElementLookup} find
    * @param {Case | null} caseState
    */
-  #showLabels(part, caseState) {
+  #showLabels(find, caseState) {
     const labels = this.getLabels(caseState?.labels ?? []);
-    const chip = part("label");
+    const chip = find("label");
     chip.hidden = labels.length === 0;
     chip.title = formatList(labels.map(({ name }) => name));
     chip.dataset.color = String(labels[0]?.color ?? "");
-    setText(part("label-name"), labels[0]?.name ?? "");
-    showText(part("label-count"), labels.length > 1 ? `+${labels.length - 1}` : "");
+    setText(find("label-name"), labels[0]?.name ?? "");
+    showText(find("label-count"), labels.length > 1 ? `+${labels.length - 1}` : "");
   }
 
   /**
    * Show who is typing, if anyone. Otherwise show the latest message or the snooze reminder,
    * whichever is newer.
-   * @param {PartLookup} part
+   * @param {ElementLookup} find
    * @param {string} name
    */
-  #showLine(part, name) {
+  #showPreview(find, name) {
     const { roster, typingTracker } = this.#sources;
     const { newest, case: caseState } = roster.summary(name);
     const typing = typingText(typingTracker.get(name).filter((hint) => hint.typing), name);
-    const hasClock = caseState?.snoozed || isWoken(caseState);
+    const showsSnooze = caseState?.snoozed || isWoken(caseState);
     const since = caseState?.waitingSince;
     const hasWritten = since && newest?.sender === name && newest.createTime >= since;
-    const reminder = hasClock && !hasWritten && caseState?.reminder;
-    const text = reminder || (newest ? this.#preview(newest) : "");
-    setText(part("line"), typing || (isWoken(caseState) ? t("people.back", { text }) : text));
-    part("line").classList.toggle("doing", typing !== "");
-    part("icon-clock").hidden = !hasClock;
-    updateFileMarker(part("file-sign"), Boolean(newest?.file) && !typing && !hasClock);
+    const reminder = showsSnooze && !hasWritten && caseState?.reminder;
+    const text = reminder || (newest ? this.#previewText(newest) : "");
+    setText(find("line"), typing || (isWoken(caseState) ? t("people.back", { text }) : text));
+    find("line").classList.toggle("doing", typing !== "");
+    find("icon-clock").hidden = !showsSnooze;
+    updateFileMarker(find("file-sign"), Boolean(newest?.file) && !typing && !showsSnooze);
   }
 
   /**
    * Show the highest-priority status tag, or else the team.
-   * @param {PartLookup} part
+   * @param {ElementLookup} find
    * @param {string} name
-   * @param {string} from the colleague who handed over the case or mentioned this agent, or ""
+   * @param {string} notifier the colleague who handed over the case or mentioned this agent, or ""
    * @param {RowState} state
    */
-  #showTag(part, name, from, { isInMine }) {
+  #showTag(find, name, notifier, { isInMine }) {
     const { roster, typingTracker, directory } = this.#sources;
     const caseState = roster.summary(name).case;
     const viewers = typingTracker
@@ -159,36 +159,36 @@ export class RowRenderer {
     const owner = isInMine && this.#sources.team?.assigneeName(caseState);
     const tag =
       (owner && t("case.is_of", { name: owner })) ||
-      (from && t("people.from", { name: from })) ||
+      (notifier && t("people.from", { name: notifier })) ||
       (this.#hasDraft(name) && t("people.draft")) ||
       (caseState?.status === "done" && t("people.done")) ||
       (caseState?.snoozed && t("desk.snoozed")) ||
       typingText(viewers, name);
-    showText(part("tag"), tag);
-    part("tag").classList.toggle("from", from !== "");
-    showText(part("team-name"), tag ? "" : (directory?.getName(caseState?.team) ?? ""));
+    showText(find("tag"), tag);
+    find("tag").classList.toggle("from", notifier !== "");
+    showText(find("team-name"), tag ? "" : (directory?.getName(caseState?.team) ?? ""));
   }
 
   /**
-   * @param {PartLookup} part
+   * @param {ElementLookup} find
    * @param {Case | null} caseState
    */
-  #showAssignee(part, caseState) {
+  #showAssignee(find, caseState) {
     const { team } = this.#sources;
     const isMine = team?.isMine(caseState);
     const label = isMine ? t("case.is_mine") : (team?.assigneeName(caseState) ?? "");
     const colleague = team?.getAssignee(caseState);
-    showSymbol(part("assignee"), colleague ? label : "");
-    part("assignee").classList.toggle("absent", !isMine && !team?.reservedFor(caseState));
-    updateAvatar(part("avatar"), colleague ? { ...colleague, account: colleague.user } : null);
+    showSymbol(find("assignee"), colleague ? label : "");
+    find("assignee").classList.toggle("absent", !isMine && !team?.reservedFor(caseState));
+    updateAvatar(find("avatar"), colleague ? { ...colleague, account: colleague.user } : null);
   }
 
   /** @param {import("../net/protocol.js").Message} message */
-  #preview(message) {
+  #previewText(message) {
     const { sender, agent } = message;
     const msg = displayText(message);
     // Drop the lone surrogate that the cut may leave.
-    const start = msg.slice(0, MAX_LINE_CHARS).replace(/[\ud800-\udbff]$/, "");
+    const start = msg.slice(0, MAX_PREVIEW_CHARS).replace(/[\ud800-\udbff]$/, "");
     const text = start.replace(/\s+/g, " ");
     if (sender !== this.#desk) return text;
     const isNamed = agent !== null && agent !== this.#desk;

@@ -24,7 +24,7 @@ export function dueText(dueAt) {
 }
 
 export class ScheduledList {
-  /** @type {ScheduledMessage[]} of all conversations, earliest first */
+  /** @type {ScheduledMessage[]} the messages of all conversations, earliest first */
   #messages = [];
   /** @type {Set<string>} delivered or cancelled ids, which a late response must not restore */
   #finished = new Set();
@@ -42,7 +42,7 @@ export class ScheduledList {
     observers.push({
       onEvent: ({ key, data }) => {
         if (key === KEY.WELCOME || key === KEY.ERASED) this.reload();
-        else if (key === KEY.MESSAGE) this.#finish(data.clientId);
+        else if (key === KEY.MESSAGE) this.#markFinished(data.clientId);
       },
     });
     // No event reports messages that were scheduled in another tab or on another device.
@@ -63,6 +63,7 @@ export class ScheduledList {
       messages.push(...page.data);
       hasMore = page.hasMore;
     }
+    // Register the messages as our own, so that their delivery does not trigger a warning.
     for (const message of messages) answerGuard.onSending(message);
     this.#messages = messages
       .filter(({ dueAt }) => dueAt) // omit messages that wait for an explicit release
@@ -71,7 +72,7 @@ export class ScheduledList {
   }
 
   /** @param {string} clientId */
-  #finish(clientId) {
+  #markFinished(clientId) {
     if (!this.#messages.some((message) => message.clientId === clientId)) return;
     this.#finished.add(clientId);
     this.#render();
@@ -89,7 +90,7 @@ export class ScheduledList {
     const buttons = ["deliver", "cancel"].map((act) => {
       const button = make("button", "quiet");
       // The second click of a double click could hit the next row.
-      button.addEventListener("click", ({ detail }) => detail > 1 || this.#act(message, act));
+      button.addEventListener("click", ({ detail }) => detail > 1 || this.#runAction(message, act));
       return button;
     });
     return make("li", "", make("span", "quote", make("strong"), text), ...buttons);
@@ -98,9 +99,9 @@ export class ScheduledList {
   /**
    * Deliver a message now, or cancel it and return its text to the composer.
    * @param {ScheduledMessage} message
-   * @param {string} act
+   * @param {string} act "deliver" or "cancel"
    */
-  async #act({ clientId, receiver, msg }, act) {
+  async #runAction({ clientId, receiver, msg }, act) {
     try {
       const path = `${PATH}/${encodeURIComponent(clientId)}`;
       await api.request({ path, body: { act, sender: desk } });
@@ -109,7 +110,7 @@ export class ScheduledList {
       return this.reload();
     }
     const shouldRestore = act === "cancel" && !this.#finished.has(clientId);
-    this.#finish(clientId);
+    this.#markFinished(clientId);
     if (chat.name !== receiver) return;
     if (shouldRestore) chat.composer.prepend(msg);
     else chat.composer.focus();

@@ -95,7 +95,8 @@ const findMessages = ({ query, hits }, { names, onJump }) =>
       const marker = makeFileMarker();
       updateFileMarker(marker, Boolean(file));
       const author = sender === conversation ? "" : byline(agent ?? t("people.desk"));
-      return makeHit([names.get(conversation)], createTime, [author, marker, ...mark(msg, query)]);
+      const text = [author, marker, ...highlight(msg, query)];
+      return makeHit([names.get(conversation)], createTime, text);
     },
   }));
 
@@ -106,7 +107,7 @@ const findNotes = ({ query, notes }, { names, onJump }) =>
     conversation,
     open: () => onJump(conversation, 0, id),
     render: () =>
-      makeHit([names.get(conversation)], createTime, [byline(agent), ...mark(msg, query)]),
+      makeHit([names.get(conversation)], createTime, [byline(agent), ...highlight(msg, query)]),
   }));
 
 /** @type {Finder} */
@@ -144,7 +145,7 @@ function customerResult(name, detail, query, { names, roster, onJump }) {
     key: name,
     conversation: name,
     open: () => onJump(name),
-    render: () => makeHit(mark(names.get(name), query), lastTime, mark(detail, query)),
+    render: () => makeHit(highlight(names.get(name), query), lastTime, highlight(detail, query)),
   };
 }
 
@@ -164,7 +165,7 @@ function makeHit(title, isoTime, text) {
  * @param {string} text
  * @param {string} query
  */
-function mark(text, query) {
+function highlight(text, query) {
   return excerpt(text, query, EXCERPT_CHARS);
 }
 

@@ -11,7 +11,7 @@ export class SearchRequest {
   /** @type {import("../net/protocol.js").FoundNote[]} */
   notes = [];
   hasMoreNotes = false;
-  isComplete = true;
+  isComplete = true; // false while some messages are not indexed yet
   /** @type {string | null} the cursor of the next page of messages */
   next = null;
   /** @type {unknown} */
@@ -24,9 +24,9 @@ export class SearchRequest {
   constructor(query, previous) {
     this.query = query;
     /** Whether the server accepts the query: a single ASCII character matches too much. */
-    this.isSelective = tokenize(query).some((word) => !/^\w$/.test(word));
-    this.isPending = this.isSelective;
-    if (!previous || !this.isSelective) return;
+    this.isSpecific = tokenize(query).some((word) => !/^\w$/.test(word));
+    this.isPending = this.isSpecific;
+    if (!previous || !this.isSpecific) return;
     const matches = matcher(query);
     this.customers = previous.customers.filter(({ email }) => matches(email));
     this.hits = previous.hits.filter(({ message }) => matches(message.msg));

@@ -118,8 +118,8 @@ export class SearchResults {
       this.#isLoading = false;
     }
     this.#render();
-    const isWaiting = this.#isOpenPending && document.activeElement === this.#field;
-    this.#open(isWaiting && !this.#request.error ? this.#options.at(0) : undefined);
+    const shouldOpen = this.#isOpenPending && document.activeElement === this.#field;
+    this.#open(shouldOpen && !this.#request.error ? this.#options.at(0) : undefined);
   }
 
   /** @param {number} [index] the row to select; by default, the agent's selection is kept */
@@ -128,8 +128,8 @@ export class SearchResults {
     const previous = selected ? this.#options.indexOf(selected) : 0;
     const groups = buildGroups(this.#request, this.#sources, this.#removed);
     const options = groups.flatMap((group) => this.#buildOptions(group, groups.length === 1));
-    const same = previous > 0 ? options.find(({ key }) => key === selected?.key) : undefined;
-    const next = index === undefined ? (same ?? options.at(previous)) : options.at(index);
+    const sameOption = previous > 0 ? options.find(({ key }) => key === selected?.key) : undefined;
+    const next = index === undefined ? (sameOption ?? options.at(previous)) : options.at(index);
     this.#options = options;
     this.#listbox.show(options, next?.key);
     this.#showStatus(groups.reduce((sum, { results }) => sum + results.length, 0));
@@ -175,9 +175,9 @@ export class SearchResults {
  * @param {SearchRequest} request
  * @param {number} count
  */
-function statusText({ isPending, isSelective, isComplete, hasMoreNotes, next }, count) {
+function statusText({ isPending, isSpecific, isComplete, hasMoreNotes, next }, count) {
   if (isPending) return t("search.running");
-  if (!isSelective) return t("search.too_vague");
+  if (!isSpecific) return t("search.too_vague");
   const total = count > 0 ? t("search.found", { count }) : t("search.nothing");
   const lines = [next === null ? total : t("search.found_so_far", { count })];
   if (hasMoreNotes) lines.push(t("search.more_notes"));

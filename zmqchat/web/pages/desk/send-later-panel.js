@@ -8,13 +8,13 @@ import { showError } from "../ui/toasts.js";
 import { t } from "../i18n.js";
 import { ActionPanel } from "./action-panel.js";
 import { chat } from "./components.js";
-import { TimeChoice } from "./time-choice.js";
+import { TimePicker } from "./time-picker.js";
 
 const MAX_DELAY_MS = 365 * 24 * 3_600_000;
 
 /**
  * @param {HTMLElement} anchor
- * @param {() => void} onAttempt called after each request; one that timed out may have succeeded
+ * @param {() => void} onAttempt called after every request, as even a timed-out one may succeed
  */
 export function openSendLaterPanel(anchor, onAttempt) {
   if (chat.composer.hasFiles) return showError(t("later.no_files"));
@@ -22,21 +22,21 @@ export function openSendLaterPanel(anchor, onAttempt) {
   if (!chat.composer.hooks.maySend()) return;
   const schedule = makeScheduler();
   const title = t("later.title");
-  /** @type {TimeChoice} */
-  const choice = new TimeChoice({ id: "later-options", label: title, onPick: () => panel.send() });
+  /** @type {TimePicker} */
+  const picker = new TimePicker({ id: "later-options", label: title, onPick: () => panel.send() });
   /** @type {ActionPanel<number>} */
   const panel = new ActionPanel({
     id: "later-panel",
     title,
     anchor,
-    content: [choice.list.element, choice.dateField],
-    focus: choice.list.element,
+    content: [picker.list.element, picker.dateField],
+    focus: picker.list.element,
     hint: t("later.hint"),
     getFields: () => {
-      const time = Number(choice.time);
+      const time = Number(picker.time);
       // The node would deliver a message with a past time immediately.
       if (time > serverNow() && time < serverNow() + MAX_DELAY_MS) return time;
-      panel.showProblem(t("refused.bad_argument.until"));
+      panel.showError(t("refused.bad_argument.until"));
       return null;
     },
     submit: (time) => schedule(time).finally(onAttempt),

@@ -7,6 +7,7 @@ import { showForRole } from "../ui/app-header.js";
 import {
   alerts,
   answerGuard,
+  attention,
   away,
   catchUp,
   changes,
@@ -16,10 +17,9 @@ import {
   entries,
   inbox,
   isReadOnly,
-  looking,
   markReadByDesk,
   mentions,
-  onCase,
+  onCaseChange,
   presence,
   removal,
   render,
@@ -40,22 +40,22 @@ const handlers = {
     changes.connected(data.time);
     typingReporter.connected();
     away?.connected();
-    looking.connected(data);
+    attention.connected(data);
     setup?.refresh();
     mentions?.connected(data.time);
     reportErrors(directory?.reload());
-    reportErrors(entries.open(chat.name)); // entries may have been missed
+    reportErrors(entries.open(chat.name)); // notes and actions may have been missed
     if (chat.name !== null) reportErrors(details.onProfileChanged(chat.name));
   },
   [KEY.OPEN]: (event) => reportErrors(presence.onChange(event)),
   [KEY.CLOSE]: (event) => reportErrors(presence.onChange(event)),
   [KEY.MESSAGE]: ({ data }) => {
     const previous = chat.messages.find(({ seq }) => seq === data.seq - 1);
-    const wasAsked = data.receiver === chat.name && previous?.sender === chat.name;
+    const answersOpenChat = data.receiver === chat.name && previous?.sender === chat.name;
     roster.onMessage(data);
     typingTracker.onMessage(data);
     alerts.onMessage(data);
-    answerGuard.onMessage(data, wasAsked);
+    answerGuard.onMessage(data, answersOpenChat);
     catchUp([data.conversation]);
     render();
   },
@@ -65,8 +65,9 @@ const handlers = {
   },
   [KEY.CASE]: ({ data }) => {
     roster.unhide(data.conversation);
-    onCase(data);
+    onCaseChange(data);
   },
+  // The agent has lost access to one conversation, or their access has changed in general.
   [KEY.HIDDEN]: ({ data }) => {
     if (data.conversation === null) reportErrors(onAccessChanged());
     else removal.onHidden(data.conversation);
@@ -75,6 +76,7 @@ const handlers = {
     names.update({ [data.conversation]: data.displayName });
     reportErrors(details.onProfileChanged(data.conversation));
   },
+  // `here` lists the available agents, and `gone` lists those who left recently.
   [KEY.TEAM]: ({ data }) => {
     away?.onTeamEvent(data.here);
     if (team) reportErrors(team.onTeamEvent(data.here, data.gone));

@@ -13,9 +13,9 @@
  * @property {import("../i18n.js").Key} text
  * @property {string} [button] id of the element with the tooltip; clicked if there is no command
  * @property {Command} [command] runs instead of the click
- * @property {boolean} [startsTyping] whether it focuses a text field. Other shortcuts are ignored
- *   while a panel is open; this kind closes the panel, so that the text typed next goes to the
- *   intended field and cannot reach a customer
+ * @property {boolean} [startsTyping] whether it focuses a text field. Such a shortcut closes an
+ *   open panel, so that the text typed next goes to the intended field and cannot reach a customer.
+ *   All other shortcuts are ignored while a panel is open.
  * @property {boolean} [repeats] whether holding the key repeats it
  */
 

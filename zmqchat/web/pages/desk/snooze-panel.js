@@ -4,10 +4,10 @@ import { t } from "../i18n.js";
 import { icon, make, setText } from "../ui/dom.js";
 import { ActionPanel, makeField } from "./action-panel.js";
 import { entries } from "./components.js";
-import { TimeChoice, timeOption } from "./time-choice.js";
+import { TimePicker, timeOption } from "./time-picker.js";
 
 /** @type {Map<string, {time: Date, msg: string}>} the latest timed snooze, by conversation */
-const latest = new Map();
+const lastSnoozes = new Map();
 
 /**
  * @param {object} options
@@ -15,19 +15,21 @@ const latest = new Map();
  * @param {string} options.conversation
  * @param {string} options.currentReminder
  * @param {string} options.customerName
- * @param {boolean} options.isUnanswered requires a time, because the customer may not write again
+ * @param {boolean} options.isUnanswered whether the customer is waiting for an answer. If so, a
+ *   wake-up time is required, because the customer may not write again.
  * @param {string} [options.typed] text that was typed while the panel was loading
- * @param {import("./action-panel.js").SubmitAct} options.submit
+ * @param {import("./action-panel.js").SubmitAction} options.submit
  */
 export function openSnoozePanel(options) {
   const { anchor, conversation, customerName, isUnanswered, typed = "", submit } = options;
-  const previous = latest.get(conversation);
+  const previous = lastSnoozes.get(conversation);
+  // A snooze that ended early can be repeated with the same wake-up time.
   const interrupted = previous && previous.time > new Date() ? previous : null;
   const reminder = make("input");
   Object.assign(reminder, { value: typed, maxLength: 200, autocomplete: "off" });
   const untilReply = { key: "reply", label: t("snooze.until_reply"), icon: icon("speech") };
-  /** @type {TimeChoice} */
-  const choice = new TimeChoice({
+  /** @type {TimePicker} */
+  const picker = new TimePicker({
     id: "snooze-options",
     label: t("snooze.until"),
     control: reminder,
@@ -37,11 +39,11 @@ export function openSnoozePanel(options) {
     ],
     onPick: () => panel.send(),
   });
-  /** @returns {import("./action-panel.js").ActFields | null} */
+  /** @returns {import("./action-panel.js").ActionFields | null} */
   const getFields = () => {
-    const until = choice.time;
+    const until = picker.time;
     if (until && Number.isNaN(until.getTime())) {
-      panel.showProblem(t("refused.bad_argument.until"));
+      panel.showError(t("refused.bad_argument.until"));
       return null;
     }
     return { act: "snooze", until: until?.toISOString() ?? null, msg: reminder.value };
@@ -50,15 +52,16 @@ export function openSnoozePanel(options) {
     id: "snooze-panel",
     title: t("snooze.title"),
     anchor,
-    content: [makeField(t("snooze.reminder"), reminder), choice.list.element, choice.dateField],
+    content: [makeField(t("snooze.reminder"), reminder), picker.list.element, picker.dateField],
     focus: reminder,
     entries: entries.extraRows,
     hint: t(isUnanswered ? "snooze.hint_waiting" : "snooze.hint", { name: customerName }),
     getFields,
     submit: async (fields) => {
       await submit(fields);
-      if (fields.until) latest.set(conversation, { time: new Date(fields.until), msg: fields.msg });
-      else latest.delete(conversation);
+      const { until, msg } = fields;
+      if (until) lastSnoozes.set(conversation, { time: new Date(until), msg });
+      else lastSnoozes.delete(conversation);
     },
   });
   panel.bindDraft(conversation, reminder);

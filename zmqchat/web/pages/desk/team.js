@@ -17,42 +17,42 @@ export class Team {
   #available = new Set();
   /** @type {Set<string>} agents who are available or left only recently */
   #recentlyActive = new Set();
-  #ownUser;
+  #currentUser;
   #names;
   #fetchTeam;
   #onChanged;
 
   /**
-   * @param {string} ownUser the signed-in agent's account
+   * @param {string} currentUser the signed-in agent's account
    * @param {import("../ui/display-names.js").DisplayNames} names receives bots and pictures
    * @param {() => Promise<Colleague[]>} fetchTeam
    * @param {() => void} onChanged
    */
-  constructor(ownUser, names, fetchTeam, onChanged) {
-    this.#ownUser = ownUser;
+  constructor(currentUser, names, fetchTeam, onChanged) {
+    this.#currentUser = currentUser;
     this.#names = names;
     this.#fetchTeam = fetchTeam;
     this.#onChanged = onChanged;
   }
 
-  /** @returns {Colleague[]} all except this agent and bots, available ones first */
+  /** @returns {Colleague[]} all except this agent and bots, available ones (`here`) first */
   get others() {
     return [...this.#colleagues.values()]
-      .filter(({ user, role }) => user !== this.#ownUser && role !== "bot")
+      .filter(({ user, role }) => user !== this.#currentUser && role !== "bot")
       .map((colleague) => ({ ...colleague, here: this.#available.has(colleague.user) }))
       .sort((left, right) => Number(right.here) - Number(left.here));
   }
 
   /**
-   * @param {string[]} here accounts of the available agents
-   * @param {string[]} gone agents who left recently; their conversations are still reserved
+   * @param {string[]} available accounts of the available agents
+   * @param {string[]} departed agents who left recently; their conversations are still reserved
    */
-  async onTeamEvent(here, gone) {
-    this.#available = new Set(here);
-    this.#recentlyActive = new Set([...here, ...gone]);
+  async onTeamEvent(available, departed) {
+    this.#available = new Set(available);
+    this.#recentlyActive = new Set([...available, ...departed]);
     this.#onChanged();
     const loaded = this.#colleagues;
-    if (here.every((user) => loaded.has(user)) && loaded.size > 0) return;
+    if (available.every((user) => loaded.has(user)) && loaded.size > 0) return;
     await this.reload();
   }
 
@@ -76,7 +76,7 @@ export class Team {
 
   /** @param {Case | null} caseState */
   isMine(caseState) {
-    return caseState?.assignee === this.#ownUser;
+    return caseState?.assignee === this.#currentUser;
   }
 
   /**
@@ -86,7 +86,7 @@ export class Team {
    */
   reservedFor(caseState) {
     const assignee = caseState?.assignee ?? null;
-    return assignee === this.#ownUser || !this.#recentlyActive.has(assignee ?? "")
+    return assignee === this.#currentUser || !this.#recentlyActive.has(assignee ?? "")
       ? null
       : assignee;
   }
@@ -97,7 +97,7 @@ export class Team {
    */
   assigneeName(caseState) {
     const assignee = caseState?.assignee ?? "";
-    if (assignee === this.#ownUser || !this.#colleagues.has(assignee)) return "";
+    if (assignee === this.#currentUser || !this.#colleagues.has(assignee)) return "";
     const name = this.getName(assignee);
     return this.#recentlyActive.has(assignee) ? name : t("case.away", { name });
   }

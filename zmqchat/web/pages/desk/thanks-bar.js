@@ -5,8 +5,8 @@ import { t } from "../i18n.js";
 import { changeCase, markAsThanks } from "./case-actions.js";
 import { chat, entries, isReadOnly, renderers, roster } from "./components.js";
 
-// A question mark, a number or a long text means that the customer has a new concern.
-const CONCERN = /[?？؟\d]|.{60}/s;
+// A question mark, a number or a long text means that the customer has a new question.
+const NEW_QUESTION = /[?？؟\d]|.{60}/s;
 
 const bar = byId("thanks", HTMLElement);
 const button = byId("thanks-correct", HTMLButtonElement);
@@ -40,6 +40,8 @@ function getOutcome() {
   if (!closedAt || newest?.sender !== chat.name || newest.createTime < closedAt) return null;
   if (roster.isDoneAfter(newest)) return "done";
   const later = chat.messages.filter(({ createTime }) => createTime > closedAt);
-  const mayBeThanks = later.every(({ sender, msg }) => sender === chat.name && !CONCERN.test(msg));
+  const mayBeThanks = later.every(
+    ({ sender, msg }) => sender === chat.name && !NEW_QUESTION.test(msg),
+  );
   return later.length > 0 && mayBeThanks && current?.waitingSince ? "reopened" : null;
 }

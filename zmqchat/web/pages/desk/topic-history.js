@@ -4,7 +4,7 @@
  * A topic starts with a customer's question and ends when the case is closed.
  *
  * @typedef {object} Topic
- * @property {number} firstSeq
+ * @property {number} firstSeq the sequence number of its first message
  * @property {string} startedAt
  * @property {string | null} agent the agent who closed the case; "" if it closed automatically
  * @property {number[]} labels
@@ -24,7 +24,7 @@ import { labels } from "./label-directory.js";
 
 await loadStyles("topics.css");
 
-const MAX_EARLIER = 10;
+const MAX_EARLIER_TOPICS = 10;
 const RATINGS = Object.freeze(/** @type {const} */ ({ good: "topics.good", bad: "topics.bad" }));
 const formatDate = dateFormatter({ dateStyle: "short", timeStyle: "short" });
 const loader = new CoalescedLoad(load);
@@ -40,7 +40,7 @@ export function renderTopics() {
   requestedState = state;
   const topics = loaded.name === chat.name ? loaded.topics : [];
   showDividers(topics.slice(1));
-  showEarlier(topics.slice(-MAX_EARLIER - 1, -1).reverse());
+  showEarlierTopics(topics.slice(-MAX_EARLIER_TOPICS - 1, -1).reverse());
 }
 
 /** @returns {number[]} the labels of the open conversation's earlier topics, latest first */
@@ -75,7 +75,7 @@ function showDividers(topics) {
 }
 
 /** @param {Topic[]} topics */
-function showEarlier(topics) {
+function showEarlierTopics(topics) {
   const container = byId("customer-topics", HTMLElement);
   const list = make("ul", "earlier-topics", ...topics.map(makeItem));
   const section = make("section", "", make("h3", "", t("topics.earlier")), list);

@@ -22,17 +22,18 @@ export function openTranscriptPanel(anchor, api, conversation, name) {
     "fieldset",
     "",
     make("legend", "", t("download.format")),
-    option(t("download.html"), { value: "html", checked: true }),
-    option(t("download.txt"), { value: "txt" }),
-    option(t("download.json"), { value: "json" }),
+    makeOption(t("download.html"), { value: "html", checked: true }),
+    makeOption(t("download.txt"), { value: "txt" }),
+    makeOption(t("download.json"), { value: "json" }),
   );
-  const notes = option(t("download.internal"), { type: "checkbox", name: "internal" });
-  const problem = make("p", "problem");
-  problem.setAttribute("role", "alert");
+  const notes = makeOption(t("download.internal"), { type: "checkbox", name: "internal" });
+  const errorLabel = make("p", "problem");
+  errorLabel.setAttribute("role", "alert");
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
   const button = make("button", "", t("download.save"));
-  const foot = make("div", "popover-foot", make("span", "", t("download.zone", { zone })), button);
-  const form = make("form", "transcript-form", formats, notes, problem, foot);
+  const zoneHint = make("span", "", t("download.zone", { zone }));
+  const footer = make("div", "popover-foot", zoneHint, button);
+  const form = make("form", "transcript-form", formats, notes, errorLabel, footer);
   const focus = form.querySelector("input") ?? button;
   const title = t("download.title");
   const popover = new Popover({ id: "transcript-panel", title, anchor, content: [form], focus });
@@ -45,7 +46,7 @@ export function openTranscriptPanel(anchor, api, conversation, name) {
       await save(new FormData(form));
       popover.close();
     } catch (error) {
-      if (form.isConnected) setText(problem, describeError(error));
+      if (form.isConnected) setText(errorLabel, describeError(error));
       else showError(describeError(error));
     } finally {
       button.removeAttribute("aria-disabled");
@@ -67,7 +68,7 @@ export function openTranscriptPanel(anchor, api, conversation, name) {
  * @param {string} label
  * @param {Partial<HTMLInputElement>} properties
  */
-function option(label, properties) {
+function makeOption(label, properties) {
   const input = Object.assign(make("input"), { type: "radio", name: "format" }, properties);
   return make("label", "choice", input, label);
 }

@@ -8,9 +8,9 @@ import { accounts, names } from "../chat/session.js";
 import { showChatHeading } from "./conversation-head.js";
 import { t, watchLanguage } from "../i18n.js";
 import {
+  afterHoursStrip,
   buttons,
   chat,
-  closedStrip,
   customer,
   details,
   entries,
@@ -48,7 +48,7 @@ function renderNow() {
   const title = t("desk.name");
   document.title = waiting ? `(${waiting}) ${title}` : title;
   if (!inbox.isLoaded || isReadOnly) return;
-  reportErrors(closedStrip.show(lists.waiting));
+  reportErrors(afterHoursStrip.show(lists.waiting));
   closeStaleNotifications(chat.name, roster);
 }
 

@@ -9,7 +9,7 @@
 import { KeyedList } from "../ui/keyed-list.js";
 
 const OVERSCAN_ROWS = 6; // rendered beyond each edge for smooth scrolling
-const CLEARANCE_ROWS = 3; // kept below a revealed row, where toasts appear
+const CLEARANCE_ROWS = 3; // space below a revealed row, so that toasts do not cover it
 
 /** @type {Readonly<Record<string, (index: number, page: number) => number>>} */
 const MOVES = Object.freeze({
@@ -76,7 +76,7 @@ export class VirtualList {
     this.#list.style.height = `calc(${keys.length} * var(--row-height))`;
     if (shift !== 0) this.#panel.scrollTop += shift * rowHeightPx();
     this.#render();
-    if (hadFocus && !this.#list.contains(document.activeElement)) this.#focus();
+    if (hadFocus && !this.#list.contains(document.activeElement)) this.#focusActiveRow();
   }
 
   /** @param {string} key the row to scroll into view */
@@ -93,10 +93,10 @@ export class VirtualList {
   /** Focus the row that is in the tab order. */
   focus() {
     this.reveal(this.#activeKey);
-    this.#focus();
+    this.#focusActiveRow();
   }
 
-  #focus() {
+  #focusActiveRow() {
     this.#getButton(this.#activeKey)?.focus({ preventScroll: true });
   }
 

@@ -9,8 +9,8 @@ import { loadStyles } from "../ui/on-demand.js";
 import { Popover } from "../ui/popover.js";
 import { showError } from "../ui/toasts.js";
 import { dateFormatter, t } from "../i18n.js";
-import { addNotificationBars } from "./addressed-bars.js";
-import { ColleaguesScheduled } from "./colleagues-scheduled.js";
+import { addNotificationBars } from "./notification-bars.js";
+import { ColleagueScheduleList } from "./colleagues-scheduled.js";
 import { account, chat, isReadOnly, mentions, noteForm } from "./components.js";
 import { ScheduledList } from "./scheduled-list.js";
 import { openSendLaterPanel } from "./send-later-panel.js";
@@ -25,7 +25,7 @@ export class WritingTools {
 
   constructor() {
     if (mentions) addNotificationBars(mentions);
-    if (account) new ColleaguesScheduled(); // without accounts, agents are indistinguishable
+    if (account) new ColleagueScheduleList(); // without accounts, agents are indistinguishable
     activateThanksBar();
     activateMessageActions(chat, () => noteForm.mode.switchTo(false));
     byId("log", HTMLElement).addEventListener("click", (event) => {

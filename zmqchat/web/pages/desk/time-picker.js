@@ -15,9 +15,9 @@ const CUSTOM = "custom";
 
 const formatTime = dateFormatter({ weekday: "short", hour: "numeric", minute: "2-digit" });
 
-export class TimeChoice {
-  #date = make("input");
-  dateField = makeField(t("snooze.date"), this.#date);
+export class TimePicker {
+  #dateInput = make("input");
+  dateField = makeField(t("snooze.date"), this.#dateInput);
   /** @type {Listbox<TimeOption>} */
   list;
 
@@ -31,11 +31,11 @@ export class TimeChoice {
    * @param {() => void} options.onPick
    */
   constructor({ extraOptions = [], onPick, ...options }) {
-    Object.assign(this.#date, { type: "datetime-local", min: toInputValue(new Date()) });
-    this.#date.value = toInputValue(morningAfter(1));
+    Object.assign(this.#dateInput, { type: "datetime-local", min: toInputValue(new Date()) });
+    this.#dateInput.value = toInputValue(morningInDays(1));
     this.list = new Listbox({
       ...options,
-      onPick: ({ key }) => (key === CUSTOM ? this.#date.focus() : onPick()),
+      onPick: ({ key }) => (key === CUSTOM ? this.#dateInput.focus() : onPick()),
       onSelect: (option) => (this.dateField.hidden = option?.key !== CUSTOM),
     });
     this.list.show([
@@ -48,7 +48,7 @@ export class TimeChoice {
   /** The selected option's time, if it has one; an invalid date if the field is incomplete. */
   get time() {
     const { selected } = this.list;
-    return selected?.key === CUSTOM ? new Date(this.#date.value) : selected?.time;
+    return selected?.key === CUSTOM ? new Date(this.#dateInput.value) : selected?.time;
   }
 }
 
@@ -67,13 +67,13 @@ function commonTimes() {
   return [
     timeOption(t("snooze.minutes"), new Date(Date.now() + 20 * MINUTE_MS)),
     timeOption(t("snooze.hours"), new Date(Date.now() + 120 * MINUTE_MS)),
-    timeOption(t("snooze.tomorrow"), morningAfter(1)),
-    ...(daysToMonday > 1 ? [timeOption(t("snooze.next_week"), morningAfter(daysToMonday))] : []),
+    timeOption(t("snooze.tomorrow"), morningInDays(1)),
+    ...(daysToMonday > 1 ? [timeOption(t("snooze.next_week"), morningInDays(daysToMonday))] : []),
   ];
 }
 
 /** @param {number} days */
-function morningAfter(days) {
+function morningInDays(days) {
   const now = new Date();
   return new Date(now.getFullYear(), now.getMonth(), now.getDate() + days, MORNING_HOUR);
 }

@@ -5,7 +5,7 @@ import { t } from "../i18n.js";
 
 const RELOAD_MS = 300_000; // a desk may stay open overnight
 
-export class ClosedStrip {
+export class AfterHoursStrip {
   #api;
   #loadedAt = -Infinity;
   /** @type {Set<string>} */

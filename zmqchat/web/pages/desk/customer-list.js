@@ -5,11 +5,11 @@ import { makeRow } from "./rows.js";
 import { VirtualList } from "./virtual-list.js";
 import { StableOrder } from "./stable-order.js";
 
-export class PeopleList {
+export class CustomerList {
   #list;
   #order;
   // The names that belong in the list; other rows remain only while the order is frozen.
-  #members = new Set();
+  #currentNames = new Set();
   #footer = make("p", "empty");
   #moreButton = make("button", "more");
 
@@ -29,7 +29,7 @@ export class PeopleList {
     this.#list = new VirtualList(panel, list, {
       make: makeRow,
       update: (item, name) => {
-        item.classList.toggle("departed", !this.#members.has(name));
+        item.classList.toggle("departed", !this.#currentNames.has(name));
         updateRow(item, name);
       },
     });
@@ -45,10 +45,10 @@ export class PeopleList {
    * @param {object} options
    * @param {string | null} options.selected
    * @param {string} options.footer text below the rows
-   * @param {string} options.moreLabel of the button below the rows; "" hides it
+   * @param {string} options.moreLabel the label of the button below the rows; "" hides it
    */
   show(names, { selected, footer, moreLabel }) {
-    this.#members = new Set(names);
+    this.#currentNames = new Set(names);
     const shown = this.#order.arrange(names);
     this.#list.show(shown, selected);
     const hasFrozenRows = names.length === 0 && shown.length > 0; // frozen rows are still visible

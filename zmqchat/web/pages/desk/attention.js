@@ -1,4 +1,4 @@
-/** Reports whether the agent is looking at this page: the page is visible and had recent input. */
+/** Reports to the node whether the agent is looking at this page: it is visible and in use. */
 
 import { KEY } from "../net/protocol.js";
 import { isPageVisible } from "../ui/visibility.js";
@@ -6,11 +6,11 @@ import { isPageVisible } from "../ui/visibility.js";
 const IDLE_MS = 5 * 60_000;
 const INPUT_EVENTS = Object.freeze(["keydown", "input", "pointerdown", "pointermove", "wheel"]);
 
-export class LookingReporter {
+export class AttentionReporter {
   #send;
   #isSupported = false; // older nodes reject the event
   #isIdle = false;
-  #reported = false; // the value that was last sent
+  #lastSent = false;
   #idleTimer = 0;
 
   /** @param {(event: object) => boolean} send */
@@ -25,7 +25,7 @@ export class LookingReporter {
   /** @param {import("../net/protocol.js").Welcome} welcome */
   connected({ acceptsLooking = false }) {
     this.#isSupported = acceptsLooking;
-    this.#reported = false;
+    this.#lastSent = false;
     this.#report();
   }
 
@@ -41,7 +41,7 @@ export class LookingReporter {
 
   #report() {
     const looking = isPageVisible() && !this.#isIdle;
-    if (!this.#isSupported || looking === this.#reported) return;
-    if (this.#send({ key: KEY.LOOKING, data: { looking } })) this.#reported = looking;
+    if (!this.#isSupported || looking === this.#lastSent) return;
+    if (this.#send({ key: KEY.LOOKING, data: { looking } })) this.#lastSent = looking;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Two notification bars in the open conversation. One shows the agent's oldest unopened
+ * Two notification bars in the open conversation. One shows the agent's oldest unread
  * notification, and the other shows the latest notification about this conversation.
  *
  * @typedef {import("../net/protocol.js").BellItem} BellItem
@@ -50,36 +50,37 @@ class NotificationBar {
 
 /** @param {Mentions} mentions */
 export function addNotificationBars(mentions) {
-  addUnopenedBar(mentions);
-  addOpenedBar(mentions);
+  addUnreadBar(mentions);
+  addCurrentBar(mentions);
   render();
 }
 
 /** @param {Mentions} mentions */
-function addUnopenedBar(mentions) {
-  const bar = new NotificationBar("unopened", (item) => navigation.resume(item.conversation));
+function addUnreadBar(mentions) {
+  const bar = new NotificationBar("unopened", (item) => navigation.openForReply(item.conversation));
   const region = make("div", "", bar.element);
   bar.element.prepend(icon("bell"));
   // Announce the bar only on phones. On larger screens, screen readers announce the bell's toast.
   watchPhoneLayout((isPhone) => region.setAttribute("aria-live", isPhone ? "polite" : "off"));
   byId("case-reminder", HTMLElement).before(region);
   renderers.push(() => {
-    const items = chat.name === null ? [] : mentions.unopened;
+    const items = chat.name === null ? [] : mentions.unread;
     const total = items.length;
     bar.show(items[0], t(total > 1 ? "bell.open_first" : "bell.open", { total }));
   });
 }
 
 /** @param {Mentions} mentions */
-function addOpenedBar(mentions) {
+function addCurrentBar(mentions) {
   const bar = new NotificationBar("addressed", (item) => noteForm.replyTo(item.authorName));
   const close = make("button", "quiet", icon("remove"));
-  // Automatic assignments need no explanation, and a snooze shows its own reminder.
+  // Skip notifications without an author: an automatic assignment needs no explanation, and a
+  // snooze shows its own reminder.
   const latest = () =>
-    mentions.opened.filter((item) => item.author && item.conversation === chat.name).pop();
+    mentions.current.filter((item) => item.author && item.conversation === chat.name).pop();
   close.addEventListener("click", () => {
     const dismissed = latest();
-    mentions.opened = mentions.opened.filter((item) => item !== dismissed);
+    mentions.current = mentions.current.filter((item) => item !== dismissed);
     focusComposer();
     render();
   });
