@@ -2,7 +2,7 @@
  * The customer page. The chat starts immediately and asks for a name later. In open mode (no
  * authentication), the name identifies the customer, so the page asks for it first.
  *
- * @typedef {{user: string, displayName: string}} Person
+ * @typedef {{user: string, displayName: string}} Customer
  */
 
 import { Availability } from "./customer/availability.js";
@@ -35,7 +35,7 @@ import { Intro } from "./customer/intro.js";
 import { loadProfile } from "./customer/agent-profiles.js";
 import { t, watchLanguage } from "./i18n.js";
 
-const ERASED_KEY = "zmqchat-gone"; // set to report a deleted conversation after a reload
+const ERASED_KEY = "zmqchat-gone"; // when set, the next page load shows an erasure notice
 
 const makeErasedNotice = () => ({
   ...greeting(),
@@ -88,7 +88,7 @@ function askForName() {
 
 /**
  * @param {string} name
- * @returns {Promise<Person | null>} null on failure, after showing the error
+ * @returns {Promise<Customer | null>} null on failure, after showing the error
  */
 async function tryRegister(name) {
   errorLabel.textContent = "";
@@ -107,7 +107,7 @@ async function tryRegister(name) {
   }
 }
 
-/** @param {Person} person a returning customer */
+/** @param {Customer} person a returning customer */
 async function resumeChat(person) {
   try {
     await signIn.renew();
@@ -118,7 +118,7 @@ async function resumeChat(person) {
 }
 
 /**
- * @param {Person} person
+ * @param {Customer} person
  * @param {string} [chosenName] the name given by the customer or the site
  */
 function startChat({ user, displayName }, chosenName = "") {
@@ -198,7 +198,7 @@ function startChat({ user, displayName }, chosenName = "") {
       [KEY.TYPING]: ({ data }) => typingLine.onTyping(data),
       [KEY.ERASED]: ({ data }) => {
         if (data.conversation === user) connection.stop("erased");
-        else chat.reopen(); // a reload shows if this is the erased customer
+        else chat.reopen(); // reloading reveals whether this customer was erased
       },
     },
     extraRows: () => [greeting(), ...erasedNotices, ...availability.extraRows],

@@ -7,7 +7,7 @@
  * @typedef {import("./customer/host.js").HostUser} HostUser
  */
 
-// The modules imported above must not import i18n.js, which reads the saved language on load. The
+// The static imports below must not import i18n.js, which reads the saved language on load. The
 // host's storage is not available that early.
 import { hostPage } from "./customer/visit.js";
 import { byId, make, metaContent } from "./ui/dom.js";
@@ -52,7 +52,7 @@ async function runHosted(host) {
   host.on("restore", () => setFrameVisible(true));
   host.on("close", () => setFrameVisible(false));
   await applySiteSettings(appearance ?? {});
-  host.post("filled");
+  host.post("filled"); // the frame is no longer blank
   // Imported late, because these modules read storage when they load.
   const { accounts, api, desk, observers } = await import("./chat/session.js");
   const { HostEvents } = await import("./customer/host-events.js");
@@ -63,8 +63,8 @@ async function runHosted(host) {
     else host.post("error", { code, message });
   };
   if (appearance) {
-    // Only widgets that send "look" (their appearance) answer a "place" request; the 0.1 widget
-    // does not.
+    // A "place" request asks for the host page's title and URL. Only widgets that send their
+    // appearance answer it; the 0.1 widget does not.
     /** @type {((page: import("./customer/visit.js").PageLocation) => void)[]} */
     const pending = [];
     host.on("place", (page) => pending.splice(0).forEach((resolve) => resolve(page)));
@@ -90,7 +90,7 @@ async function runHosted(host) {
     hostPage.onChanged();
   });
   if (hostUser && !hasSiteIdentity()) await identify(hostUser);
-  classList.toggle("vouched", Boolean(hostUser?.token));
+  classList.toggle("vouched", Boolean(hostUser?.token)); // the site has verified the user
   observers.push(new HostEvents(host, api, desk));
   document.body.inert = isOpen && !shouldFocus; // do not steal the focus from the host page
   await import("./customer.js");
@@ -124,6 +124,7 @@ function useHostStorage(host, storedValues) {
     const stored = storedValues[/** @type {keyof typeof areas} */ (area)];
     storage.delegateTo(stored, (key, text) => host.post("keep", { area, key, text }));
   }
+  // "elsewhere" reports a value that another tab has stored.
   host.on("elsewhere", ({ key, text }) => {
     const oldValue = browserStorage.get(key) || null;
     browserStorage.cache(key, text);

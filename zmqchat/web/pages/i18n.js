@@ -26,7 +26,7 @@ import { browserStorage } from "./ui/storage.js";
 const { offered, fallback, custom } = languageSettings;
 
 export const DEFAULT_LANGUAGE = "en";
-const NUMERIC_LOCALE = "en-GB"; // day/month/year and a 24-hour clock
+const NUMERIC_LOCALE = "en-GB"; // fallback date format: day/month/year and a 24-hour clock
 const RTL_LETTER = /[\u0590-\u08ff]/;
 const HIDDEN_CLASS = "unfilled"; // hides the page until it is translated
 
@@ -39,7 +39,7 @@ let numberFormat = new Intl.NumberFormat(DEFAULT_LANGUAGE);
 /** @type {Phrases} */
 let phrases;
 let requested = DEFAULT_LANGUAGE; // the language being loaded
-/** @type {Partial<Record<Key, string>>} a site's texts, used whatever the language */
+/** @type {Partial<Record<Key, string>>} a site's custom texts, used in every language */
 let overrides = {};
 
 await loadLanguage(preferredTags().map(findLanguage).find(Boolean) ?? fallback);
@@ -168,8 +168,8 @@ async function loadLanguage(code) {
 }
 
 /**
- * Choose a locale for a language that the browser does not list. English uses en-GB, because the US
- * month-day order would confuse most users whose browser does not list English.
+ * Choose a locale for a language that is not among the browser's preferred languages. English uses
+ * en-GB, because the US month-day order would confuse most of these users.
  * @param {string} code
  */
 function guessLocale(code) {

@@ -8,7 +8,7 @@ const DEBOUNCE_MS = 400; // delays preview updates during typing
 const DEFAULTS = { name: "", colour: "#5b3cc4", greeting: "", position: "auto", theme: "" };
 
 const form = byId("look", HTMLFormElement);
-const tag = byId("tag", HTMLElement);
+const embedCode = byId("tag", HTMLElement);
 const widget = /** @type {any} */ (window).zmqchat;
 
 /** @type {ReturnType<typeof setTimeout> | undefined} */
@@ -20,8 +20,8 @@ form.addEventListener("input", () => {
 form.querySelector("select[name=site]")?.addEventListener("change", fillForm);
 form.addEventListener("submit", (event) => event.preventDefault());
 byId("copy", HTMLButtonElement).addEventListener("click", async () => {
-  getSelection()?.selectAllChildren(tag); // allows manual copying on plain HTTP
-  await navigator.clipboard?.writeText(tag.textContent ?? "");
+  getSelection()?.selectAllChildren(embedCode); // allows manual copying on plain HTTP
+  await navigator.clipboard?.writeText(embedCode.textContent ?? "");
   setText(byId("copied", HTMLElement), navigator.clipboard ? t("look.copied") : "");
 });
 fillForm();
@@ -47,7 +47,7 @@ function getSiteAppearance() {
 function updatePreview() {
   const formValues = [...new FormData(form)].map(([name, value]) => [name, `${value}`.trim()]);
   const { site, ...appearance } = Object.fromEntries(formValues);
-  setText(tag, buildScriptTag({ site, ...appearance }));
+  setText(embedCode, buildScriptTag({ site, ...appearance }));
   const focused = /** @type {HTMLElement} */ (document.activeElement);
   widget("boot", { ...appearance, site: "" });
   if (matchMedia("(min-width: 801px)").matches) widget("open"); // on phones it would hide the form

@@ -12,6 +12,7 @@ import { confirmDialog } from "./ui/confirm.js";
 import "./ui/theme.js";
 import { t } from "./i18n.js";
 
+// "open" continues a conversation; "stop" and "stop-alerts" unsubscribe a customer and an agent.
 const LINK_PATTERN = /^#(open|stop|stop-alerts)=(.+)$/;
 const CHAT_PATH = "/";
 

@@ -3,5 +3,5 @@
 import "./ui/theme.js";
 import "./i18n.js";
 
-// Notify the widget on any host page, so that the widget can show its own error message.
+// Notify the widget, whatever its origin, so that it can show its own error message.
 if (parent !== window) parent.postMessage({ zmqchat: 1, type: "not_listed", isFinal: true }, "*");

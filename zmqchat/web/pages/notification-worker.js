@@ -9,7 +9,7 @@
 const scope = /** @type {any} */ (self); // the type checker has no worker types here
 
 const DESK_PATH = /^\/desk(?:\/c\/[^/]+)?$/;
-const RENOTIFY_AFTER_MS = 30_000; // a replacement within this time makes no sound
+const RENOTIFY_AFTER_MS = 30_000; // a notification that is replaced this soon makes no sound
 
 scope.addEventListener("install", () => scope.skipWaiting());
 
@@ -54,13 +54,13 @@ async function showPush({ title, body, tag, url, lang }) {
 
 /** @param {{tag: string, data: {page: string}}} notification */
 async function focusPage({ tag, data }) {
-  const pages = await scope.clients.matchAll({ type: "window", includeUncontrolled: true });
-  const page = pages.find((/** @type {{url: string}} */ { url }) =>
+  const windows = await scope.clients.matchAll({ type: "window", includeUncontrolled: true });
+  const client = windows.find((/** @type {{url: string}} */ { url }) =>
     isDesk(data.page) ? isDesk(url) : url === data.page,
   );
-  if (page === undefined) return scope.clients.openWindow(data.page);
-  page.postMessage({ clicked: tag, page: data.page });
-  return page.focus();
+  if (client === undefined) return scope.clients.openWindow(data.page);
+  client.postMessage({ clicked: tag, page: data.page });
+  return client.focus();
 }
 
 /**

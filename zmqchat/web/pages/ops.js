@@ -31,11 +31,11 @@ const MIB = 2 ** 20;
 /** @type {Readonly<Record<ProblemKind, Key>>} */
 const PROBLEM_KEYS = Object.freeze({
   database: "ops.database",
-  silent: "ops.silent",
+  silent: "ops.silent", // a node does not respond
   refused: "ops.refused",
   forwarder: "ops.forwarder",
   unheard: "ops.unheard", // heartbeats from a peer are missing
-  twice: "ops.twice",
+  twice: "ops.twice", // two instances ran under one node name
   certificate: "ops.certificate",
   clock: "ops.clock",
   receiver: "ops.receiver",
@@ -65,17 +65,17 @@ const ROLE_KEYS = Object.freeze({
 const errorLabel = byId("problem", HTMLElement);
 const resultLabel = byId("done", HTMLElement);
 const filter = byId("find", HTMLInputElement);
-const problems = new KeyedList(byId("troubles", HTMLElement), {
+const problemList = new KeyedList(byId("troubles", HTMLElement), {
   getKey: (/** @type {ClusterProblem} */ { kind, subject }) => `${kind} ${subject}`,
   make: () => make("li"),
   update: (row, problem) => setText(row, describeProblem(problem)),
 });
-const nodes = new KeyedList(byId("nodes", HTMLElement), {
+const nodeTable = new KeyedList(byId("nodes", HTMLElement), {
   getKey: (/** @type {NodeReport} */ { name }) => name,
   make: ({ name }) => makeRow(name, 9, () => drain(name)),
   update: updateNode,
 });
-const sessions = new KeyedList(byId("sessions", HTMLElement), {
+const sessionTable = new KeyedList(byId("sessions", HTMLElement), {
   getKey: (/** @type {OpenSession & {key: string}} */ { key }) => key,
   make: ({ user }) => makeRow(user, 4, () => kick(user)),
   update: updateSession,
@@ -148,8 +148,8 @@ function render() {
   byId("ops", HTMLElement).hidden = false;
   const reports = status.nodes;
   const statuses = reports.flatMap((node) => (node.status === null ? [] : [node.status]));
-  problems.show(status.troubles);
-  byId("well", HTMLElement).hidden = status.troubles.length > 0;
+  problemList.show(status.troubles);
+  byId("well", HTMLElement).hidden = status.troubles.length > 0; // the "no problems" message
   const sum = (/** @type {"customers" | "agents"} */ field) => {
     return String(statuses.reduce((total, status) => total + status[field], 0));
   };
@@ -161,7 +161,7 @@ function render() {
   );
   showCharts(reports);
   showTableHeaders();
-  nodes.show(reports);
+  nodeTable.show(reports);
   showSessions();
 }
 
@@ -276,7 +276,7 @@ function showSessions() {
     counts.set(identity, (counts.get(identity) ?? 0) + 1);
     return { ...session, key: `${identity} ${counts.get(identity)}` };
   });
-  sessions.show(rows);
+  sessionTable.show(rows);
 }
 
 /**
@@ -320,7 +320,7 @@ async function confirmAndRun(question, confirmLabel, action) {
 
 /** @param {ClusterProblem} problem */
 function describeProblem(problem) {
-  // The server reports "silent" for stopped nodes too: those are configured but not registered.
+  // The server also reports a stopped node as "silent". Such a node is not in the list of nodes.
   const isRegistered = status?.nodes.some(({ name }) => name === problem.subject);
   const isStopped = problem.kind === "silent" && !isRegistered;
   return t(isStopped ? "ops.stopped" : PROBLEM_KEYS[problem.kind], { ...problem });

@@ -2,7 +2,7 @@
  * The live preview in the settings: the customer page and the launcher, without a connection.
  *
  * @typedef {object} Preview The message from the parent page.
- * @property {Record<string, any>} values the site's settings by path, as typed
+ * @property {Record<string, any>} values the site's settings by path, including unsaved input
  * @property {boolean} [open]
  * @property {string} [language] the simulated visitor's language
  * @property {boolean} [away] show the chat as if no agent were available
@@ -98,14 +98,14 @@ function showAppearance(values) {
 }
 
 /**
- * @param {boolean} isRequested
+ * @param {boolean} isRequested whether the parent page asked to show the form
  * @param {boolean} isAway
  */
 function showContactForm(isRequested, isAway) {
   const { ask, when } = site.contact;
-  const form = byId("reach", HTMLElement);
-  form.hidden = ask === "off" || !(isRequested || when === "before");
-  form.classList.toggle("required", ask === "required");
+  const contactForm = byId("reach", HTMLElement);
+  contactForm.hidden = ask === "off" || !(isRequested || when === "before");
+  contactForm.classList.toggle("required", ask === "required");
   setText(byId("reach-words", HTMLElement), getContactPrompt(isAway));
 }
 

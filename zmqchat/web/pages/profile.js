@@ -26,13 +26,13 @@ const avatar = makeAvatar();
 const alerts = new PreferencesCard();
 /** @type {import("./net/profile.js").Profile} */
 let profile;
-let hasMail = false;
+let canSendMail = false;
 
 activateAppHeader(account);
 byId("settings-nav", HTMLElement).hidden = account.role !== "admin";
 byId("profile-frame", HTMLElement).hidden = false;
 try {
-  [profile, hasMail] = await Promise.all([fetchProfile(), canResetPassword()]);
+  [profile, canSendMail] = await Promise.all([fetchProfile(), canResetPassword()]);
   watchLanguage(() => location.reload());
   render();
 } catch (error) {
@@ -114,7 +114,7 @@ function makeConsentField() {
 function makeEmailCard() {
   const email = input({ ...NO_AUTOCORRECT, inputMode: "email", autocomplete: "email" });
   email.value = profile.email;
-  const help = [t("profile.email_hint"), hasMail ? "" : t("profile.no_mail")].join(" ");
+  const help = [t("profile.email_hint"), canSendMail ? "" : t("profile.no_mail")].join(" ");
   const field = new Field(t("profile.email"), email, help);
   const current = makePasswordInput("current-password");
   const confirmation = new Field(t("profile.confirm"), current);
@@ -123,7 +123,7 @@ function makeEmailCard() {
     [email.value, current.value] = [profile.email, ""];
     await alerts.updateMailHint();
   };
-  const submit = () => save(field, send, { sign_in_failed: rejectPassword(confirmation) });
+  const submit = () => save(field, send, { sign_in_failed: wrongPasswordHandler(confirmation) });
   const fields = [field, confirmation];
   return formCard(t("profile.recovery"), makeForm(fields, t("profile.save_email"), submit));
 }
@@ -143,7 +143,7 @@ function makePasswordCard() {
   };
   const submit = () =>
     save(field, send, {
-      sign_in_failed: rejectPassword(confirmation),
+      sign_in_failed: wrongPasswordHandler(confirmation),
       bad_argument: () => field.showError(t("first_password.bad")),
     });
   const fields = [confirmation, field];
@@ -172,7 +172,7 @@ function makePasswordInput(autocomplete) {
 }
 
 /** @param {Field} field */
-function rejectPassword(field) {
+function wrongPasswordHandler(field) {
   return () => {
     field.showError(t("profile.wrong_password"));
     field.focus();
@@ -188,7 +188,7 @@ function rejectPassword(field) {
 function makeForm(fields, label, submit) {
   const user = input({ autocomplete: "username", value: account.user, hidden: true });
   const submitButton = make("button", "light", label);
-  const controls = fields.map((item) => item.element);
+  const controls = fields.map((field) => field.element);
   const element = make("form", "form-stack", user, ...controls, row(submitButton));
   element.addEventListener("submit", (event) => {
     event.preventDefault();

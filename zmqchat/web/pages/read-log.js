@@ -1,6 +1,6 @@
 /**
- * The page for the read log, which records who read which customer data. Admins and auditors can
- * read the log; only admins can configure it.
+ * The page for the read log, an audit log of who accessed which customer data. Admins and auditors
+ * can view the log; only admins can configure it.
  *
  * @typedef {import("./net/staff.js").ReadLogEntry} ReadLogEntry
  */

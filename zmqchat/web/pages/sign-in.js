@@ -44,11 +44,11 @@ const resetName = byId("reset-name", HTMLInputElement);
 const resetStatus = byId("reset-sent", HTMLElement);
 const sso = readSsoSettings();
 const ssoResponse = takeSsoResponse();
-const isLinking = takeLinkingFlag();
+const isLinking = takeLinkingFlag(); // whether an existing account is being linked to SSO
 const query = new URLSearchParams(location.search);
 
 activatePreferencesMenu();
-onSubmit(signInForm, signInByPassword);
+onSubmit(signInForm, signInWithPassword);
 onSubmit(requestForm, sendResetLink);
 byId("forgot", HTMLElement).addEventListener("click", () => attempt(signInForm, offerReset));
 byId("back", HTMLElement).addEventListener("click", () => showForm(signInForm));
@@ -77,10 +77,10 @@ function offerSso() {
   button.addEventListener("click", () => {
     attempt(signInForm, () => startSso(query.get("next") ?? ""), describeSsoError);
   });
-  findPart(signInForm, "[type=submit]").classList.add("light");
+  findElement(signInForm, "[type=submit]").classList.add("light");
   if (!sso.allowsPasswords) {
-    for (const part of signInForm.querySelectorAll("label, input, button")) {
-      part.setAttribute("hidden", "");
+    for (const element of signInForm.querySelectorAll("label, input, button")) {
+      element.setAttribute("hidden", "");
     }
   }
   button.hidden = false;
@@ -116,7 +116,7 @@ async function followLink() {
   }
 }
 
-async function signInByPassword() {
+async function signInWithPassword() {
   const name = nameField.value.normalize("NFC").trim();
   try {
     await completeSignIn(signIn({ name, password: passwordField.value }));
@@ -140,7 +140,7 @@ async function offerPasskey() {
 
 /**
  * @param {Promise<Account>} signInRequest
- * @param {import("./factors/dialogs.js").Send} [sendFactor]
+ * @param {import("./factors/dialogs.js").Send} [sendFactor] resends it with a second factor
  */
 async function completeSignIn(signInRequest, sendFactor) {
   const account = await signInRequest.catch((error) => runSecondStep(error, sendFactor));
@@ -206,7 +206,7 @@ function showForm(form) {
   for (const other of [signInForm, firstPasswordForm, requestForm, resetForm]) {
     other.hidden = other !== form;
   }
-  findPart(form, ":is(input, button):not([hidden])").focus();
+  findElement(form, ":is(input, button):not([hidden])").focus();
 }
 
 /**
@@ -214,8 +214,8 @@ function showForm(form) {
  * @param {string} user
  */
 function showAccountForm(form, user) {
-  findPart(form, "[name=username]").setAttribute("value", user); // for password managers
-  findPart(form, "strong").textContent = user;
+  findElement(form, "[name=username]").setAttribute("value", user); // for password managers
+  findElement(form, "strong").textContent = user;
   showForm(form);
 }
 
@@ -224,14 +224,14 @@ function showAccountForm(form, user) {
  * @param {string} text
  */
 function showError(form, text) {
-  findPart(form, ".problem").textContent = text;
+  findElement(form, ".problem").textContent = text;
 }
 
 /**
  * @param {HTMLFormElement} form
  * @param {string} selector
  */
-function findPart(form, selector) {
+function findElement(form, selector) {
   return /** @type {HTMLElement} */ (form.querySelector(selector));
 }
 
@@ -253,7 +253,7 @@ function onSubmit(form, action, describe) {
  * @param {() => Promise<void>} action
  */
 async function attempt(form, action, describe = describeError) {
-  const button = /** @type {HTMLButtonElement} */ (findPart(form, "[type=submit]"));
+  const button = /** @type {HTMLButtonElement} */ (findElement(form, "[type=submit]"));
   if (button.disabled) return;
   button.disabled = true;
   showError(form, "");

@@ -1,6 +1,6 @@
 /**
- * The team page, where admins list, invite, edit and disable agents. Leads manage their own teams
- * here, and auditors can view the list.
+ * The team page, where admins list, invite, edit and disable agents. Team leads manage their own
+ * teams here, and auditors can view the list.
  *
  * @typedef {import("./net/staff.js").Colleague} Colleague
  * @typedef {import("./net/staff.js").SignInLink} SignInLink
@@ -92,8 +92,8 @@ async function poll() {
 }
 
 function render() {
-  const { colleagues, isRestricted: restricted } = roster;
-  byId("restricted", HTMLElement).hidden = !restricted;
+  const { colleagues, isRestricted } = roster;
+  byId("restricted", HTMLElement).hidden = !isRestricted;
   const disabledMembers = colleagues.filter((member) => member.disabled);
   activeList.show(colleagues.filter((member) => !member.disabled));
   disabledList.show(disabledMembers);
@@ -133,32 +133,33 @@ function makeRow({ user }) {
 function updateRow(row, colleague) {
   const { user, displayName, picture, role, hasPassword, hasSecondFactor, presence } = colleague;
   const isDisabled = colleague.disabled;
-  const isOwn = user === account.user;
-  const findPart = (/** @type {string} */ name) => {
+  const isSelf = user === account.user;
+  const findElement = (/** @type {string} */ name) => {
     return /** @type {HTMLElement} */ (row.querySelector(`.${name}`));
   };
-  const states = { here: t("away.is_not"), away: t("away.is"), gone: t("team.gone") };
+  const presenceTexts = { here: t("away.is_not"), away: t("away.is"), gone: t("team.gone") };
   const canSignIn = hasPassword || hasSecondFactor || colleague.sso;
   const isInvited = !canSignIn && role !== "bot" && presence === "gone";
   row.dataset.presence = presence;
-  updateAvatar(findPart("avatar"), { account: user, displayName, picture });
-  setText(findPart("name"), displayName);
-  setText(findPart("account"), isOwn ? t("team.own", { name: user }) : user);
-  setText(findPart("role"), t(colleague.auditor ? "roles.auditor" : `team.${role}`));
-  setText(findPart("memberships"), describeTeams(colleague));
-  const isOnThisPageOnly = isOwn && presence === "gone"; // the viewer has no desk open
-  setText(findPart("state"), isInvited ? t("team.invited") : states[presence]);
-  setText(findPart("edit"), t("message.edit"));
-  setText(findPart("link"), t("team.link"));
-  setText(findPart("reset"), t("factor.reset"));
-  setText(findPart("switch"), t(isDisabled ? "team.enable" : "team.disable"));
-  setText(findPart("form-link"), t("header.profile"));
-  findPart("form-link").hidden = !isOwn;
-  findPart("state").hidden = isDisabled || isOnThisPageOnly;
-  findPart("edit").hidden = isDisabled || isOwn;
-  findPart("link").hidden = isDisabled || isOwn || role === "bot";
-  findPart("reset").hidden = isOwn || !hasSecondFactor;
-  findPart("switch").hidden = isOwn;
+  updateAvatar(findElement("avatar"), { account: user, displayName, picture });
+  setText(findElement("name"), displayName);
+  setText(findElement("account"), isSelf ? t("team.own", { name: user }) : user);
+  setText(findElement("role"), t(colleague.auditor ? "roles.auditor" : `team.${role}`));
+  setText(findElement("memberships"), describeTeams(colleague));
+  // The viewer counts as offline ("gone") without an open desk; do not show that on their own row.
+  const isSelfOffline = isSelf && presence === "gone";
+  setText(findElement("state"), isInvited ? t("team.invited") : presenceTexts[presence]);
+  setText(findElement("edit"), t("message.edit"));
+  setText(findElement("link"), t("team.link"));
+  setText(findElement("reset"), t("factor.reset"));
+  setText(findElement("switch"), t(isDisabled ? "team.enable" : "team.disable"));
+  setText(findElement("form-link"), t("header.profile"));
+  findElement("form-link").hidden = !isSelf;
+  findElement("state").hidden = isDisabled || isSelfOffline;
+  findElement("edit").hidden = isDisabled || isSelf;
+  findElement("link").hidden = isDisabled || isSelf || role === "bot";
+  findElement("reset").hidden = isSelf || !hasSecondFactor;
+  findElement("switch").hidden = isSelf;
 }
 
 /** @param {Colleague} colleague */

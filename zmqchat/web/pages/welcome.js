@@ -7,7 +7,7 @@
  * @property {() => void} [revert]
  *
  * @typedef {[question: string, answer: StepControl]} Step
- * @typedef {import("./settings/cards.js").Card} Card
+ * @typedef {import("./settings/cards.js").Card} Card a group of settings, such as one site's
  */
 
 import { allowUnload } from "./compose/unload-guard.js";
@@ -124,8 +124,8 @@ function makeLastStep(site) {
     addressLink.hidden = site.values["origins"].length > 0;
     status.hidden = !addressLink.hidden;
   });
-  poll(`/api/sites/${site.item}/status`, ({ sightings }) => {
-    showLastSeen(status, sightings[0], t("welcome.waiting"));
+  poll(`/api/sites/${site.item}/status`, ({ sightings: detections }) => {
+    showLastSeen(status, detections[0], t("welcome.waiting"));
   });
   const actions = row(copyButton(t("code.copy"), code, ""), makeDeveloperLink(code));
   const parts = [...makeLocalhostWarning(), make("p", "", t("code.hint")), code, actions];

@@ -43,7 +43,7 @@
   /** @type {import("./customer/answer-preview.js").Answer | null} */
   let preview = null;
   let isReady = false; // whether the frame has responded
-  let isBlank = false; // whether the frame is still blank
+  let isBlank = false; // whether the frame has yet to render its content
   let isOpen = false;
   let unread = 0;
   let attempts = 0;
@@ -240,7 +240,7 @@
     if (target) target.postMessage({ zmqchat: 1, type, ...fields }, origin());
   }
 
-  /** @type {Record<string, (data: any) => void>} */
+  /** @type {Record<string, (data: any) => void>} by message type; "here": the frame is ready */
   const handlers = {
     here(data) {
       isBlank = data.isBlank;
@@ -278,7 +278,7 @@
     message: ({ message }) => emit("message", message),
     status: ({ status }) => emit("status", { status }),
     error: ({ code, message }) => emit("error", { code, message }),
-    // Omit the query string, which may contain secrets.
+    // The frame asks for this page's title and URL. The query string may contain secrets.
     place: () =>
       post("place", { title: document.title, address: location.origin + location.pathname }),
   };

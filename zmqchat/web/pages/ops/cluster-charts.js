@@ -47,7 +47,10 @@ function makeChart({ name, values, format }) {
   return make("div", "chart", make("p", "", t(name), make("strong", "", latest)), plot);
 }
 
-/** @param {NodeReport[]} reports */
+/**
+ * Draw the nodes and their links. Forwarders are the proxies that relay traffic between nodes.
+ * @param {NodeReport[]} reports
+ */
 function showTopology(reports) {
   const forwarders = new Map();
   const edges = [];
@@ -58,9 +61,10 @@ function showTopology(reports) {
     }
   }
   for (const { name, status } of reports) {
-    for (const [other, peerState] of Object.entries(status?.hears ?? {})) {
+    const peerStates = status?.hears ?? {};
+    for (const [peer, peerState] of Object.entries(peerStates)) {
       const isHealthy = peerState === "alive";
-      if (forwarders.size === 0 || !isHealthy) edges.push({ from: name, to: other, isHealthy });
+      if (forwarders.size === 0 || !isHealthy) edges.push({ from: name, to: peer, isHealthy });
     }
   }
   const nodeVertices = reports.map(({ name, status }) => ({ name, isHealthy: status !== null }));

@@ -1,7 +1,7 @@
 /**
  * A column chart of one metric per day, compared with the previous period.
  *
- * @typedef {import("../net/protocol.js").Counts} Counts
+ * @typedef {import("../net/protocol.js").Counts} Counts one day's figures; `name` is the date
  * @typedef {import("./metrics.js").Metric} Metric
  */
 
@@ -25,7 +25,7 @@ const formatWeekday = dateFormatter({ weekday: "short", timeZone: "UTC" });
 export function showChart(metric, days, previous) {
   const series = days.length > MAX_COMPARED_DAYS ? [days] : [previous, days];
   const values = series.flat().map((day) => metric.getValue(day) ?? 0);
-  const { top: axisMax, lines } = makeAxis(metric, Math.max(1, ...values));
+  const { axisMax, lines } = makeAxis(metric, Math.max(1, ...values));
   const labelStep = Math.ceil(days.length / MAX_LABELS);
   const groups = days.map((day, index) => {
     const columns = series.map((rows) => makeColumn(metric, rows[index], axisMax));
@@ -53,7 +53,7 @@ function makeAxis(metric, max) {
     line.style.insetBlockEnd = `${(100 * value) / axisMax}%`;
     lines.push(line);
   }
-  return { top: axisMax, lines };
+  return { axisMax, lines };
 }
 
 /**
@@ -68,7 +68,7 @@ function chooseGridStep(max) {
 /**
  * @param {Metric} metric
  * @param {Counts} day
- * @param {number} axisMax the end of the axis
+ * @param {number} axisMax the highest value on the axis
  */
 function makeColumn(metric, day, axisMax) {
   const column = make("span", "column");

@@ -105,6 +105,6 @@ async function loadMenus({ role, auditor, leads }, params) {
   for (const { id, name } of labels) add(labelMenu, String(id), name);
   for (const { user, displayName } of agents) add(agentMenu, user, displayName);
   for (const menu of [teamMenu, labelMenu]) menu.hidden = menu.length === 1;
-  // Keep a rejected filter visible so that it can be cleared.
+  // Show the agent filter if the URL sets it, so that it can be cleared if the server rejects it.
   allowAgentFilter(agentMenu.value !== "");
 }

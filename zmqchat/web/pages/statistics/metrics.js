@@ -58,7 +58,7 @@ export const CONVERSATIONS = {
 export const FAST_ANSWERS = {
   name: "metric.prompt",
   chartTitle: "metric.prompt_per_day",
-  getValue: ({ prompt, late }) => percentage(prompt, late),
+  getValue: ({ prompt: onTime, late }) => percentage(onTime, late),
   ...PERCENTAGE,
 };
 

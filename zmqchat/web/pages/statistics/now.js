@@ -22,12 +22,12 @@ import {
 import { lastDays } from "./periods.js";
 import { RatingList } from "./ratings.js";
 import { fetchData, fetchStatistics, ReportView } from "./requests.js";
-import { distributeCustomers } from "./share-out.js";
+import { distributeCustomers } from "./distribution.js";
 
 const WORKLOAD_REFRESH_MS = 5000;
 const REPORT_REFRESH_MS = 30_000;
 const STATE_KEYS = /** @type {const} */ ({
-  here: "away.is_not",
+  here: "away.is_not", // available
   away: "away.is",
   gone: "now.offline",
 });

@@ -63,7 +63,7 @@ function show({ current, previous, isLastWeek }) {
   const [headline, ...reasons] = describeTrend(current.total, previous.total, isLastWeek);
   setText(byId("verdict", HTMLElement), headline);
   setText(byId("reasons", HTMLElement), reasons.join(" "));
-  allowAgentFilter(current.perAgent);
+  allowAgentFilter(current.perAgent); // per-agent statistics can be turned off
   showTiles(current, previous);
   showChart(selectedMetric, current.days, previous.days);
   showFootnotes(current);

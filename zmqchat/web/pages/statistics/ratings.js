@@ -6,11 +6,11 @@
  *
  * @typedef {object} ListedRating
  * @property {string} time
- * @property {number} entry
+ * @property {number} entry id of the rating's entry in the conversation
  * @property {string} conversation
  * @property {string} customerName
  * @property {"good" | "bad"} rating
- * @property {string} msg
+ * @property {string} msg the customer's comment
  * @property {string | null} agentName
  */
 

@@ -18,7 +18,7 @@ const errors = new Map();
 watchLanguage(showLatestError);
 
 /**
- * @param {unknown} source the part of the page; each part shows at most one error
+ * @param {unknown} source identifies the origin of the error; each source has at most one error
  * @param {(() => string) | null} getText null clears the error
  */
 export function setError(source, getText) {

@@ -49,7 +49,10 @@ export function makeTables(statistics, getTeamName) {
   ];
 }
 
-/** @param {Statistics} statistics */
+/**
+ * Labels belong to topics. A topic runs from a customer's question until an agent marks it as done.
+ * @param {Statistics} statistics
+ */
 function makeLabelTable({ labels, topics }) {
   const byName = new Map(topics.labels.map((label) => [label.name, label]));
   const makeChip = (/** @type {string} */ name) =>

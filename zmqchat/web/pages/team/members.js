@@ -73,11 +73,11 @@ export class MemberEditor {
     leadCheckbox.addEventListener("change", () =>
       this.#save({ user, member: true, lead: leadCheckbox.checked }),
     );
-    const choice = make("label", "choice", leadCheckbox, make("span", "", t("members.lead")));
+    const leadLabel = make("label", "choice", leadCheckbox, make("span", "", t("members.lead")));
     const remove = iconButton("remove", t("members.remove", { name }), () => {
       return this.#remove(user, name);
     });
-    return make("li", "", makeAvatar(), make("bdi"), make("span", "form-hint"), choice, remove);
+    return make("li", "", makeAvatar(), make("bdi"), make("span", "form-hint"), leadLabel, remove);
   }
 
   /**
@@ -86,7 +86,7 @@ export class MemberEditor {
    */
   #updateRow(element, member) {
     const { user, displayName, picture, disabled, lead } = member;
-    const [avatar, name, state, choice, remove] = /** @type {HTMLElement[]} */ ([
+    const [avatar, name, state, leadLabel, remove] = /** @type {HTMLElement[]} */ ([
       ...element.children,
     ]);
     const isProtected = lead && !this.#isAdmin;
@@ -94,8 +94,8 @@ export class MemberEditor {
     setText(name, displayName);
     if (isActiveAgent(member)) setText(state, isProtected ? t("members.lead") : "");
     else setText(state, t(disabled ? "team.disabled" : "roles.auditor"));
-    /** @type {HTMLInputElement} */ (choice.firstChild).checked = lead;
-    choice.hidden = !this.#isAdmin || !isActiveAgent(member);
+    /** @type {HTMLInputElement} */ (leadLabel.firstChild).checked = lead;
+    leadLabel.hidden = !this.#isAdmin || !isActiveAgent(member);
     remove.hidden = isProtected;
   }
 

@@ -10,7 +10,7 @@ export class Roster {
   colleagues = [];
   /** @type {TeamList["teams"]} */
   teams = [];
-  isRestricted = false;
+  isRestricted = false; // whether a team's conversations are hidden from agents outside the team
   #staff;
   #writeCount = 0;
   /** @type {(() => void)[]} */
@@ -30,7 +30,7 @@ export class Roster {
     const writeCount = this.#writeCount;
     const [colleagues, list] = await Promise.all([this.#staff.list(), this.#staff.teams()]);
     this.colleagues = colleagues;
-    // A concurrent write makes the list stale.
+    // Ignore the list if a membership was changed while it was loading.
     if (writeCount === this.#writeCount) this.#update(list);
   }
 
