@@ -19,9 +19,8 @@ UPLOAD_CLEANUP_INTERVAL_S = 600.0
 DEVICE_CLEANUP_INTERVAL_S = 60.0
 PICTURE_CLEANUP_INTERVAL_S = 3600.0
 
-
 MAX_CLOCK_SKEW_MS = 1000  # a clock difference above this is reported
-MAX_UNDERESTIMATE_MS = 250  # limits the effect of a response that was delayed
+MAX_UNDERESTIMATE_MS = 250  # limits how far a slow query can skew the measured offset
 
 
 def describe_skew(behind_ms: int) -> str:
@@ -41,8 +40,8 @@ def wall_ms() -> int:
 class StoreClock:
     """The database's clock, measured periodically, so that reading the time needs no query.
 
-    Clients later send a timestamp back, possibly to another node, to request the changes since
-    then. That timestamp must therefore come from the database's clock, which dates the changes.
+    Clients receive a timestamp and later ask any node for the changes since that time. Changes are
+    timestamped by the database, so the client's timestamp must come from the same clock.
     """
 
     def __init__(self, store: Store, wall_ms: Callable[[], int] = wall_ms) -> None:
@@ -85,10 +84,10 @@ def maintenance_tasks(store: Store, file_config: Config) -> tuple[PeriodicTask, 
 
     async def index() -> None:
         nonlocal pause_s
-        pause_s = INDEX_RETRY_S
+        pause_s = INDEX_RETRY_S  # stays in effect if the next line raises
         pause_s = await store.index_batch()
 
-    async def delete_unsent() -> None:
+    async def delete_uploads() -> None:
         if deleted := await store.write(files.delete_unsent):
             log.info("deleted %d unattached uploads", deleted)
 
@@ -98,7 +97,7 @@ def maintenance_tasks(store: Store, file_config: Config) -> tuple[PeriodicTask, 
 
     index_task = PeriodicTask("index messages", index, lambda: pause_s, min_s=0)
     upload_cleanup = PeriodicTask(
-        "delete unattached uploads", delete_unsent, lambda: UPLOAD_CLEANUP_INTERVAL_S
+        "delete unattached uploads", delete_uploads, lambda: UPLOAD_CLEANUP_INTERVAL_S
     )
     upload_cleanup.run_soon()
     picture_cleanup = PeriodicTask(
@@ -109,5 +108,5 @@ def maintenance_tasks(store: Store, file_config: Config) -> tuple[PeriodicTask, 
         lambda: store.write(devices.clean_up),
         lambda: DEVICE_CLEANUP_INTERVAL_S,
     )
-    device_cleanup.run_soon()  # older nodes may have been running alone
+    device_cleanup.run_soon()  # nodes of an older release don't do this cleanup
     return index_task, upload_cleanup, picture_cleanup, device_cleanup

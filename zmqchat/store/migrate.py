@@ -21,15 +21,16 @@ from zmqchat.errors import StartError
 from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.dialects.base import Database, Dialect, as_start_error
 from zmqchat.store.erased_names import ErasedNames
-from zmqchat.store.models import ConversationTable, MessageTable, NodeTable, SearchMarkTable
+from zmqchat.store.models import ConversationTable, IndexProgressTable, MessageTable, NodeTable
 
 log = logging.getLogger(__name__)
 logging.getLogger("peewee.migrations").setLevel(logging.WARNING)  # it logs a line for each script
 
 SCRIPTS = Path(__file__).parent / "migrations"
 
-# The tables that list applied migrations. If the first table has an unknown migration, nodes of
-# version 0.2 refuse to start, or report not ready. That table lists only breaking migrations.
+# The tables that list applied migrations: breaking ones in the first, backward-compatible ones in
+# the second. Nodes of version 0.2 refuse to start, or report that they are not ready, if the first
+# table lists a migration that they don't know.
 TABLES = ("schema_migration", "schema_addition")
 _BREAKING = frozenset(range(19))  # the numbers of the scripts in the first table
 
@@ -63,18 +64,18 @@ class _Runner(Runner):
 
     def migrations(self) -> list[Any]:
         all_migrations = super().migrations()
-        return [item for item in all_migrations if (item.idx in _BREAKING) is self._breaking]
+        return [script for script in all_migrations if (script.idx in _BREAKING) is self._breaking]
 
 
-def _status(database: Database, scripts: Path) -> list[tuple[Any, _Runner]]:
-    """Return all migrations by number, each with its runner."""
+def _list_migrations(database: Database, scripts: Path) -> list[tuple[Any, _Runner]]:
+    """Return all migrations in numerical order, each with its runner."""
     runners = [_Runner(database, scripts, breaking=breaking) for breaking in (True, False)]
     pairs = [(script, runner) for runner in runners for script in runner.status()]
-    return sorted(pairs, key=lambda item: item[0].idx)
+    return sorted(pairs, key=lambda pair: pair[0].idx)
 
 
 def _run(dialect: Dialect, database: Database, scripts: Path) -> list[str]:
-    status = _status(database, scripts)
+    status = _list_migrations(database, scripts)
     unknown = [script.name for script, _ in status if script.path is None]
     pending = [(script, runner) for script, runner in status if script.applied is None]
     if unknown:
@@ -84,7 +85,7 @@ def _run(dialect: Dialect, database: Database, scripts: Path) -> list[str]:
         )
     applied: list[str] = []
     for script, runner in pending:
-        # The script's own transaction is nested in this one, which a failed check rolls back.
+        # The outer transaction lets a failed check roll back the script's changes.
         with runner.migrator.migration_context():
             applied += runner.up(script.name)
             dialect.check(database)
@@ -102,7 +103,7 @@ def load_erased_names(dialect: Dialect) -> ErasedNames:
 
 
 def schema_state(database: Database, scripts: Path = SCRIPTS) -> SchemaState:
-    status = [script for script, _ in _status(database, scripts)]
+    status = [script for script, _ in _list_migrations(database, scripts)]
     if any(script.path is None for script in status):
         return SchemaState.NEWER
     if any(script.applied is None for script in status):
@@ -113,28 +114,28 @@ def schema_state(database: Database, scripts: Path = SCRIPTS) -> SchemaState:
 _COUNTED_TABLES = {"nodes": NodeTable, "conversations": ConversationTable, "messages": MessageTable}
 
 
-class Overview(msgspec.Struct, frozen=True):
+class DatabaseOverview(msgspec.Struct, frozen=True):
     """The state of a database."""
 
     database: str  # its address, without a password
     schema: SchemaState
     rows: dict[str, int]  # empty unless the schema is current
     warnings: list[str] = []  # server settings that risk the loss of messages
-    full_disk: str = ""  # "" if there is space
+    full_disk: str = ""  # describes a lack of disk space; "" if there is enough
 
     @property
     def is_current(self) -> bool:
         return self.schema is SchemaState.CURRENT
 
 
-def inspect_database(url: str) -> Overview:
+def inspect_database(url: str) -> DatabaseOverview:
     """Inspect a database without changing it; blocks while rows are counted.
 
     Raises `StartError` if it cannot be read.
     """
     dialect = dialect_from_url(url)
     if not dialect.exists():
-        return Overview(dialect.where, SchemaState.PENDING, {})
+        return DatabaseOverview(dialect.where, SchemaState.PENDING, {})
     database = dialect.database(for_writing=False, no_timeout=True)
     with as_start_error(dialect), database.connection_context():
         state = schema_state(database)
@@ -142,14 +143,16 @@ def inspect_database(url: str) -> Overview:
         rows = {name: model.select().bind(database).count() for name, model in counted.items()}
         if rows and (unindexed := _count_unindexed(database)):
             rows["messages to index for search"] = unindexed
-        return Overview(dialect.where, state, rows, dialect.warnings(database), dialect.full_disk())
+        return DatabaseOverview(
+            dialect.where, state, rows, dialect.warnings(database), dialect.full_disk()
+        )
 
 
 def _count_unindexed(database: Database) -> int:
     """Count the messages that are not indexed for search yet."""
-    same_conversation = SearchMarkTable.conversation == ConversationTable.id
-    missing = fn.SUM(ConversationTable.last_seq - fn.COALESCE(SearchMarkTable.seq, 0))
+    same_conversation = IndexProgressTable.conversation == ConversationTable.id
+    missing = fn.SUM(ConversationTable.last_seq - fn.COALESCE(IndexProgressTable.seq, 0))
     query = ConversationTable.select(missing).join(
-        SearchMarkTable, peewee.JOIN.LEFT_OUTER, on=same_conversation
+        IndexProgressTable, peewee.JOIN.LEFT_OUTER, on=same_conversation
     )
     return int(query.bind(database).scalar() or 0)

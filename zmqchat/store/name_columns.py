@@ -37,7 +37,6 @@ from zmqchat.store.models import (
     SettingTable,
     ShopSettingTable,
     SignOutTable,
-    SiteSightingTable,
     SsoNonceTable,
     SsoSessionTable,
     Table,
@@ -46,10 +45,11 @@ from zmqchat.store.models import (
     UserTable,
     UserWordTable,
     WebhookDeliveryTable,
+    WidgetLoadTable,
 )
 
 # Columns that don't contain account names, although their text may match one by coincidence.
-# Display names and messages are not account names.
+# This includes display names and message texts.
 COLUMNS_WITHOUT_NAMES = frozenset(
     {
         CaseEntryTable.kind,
@@ -123,8 +123,8 @@ COLUMNS_WITHOUT_NAMES = frozenset(
         ShopSettingTable.value,
         SecretTable.name,
         SecretTable.value,
-        SiteSightingTable.site,
-        SiteSightingTable.origin,
+        WidgetLoadTable.site,
+        WidgetLoadTable.origin,
         WebhookDeliveryTable.receiver,
         WebhookDeliveryTable.kind,
         WebhookDeliveryTable.response,

@@ -28,7 +28,7 @@ def find(database: Database, query: str, limit: int, viewer: Viewer = UNRESTRICT
 
 
 def _find_customers(database: Database, query: str, viewer: Viewer) -> dict[str, set[str]]:
-    """Map each customer whom ``query`` names to the remaining words of the query."""
+    """Find the customers named in ``query``, and map each to the query's remaining words."""
     words = fold(query).split()
     remaining_words = {}
     for word in (words[0], words[-1]) if len(words) > 1 else ():

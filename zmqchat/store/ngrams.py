@@ -1,11 +1,11 @@
 """Search tokens: the n-grams of a text, each written in plain ASCII.
 
 A *run* is a sequence of characters without separators. A token starts at every position of a run,
-so any part of a word is the prefix of a token, and Chinese needs no spaces. Tokens are long enough
-for a rare word to have rare tokens: six letters, or two Chinese characters. Shorter tokens would
-occur in so many messages that every search would read a large part of the index.
+so any part of a word is the prefix of a token, and Chinese needs no spaces. A token has up to six
+letters, or two Chinese characters. Shorter tokens would occur in so many messages that even a
+search for a rare word would read a large part of the index.
 
-Non-ASCII characters are written as hex code points, and every token starts with 0. Such
+Non-ASCII characters are written as hex code points, and every token starts with "0". Such
 tokens are unaffected by database rules about short words, stop words or scripts.
 
 This module must not depend on the database. `search_text` normalises the text first. Letters,
@@ -25,8 +25,8 @@ from zmqchat.protocol.search_text import fold, fold_letters
 MAX_CHARS = 100  # maximum query length
 MAX_GRAMS = 12  # per query; more would be slower and barely narrow the result
 
-_LETTERS = 6  # characters per token
-_IDEOGRAPHS = 2  # characters per token that starts with a Chinese or Korean character or an emoji
+_LETTERS_PER_TOKEN = 6
+_IDEOGRAPHS_PER_TOKEN = 2  # for tokens that start with a Chinese or Korean character or an emoji
 _FIRST_IDEOGRAPH = "\u3400"
 _MAX_CACHED_CHARS = 65_536
 
@@ -66,7 +66,7 @@ def split_runs(folded: str) -> list[str]:
 
 
 def tokenize(text: str) -> str:
-    """Return the text's distinct tokens, each after a space.
+    """Return the text's distinct tokens, each preceded by a space.
 
     >>> tokenize("上海 voucher")
     ' 0_4e0a_6d77 0_6d77 0vouche 0oucher 0ucher 0cher 0her 0er'
@@ -79,13 +79,13 @@ def tokenize(text: str) -> str:
 def _grams(run: str) -> list[str]:
     """Return the n-gram at each position, except for a final single ASCII character."""
     if run.isascii():
-        return [run[start : start + _LETTERS] for start in range(len(run) - 1)]
+        return [run[start : start + _LETTERS_PER_TOKEN] for start in range(len(run) - 1)]
     starts = run[:-1] if run[-1].isascii() else run
     return [run[start : start + _gram_length(char)] for start, char in enumerate(starts)]
 
 
 def _gram_length(first: str) -> int:
-    return _LETTERS if first < _FIRST_IDEOGRAPH else _IDEOGRAPHS
+    return _LETTERS_PER_TOKEN if first < _FIRST_IDEOGRAPH else _IDEOGRAPHS_PER_TOKEN
 
 
 class Gram(NamedTuple):

@@ -51,7 +51,7 @@ def register(
                     url=url,
                     mesh=mesh,
                 )
-                is_written = _write(database, record, previous)
+                is_written = _try_write(database, record, previous)
                 if is_written:
                     level = f"{record.incarnation} {FEATURE_LEVEL}"
                     settings.put(database, _level_key(record), level)
@@ -62,7 +62,7 @@ def register(
                 return record, max_message_id or 0
 
 
-def _write(database: Database, record: NodeRecord, previous: NodeTable | None) -> bool:
+def _try_write(database: Database, record: NodeRecord, previous: NodeTable | None) -> bool:
     """Write a row unless another process has just taken its name or number."""
     values = msgspec.structs.asdict(record)
     try:
@@ -90,7 +90,7 @@ def announce(
 def mark_stopped(transactions: Transactions, number: int, incarnation: int) -> None:
     """Mark this incarnation of a node as stopped, unless there is a newer one.
 
-    When all numbers are taken, those of stopped nodes are reused.
+    When all node numbers are taken, the numbers of stopped nodes are reused.
     """
     database = transactions.database
     current = (NodeTable.number == number) & (NodeTable.incarnation == incarnation)
@@ -101,7 +101,7 @@ def mark_stopped(transactions: Transactions, number: int, incarnation: int) -> N
 class ReplacedInstance(msgspec.Struct, frozen=True):
     """An instance of a node that stopped because a newer one had started under its name."""
 
-    at_ms: int  # when the instance detected its replacement
+    at_ms: int  # when the instance detected that it had been replaced
     http: str  # its listen address
     host: str  # the name of its machine
 
@@ -140,12 +140,12 @@ def find_replacement(
 
 
 def _replaced_key(name: str) -> str:
-    # Hashed: a name may be as long as the whole column.
+    # The name is hashed, because a long name plus the prefix would not fit in the key column.
     return f"replaced_{hashlib.sha256(name.encode()).hexdigest()[:32]}"
 
 
 def list_registered(database: Database) -> list[NodeRecord]:
-    """List all nodes that ever registered, by number."""
+    """List all nodes that ever registered, ordered by number."""
     columns = (
         NodeTable.number,
         NodeTable.name,

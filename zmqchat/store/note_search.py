@@ -26,10 +26,10 @@ WORD_CHARS = 12  # indexed characters per word
 MAX_WORDS = 2000  # maximum distinct words to index per note
 MAX_LOOKUPS = 4  # maximum query words to look up in the index
 MAX_CANDIDATES = 200
-NEWEST_ENTRIES = 100
+NEWEST_ENTRIES = 100  # case entries that are checked without the index
 
-_KINDS = (NOTE, Act.GIVE)  # an assignment may carry a note
-_CASED = ("Ll", "Lu")
+_KINDS_WITH_NOTE = (NOTE, Act.GIVE)  # an assignment may carry a note
+_CASED_LETTER_CATEGORIES = ("Ll", "Lu")
 
 
 def extract_words(text: str) -> set[str]:
@@ -46,7 +46,10 @@ def extract_words(text: str) -> set[str]:
         for run in runs
         for start in range(len(run))
         if start == 0
-        or any(unicodedata.category(char) not in _CASED for char in run[start - 1 : start + 1])
+        or any(
+            unicodedata.category(char) not in _CASED_LETTER_CATEGORIES
+            for char in run[start - 1 : start + 1]
+        )
     )
     return set(itertools.islice(words, MAX_WORDS))
 
@@ -54,7 +57,7 @@ def extract_words(text: str) -> set[str]:
 NOTES = WordSource(
     changed_at=CaseEntryTable.create_time,
     columns=(CaseEntryTable.kind, CaseEntryTable.msg),
-    extract_words=lambda kind, msg: extract_words(msg) if kind in _KINDS else set(),
+    extract_words=lambda kind, msg: extract_words(msg) if kind in _KINDS_WITH_NOTE else set(),
     word=NoteWordTable,
     since=settings.NOTE_WORDS_SINCE,
 )
@@ -71,13 +74,13 @@ def find(
         entry.id.in_(NoteWordTable.select(NoteWordTable.owner).where(has_prefix(NoteWordTable, p)))
         for p in prefixes
     )
-    indexed = _read(database, viewer, *lookups)
+    indexed = _read_notes(database, viewer, *lookups)
     newest = entry.select(entry.id, entry.kind).order_by(entry.id.desc()).limit(NEWEST_ENTRIES)
-    ids = [entry_id for entry_id, kind in fetch_rows(database, newest) if kind in _KINDS]
+    ids = [entry_id for entry_id, kind in fetch_rows(database, newest) if kind in _KINDS_WITH_NOTE]
     matches = {note for note in indexed if terms.matches(note.msg)}
     matches |= {
         note
-        for note in _read(database, viewer, entry.id.in_(ids))
+        for note in _read_notes(database, viewer, entry.id.in_(ids))
         if note not in matches and terms.matches(note.msg) and _has_prefixes(note.msg, prefixes)
     }
     page, has_more = first_page(sorted(matches, key=lambda note: note.id, reverse=True), limit)
@@ -89,7 +92,7 @@ def _has_prefixes(text: str, prefixes: list[str]) -> bool:
     return all(any(word.startswith(prefix) for word in words) for prefix in prefixes)
 
 
-def _read(database: Database, viewer: Viewer, *conditions: Any) -> list[FoundNote]:
+def _read_notes(database: Database, viewer: Viewer, *conditions: Any) -> list[FoundNote]:
     entry = CaseEntryTable
     query = (
         entry.select(

@@ -1,4 +1,4 @@
-"""Notifications for agents and teams; their deliveries are rows of the event queue."""
+"""Stores notifications for agents and teams, and queues their delivery by push, mail or chat."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ class Notification(NamedTuple):
     agent: str | None  # None for the team
     kind: NotificationKind
     conversation: int  # the row id; a summary uses one of the conversations that it lists
-    about: int | None = None
+    about: int | None = None  # a case entry id or a time; see `NotificationKind`
     author: str | None = None
     text: str = ""
 
@@ -78,7 +78,7 @@ def _involves(name: str) -> Any:
 
 
 def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
-    """Yield the notifications for, by and about a person."""
+    """Yield the notifications in which a person is the recipient, author or customer."""
     table = NotificationTable
     query = table.select(ConversationTable.customer, table.kind, table.at).join(ConversationTable)
     for customer, kind, at_ms in fetch_rows(

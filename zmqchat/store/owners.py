@@ -1,4 +1,4 @@
-"""Reads the team and assignee of conversations, to filter live events."""
+"""Reads the *owner* of conversations, meaning their team and assignee, to filter live events."""
 
 from __future__ import annotations
 
@@ -36,11 +36,13 @@ def read(database: Database, conversations: Collection[str]) -> dict[str, Owner]
     for batch in batched(conversations):
         # Pad the list to a power of two, so that the driver can reuse its prepared statements.
         size = 1 << (len(batch) - 1).bit_length()
-        names, values = (
+        placeholders, values = (
             ",".join([database.param] * size),
             [*batch, *[batch[0]] * (size - len(batch))],
         )
-        sql = f"SELECT customer, team, assignee FROM conversation WHERE customer IN ({names})"  # nosec B608 # noqa: S608 - placeholders only
+        sql = (
+            f"SELECT customer, team, assignee FROM conversation WHERE customer IN ({placeholders})"  # nosec B608 # noqa: S608 - placeholders only
+        )
         for customer, team, assignee in database.execute_sql(sql, values).fetchall():
             owners[customer] = _intern_owner(team, assignee)
     return owners

@@ -49,8 +49,8 @@ def erase_settings(database: Database, person: Person) -> int:
     return int(anonymized.where(ShopSettingTable.changed_by == person.name).execute(database))
 
 
-def erase_reads(database: Database, person: Person) -> int:
-    """Anonymize the person's read log entries, and clear searches that identify the person."""
+def erase_read_log(database: Database, person: Person) -> int:
+    """Anonymize the person's access log entries, and clear searches that identify the person."""
     table, row_count = ReadLogTable, 0
     for column in (table.agent, table.conversation):
         anonymized = table.update({column: person.pseudonym, table.detail: None})
@@ -81,7 +81,7 @@ def _find_conversation_ids(database: Database, person: Person) -> list[int]:
     return [row_id for (row_id,) in fetch_rows(database, query)]
 
 
-def erase_entries(database: Database, person: Person) -> int:
+def erase_case_entries(database: Database, person: Person) -> int:
     in_own_case = CaseEntryTable.conversation.in_(_find_conversation_ids(database, person))
     row_count: int = CaseEntryTable.delete().where(in_own_case).execute(database)
     anonymized = {CaseEntryTable.author: person.pseudonym, CaseEntryTable.agent: person.pseudonym}
@@ -131,8 +131,8 @@ def erase_audit(database: Database, person: Person) -> int:
     return row_count
 
 
-def delete_by(column: Any) -> Callable[[Database, Person], int]:
-    """Return a function that deletes the rows with the name in a column."""
+def eraser_by_name(column: Any) -> Callable[[Database, Person], int]:
+    """Return a function that deletes the rows in which ``column`` holds the person's name."""
 
     def erase(database: Database, person: Person) -> int:
         return int(column.model.delete().where(column == person.name).execute(database))
@@ -140,7 +140,7 @@ def delete_by(column: Any) -> Callable[[Database, Person], int]:
     return erase
 
 
-def delete_owned(model: Any) -> Callable[[Database, Person], int]:
+def eraser_by_owner(model: Any) -> Callable[[Database, Person], int]:
     """Return a function that deletes the rows whose owner is the person's account."""
 
     def erase(database: Database, person: Person) -> int:

@@ -71,8 +71,8 @@ def export_memberships(database: Database, name: str) -> Iterator[Record]:
         yield {"team": row.team, "lead": row.is_lead}
 
 
-def export_reads(database: Database, name: str) -> Iterator[Record]:
-    """Yield read log entries by and about the person; the latter omit the agent's name."""
+def export_read_log(database: Database, name: str) -> Iterator[Record]:
+    """Yield access log entries by or about the person, without the names of other agents."""
     involves_person = (ReadLogTable.agent == name) | (ReadLogTable.conversation == name)
     for row in (
         ReadLogTable.select().where(involves_person).order_by(ReadLogTable.id).bind(database)
@@ -146,8 +146,8 @@ def find_sent_messages(database: Database, name: str) -> list[int]:
     return [message_id for (message_id,) in fetch_rows(database, query.order_by(MessageTable.id))]
 
 
-def export_entries(database: Database, name: str) -> Iterator[Record]:
-    """Yield the entries of the person's case, and those by or for the person in other cases."""
+def export_case_entries(database: Database, name: str) -> Iterator[Record]:
+    """Yield the entries of the person's own case, and any that name them as author or assignee."""
     query = CaseEntryTable.select(CaseEntryTable, ConversationTable.customer).join(
         ConversationTable
     )

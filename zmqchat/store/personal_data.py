@@ -34,31 +34,31 @@ from zmqchat.store.models import (
 )
 from zmqchat.store.person_erasure import (
     Person,
-    delete_by,
-    delete_owned,
     erase_audit,
-    erase_entries,
+    erase_case_entries,
     erase_events,
     erase_files,
     erase_messages,
     erase_pictures,
-    erase_reads,
+    erase_read_log,
     erase_settings,
     erase_waits,
+    eraser_by_name,
+    eraser_by_owner,
 )
 from zmqchat.store.person_export import (
     Record,
     export_account,
     export_audit,
+    export_case_entries,
     export_conversation,
     export_details,
-    export_entries,
     export_files,
     export_login,
     export_memberships,
     export_messages,
     export_pictures,
-    export_reads,
+    export_read_log,
     export_settings,
     export_waits,
 )
@@ -74,10 +74,10 @@ class PersonalData(NamedTuple):
 
 # Listed in export order. Erasure runs in reverse, because messages refer to their conversation.
 PERSONAL_DATA = (
-    PersonalData("account", export_account, delete_by(UserTable.name)),
-    PersonalData("details", export_details, delete_by(CustomerDetailsTable.customer)),
-    PersonalData("conversation", export_conversation, delete_by(ConversationTable.customer)),
-    PersonalData("case entry", export_entries, erase_entries),
+    PersonalData("account", export_account, eraser_by_name(UserTable.name)),
+    PersonalData("details", export_details, eraser_by_name(CustomerDetailsTable.customer)),
+    PersonalData("conversation", export_conversation, eraser_by_name(ConversationTable.customer)),
+    PersonalData("case entry", export_case_entries, erase_case_entries),
     PersonalData(
         "topic",
         topics.export_for_person,
@@ -99,15 +99,19 @@ PERSONAL_DATA = (
     PersonalData("file", export_files, erase_files),
     PersonalData("picture", export_pictures, erase_pictures),
     PersonalData("setting", export_settings, erase_settings),
-    PersonalData("team membership", export_memberships, delete_by(TeamMemberTable.agent)),
-    PersonalData("read log entry", export_reads, erase_reads),
-    PersonalData("device", devices.export_for_person, delete_owned(DeviceTable)),
+    PersonalData("team membership", export_memberships, eraser_by_name(TeamMemberTable.agent)),
+    PersonalData("read log entry", export_read_log, erase_read_log),
+    PersonalData("device", devices.export_for_person, eraser_by_owner(DeviceTable)),
     PersonalData(
-        "alert preference", alert_preferences.export_for_person, delete_owned(AlertPreferenceTable)
+        "alert preference",
+        alert_preferences.export_for_person,
+        eraser_by_owner(AlertPreferenceTable),
     ),
-    PersonalData("second factor", factors.export_for_person, delete_owned(FactorTable)),
-    PersonalData("single sign-on", sso_sessions.export_for_person, delete_owned(SsoSessionTable)),
-    PersonalData("open desk", looking.export_for_person, delete_by(LookingTable.agent)),
-    PersonalData("login", export_login, delete_by(LoginTable.user)),
+    PersonalData("second factor", factors.export_for_person, eraser_by_owner(FactorTable)),
+    PersonalData(
+        "single sign-on", sso_sessions.export_for_person, eraser_by_owner(SsoSessionTable)
+    ),
+    PersonalData("open desk", looking.export_for_person, eraser_by_name(LookingTable.agent)),
+    PersonalData("login", export_login, eraser_by_name(LoginTable.user)),
     PersonalData("audit", export_audit, erase_audit),
 )

@@ -30,10 +30,10 @@ from zmqchat.store.models import (
     CustomerDetailsTable,
     DetailsWordTable,
     ErasureTable,
+    IndexProgressTable,
     MessageEditTable,
     MessageTable,
     NoteWordTable,
-    SearchMarkTable,
     SearchTextTable,
     Table,
     UserTable,
@@ -130,17 +130,17 @@ def count_orphans(transactions: Transactions) -> dict[str, int]:
     Such rows contain no names, but may hold text from deleted messages. Scans the whole database.
     """
     database = transactions.database
-    owners: tuple[tuple[type[Table], Any, Any], ...] = (
+    references: tuple[tuple[type[Table], Any, Any], ...] = (
         (SearchTextTable, SearchTextTable.message, MessageTable.id),
         (MessageEditTable, MessageEditTable.message, MessageTable.id),
-        (SearchMarkTable, SearchMarkTable.conversation, ConversationTable.id),
+        (IndexProgressTable, IndexProgressTable.conversation, ConversationTable.id),
         (UserWordTable, UserWordTable.owner, UserTable.id),
         (DetailsWordTable, DetailsWordTable.owner, CustomerDetailsTable.id),
         (NoteWordTable, NoteWordTable.owner, CaseEntryTable.id),
     )
     counts = {}
-    for model, owner, key in owners:
-        query = model.select().where(~fn.EXISTS(key.model.select().where(key == owner)))
+    for model, foreign_key, key in references:
+        query = model.select().where(~fn.EXISTS(key.model.select().where(key == foreign_key)))
         counts[str(model._meta.table_name)] = int(query.bind(database).count())  # noqa: SLF001 - public in peewee
     return counts
 

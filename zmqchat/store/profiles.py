@@ -12,7 +12,8 @@ from zmqchat.store.records import AccountRecord, AuditEntry
 from zmqchat.store.transactions import Transactions
 
 RESET_MINUTES = 60  # lifetime of a reset link
-# Reset requests per account within `RESET_MINUTES`. Reaching the limit does not revoke sent links.
+# The maximum number of reset requests per account within `RESET_MINUTES`. Links that were already
+# sent stay valid when the limit is reached.
 MAX_RESETS = 3
 
 
@@ -72,7 +73,7 @@ def replace_password(
 
 
 def find_by_name_or_email(database: Database, text: str) -> AccountRecord | None:
-    """Find the account to sign in to. A name takes precedence, and an address must be unique."""
+    """Find the account to sign in to. A name takes precedence; an e-mail match must be unique."""
     by_name = None if name_problem(text) else accounts.find_for_sign_in(database, text)
     matches = find_for_reset(database, text)  # always runs, to prevent a timing leak
     if by_name is not None and by_name.password_hash is not None:

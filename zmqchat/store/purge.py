@@ -39,7 +39,7 @@ from zmqchat.store.transactions import OPERATOR, ProgressCallback, Transactions,
 
 BATCH_ROWS = 1000
 PAUSE_S = 0.01  # minimum pause between transactions
-UNSENT = "unattached uploads"  # deleted regardless of the cutoff; nodes delete them too
+UNATTACHED_UPLOADS = "unattached uploads"  # these are deleted regardless of the cutoff
 DAY_MS = 24 * 3600 * 1000
 
 
@@ -73,7 +73,7 @@ def _is_idle_customer(cutoff_ms: int) -> Any:
     return (UserTable.role == Role.CUSTOMER) & idle & never_wrote
 
 
-def _is_old_details(cutoff_ms: int) -> Any:
+def _is_old_customer_details(cutoff_ms: int) -> Any:
     """Match details of customers without a visit or message since the cutoff."""
     is_related = ConversationTable.customer == CustomerDetailsTable.customer
     newer = ConversationTable.select().where(
@@ -85,11 +85,11 @@ def _is_old_details(cutoff_ms: int) -> Any:
 def _is_old_announcement(cutoff_ms: int) -> Any:
     """Match expired announcements, except the newest.
 
-    If the newest row were deleted, SQLite would reuse an id that nodes have already announced.
+    If the newest row were deleted, SQLite would reuse its id, which nodes treat as already sent.
     """
     other = AnnouncementTable.alias()
     newest = other.select(fn.MAX(other.id).alias("id")).alias("newest")
-    # MySQL can use the table in a subquery of DELETE only as a derived table.
+    # MySQL lets a DELETE read its own table in a subquery only through a derived table.
     newest_id = Select([newest], [newest.c.id])
     return (AnnouncementTable.create_time < cutoff_ms) & (AnnouncementTable.id < newest_id)
 
@@ -127,7 +127,7 @@ PURGE_RULES = (
         ScheduledMessageTable,
         lambda cutoff_ms: ScheduledMessageTable.due_at < cutoff_ms,
     ),
-    PurgeRule("topics", TopicTable, topics.older_than, before_delete=topics.clear_label_copies),
+    PurgeRule("topics", TopicTable, topics.older_than, before_delete=topics.clear_cached_labels),
     PurgeRule(
         "case entries",
         CaseEntryTable,
@@ -142,7 +142,7 @@ PURGE_RULES = (
     ),
     PurgeRule("alert steps", AlertStepTable, _is_old_alert_step),
     AUDIT_ENTRIES,
-    PurgeRule("customer details", CustomerDetailsTable, _is_old_details),
+    PurgeRule("customer details", CustomerDetailsTable, _is_old_customer_details),
     PurgeRule("accounts", UserTable, _is_idle_customer),
 )
 
@@ -163,11 +163,11 @@ def purge(
     if dry_run:
         database = transactions.database
         rows = {rule.kind: count_expired(database, rule, cutoff_ms) for rule in PURGE_RULES}
-        return rows | {UNSENT: files.count_unsent(transactions)}
+        return rows | {UNATTACHED_UPLOADS: files.count_unsent(transactions)}
     rows = {
         rule.kind: _delete(transactions, rule, cutoff_ms, pause, report) for rule in PURGE_RULES
     }
-    rows[UNSENT] = files.delete_unsent(transactions)
+    rows[UNATTACHED_UPLOADS] = files.delete_unsent(transactions)
     counts = ", ".join(f"{count} {kind}" for kind, count in rows.items())
     detail = f"older than {days} days: {counts}"
     audit_log.record(transactions, AuditEntry("purge", OPERATOR, detail=detail))

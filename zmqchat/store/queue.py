@@ -28,17 +28,17 @@ class Append(msgspec.Struct, gc=False):
 
 
 class Mark(msgspec.Struct, gc=False):
-    """A read mark waiting to be stored."""
+    """A read mark waiting to be stored: ``side`` has read the conversation up to ``seq``."""
 
     conversation: str
     side: Side
     seq: int
-    on_done: Callable[[Any], None]  # called with the new mark, or None if it did not move
+    on_done: Callable[[Any], None]  # called with the new seq, or None if it did not advance
     size: int = 200  # approximate size in bytes
 
 
 class LogIn(msgspec.Struct, gc=False):
-    """A login waiting to be assigned an epoch."""
+    """A login waiting to be assigned its *epoch*, the number that orders a user's logins."""
 
     user: str
     session: str
@@ -53,7 +53,7 @@ Job = Append | Mark | LogIn
 
 
 class JobQueue:
-    """A bounded FIFO queue; taken jobs count against its limits until `mark_finished`."""
+    """A bounded FIFO queue; a job counts against its limits until `mark_finished` is called."""
 
     def __init__(self, max_jobs: int, max_bytes: int) -> None:
         self._jobs: collections.deque[Job] = collections.deque()

@@ -1,4 +1,4 @@
-"""The read log: which agent opened a conversation, searched or exported, and when."""
+"""The *read log*: an access log of the conversations that agents open, search and export."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from zmqchat.store.timed_worker import TimedJob
 from zmqchat.store.transactions import Transactions
 
 DEDUP_WINDOW_MS = 5 * 60 * 1000  # identical reads within this time share one entry
-DEDUP_ROWS = 50
+DEDUP_ROWS = 50  # how many of an agent's latest entries are checked for a repeat
 MAX_DETAIL_CHARS = 255
 
 

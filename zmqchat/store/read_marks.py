@@ -1,7 +1,7 @@
 """Advances read marks inside a batch's transaction.
 
 A *read mark* is the sequence number (seq) of the last message that the customer or the desk has
-read.
+read. A conversation's *head* is its row, with its latest seq and both read marks.
 """
 
 from __future__ import annotations
@@ -25,11 +25,11 @@ def advance_marks(
     statements: Statements,
     jobs: Sequence[tuple[int, Mark]],
     heads: dict[str, HeadRow],
-    added: dict[str, list[int]],
+    new_message_counts: dict[str, list[int]],
 ) -> dict[int, int]:
     """Store the read marks that move forward; return their new seqs by job index.
 
-    ``added`` maps each conversation to its message counts in this batch: [total, from the desk].
+    ``new_message_counts`` has each conversation's messages in this batch: [total, from the desk].
     """
     seqs: dict[int, int] = {}
     advanced: dict[str, Marks] = {}
@@ -40,7 +40,7 @@ def advance_marks(
         marks = advanced.get(head.customer) or Marks(
             head.customer_read_seq, head.desk_read_seq, head.id
         )
-        seq = _clamp(mark, head, added)
+        seq = _clamp(mark, head, new_message_counts)
         field = _FIELD_BY_SIDE[mark.side]
         if seq > getattr(marks, field):
             advanced[head.customer] = marks._replace(**{field: seq})
@@ -50,13 +50,13 @@ def advance_marks(
     return seqs
 
 
-def _clamp(mark: Mark, head: HeadRow, added: dict[str, list[int]]) -> int:
+def _clamp(mark: Mark, head: HeadRow, new_message_counts: dict[str, list[int]]) -> int:
     """Clamp a read mark to the last seq before this batch; the reader cannot have seen more.
 
     If the reader has read up to that seq and wrote all of the conversation's messages in this
     batch, those messages count as read too.
     """
-    added_count, desk_count = added.get(head.customer, (0, 0))
+    added_count, desk_count = new_message_counts.get(head.customer, (0, 0))
     previous_last_seq = head.last_seq - added_count
     wrote_all = desk_count == (added_count if mark.side is Side.DESK else 0)
     return (

@@ -34,9 +34,9 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
     client_id: str | None
     login_epoch: int | None = None  # the login epoch, if the author is limited to one session
     file: str | None = None  # an upload id; the file name is used if msg is empty
-    assigns_case: bool = True  # assign an unassigned case to the author; False for bots
+    assigns_case: bool = True  # the author takes the case if it is unassigned; False for bots
     route: Route | None = None  # selects the team if this message creates the conversation
-    requires: Revision | None = None  # refuse the message if the conversation has changed
+    requires: Revision | None = None  # reject the message unless this is the current revision
     reply_to: int | None = None  # seq of the quoted message
 
 
@@ -58,14 +58,14 @@ LOOK_BACK_MS = 10_000
 class Upload(msgspec.Struct, frozen=True):
     """An upload in progress."""
 
-    row: int
+    row: int  # the database id
     id: str  # 32 hex digits
 
 
 class StoredFile(msgspec.Struct, frozen=True):
-    """A complete file of a conversation."""
+    """A completely uploaded file."""
 
-    row: int
+    row: int  # the database id
     file: File
 
 
@@ -142,11 +142,11 @@ class ConversationState(NamedTuple):
 
 
 class Login(msgspec.Struct, frozen=True):
-    """A page's claim to be the only session of a user who is limited to one."""
+    """A login of a user who may have only one session at a time; the highest epoch wins."""
 
     user: str
-    epoch: int  # from 1, assigned by the database, incremented by each login of the user
-    session: str  # identifies the page, also after it reconnects
+    epoch: int  # starts at 1; the database increments it with each login of the user
+    session: str  # identifies the browser page, and stays the same when it reconnects
     node: int  # the number of the node that accepted the login
 
 
@@ -172,7 +172,7 @@ class AccountRecord(msgspec.Struct, frozen=True):
     role: Role
     display_name: str
     password_hash: str | None  # None: no sign-in by password
-    password_version: int  # incremented by each new password; 0 before the first
+    password_version: int  # incremented by each new password; 0 if none was ever set
     disabled: bool
     changed_at_ms: int  # the last change of any field
     email: str = ""  # team members only; used for password resets
@@ -201,7 +201,7 @@ class TokenStatus(msgspec.Struct, frozen=True):
 
     account: AccountRecord | None
     is_erased: bool
-    is_signed_out: bool  # the sign-in of the token was revoked
+    is_signed_out: bool  # the session that the token belongs to was signed out
 
 
 class Access(NamedTuple):

@@ -35,10 +35,12 @@ class Reply(msgspec.Struct, frozen=True):
 
 
 def read(database: Database) -> list[Reply]:
-    return sorted(_read_by_stored_name(database).values(), key=lambda reply: reply.name.casefold())
+    return sorted(
+        _read_by_translation_name(database).values(), key=lambda reply: reply.name.casefold()
+    )
 
 
-def _read_by_stored_name(database: Database) -> dict[str, Reply]:
+def _read_by_translation_name(database: Database) -> dict[str, Reply]:
     """Read all replies, by the name under which their translations are stored."""
     query = SavedReplyTable.select(SavedReplyTable.name, SavedReplyTable.en, SavedReplyTable.zh)
     rows = fetch_rows(database, query.order_by(SavedReplyTable.id))
@@ -49,11 +51,13 @@ def _read_by_stored_name(database: Database) -> dict[str, Reply]:
     orphans = sorted(translations.keys() - {name for name, _, _ in rows})
     replies: dict[str, Reply] = {}
     for name, en, zh in rows:
-        columns, stored_name = {"en": en, "zh": zh}, name
+        columns, translation_name = {"en": en, "zh": zh}, name
         if name not in translations:
             matching = (old for old in orphans if translations[old].items() & columns.items())
-            stored_name = next((old for old in matching if old not in replies), name)
-        replies[stored_name] = Reply.from_texts(name, translations.get(stored_name, {}) | columns)
+            translation_name = next((old for old in matching if old not in replies), name)
+        replies[translation_name] = Reply.from_texts(
+            name, translations.get(translation_name, {}) | columns
+        )
     return replies
 
 
@@ -68,7 +72,7 @@ def save(
     """Save a reply, or replace the one called ``replaces``; a reply without text is deleted."""
     database = transactions.database
     with transactions.write():
-        stored = _read_by_stored_name(database)
+        stored = _read_by_translation_name(database)
         current = {reply.name: reply for reply in stored.values()}
         if keep_other_languages and replaces in current:
             texts = current[replaces].texts | texts
@@ -91,7 +95,7 @@ def save(
 
 
 def _rename_translations(database: Database, stored: dict[str, Reply]) -> None:
-    for stored_name, reply in stored.items():
-        if stored_name != reply.name:
+    for translation_name, reply in stored.items():
+        if translation_name != reply.name:
             rename = ReplyTranslationTable.update(name=reply.name)
-            rename.where(ReplyTranslationTable.name == stored_name).execute(database)
+            rename.where(ReplyTranslationTable.name == translation_name).execute(database)

@@ -1,7 +1,7 @@
-"""The restore hold: nodes send and purge nothing until an admin confirms a database restore.
+"""The restore hold: after a database restore, sending and purging wait for an admin to confirm.
 
 Nodes running the previous release are unaware of the hold. To stop them from sending, the hold also
-takes the delivery lease of every webhook and of the mail sender.
+takes the delivery lease (an expiring lock) of every webhook and of the mail sender.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ def confirm(transactions: Transactions, actor: str) -> bool:
         if not SettingTable.delete().where(SettingTable.key == _KEY).execute(database):
             return False
         taken = SettingTable.select(SettingTable.key).where(SettingTable.value == _PERMANENT_LEASE)
-        for (key,) in fetch_rows(database, taken):  # by key: a scan would lock all settings
+        for (key,) in fetch_rows(database, taken):  # one by one: a scan would lock every row
             settings.swap(database, key, _PERMANENT_LEASE, leases.FREE)
         audit_log.add(transactions, now_ms, AuditEntry("restore_confirmed", actor))
     return True

@@ -1,9 +1,8 @@
 """Daily deletion of data that is older than the retention periods, using the rules in `purge`.
 
 A run consists of short steps. Each step deletes a batch and saves its progress in one transaction,
-so any node can continue the run, and the audit log counts are exact.
-Each step uses the current periods, so
-extending a period also affects a run that is in progress.
+so any node can continue the run, and the audit log counts are exact. Each step uses the current
+periods, so extending a period also affects a run that is in progress.
 """
 
 from __future__ import annotations
@@ -97,7 +96,7 @@ def _cutoff_ms(rule: PurgeRule, periods: Retention, now_ms: int) -> int:
 def _scan(
     database: Database, rule: PurgeRule, cutoff_ms: int, after_key: int
 ) -> tuple[list[int], int | None]:
-    """Return the next expired keys, and the key to continue after: None at the table's end."""
+    """Return the next expired keys, and the last key scanned, which is None at the table's end."""
     if not cutoff_ms:
         return [], None
     window = rule.key > after_key

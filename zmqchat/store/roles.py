@@ -1,4 +1,4 @@
-"""Maps roles to the columns of the user table, in a form that is safe on older nodes."""
+"""Maps roles to the columns of the user table, in a form that older releases read safely."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def role_columns(
 ) -> dict[str, Any]:
     """Return the column values that give an account a role.
 
-    Raises `Refused` if ``auditor`` is set but the role or an outdated node does not allow it.
+    Raises `Refused` if ``auditor`` is set and the role is not agent or a node is outdated.
     """
     if auditor and role is not Role.AGENT:
         raise Refused(ErrorCode.BAD_ARGUMENT, f"auditors must have the agent role, got {role}")

@@ -20,7 +20,7 @@ class Router:
         self._routing = routing
 
     def select_team(self, customer: str, route: Route) -> str | None:
-        """Return the customer's choice, else the most specific match, else the default team."""
+        """Return the team that the customer chose, else the best match, else the default team."""
         chosen = self._teams.get(route.team)
         if chosen is not None and chosen.offered and self._routing.ask_customer:
             return chosen.id

@@ -33,11 +33,11 @@ def make_case(
     is_topic_ended: int,
     snoozed_until: int | None,
     reminder: str | None,
-    back_since: int | None,
+    woken_at: int | None,
 ) -> Case:
     if is_topic_ended and not is_done:  # the customer has started a new topic
         labels = None
-    if is_done or back_since not in (None, waiting_since):  # the reminder was handled
+    if is_done or woken_at not in (None, waiting_since):  # the reminder was handled
         reminder = None
     is_snoozed = reminder is not None and waiting_since is None
     return Case(
@@ -60,7 +60,7 @@ class MessageRow(NamedTuple):
 
     id: int
     seq: int
-    conversation: str  # the customer's name, from the table conversation
+    conversation: str  # the customer's name, from the conversation table
     author: str
     client_id: str | None
     kind: str
@@ -117,7 +117,7 @@ def _qualified_column(name: str) -> str:
     return "c.customer" if name == "conversation" else f"m.{name}"
 
 
-# The columns of these rows, for peewee and in SQL, where m is the message and c its conversation.
+# Select lists: *_ROW for peewee, *_COLUMNS for plain SQL (m is the message, c its conversation).
 MESSAGE_ROW = tuple(
     ConversationTable.customer if name == "conversation" else getattr(MessageTable, name)
     for name in MessageRow._fields
@@ -134,7 +134,7 @@ CASE_ROW = (
     ConversationTable.is_topic_ended,
     ConversationTable.snoozed_until,
     ConversationTable.reminder,
-    ConversationTable.back_since,
+    ConversationTable.woken_at,
 )
 MESSAGE_COLUMNS = ", ".join(map(_qualified_column, MessageRow._fields))
 FILE_ROW = tuple(getattr(FileTable, name) for name in FileRow._fields)
@@ -180,7 +180,7 @@ def account_from_row(row: tuple[Any, ...]) -> AccountRecord:
 
 IS_SNOOZED = (
     ConversationTable.snoozed_at.is_null(False)
-    & ConversationTable.back_since.is_null()
+    & ConversationTable.woken_at.is_null()
     & ConversationTable.waiting_since.is_null()
     & (ConversationTable.is_done == 0)
 )

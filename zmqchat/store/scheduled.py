@@ -31,7 +31,7 @@ from zmqchat.store.transactions import Transactions
 
 TAKEOVER_DELAY_MS = 500
 BATCH_ROWS = 500  # matches the writer's batch size
-MAX_ANSWERS = 20  # listed per conversation
+MAX_LISTED_ANSWERS = 20  # per conversation
 
 _author, _client_id = ScheduledMessageTable.author, ScheduledMessageTable.client_id
 _due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held
@@ -40,7 +40,7 @@ _due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held
 class DueMessage(NamedTuple):
     """A message whose delivery has begun."""
 
-    row: int
+    row: int  # the id of its row in the scheduled message table
     draft: Draft
     after_seq: int | None = None  # the conversation's last seq when this answer was written
 
@@ -126,12 +126,12 @@ def list_by_author(database: Database, author: str, after: str, limit: int) -> l
 
 
 def list_answers(database: Database, customer: str) -> list[ScheduledAnswer]:
-    """List the next `MAX_ANSWERS` answers to a customer, earliest first."""
+    """List the next `MAX_LISTED_ANSWERS` answers to a customer, earliest first."""
     table = ScheduledMessageTable
     query = table.select(_author, table.agent, table.msg, _due_at).where(
         table.receiver == customer, table.agent.is_null(False), table.node.is_null(False), ~_is_held
     )
-    rows = fetch_rows(database, query.order_by(_due_at).limit(MAX_ANSWERS))
+    rows = fetch_rows(database, query.order_by(_due_at).limit(MAX_LISTED_ANSWERS))
     return [ScheduledAnswer(author, agent, msg, iso_time(due)) for author, agent, msg, due in rows]
 
 
@@ -171,7 +171,7 @@ def _involves(name: str) -> Any:
 
 
 def seconds_until_due(database: Database, node: int, clock: Clock) -> float:
-    """Return the seconds until a node must deliver a message, infinite if there is none."""
+    """Return the seconds until a node must deliver its next message, or infinity."""
     query = ScheduledMessageTable.select(fn.MIN(_due_at))
     first_due_at = query.bind(database).scalar()
     if first_due_at is None:
@@ -190,16 +190,16 @@ def claim_due(
 ) -> list[DueMessage]:
     """Claim the messages that a node must deliver now, and delete those already ``processed``.
 
-    Messages that were held for too long are discarded.
+    Held messages that have expired are discarded.
     """
     database = transactions.database
     with transactions.write() as now_ms:
         # SQLite may have reused the row ids of delivered messages.
-        same_message = _author.in_([item.draft.author for item in processed])
-        same_message &= _client_id.in_([item.draft.client_id for item in processed])
+        same_message = _author.in_([message.draft.author for message in processed])
+        same_message &= _client_id.in_([message.draft.client_id for message in processed])
         _delete(
             database,
-            [item.row for item in processed],
+            [message.row for message in processed],
             same_message & ScheduledMessageTable.node.is_null(),
         )
         is_late = _due_at <= now_ms - TAKEOVER_DELAY_MS
@@ -208,20 +208,20 @@ def claim_due(
         query = query.order_by(_due_at, ScheduledMessageTable.id)
         ids = [row_id for (row_id,) in fetch_rows(database, query.limit(BATCH_ROWS))]
         # Lock by primary key; otherwise, concurrent nodes would wait for every row.
-        rows = _lock(database, ScheduledMessageTable.id.in_(ids) & is_due) if ids else []
+        rows = _read_and_lock(database, ScheduledMessageTable.id.in_(ids) & is_due) if ids else []
         _delete(database, [row_id for row_id, is_held, *_ in rows if is_held], _is_held)
         rows.sort(key=lambda row: ids.index(row[0]))
         return _start_delivery(database, now_ms, [row for row in rows if not row[1]])
 
 
 def release(transactions: Transactions, author: str, client_id: str) -> DueMessage | Message:
-    """Take a message for immediate delivery, or return it if it was delivered already.
+    """Claim a message for immediate delivery, or return it if it was delivered already.
 
     Raise `Refused` if there is no such message.
     """
     database = transactions.database
     with transactions.write() as now_ms:
-        if rows := _lock(database, _by_client_id(author, client_id)):
+        if rows := _read_and_lock(database, _by_client_id(author, client_id)):
             return _start_delivery(database, now_ms, rows)[0]
         if delivered := _find_delivered(database, author, client_id):
             return delivered[0]
@@ -245,7 +245,7 @@ def _by_client_id(author: str, client_id: str | None) -> Any:
     return (_author == author) & (_client_id == client_id)
 
 
-def _lock(database: Database, where: Any) -> list[tuple[Any, ...]]:
+def _read_and_lock(database: Database, where: Any) -> list[tuple[Any, ...]]:
     """Read rows, and lock them until the end of the transaction."""
     table = ScheduledMessageTable
     query = table.select(table.id, _is_held, table.after_seq, *_DRAFT_COLUMNS).where(where)

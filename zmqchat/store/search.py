@@ -22,7 +22,7 @@ from zmqchat.store.paging import batched, first_page
 from zmqchat.store.records import Hit, SearchPage
 from zmqchat.store.rows import MessageRow
 from zmqchat.store.search_candidates import Candidates
-from zmqchat.store.search_index import in_spans, indexed_since, limit_spans, recently_changed
+from zmqchat.store.search_index import in_spans, indexed_until, limit_spans, list_recent_spans
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
 
 MAX_UNINDEXED = 5000  # maximum unindexed messages to scan
@@ -111,10 +111,10 @@ class MessageSearch:
 
     def _scan_unindexed(self, terms: SearchQuery, before_id: int) -> _UnindexedMatches:
         database = self._database
-        changed = recently_changed(
-            database, indexed_since(database), MAX_CONVERSATIONS, self._viewer
+        changed = list_recent_spans(
+            database, indexed_until(database), MAX_CONVERSATIONS, self._viewer
         )
-        unindexed = [span for span in changed if span.messages]
+        unindexed = [span for span in changed if span.message_count]
         spans = limit_spans(MAX_UNINDEXED, unindexed, newest=True)
         complete = spans == unindexed and len(changed) < MAX_CONVERSATIONS
         ids = (

@@ -27,8 +27,8 @@ SAMPLE_ROWS = 5000
 # longer than necessary, but never takes longer to search than one of this size.
 ASSUMED_MESSAGES = 10_000_000
 MAX_SCAN_ROWS = 400_000
-SCAN_GROWTH = 3  # growth factor from one part of a scan to the next
-LOOKUP_SPREAD = 8  # look up tokens that are at most this many times as common as the rarest
+SCAN_GROWTH = 3  # growth factor from one chunk of a scan to the next
+MAX_FREQUENCY_RATIO = 8  # look up tokens up to this many times as common as the rarest
 FEW_CONVERSATIONS = 500  # if a viewer sees fewer conversations, only those are scanned
 FEW_MESSAGES = 50_000  # maximum total of messages in those conversations
 BATCH_CANDIDATES = 200
@@ -53,61 +53,61 @@ class Candidates:
         self._statements = statements
         self._viewer = viewer
         self._grams = terms.grams
-        self._batch = min(wanted, BATCH_CANDIDATES)
+        self._batch_size = min(wanted, BATCH_CANDIDATES)
         self._has_gram = f"INSTR(search_text.tokens, {database.param}) > 0"
         self._needles = [f" {gram.token}" for gram in self._grams]
         visibility, values = self._visibility()
         self._condition = " AND ".join([*[self._has_gram] * len(self._grams), visibility])
         self._values = [*self._needles, *values]
 
-    def batches(self, below: int) -> Iterator[list[int]]:
-        """Yield the ids below ``below``; each batch is read when it is needed."""
-        lowest = yield from self._scan(below, SAMPLE_ROWS)
-        if lowest is None:
+    def batches(self, before_id: int) -> Iterator[list[int]]:
+        """Yield the ids below ``before_id``; each batch is read when it is needed."""
+        lowest_id = yield from self._scan(before_id, SAMPLE_ROWS)
+        if lowest_id is None:
             return
-        counts = self._count_grams(lowest, below)
-        share = min(counts) / max(1, SAMPLE_ROWS)
-        if share and (conversations := self._list_conversations_if_few()) is not None:
-            yield from self._scan_conversations(conversations, lowest)
+        counts = self._count_grams(lowest_id, before_id)
+        frequency = min(counts) / max(1, SAMPLE_ROWS)
+        if frequency and (conversations := self._list_conversations_if_few()) is not None:
+            yield from self._scan_conversations(conversations, lowest_id)
             return
-        rows = min(MAX_SCAN_ROWS, int(share * ASSUMED_MESSAGES * self._statements.lookup_cost))
-        lowest = yield from self._scan(lowest, rows)
-        if lowest is None:
+        rows = min(MAX_SCAN_ROWS, int(frequency * ASSUMED_MESSAGES * self._statements.lookup_cost))
+        lowest_id = yield from self._scan(lowest_id, rows)
+        if lowest_id is None:
             return
-        if share > self._statements.max_lookup_share:
-            self.stopped_at = lowest
+        if frequency > self._statements.max_lookup_share:
+            self.stopped_at = lowest_id
         else:
-            yield from self._look_up(_rarest(self._grams, counts), lowest)
+            yield from self._look_up(_rarest(self._grams, counts), lowest_id)
 
-    def _scan(self, below: int, rows: int) -> Generator[list[int], None, int | None]:
+    def _scan(self, before_id: int, rows: int) -> Generator[list[int], None, int | None]:
         """Scan ``rows`` messages; return the id to continue below, or None if none are left."""
-        table, mark = SearchTextTable, self._database.param
+        table, param = SearchTextTable, self._database.param
         sql = (
             f"SELECT message FROM search_text WHERE {self._condition}"  # nosec B608
-            f" AND message >= {mark} AND message < {mark} ORDER BY message DESC LIMIT {mark}"
+            f" AND message >= {param} AND message < {param} ORDER BY message DESC LIMIT {param}"
         )
-        part = max(1, SAMPLE_ROWS)
+        chunk_rows = max(1, SAMPLE_ROWS)
         while rows > 0:
-            part = min(rows, part * SCAN_GROWTH)
-            older = table.select(table.message).where(table.message < below)
-            last = older.order_by(table.message.desc()).limit(1).offset(part - 1)
-            lowest: int | None = last.bind(self._database).scalar()
-            yield from self._read(sql, [lowest or 0], below)
-            if lowest is None:
+            chunk_rows = min(rows, chunk_rows * SCAN_GROWTH)
+            older = table.select(table.message).where(table.message < before_id)
+            last = older.order_by(table.message.desc()).limit(1).offset(chunk_rows - 1)
+            lowest_id: int | None = last.bind(self._database).scalar()
+            yield from self._read_pages(sql, [lowest_id or 0], before_id)
+            if lowest_id is None:
                 return None
-            below, rows = lowest, rows - part
-        return below
+            before_id, rows = lowest_id, rows - chunk_rows
+        return before_id
 
-    def _count_grams(self, lowest: int, below: int) -> list[int]:
+    def _count_grams(self, lowest_id: int, before_id: int) -> list[int]:
         """Count the messages with each n-gram in a range of ids, including hidden messages."""
-        sums, mark = ", ".join([f"SUM({self._has_gram})"] * len(self._grams)), self._database.param
-        sql = f"SELECT {sums} FROM search_text WHERE message >= {mark} AND message < {mark}"  # nosec B608
-        counts = self._database.execute_sql(sql, (*self._needles, lowest, below)).fetchone()
+        sums, param = ", ".join([f"SUM({self._has_gram})"] * len(self._grams)), self._database.param
+        sql = f"SELECT {sums} FROM search_text WHERE message >= {param} AND message < {param}"  # nosec B608
+        counts = self._database.execute_sql(sql, (*self._needles, lowest_id, before_id)).fetchone()
         return [int(count or 0) for count in counts]
 
-    def _look_up(self, grams: Sequence[Gram], below: int) -> Iterator[list[int]]:
+    def _look_up(self, grams: Sequence[Gram], before_id: int) -> Iterator[list[int]]:
         sql, expression = self._statements.lookup(grams, self._condition)
-        return self._read(sql, [expression], below)
+        return self._read_pages(sql, [expression], before_id)
 
     def _list_conversations_if_few(self) -> list[int] | None:
         """Return the conversations that the viewer may see, or None if there are too many."""
@@ -119,30 +119,30 @@ class Candidates:
         is_few = len(lengths) < FEW_CONVERSATIONS and sum(lengths.values()) <= FEW_MESSAGES
         return list(lengths) if is_few else None
 
-    def _scan_conversations(self, conversations: list[int], below: int) -> Iterator[list[int]]:
+    def _scan_conversations(self, conversations: list[int], before_id: int) -> Iterator[list[int]]:
         if not conversations:
             return
-        mark = self._database.param
+        param = self._database.param
         # "+ 0" prevents the database from scanning all messages in id order.
         sql = (
             "SELECT m.id FROM message m CROSS JOIN search_text ON search_text.message = m.id + 0"  # nosec B608
             f" WHERE {self._condition}"
-            f" AND m.conversation_id IN ({', '.join([mark] * len(conversations))})"
-            f" AND m.id + 0 < {mark} ORDER BY m.id + 0 DESC LIMIT {mark}"
+            f" AND m.conversation_id IN ({', '.join([param] * len(conversations))})"
+            f" AND m.id + 0 < {param} ORDER BY m.id + 0 DESC LIMIT {param}"
         )
-        yield from self._read(sql, conversations, below)
+        yield from self._read_pages(sql, conversations, before_id)
 
-    def _read(self, sql: str, values: Sequence[Any], below: int) -> Iterator[list[int]]:
-        """Page through a query. Its parameters: the filter values, ``values``, an id, a limit."""
+    def _read_pages(self, sql: str, values: Sequence[Any], before_id: int) -> Iterator[list[int]]:
+        """Page through a query whose parameters are the filter's, ``values``, an id and a limit."""
         while True:
-            limit = self._batch
-            cursor = self._database.execute_sql(sql, (*self._values, *values, below, limit))
+            limit = self._batch_size
+            cursor = self._database.execute_sql(sql, (*self._values, *values, before_id, limit))
             ids = [message_id for (message_id,) in cursor.fetchall()]
             if ids:
                 yield ids
             if len(ids) < limit:
                 return
-            below, self._batch = ids[-1], BATCH_CANDIDATES
+            before_id, self._batch_size = ids[-1], BATCH_CANDIDATES
 
     def _visibility(self) -> tuple[str, list[Any]]:
         """Return the SQL condition that excludes hidden messages, and its values."""
@@ -156,5 +156,5 @@ class Candidates:
 
 
 def _rarest(grams: Sequence[Gram], counts: Sequence[int]) -> list[Gram]:
-    max_count = max(1, min(counts)) * LOOKUP_SPREAD
+    max_count = max(1, min(counts)) * MAX_FREQUENCY_RATIO
     return [gram for gram, count in zip(grams, counts, strict=True) if count <= max_count]

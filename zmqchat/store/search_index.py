@@ -5,8 +5,8 @@ indexes a batch in its own transaction, which locks out erasures and other index
 numbers (seqs) are assigned in commit order, so one seq per conversation is enough to record
 progress.
 
-On startup a node checks all conversations once, newest first, to fill any gaps left by a crash or a
-clock adjustment. After that it only checks conversations that have changed.
+On startup a node checks all conversations once (the *sweep*), newest first, to fill any gaps left
+by a crash or a clock adjustment. After that it only checks conversations that have changed.
 
 Indexing blocks other writers on SQLite, so it adapts to the cluster's message rate. The indexer
 runs half of the time on an idle cluster and much less on a busy one. It pauses under very high
@@ -31,8 +31,8 @@ from zmqchat.store.ids import lowest_id
 from zmqchat.store.index_writer import IndexWriter
 from zmqchat.store.models import (
     ConversationTable,
+    IndexProgressTable,
     MessageTable,
-    SearchMarkTable,
     SearchTextTable,
     SettingTable,
     fetch_rows,
@@ -56,12 +56,12 @@ class Span(NamedTuple):
     updated_at: int  # when the conversation last changed
 
     @property
-    def messages(self) -> int:
+    def message_count(self) -> int:
         """The maximum number of messages in the span."""
         return self.last - self.first + 1
 
 
-_INDEXED_SEQ = fn.COALESCE(SearchMarkTable.seq, 0)
+_INDEXED_SEQ = fn.COALESCE(IndexProgressTable.seq, 0)
 
 
 def _read_spans(database: Database, where: Any, order_by: Any, limit: int) -> list[Span]:
@@ -73,9 +73,9 @@ def _read_spans(database: Database, where: Any, order_by: Any, limit: int) -> li
             ConversationTable.updated_at,
         )
         .join(
-            SearchMarkTable,
+            IndexProgressTable,
             peewee.JOIN.LEFT_OUTER,
-            on=SearchMarkTable.conversation == ConversationTable.id,
+            on=IndexProgressTable.conversation == ConversationTable.id,
         )
         .where(where)
         .order_by(order_by)
@@ -84,19 +84,19 @@ def _read_spans(database: Database, where: Any, order_by: Any, limit: int) -> li
     return [Span(*row) for row in fetch_rows(database, query)]
 
 
-def indexed_since(database: Database) -> int:
+def indexed_until(database: Database) -> int:
     """Return the time before which all changes are indexed, in milliseconds since 1970."""
     return int(settings.get(database, settings.SEARCH_SINCE) or 0)
 
 
-def newest_change(database: Database) -> int:
+def newest_change_ms(database: Database) -> int:
     query = ConversationTable.select(ConversationTable.updated_at).order_by(
         ConversationTable.updated_at.desc()
     )
     return query.limit(1).bind(database).scalar() or 0
 
 
-def recently_changed(
+def list_recent_spans(
     database: Database, since_ms: int, limit: int, viewer: Viewer = UNRESTRICTED
 ) -> list[Span]:
     """List the conversations that changed since a time, newest first, indexed or not."""
@@ -105,53 +105,53 @@ def recently_changed(
     return _read_spans(database, where, changed.desc(), limit)
 
 
-def unindexed_since(database: Database, since_ms: int, limit: int) -> list[Span]:
+def list_unindexed_spans(database: Database, since_ms: int, limit: int) -> list[Span]:
     """List the unindexed spans of conversations that changed since a time, oldest change first."""
     changed = ConversationTable.updated_at
     is_behind = (changed >= since_ms - LOOK_BACK_MS) & (ConversationTable.last_seq > _INDEXED_SEQ)
     return _read_spans(database, is_behind, changed, limit)
 
 
-def created_before(database: Database, conversation: int, limit: int) -> list[Span]:
+def list_spans_before(database: Database, conversation: int, limit: int) -> list[Span]:
     """List the conversations created before ``conversation``, newest first."""
     return _read_spans(
         database, ConversationTable.id < conversation, ConversationTable.id.desc(), limit
     )
 
 
-def limit_spans(messages: int, spans: Sequence[Span], *, newest: bool = False) -> list[Span]:
+def limit_spans(max_messages: int, spans: Sequence[Span], *, newest: bool = False) -> list[Span]:
     """Truncate spans to a total number of messages.
 
     The last span keeps its oldest messages, or its newest ones if ``newest`` is set.
     """
-    truncated = []
+    truncated, remaining = [], max_messages
     for span in spans:
-        if messages <= 0:
+        if remaining <= 0:
             break
         if newest:
-            truncated.append(span._replace(first=max(span.first, span.last - messages + 1)))
+            truncated.append(span._replace(first=max(span.first, span.last - remaining + 1)))
         else:
-            truncated.append(span._replace(last=min(span.last, span.first + messages - 1)))
-        messages -= span.messages
+            truncated.append(span._replace(last=min(span.last, span.first + remaining - 1)))
+        remaining -= span.message_count
     return truncated
 
 
 def in_spans(spans: Sequence[Span]) -> Any:
     """Build a condition that matches messages in any of ``spans``, which must not be empty."""
-    parts = [
+    conditions = [
         (MessageTable.conversation == span.conversation)
         & MessageTable.seq.between(span.first, span.last)
         for span in spans
     ]
-    return _any_of(parts)
+    return _any_of(conditions)
 
 
-def _any_of(parts: Sequence[Any]) -> Any:
+def _any_of(conditions: Sequence[Any]) -> Any:
     """Join conditions with OR as a balanced tree, since a long chain would nest too deeply."""
-    if len(parts) == 1:
-        return parts[0]
-    half = len(parts) // 2
-    return _any_of(parts[:half]) | _any_of(parts[half:])
+    if len(conditions) == 1:
+        return conditions[0]
+    half = len(conditions) // 2
+    return _any_of(conditions[:half]) | _any_of(conditions[half:])
 
 
 def replace_text(database: Database, message_id: int, text: str) -> None:
@@ -191,7 +191,7 @@ class Indexer:
         ]
         # Conversation id reached by the startup sweep, or None when it is done.
         self._sweep_cursor: int | None = MAX_NUMBER
-        self._since_ms = 0  # after the sweep, all changes before this time are indexed
+        self._indexed_until_ms = 0  # valid once the sweep has finished
         self._caught_up_at = time.monotonic()  # when the index was last complete
         self._is_idle = False
 
@@ -233,25 +233,27 @@ class Indexer:
         reader = self._transactions.reader  # most steps find nothing to do
         if self._sweep_cursor is not None:
             return self._sweep(reader, self._sweep_cursor)
-        newest_ms = newest_change(reader)  # read first, so the next step finds later changes
-        spans = unindexed_since(reader, self._since_ms, BATCH_CONVERSATIONS)
-        completed_spans = self._index(reader, spans)
-        if completed_spans == len(spans) < BATCH_CONVERSATIONS:
-            self._since_ms = max(self._since_ms, newest_ms)
+        newest_ms = newest_change_ms(reader)  # read first, so the next step finds later changes
+        spans = list_unindexed_spans(reader, self._indexed_until_ms, BATCH_CONVERSATIONS)
+        completed = self._index(reader, spans)
+        if completed == len(spans) < BATCH_CONVERSATIONS:
+            self._indexed_until_ms = max(self._indexed_until_ms, newest_ms)
             self._caught_up_at = time.monotonic()
             return False
-        self._since_ms = max(self._since_ms, spans[min(completed_spans, len(spans) - 1)].updated_at)
+        self._indexed_until_ms = max(
+            self._indexed_until_ms, spans[min(completed, len(spans) - 1)].updated_at
+        )
         return True
 
     def _sweep(self, reader: Database, last: int) -> bool:
         if last == MAX_NUMBER:
-            self._since_ms = newest_change(reader)
-        spans = created_before(reader, last, SWEEP_CONVERSATIONS)
-        unindexed = [span for span in spans if span.messages]
+            self._indexed_until_ms = newest_change_ms(reader)
+        spans = list_spans_before(reader, last, SWEEP_CONVERSATIONS)
+        unindexed = [span for span in spans if span.message_count]
         if self._index(reader, unindexed) < len(unindexed):
             return True
         self._sweep_cursor = spans[-1].conversation if len(spans) == SWEEP_CONVERSATIONS else None
-        if self._sweep_cursor is None and indexed_since(reader) < self._since_ms:
+        if self._sweep_cursor is None and indexed_until(reader) < self._indexed_until_ms:
             with self._transactions.write():
                 self._save_progress()
         return True
@@ -271,7 +273,7 @@ class Indexer:
         tokens = {message_id: tokenize(msg) for message_id, _, msg in texts}
         versions = {message_id: version for message_id, version, _ in texts}
         lock = _compile(database, self._search.with_row_lock(_progress_row(), shared=False))
-        marks = _compile(database, _marks_query(batch))
+        seqs_query = _compile(database, _indexed_seqs_query(batch))
         lock_query = self._search.with_row_lock(
             MessageTable.select(MessageTable.id, MessageTable.version).where(in_spans(batch)),
             shared=True,
@@ -281,14 +283,14 @@ class Indexer:
 
         def store() -> bool:
             ((since_ms,),) = _run(database, lock)  # waits for any other node that is indexing
-            indexed_seqs = dict(_run(database, marks))
+            indexed_seqs = dict(_run(database, seqs_query))
             if any(indexed_seqs.get(span.conversation, 0) != span.first - 1 for span in batch):
                 return False  # another node has already indexed part of the batch
             if dict(_run(database, messages)) != versions:
                 return False  # some of the messages have been deleted or edited
             for change in changes:
                 database.execute_sql(*change)
-            if self._sweep_cursor is None and int(since_ms) < self._since_ms:
+            if self._sweep_cursor is None and int(since_ms) < self._indexed_until_ms:
                 self._save_progress()
             return True
 
@@ -298,7 +300,7 @@ class Indexer:
 
     def _save_progress(self) -> None:
         database = self._transactions.database
-        since_ms = max(indexed_since(database), self._since_ms)
+        since_ms = max(indexed_until(database), self._indexed_until_ms)
         update = SettingTable.update(value=str(since_ms)).where(
             SettingTable.key == settings.SEARCH_SINCE
         )
@@ -335,10 +337,10 @@ def _progress_row() -> Any:
     return SettingTable.select(SettingTable.value).where(SettingTable.key == settings.SEARCH_SINCE)
 
 
-def _marks_query(spans: list[Span]) -> Any:
+def _indexed_seqs_query(spans: list[Span]) -> Any:
     ids = [span.conversation for span in spans]
-    query = SearchMarkTable.select(SearchMarkTable.conversation, SearchMarkTable.seq)
-    return query.where(SearchMarkTable.conversation.in_(ids))
+    query = IndexProgressTable.select(IndexProgressTable.conversation, IndexProgressTable.seq)
+    return query.where(IndexProgressTable.conversation.in_(ids))
 
 
 def _write_statements(

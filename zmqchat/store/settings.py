@@ -5,12 +5,12 @@ from __future__ import annotations
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import SettingTable
 
-DATABASE_EPOCH = "database_epoch"
+DATABASE_EPOCH = "database_epoch"  # a random id of the database, which a restore changes
 SEARCH_SINCE = "search_since"  # conversations changed before this time are fully indexed
 USER_WORDS_SINCE = "user_words_since"  # accounts changed before this time are fully indexed
 DETAILS_WORDS_SINCE = "details_words_since"  # indexing progress for customer details
 NOTE_WORDS_SINCE = "note_words_since"  # indexing progress for notes
-INDEX_MARKS = (SEARCH_SINCE, USER_WORDS_SINCE, DETAILS_WORDS_SINCE, NOTE_WORDS_SINCE)
+INDEX_PROGRESS_KEYS = (SEARCH_SINCE, USER_WORDS_SINCE, DETAILS_WORDS_SINCE, NOTE_WORDS_SINCE)
 ERASE_KEY = "erase_key"  # the HMAC key for hashing erased names
 CLUSTER_SECRET = "cluster_secret"  # nosec B105 # noqa: S105 - a key name, not a secret
 

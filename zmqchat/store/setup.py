@@ -8,7 +8,7 @@ from zmqchat.config import Config
 from zmqchat.protocol.client_events import Role
 from zmqchat.store import accounts, nodes, restore_hold, settings
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import ConversationTable, DeviceTable, SiteSightingTable
+from zmqchat.store.models import ConversationTable, DeviceTable, WidgetLoadTable
 from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
 
@@ -19,7 +19,7 @@ class SetupSteps(msgspec.Struct, frozen=True, rename="camel"):
     """The checklist of a new installation; true means done."""
 
     tried_chat: bool
-    pasted_code: bool
+    installed_widget: bool = msgspec.field(name="pastedCode")
     set_hours: bool
     invited_colleague: bool
     enabled_alerts: bool
@@ -39,7 +39,7 @@ def read(database: Database, config: Config, viewer: Viewer = UNRESTRICTED) -> S
     people = [account for account in accounts.list_agents(database) if account.role is not Role.BOT]
     steps = SetupSteps(
         tried_chat=ConversationTable.select().where(visible(viewer)).bind(database).exists(),
-        pasted_code=SiteSightingTable.select().bind(database).exists(),
+        installed_widget=WidgetLoadTable.select().bind(database).exists(),
         set_hours=any(any(schedule.week) for schedule in hours),
         invited_colleague=len(people) > 1,
         enabled_alerts=_has_alert_target(database, config),

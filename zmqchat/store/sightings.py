@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import SiteSightingTable, fetch_rows
+from zmqchat.store.models import WidgetLoadTable, fetch_rows
 from zmqchat.store.transactions import Transactions
 
 
 def read(database: Database, site: str) -> dict[str, int]:
     """Return the time of the last sighting in milliseconds, by origin."""
-    table = SiteSightingTable
+    table = WidgetLoadTable
     query = table.select(table.origin, table.seen_at).where(table.site == site)
     return dict(fetch_rows(database, query))
 
@@ -20,7 +20,7 @@ def record(
     transactions: Transactions, site: str, origin: str, allowed_origins: Sequence[str]
 ) -> None:
     """Store a sighting, and delete the sightings on origins that the site no longer allows."""
-    table, database = SiteSightingTable, transactions.database
+    table, database = WidgetLoadTable, transactions.database
     with transactions.write() as now_ms:
         row = table.insert(site=site, origin=origin, seen_at=now_ms)
         row.on_conflict_replace().execute(database)

@@ -1,6 +1,6 @@
 """Limits the lifetime of sign-ins that lack a required second factor or bypass single sign-on.
 
-A *sign-in* is an authenticated browser. The affected sign-ins were created before the requirement
+A *sign-in* is a browser's login session. The affected sign-ins were created before the requirement
 was enabled, or through a one-time link. All other sign-ins are renewed indefinitely.
 """
 

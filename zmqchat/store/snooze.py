@@ -1,13 +1,13 @@
 """Snoozed cases, whose state is derived from three columns of the conversation.
 
-    state                      reminder  back_since     waiting_since
+    state                      reminder  woken_at       waiting_since
     snoozed                    set       null           null
     woken, not yet recorded    set       null           set
-    woken                      set       set            equal to back_since
-    handled                    set       set            null, or later than back_since
+    woken                      set       set            equal to woken_at
+    handled                    set       set            null, or later than woken_at
 
 A new message only updates ``waiting_since``, as it does on older releases. A timed job later
-records the wake-up time in ``back_since``, and clears the snooze columns of handled cases.
+records the wake-up time in ``woken_at``, and clears the snooze columns of handled cases.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ class _SnoozeRow(NamedTuple):
     assignee: str | None
     waiting_since: int | None
     snoozed_at: int | None
-    back_since: int | None
+    woken_at: int | None
     reminder: str | None
 
 
@@ -66,7 +66,8 @@ def start(
 ) -> tuple[Case, Entry]:
     """Snooze a case until the customer writes, or until a time if that comes first.
 
-    Refused with ``unread`` if the customer is waiting and has written after ``seq``.
+    Raise `Refused` if the customer is waiting and has written since ``seq``, the last message that
+    the agent has seen. ``agent`` is the account name and the display name.
     """
     database, table = transactions.database, ConversationTable
     with transactions.write() as now_ms:
@@ -118,7 +119,7 @@ def remove_from_queue(database: Database, now_ms: int, conversation: str) -> Non
 def record_answer(database: Database, conversation: str) -> None:
     """If the desk has replied during a snooze, record that a reply ended the customer's wait."""
     row = _lock_and_read(database, conversation)
-    if row.snoozed_at is not None and row.back_since is None and row.waiting_since is None:
+    if row.snoozed_at is not None and row.woken_at is None and row.waiting_since is None:
         waits.correct_after_snooze(database, row.id, row.customer, row.snoozed_at, None)
 
 
@@ -132,7 +133,7 @@ def purge_reminders(database: Database, purged_entries: Sequence[int]) -> None:
 
 
 def list_due(database: Database, now_ms: int) -> list[str]:
-    """List conversations that need `advance`."""
+    """List the conversations for which `advance` must be called."""
     query = ConversationTable.select(ConversationTable.customer).where(_is_due(now_ms))
     return [name for (name,) in fetch_rows(database, query.limit(MAX_CASES_PER_STEP))]
 
@@ -143,12 +144,12 @@ def _is_due(now_ms: int) -> Any:
     waits_since_snooze = wait.select().where(
         (wait.conversation == table.id) & (wait.since > table.snoozed_at)
     )
-    should_wake = table.back_since.is_null() & (
+    should_wake = table.woken_at.is_null() & (
         (table.snoozed_until <= now_ms)
         | table.waiting_since.is_null(False)
         | ((table.updated_at > table.snoozed_at) & fn.EXISTS(waits_since_snooze))
     )
-    is_handled = (table.is_done == 1) | (table.back_since != fn.COALESCE(table.waiting_since, -1))
+    is_handled = (table.is_done == 1) | (table.woken_at != fn.COALESCE(table.waiting_since, -1))
     # >= 0 instead of IS NOT NULL, so that the index is used.
     return (table.snoozed_at >= 0) & (should_wake | is_handled)
 
@@ -160,10 +161,10 @@ def advance(transactions: Transactions, conversation: str) -> tuple[Case, Entry]
         row = _lock_and_read(database, conversation)
         if not table.select().where((table.id == row.id) & _is_due(now_ms)).exists(database):
             return None
-        if row.is_done or row.back_since is not None:
+        if row.is_done or row.woken_at is not None:
             _clear_snooze(database, row)
         elif row.waiting_since is not None:
-            table.update(back_since=row.waiting_since).where(table.id == row.id).execute(database)
+            table.update(woken_at=row.waiting_since).where(table.id == row.id).execute(database)
         else:
             return _wake(transactions, now_ms, row)
         return None
@@ -172,7 +173,7 @@ def advance(transactions: Transactions, conversation: str) -> tuple[Case, Entry]
 def _wake(transactions: Transactions, now_ms: int, row: _SnoozeRow) -> tuple[Case, Entry]:
     database, events, table = transactions.database, transactions.events, ConversationTable
     state_before = events.lock_heads(database.cursor(), [row.customer])
-    values = {table.waiting_since: now_ms, table.back_since: now_ms}
+    values = {table.waiting_since: now_ms, table.woken_at: now_ms}
     update_case(database, now_ms, table.id == row.id, values)
     is_snooze = CaseEntryTable.reason == str(SnoozeReason.SNOOZED)
     authors = (entry.author for entry in read_entries(database, row.customer, is_snooze, 1))
@@ -205,9 +206,9 @@ def _lock_and_read(
 def _clear_snooze(database: Database, row: _SnoozeRow) -> None:
     if row.snoozed_at is None:
         return
-    back_since = row.back_since or row.waiting_since
-    waits.correct_after_snooze(database, row.id, row.customer, row.snoozed_at, back_since)
-    values = dict.fromkeys(("snoozed_at", "snoozed_until", "reminder", "back_since"))
+    woken_at = row.woken_at or row.waiting_since
+    waits.correct_after_snooze(database, row.id, row.customer, row.snoozed_at, woken_at)
+    values = dict.fromkeys(("snoozed_at", "snoozed_until", "reminder", "woken_at"))
     ConversationTable.update(values).where(ConversationTable.id == row.id).execute(database)
 
 

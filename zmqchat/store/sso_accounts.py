@@ -61,7 +61,7 @@ def confirm(
 
 
 def _account_name(user: ProviderUser) -> str:
-    """Return a name that cannot be mistaken for that of a visitor or a site's user."""
+    """Return an account name that cannot be mistaken for a customer's."""
     name = clean_name((user.username or user.email or user.subject).replace(":", "-"))
     return clean_name(f"sso-{name}") if name.startswith(VISITOR_PREFIX) else name
 
@@ -89,7 +89,7 @@ class _AccountSync:
     def create(self) -> AccountRecord:
         if not self._config.sso.create_accounts:
             raise Refused(ErrorCode.SSO_DENIED, "no linked account, and sso.create_accounts is off")
-        self._role_from_groups("agent")  # check access first, to hide which names exist
+        self._role_from_groups("agent")  # deny access before revealing whether a name is taken
         name = _account_name(self._user)
         accounts.check_name_available(self._database, name)
         display_name = clean_name(self._user.display_name) or name
@@ -105,7 +105,7 @@ class _AccountSync:
         if linked is None and account.sso_issuer == self._user.issuer:
             raise Refused(ErrorCode.SSO_DENIED, "this account is already linked to another user")
         self._audit("sso_linked", name, self._user.issuer)
-        return self._change(
+        return self._update_account(
             name,
             sso_issuer=self._user.issuer,
             sso_subject=self._user.subject,
@@ -120,7 +120,7 @@ class _AccountSync:
         self._update_role(account)
         self._update_teams(account.name)
         if self._user.email not in ("", account.email):
-            self._change(account.name, email=self._user.email)
+            self._update_account(account.name, email=self._user.email)
 
     def _role_from_groups(self, current: str) -> str:
         sso = self._config.sso
@@ -136,7 +136,7 @@ class _AccountSync:
         if accounts.is_last_admin(self._database, name):
             return
         role = Role.ADMIN if new_role == "admin" else Role.AGENT
-        self._change(
+        self._update_account(
             name, **role_columns(self._database, account, role, auditor=new_role == "auditor")
         )
         self._audit("role_set", name, f"role {new_role}")
@@ -153,11 +153,11 @@ class _AccountSync:
                 table.insert(team=team.id, agent=name).execute(database)
             else:
                 table.delete().where(table.team == team.id, table.agent == name).execute(database)
-            self._change(name)  # updates changed_at; see `LiveSettings.catch_up`
+            self._update_account(name)  # updates changed_at; see `LiveSettings.catch_up`
             action = "team_member_set" if is_member else "team_member_removed"
             self._audit(action, name, f"team/{team.id}")
 
-    def _change(self, name: str, **values: object) -> AccountRecord:
+    def _update_account(self, name: str, **values: object) -> AccountRecord:
         return accounts.change(self._database, self._now_ms, name, **values)
 
     def _audit(self, action: str, name: str, detail: str) -> None:

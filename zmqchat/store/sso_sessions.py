@@ -30,11 +30,11 @@ MAX_UNCONFIRMED_MS = 55 * 60_000
 class SsoSession(NamedTuple):
     """A sign-in through the provider, with the identity that its account is linked to."""
 
-    sign_in: str
+    sign_in: str  # the id of the browser's login session
     user: str
     issuer: str | None
     subject: str | None
-    sid: str
+    sid: str  # the provider's session id
     refresh_token: str  # encrypted
     groups_json: str
     confirmed_at_ms: int
@@ -144,7 +144,7 @@ def log_out(
 
 
 def use_state(transactions: Transactions, state: str, expires_at_ms: int) -> bool:
-    """Mark a sign-in attempt as finished; return False if it already was."""
+    """Mark an OAuth ``state`` value as used; return False if it was used before."""
     with transactions.exclusive() as now_ms:
         return _consume_nonce(transactions.database, now_ms, f"state {state}", expires_at_ms)
 

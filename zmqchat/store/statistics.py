@@ -27,10 +27,10 @@ from zmqchat.store.models import (
     TopicLabelTable,
     fetch_rows,
 )
-from zmqchat.store.statistics_sources import EVERYTHING, DayRange, ReportScope, ReportSource
+from zmqchat.store.statistics_sources import UNFILTERED, DayRange, ReportScope, ReportSource
 from zmqchat.store.topic_statistics import TopicFigures, count_topics
 
-PROMPT_MS = 2 * 60_000
+PROMPT_ANSWER_MS = 2 * 60_000
 
 _Grouping = Literal["total", "agent", "site", "team", "label", "day"]
 
@@ -69,7 +69,7 @@ class Numbers(msgspec.Struct, rename="camel"):
 
 
 def read(
-    database: Database, days: DayRange, now_ms: int, scope: ReportScope = EVERYTHING
+    database: Database, days: DayRange, now_ms: int, scope: ReportScope = UNFILTERED
 ) -> Numbers:
     """Compute the statistics of these days, and of the customers who are currently waiting."""
     queue, since = sources.current_waits(now_ms).select(scope), ConversationTable.waiting_since
@@ -95,8 +95,8 @@ def read(
         teams=_busiest_first(group_by("team")),
         labels=_busiest_first(labels),
         days=[
-            msgspec.structs.replace(by_day.get(begin, Figures("")), name=date)
-            for begin, date in days.dates().items()
+            msgspec.structs.replace(by_day.get(start_ms, Figures("")), name=date)
+            for start_ms, date in days.dates().items()
         ],
         display_names=accounts.display_names(database, [name for name in agents if name]),
         topics=topics,
@@ -158,8 +158,8 @@ def _summarize(waits: Any) -> Any:
         bucket,
         fn.COUNT(answered.distinct()),
         fn.COUNT(answered),
-        _count_if((waited <= PROMPT_MS) & answered.is_null(False)),
-        _count_if(waited > PROMPT_MS),
+        _count_if((waited <= PROMPT_ANSWER_MS) & answered.is_null(False)),
+        _count_if(waited > PROMPT_ANSWER_MS),
         *(fn.MIN(peewee.Case(None, [(share >= quantile, waited)])) for quantile in (0.5, 0.9)),
     ).group_by(bucket)
 
@@ -180,4 +180,4 @@ def _count_unanswered(database: Database, waits: Any) -> int:
 
 
 def _busiest_first(figures: dict[Any, Figures]) -> list[Figures]:
-    return sorted(figures.values(), key=lambda item: (-item.answers, item.name))
+    return sorted(figures.values(), key=lambda group: (-group.answers, group.name))

@@ -30,7 +30,7 @@ DAY_MS = 24 * 3600 * 1000
 
 
 class DayRange(NamedTuple):
-    """Days in a time zone. ``boundaries`` has each day's start, then the last day's end."""
+    """Days in a time zone. ``boundaries`` lists the start of each day and the end of the last."""
 
     first: datetime.date
     last: datetime.date
@@ -91,7 +91,7 @@ class ReportScope(NamedTuple):
         return query.where(visible(self.viewer))
 
 
-EVERYTHING = ReportScope()
+UNFILTERED = ReportScope()
 
 
 class ReportSource(NamedTuple):
@@ -117,7 +117,7 @@ def ended_waits() -> ReportSource:
 
 
 def current_waits(now_ms: int) -> ReportSource:
-    """Customers who are still waiting count as if their assignee answered now."""
+    """Select the ongoing waits, which count as if the assignee had answered just now."""
     table, timestamp = ConversationTable, peewee.Value(now_ms)
     query = table.select().where(table.waiting_since >= 0)  # unlike IS NOT NULL, uses the index
     return ReportSource(
@@ -136,8 +136,8 @@ def ratings() -> ReportSource:
 
 def _latest_topic(timestamp: Any) -> Any:
     topic = TopicTable
-    own = topic.select(topic.id).where(topic.conversation == ConversationTable.id)
-    return own.where(topic.started_at <= timestamp).order_by(topic.first_seq.desc()).limit(1)
+    topics = topic.select(topic.id).where(topic.conversation == ConversationTable.id)
+    return topics.where(topic.started_at <= timestamp).order_by(topic.first_seq.desc()).limit(1)
 
 
 def _topic_open_at(timestamp: Any) -> Any:

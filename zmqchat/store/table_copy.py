@@ -10,8 +10,8 @@ from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import (
     DetailsWordTable,
     FileChunkTable,
+    IndexProgressTable,
     NoteWordTable,
-    SearchMarkTable,
     SearchTextTable,
     SettingTable,
     Table,
@@ -24,7 +24,13 @@ from zmqchat.store.transactions import ProgressCallback
 BATCH_ROWS = 500
 BATCH_FILE_CHUNKS = 4
 
-_DERIVED_TABLES = (SearchTextTable, SearchMarkTable, UserWordTable, DetailsWordTable, NoteWordTable)
+_DERIVED_TABLES = (
+    SearchTextTable,
+    IndexProgressTable,
+    UserWordTable,
+    DetailsWordTable,
+    NoteWordTable,
+)
 
 
 def replace_rows(source: Database, target: Database, report: ProgressCallback) -> None:
@@ -39,8 +45,8 @@ def replace_rows(source: Database, target: Database, report: ProgressCallback) -
                     target.cursor().executemany(_insert_sql(model, target.param), rows)
                     copied += len(rows)
                     report(f"copied {copied:,} rows of {model._meta.table_name}")  # noqa: SLF001
-        index_marks = SettingTable.key.in_(settings.INDEX_MARKS)
-        SettingTable.update(value="0").where(index_marks).execute(target)
+        is_index_progress = SettingTable.key.in_(settings.INDEX_PROGRESS_KEYS)
+        SettingTable.update(value="0").where(is_index_progress).execute(target)
 
 
 def _insert_sql(model: type[Table], placeholder: str) -> str:

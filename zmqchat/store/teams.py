@@ -1,4 +1,4 @@
-"""Team membership, and the account data that determines visibility."""
+"""Team membership, and the account data that determines who may see a conversation."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class StaffMember(NamedTuple):
     auditor: bool
     active: bool  # enabled, and not an auditor
     changed_at_ms: int
-    teams: dict[str, bool]  # keyed by team id; True for a lead
+    teams: dict[str, bool]  # maps each team id to whether the member is its team lead
     display_name: str = ""
     picture: str | None = None  # the picture's key
     is_public: bool = False

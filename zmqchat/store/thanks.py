@@ -15,15 +15,16 @@ from pathlib import Path
 MAX_THANKS_CHARS = 120
 MAX_NAME_TOKENS = 3
 
-_UNSPACED = r"\u3040-\u30ff\u3400-\u9fff"  # kana and Han: each character is a token
-_IGNORED = r"\s.,!¡:;)~^'\u2019\u2013\u2014\u060c、。〜\U0001f3fb-\U0001f3ff-"  # with skin tones
-_TOKEN = re.compile(rf"[^\W{_UNSPACED}]+|[^{_IGNORED}]")
+_KANA_AND_HAN = r"\u3040-\u30ff\u3400-\u9fff"  # written without spaces: one token per character
+# Spaces, punctuation and the skin tone modifiers of emoji.
+_IGNORED = r"\s.,!¡:;)~^'\u2019\u2013\u2014\u060c、。〜\U0001f3fb-\U0001f3ff-"
+_TOKEN = re.compile(rf"[^\W{_KANA_AND_HAN}]+|[^{_IGNORED}]")
 
 Phrase = tuple[str, ...]
 
 
 def is_thanks(text: str, agent: str = "") -> bool:
-    """Whether a message needs no answer. It may address ``agent``, a display name.
+    """Whether a message needs no answer. It may contain ``agent``, the agent's display name.
 
     >>> is_thanks("Great, thanks Anna!", "Anna Berg"), is_thanks("Thanks, and the invoice")
     (True, False)
@@ -33,7 +34,7 @@ def is_thanks(text: str, agent: str = "") -> bool:
 
 
 def may_be_thanks(text: str) -> bool:
-    """Whether `is_thanks` is true for some agent name. Most texts fail at their first word."""
+    """Whether `is_thanks` is true for some agent name. Usually the first word decides this."""
     return _unknown_words(text) is not None
 
 

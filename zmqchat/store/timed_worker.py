@@ -1,7 +1,8 @@
 """The timed worker: runs the cluster's time-driven jobs on one node at a time.
 
-Every node checks once per second whether a job is due, and only then competes for the lease, so an
-idle cluster writes nothing. If the holder dies, another node continues when the lease has expired.
+A node must hold the lease, an expiring lock in the database, to run a job. Every node checks once
+per second whether a job is due, and only then competes for the lease, so an idle cluster writes
+nothing. If the holder dies, another node takes over when the lease has expired.
 """
 
 from __future__ import annotations
@@ -49,7 +50,7 @@ class TimedWorker:
         self._retry_at: dict[str, float] = {}  # time.monotonic(), by job name
 
     async def poll(self) -> None:
-        """Run one step of each due job, then pause for as long as it took to let others write."""
+        """Run one step of each due job, then pause equally long, so that others can write."""
         self._pause_s, started = POLL_INTERVAL_S, time.monotonic()
         ready = [job for job in self._jobs if started >= self._retry_at.get(job.name, 0)]
         ran = [await self._run(job) for job in ready]

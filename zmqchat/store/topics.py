@@ -1,7 +1,7 @@
 """Stores and reads the topics of a conversation; `topic_rules` decides where they start and end.
 
 Storing a message never updates the topic table. The table is updated when a case is closed,
-reopened or labelled, and readers derive any topic that has started since.
+reopened or labelled, and a topic that has started since then is computed when it is read.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ from zmqchat.store.topic_rules import (
 )
 
 MAX_TOPICS = 200  # per conversation; the newest are listed
-MAX_SKIPPED_THANKS = 10  # thank-you messages between two topics; bounds the query
+MAX_SKIPPED_THANKS = 10  # maximum thank-you messages between two topics, to bound the query
 _MUTABLE_TOPICS = 2  # the newest topic can still be merged into the one before it
 
 
@@ -139,7 +139,7 @@ def _derive_topics(
     """Compute the topics starting at ``rows[0]``, or all topics if ``rows`` is empty."""
     if rows:
         first = TopicSpan(rows[0].first_seq, rows[0].started_at)
-    elif (oldest := _messages(conversation).first(database)) is not None:
+    elif (oldest := _select_messages(conversation).first(database)) is not None:
         first = TopicSpan(oldest.seq, oldest.create_time)
     else:
         return []  # all messages have been purged
@@ -154,7 +154,7 @@ def _derive_topics(
     return split_topics(first, relevant, find_next, is_done=bool(conversation.is_done))
 
 
-def _messages(conversation: ConversationTable) -> Any:
+def _select_messages(conversation: ConversationTable) -> Any:
     table = MessageTable
     query = table.select(table.seq, table.create_time, table.kind, table.msg)
     return query.where(table.conversation == conversation.id).order_by(table.seq)
@@ -163,7 +163,7 @@ def _messages(conversation: ConversationTable) -> Any:
 def _find_next_topic(
     database: Database, conversation: ConversationTable, after_seq: int
 ) -> TopicSpan | None:
-    by_customer = _messages(conversation).where(MessageTable.author == conversation.customer)
+    by_customer = _select_messages(conversation).where(MessageTable.author == conversation.customer)
     rows = fetch_rows(
         database, by_customer.where(MessageTable.seq > after_seq).limit(MAX_SKIPPED_THANKS + 1)
     )
@@ -177,7 +177,9 @@ def _find_next_topic(
 def _last_agent(database: Database, conversation: ConversationTable, before_seq: int) -> str:
     """Return the name of the agent whom the customer may be thanking."""
     table = MessageTable
-    answers = _messages(conversation).where(table.seq < before_seq, table.agent.is_null(False))
+    answers = _select_messages(conversation).where(
+        table.seq < before_seq, table.agent.is_null(False)
+    )
     latest = answers.select(table.agent).order_by(table.seq.desc()).limit(1)
     return str(latest.scalar(database) or "")
 
@@ -228,14 +230,14 @@ def _labels_by_seq(database: Database, customer: str, column: Any) -> dict[int, 
     return labels
 
 
-def _owned_by(customer: str) -> Any:
+def _belongs_to_customer(customer: str) -> Any:
     ids = ConversationTable.select(ConversationTable.id)
     return TopicTable.conversation == ids.where(ConversationTable.customer == customer)
 
 
 def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
     labels = _labels_by_seq(database, name, LabelTable.name)
-    query = TopicTable.select().where(_owned_by(name)).order_by(TopicTable.first_seq)
+    query = TopicTable.select().where(_belongs_to_customer(name)).order_by(TopicTable.first_seq)
     for row in query.bind(database):
         yield {
             "firstSeq": row.first_seq,
@@ -247,7 +249,7 @@ def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]
 
 
 def delete_for_person(database: Database, name: str) -> int:
-    return int(TopicTable.delete().where(_owned_by(name)).execute(database))
+    return int(TopicTable.delete().where(_belongs_to_customer(name)).execute(database))
 
 
 def older_than(cutoff_ms: int) -> Any:
@@ -258,7 +260,7 @@ def older_than(cutoff_ms: int) -> Any:
     return (TopicTable.ended_at < cutoff_ms) | fn.EXISTS(idle)
 
 
-def clear_label_copies(database: Database, expired: Any) -> None:
+def clear_cached_labels(database: Database, expired: Any) -> None:
     """Clear the labels of conversations whose newest topic is about to be purged."""
     other = TopicTable.alias()
     newer = other.select(other.id).where(

@@ -1,4 +1,4 @@
-"""Provides write transactions to nodes and CLI commands. No write overlaps with an erasure."""
+"""Provides write transactions to nodes and CLI commands. They never overlap an erasure."""
 
 from __future__ import annotations
 
@@ -52,14 +52,14 @@ class Transactions:
             return self._clock(self.database.cursor())
 
     def write(self) -> AbstractContextManager[int]:
-        """Run a transaction that holds the user-name lock in shared mode, which blocks erasures.
+        """Run a transaction that holds the global name lock in shared mode, blocking erasures.
 
         Yields the transaction's timestamp in milliseconds, and commits on exit.
         """
         return self._transaction(self._statements.lock_names_shared)
 
     def exclusive(self) -> AbstractContextManager[int]:
-        """Like `write`, but hold the user-name lock exclusively, which blocks every `write`."""
+        """Like `write`, but hold the name lock exclusively, which blocks every `write`."""
         return self._transaction(self._statements.lock_names)
 
     @contextlib.contextmanager

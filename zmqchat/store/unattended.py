@@ -36,7 +36,7 @@ class EscalationStep(enum.StrEnum):
 class UnattendedCase(NamedTuple):
     """A waiting customer, with the steps of their alert so far."""
 
-    row: int
+    row: int  # the conversation's database id
     customer: str
     team: str | None
     assignee: str | None
@@ -72,24 +72,24 @@ def read(database: Database, now_ms: int, where: Any = _ALL) -> list[UnattendedC
     rows = _join_waiting(database, waiting, message, latest, *columns)
     if not rows:
         return []
-    handled, steps = _read_last_actions(database, waiting), _read_steps(database, waiting)
+    last_actions, steps = _read_last_actions(database, waiting), _read_steps(database, waiting)
     cases = []
-    for row, customer, team, assignee, waiting_since, wrote_at in rows:
-        since, taken_by = handled.get(row, (waiting_since, None))
+    for row, customer, team, assignee, waiting_since, last_message_ms in rows:
+        since, taken_by = last_actions.get(row, (waiting_since, None))
         if taken_by is not None and taken_by == assignee:
-            if (wrote_at or 0) <= since:
+            if (last_message_ms or 0) <= since:
                 continue
             since = _next_message_ms(database, row, since)
-        times = (waiting_since, wrote_at or 0, since)
-        decided = steps.get((row, since), {})
-        cases.append(UnattendedCase(row, customer, team, assignee, *times, decided))
+        times = (waiting_since, last_message_ms or 0, since)
+        triggered = steps.get((row, since), {})
+        cases.append(UnattendedCase(row, customer, team, assignee, *times, triggered))
     return sorted(cases, key=lambda case: (case.waiting_since_ms, case.row))
 
 
 def _join_waiting(
     database: Database, waiting: Any, other: Any, on: Any, *columns: Any
 ) -> list[tuple[Any, ...]]:
-    """Join a table to the waiting cases; an outer join makes the database start with those."""
+    """Join a table to the waiting cases; an outer join makes the database read the cases first."""
     query = ConversationTable.select(ConversationTable.id, *columns)
     return fetch_rows(database, query.join(other, JOIN.LEFT_OUTER, on=on).where(waiting))
 

@@ -22,7 +22,7 @@ class Viewer(NamedTuple):
     # restriction. This is an allowlist, so a new team stays hidden until the node has loaded it.
     visible_teams: frozenset[str] | None = None
     auditor: bool = False
-    teams: frozenset[str] = frozenset()
+    teams: frozenset[str] = frozenset()  # the teams that the user is a member of
     leads: frozenset[str] = frozenset()
 
     @property

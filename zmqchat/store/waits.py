@@ -63,7 +63,7 @@ def find_thanks_time(database: Database, conversation: str) -> int | None:
 
 
 def is_answered(database: Database, last: LastWait | None, act: Act) -> bool:
-    """Whether the customer was answered already; in a handover, bot replies don't count."""
+    """Whether the last wait was answered. If ``act`` is a handover, bot replies don't count."""
     if last is None:
         return True
     if last.agent is None or act is not Act.GIVE:
@@ -120,7 +120,7 @@ def resume_snoozed_wait(database: Database, row_id: int, snoozed_at: int) -> int
 
 
 def correct_after_snooze(
-    database: Database, row_id: int, customer: str, snoozed_at: int, back_since: int | None
+    database: Database, row_id: int, customer: str, snoozed_at: int, woken_at: int | None
 ) -> None:
     """Make the recorded waits match what the customer experienced.
 
@@ -132,19 +132,19 @@ def correct_after_snooze(
     first = query.where((message.conversation == row_id) & (message.create_time > snoozed_at))
     for sent_at, author in fetch_rows(database, first):
         # The desk answered during the snooze.
-        if author != customer and (back_since is None or sent_at < back_since):
+        if author != customer and (woken_at is None or sent_at < woken_at):
             answered = wait.update(ended_at=sent_at, agent=author)
             answered.where(_ended_by_snooze(row_id, snoozed_at)).execute(database)
-    if back_since is None:
+    if woken_at is None:
         return
-    is_wake_wait = (wait.conversation == row_id) & (wait.since == back_since)
+    is_wake_wait = (wait.conversation == row_id) & (wait.since == woken_at)
     for (ended_at,) in fetch_rows(
         database, wait.select(wait.ended_at).where(is_wake_wait).limit(1)
     ):
         since = resume_snoozed_wait(database, row_id, snoozed_at)
         if since is None:
             is_question = (message.author == customer) & message.create_time.between(
-                back_since, ended_at
+                woken_at, ended_at
             )
             since = (
                 query.where((message.conversation == row_id) & is_question).bind(database).scalar()

@@ -31,9 +31,9 @@ class WordSource(NamedTuple):
         return self.changed_at.model
 
 
-def has_prefix(word: Any, prefix: str) -> Any:
+def has_prefix(table: Any, prefix: str) -> Any:
     """Build a condition on a word table that can use its index."""
-    return (word.word >= prefix) & (word.word < prefix + MAX_CHAR)
+    return (table.word >= prefix) & (table.word < prefix + MAX_CHAR)
 
 
 class WordIndexer:
@@ -67,10 +67,10 @@ class WordIndexer:
         rows = fetch_rows(reader, query.order_by(changed, key).limit(BATCH_ROWS))
         new_words = self._extract_batch(rows)
         if rows:
-            last_id, up_to_ms, *_ = rows[len(new_words) - 1]
-            self._store(new_words, up_to_ms)
+            last_id, last_change_ms, *_ = rows[len(new_words) - 1]
+            self._store(new_words, last_change_ms)
             if len(rows) == BATCH_ROWS or len(new_words) < len(rows):
-                self._position = (up_to_ms, last_id)
+                self._position = (last_change_ms, last_id)
                 return True
         self._position = max(self._position, (committed_before_ms, 0))
         return False
@@ -85,37 +85,37 @@ class WordIndexer:
                 break
         return words
 
-    def _store(self, new_words: dict[int, set[str]], up_to_ms: int) -> None:
+    def _store(self, new_words: dict[int, set[str]], last_change_ms: int) -> None:
         """Update the index for rows whose words have changed."""
         indexed = self._stored_words(self._transactions.reader, new_words)
         if all(indexed[row_id] == words for row_id, words in new_words.items()):
             return
-        word: Any = self._source.word
+        table: Any = self._source.word
         key = self._source.model.id
         database = self._transactions.database
 
         def store() -> bool:
-            mark = SettingTable.update(value=str(up_to_ms)).where(
+            save_progress = SettingTable.update(value=str(last_change_ms)).where(
                 SettingTable.key == self._source.since
             )
-            mark.execute(database)  # run this first to lock out other nodes until the commit
+            save_progress.execute(database)  # first, because it locks out other nodes
             existing = self._source.model.select(key).where(key.in_(list(new_words)))
             indexed = self._stored_words(
                 database, {row_id for (row_id,) in fetch_rows(database, existing)}
             )
             changed = [row_id for row_id in sorted(indexed) if indexed[row_id] != new_words[row_id]]
-            word.delete().where(word.owner.in_(changed)).execute(database)
+            table.delete().where(table.owner.in_(changed)).execute(database)
             rows = [(row_id, text) for row_id in changed for text in sorted(new_words[row_id])]
             if rows:
-                word.insert_many(rows, [word.owner, word.word]).execute(database)
+                table.insert_many(rows, [table.owner, table.word]).execute(database)
             return True
 
         self._writer.write(store)
 
     def _stored_words(self, database: Database, owners: Collection[int]) -> dict[int, set[str]]:
-        word: Any = self._source.word
+        table: Any = self._source.word
         indexed: dict[int, set[str]] = {owner: set() for owner in owners}
-        query = word.select(word.owner, word.word).where(word.owner.in_(list(owners)))
+        query = table.select(table.owner, table.word).where(table.owner.in_(list(owners)))
         for owner, text in fetch_rows(database, query) if owners else ():
             indexed[owner].add(text)
         return indexed

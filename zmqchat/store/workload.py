@@ -25,7 +25,7 @@ class CaseCounts(msgspec.Struct, rename="camel"):
 def read(
     database: Database, agents: Collection[str], viewer: Viewer
 ) -> dict[str | None, CaseCounts]:
-    """Count visible cases by assignee; None is the key of the unassigned ones.
+    """Count visible cases by assignee. Unassigned cases are counted under the key None.
 
     The result covers ``agents`` and any other account for which a customer is waiting.
     """

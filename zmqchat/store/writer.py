@@ -1,7 +1,7 @@
 """The writer: a thread that stores messages, read marks and logins in batched transactions.
 
-A *login* is a page's claim to be its user's only session. Database errors are handled according to
-their kind:
+A *read mark* records how far a conversation has been read. A *login* records the current session of
+a user who may have only one. Database errors are handled according to their kind:
 
 - temporary (busy, a deadlock, a lost connection, a full disk): the batch is rolled back and retried
   with backoff, while the queue fills up;
@@ -48,9 +48,9 @@ class StoreCounts:
     def __init__(self, queue: Sized) -> None:
         self._queue = queue
         self.stored = 0  # messages
-        self.duplicates = 0  # drafts that were already stored
+        self.duplicates = 0  # messages that had already been stored
         self.refused = 0  # writes that were refused permanently
-        self.not_stored = 0  # refused writes that the database itself rejected
+        self.not_stored = 0  # the subset of ``refused`` that was caused by a database error
         self.batches = 0
         self.retries = 0  # batch retries
         self.write_error: str | None = None  # why the current batch is being retried
@@ -143,12 +143,12 @@ class Writer:
         self._disconnect()
 
     def _assign_ids(self, jobs: Sequence[Job]) -> None:
-        drafts = [job for job in jobs if isinstance(job, Append)]
-        if drafts and self.ids is not None:
+        appends = [job for job in jobs if isinstance(job, Append)]
+        if appends and self.ids is not None:
             # This machine's clock is good enough, and needs no query: ids must be unique and
             # ascending, but are never used as timestamps.
-            ids = self.ids.take(time.time_ns() // 1_000_000, len(drafts))
-            for job, message_id in zip(drafts, ids, strict=True):
+            ids = self.ids.take(time.time_ns() // 1_000_000, len(appends))
+            for job, message_id in zip(appends, ids, strict=True):
                 job.id = message_id
 
     def _write(self, jobs: Sequence[Job], *, is_retry: bool = False) -> None:

@@ -2,8 +2,8 @@
 
 Each script's classes are frozen copies of the models from when the script was written.
 
-On a MySQL server every table and every index is committed separately. An interrupted script
-may have left some of them behind, and must create only the others when it is run again.
+On a MySQL server every table and every index is committed separately. A script that was
+interrupted may already have created some of them, and must skip those when it is run again.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ def make_tables(database: Any, *models: Any) -> None:
 def _create_on_server(database: Any, model: Any) -> None:
     model._meta.table_settings = _SERVER_SETTINGS  # noqa: SLF001 - public in peewee
     model._schema.create_table(safe=True)  # noqa: SLF001 - the only way to skip indexes
-    # The server indexes foreign keys by itself, but not as unique.
+    # MySQL automatically adds a non-unique index for each foreign key, so compare uniqueness too.
     indexes = database.get_indexes(model._meta.table_name)  # noqa: SLF001
     existing = {(tuple(index.columns), index.unique) for index in indexes}
     for index in model._meta.fields_to_index():  # noqa: SLF001

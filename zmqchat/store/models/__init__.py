@@ -45,8 +45,8 @@ from zmqchat.store.models.factors import FactorTable
 from zmqchat.store.models.outbound import EventTable, WebhookDeliveryTable
 from zmqchat.store.models.search import (
     DetailsWordTable,
+    IndexProgressTable,
     NoteWordTable,
-    SearchMarkTable,
     SearchTextTable,
     UserWordTable,
 )
@@ -54,7 +54,7 @@ from zmqchat.store.models.settings import (
     PictureTable,
     SecretTable,
     ShopSettingTable,
-    SiteSightingTable,
+    WidgetLoadTable,
 )
 from zmqchat.store.models.sso import SsoNonceTable, SsoSessionTable
 from zmqchat.store.models.teams import ReadLogTable, TeamMemberTable
@@ -80,6 +80,7 @@ __all__ = [
     "FactorTable",
     "FileChunkTable",
     "FileTable",
+    "IndexProgressTable",
     "LabelTable",
     "LoginTable",
     "LookingTable",
@@ -93,13 +94,11 @@ __all__ = [
     "ReplyTranslationTable",
     "SavedReplyTable",
     "ScheduledMessageTable",
-    "SearchMarkTable",
     "SearchTextTable",
     "SecretTable",
     "SettingTable",
     "ShopSettingTable",
     "SignOutTable",
-    "SiteSightingTable",
     "SsoNonceTable",
     "SsoSessionTable",
     "Table",
@@ -109,6 +108,7 @@ __all__ = [
     "UserTable",
     "UserWordTable",
     "WebhookDeliveryTable",
+    "WidgetLoadTable",
     "fetch_rows",
     "tables",
 ]

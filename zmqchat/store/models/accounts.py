@@ -6,8 +6,8 @@ import peewee
 
 from zmqchat.store.models.base import Table
 
-# The ``disabled_at`` of an enabled auditor. The previous release does not know auditors: it treats
-# the account as disabled, instead of granting it an agent's write access.
+# The ``disabled_at`` of an enabled auditor. The previous release does not support auditors, so this
+# value makes it treat the account as disabled instead of granting it an agent's write access.
 AUDITOR_DISABLED_AT = 0
 
 
@@ -31,7 +31,7 @@ class UserTable(Table):
     picture = peewee.CharField(32, null=True)  # the picture's key
     is_auditor = peewee.BooleanField(default=False)  # see `AUDITOR_DISABLED_AT`
     is_public = peewee.BooleanField(default=False)  # customers may see first name and picture
-    sso_issuer = peewee.CharField(255, null=True)  # with the subject, identifies an SSO user
+    sso_issuer = peewee.CharField(255, null=True)  # issuer and subject identify an SSO user
     sso_subject = peewee.CharField(255, null=True)
 
 
@@ -55,7 +55,7 @@ class AuditTable(Table):
     action = peewee.CharField(32)
     actor = peewee.CharField(64)
     subject = peewee.CharField(64, null=True, index=True)
-    address = peewee.CharField(64, null=True)
+    address = peewee.CharField(64, null=True)  # the client's IP address
     detail = peewee.CharField(255, null=True)
     old_values = peewee.TextField(null=True)  # changed settings, as JSON keyed by path
     new_values = peewee.TextField(null=True)
@@ -70,8 +70,8 @@ class ErasureTable(Table):
 
 
 class SignOutTable(Table):
-    """A revoked sign-in whose tokens may not have expired yet."""
+    """A browser session that was signed out, but whose tokens may not have expired yet."""
 
     id = peewee.BigAutoField()
-    sign_in = peewee.CharField(64, unique=True)  # the id that all its tokens contain
+    sign_in = peewee.CharField(64, unique=True)  # the session id, which all its tokens contain
     at = peewee.BigIntegerField(index=True)

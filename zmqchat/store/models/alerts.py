@@ -16,9 +16,9 @@ class NotificationTable(Table):
     agent = peewee.ForeignKeyField(
         UserTable, UserTable.name, null=True, index=False, on_delete="CASCADE"
     )
-    kind = peewee.CharField(16)  # a `NotificationKind`, which defines ``about`` and ``text``
+    kind = peewee.CharField(16)  # a `NotificationKind`
     conversation = peewee.ForeignKeyField(ConversationTable, on_delete="CASCADE")
-    about = peewee.BigIntegerField(null=True)
+    about = peewee.BigIntegerField(null=True)  # a case entry id or a time, depending on ``kind``
     author = peewee.ForeignKeyField(UserTable, UserTable.name, null=True, on_delete="CASCADE")
     text = peewee.TextField()
     at = peewee.BigIntegerField(index=True)
@@ -42,11 +42,11 @@ class AlertStepTable(Table):
 
 
 class AlertThrottleTable(Table):
-    """The latest alert that an agent, team address or channel got through one medium."""
+    """The latest alert sent to an agent, team address or chat channel, for rate limiting."""
 
     id = peewee.BigAutoField()
-    medium = peewee.CharField(16)
+    medium = peewee.CharField(16)  # push, mail or channel
     agent = peewee.ForeignKeyField(UserTable, UserTable.name, null=True, on_delete="CASCADE")
     target = peewee.CharField(64)  # a team or channel id
     at = peewee.BigIntegerField()
-    conversation = peewee.BigIntegerField(null=True)  # null if the alert listed several
+    conversation = peewee.BigIntegerField(null=True)  # null if the alert listed several customers

@@ -13,7 +13,7 @@ def _table_name(model: type) -> str:
 
 
 class Table(peewee.Model):
-    """The direct base class of every model; ``SearchTextTable`` maps to ``search_text``."""
+    """The direct base class of every model. By default, ``SearchTextTable`` is ``search_text``."""
 
     class Meta:
         legacy_table_names = False  # index names start with the table name

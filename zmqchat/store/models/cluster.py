@@ -8,14 +8,14 @@ from zmqchat.store.models.base import Table
 
 
 class NodeTable(Table):
-    """A registered node: it keeps its number, and gets a higher incarnation with every start."""
+    """A registered node. Its number is stable, and ``incarnation`` increases with every start."""
 
     number = peewee.BigIntegerField(primary_key=True)
     name = peewee.CharField(64, unique=True)
     incarnation = peewee.BigIntegerField()
-    http = peewee.CharField(255)
-    url = peewee.CharField(255)
-    mesh = peewee.CharField(255)
+    http = peewee.CharField(255)  # the listen address, or "" once the node has stopped
+    url = peewee.CharField(255)  # the public URL
+    mesh = peewee.CharField(255)  # the ZeroMQ endpoint that other nodes connect to
 
 
 class SettingTable(Table):

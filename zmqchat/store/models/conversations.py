@@ -11,7 +11,7 @@ KIND_FILE = "file"
 
 
 class ConversationTable(Table):
-    """The conversation of a customer with the desk, with its latest seq and two read marks."""
+    """A customer's conversation with the support desk. A *seq* is a message's sequence number."""
 
     id = peewee.BigAutoField()
     customer = peewee.CharField(64, unique=True)
@@ -19,13 +19,14 @@ class ConversationTable(Table):
     customer_read_seq = peewee.BigIntegerField()
     desk_read_seq = peewee.BigIntegerField()
     updated_at = peewee.BigIntegerField(index=True)
-    is_done = peewee.BooleanField(default=False)  # this and the next fields form a `cases.Case`
+    # The following fields hold the conversation's workflow state; see `cases.Case`.
+    is_done = peewee.BooleanField(default=False)
     waiting_since = peewee.BigIntegerField(null=True, index=True)
     assignee = peewee.CharField(64, null=True)
     case_version = peewee.BigIntegerField(default=0)
-    entries = peewee.BigIntegerField(default=0)
+    entries = peewee.BigIntegerField(default=0)  # the number of case entries
     is_urgent = peewee.BooleanField(default=False)
-    # Start of the wait that was answered last; 0 if there was none.
+    # The value of ``waiting_since`` before the desk's latest reply; null or 0 if it was not set.
     waited_since = peewee.BigIntegerField(null=True)
     team = peewee.CharField(32, null=True, index=True)  # the team may have been deleted
     # Copied from the newest stored topic: its label ids, such as ",3,7,", and whether it has ended.
@@ -34,7 +35,7 @@ class ConversationTable(Table):
     snoozed_at = peewee.BigIntegerField(null=True, index=True)
     snoozed_until = peewee.BigIntegerField(null=True)
     reminder = peewee.TextField(null=True)
-    back_since = peewee.BigIntegerField(null=True)
+    woken_at = peewee.BigIntegerField(null=True, column_name="back_since")  # when the snooze ended
 
     class Meta:
         indexes = ((("assignee", "is_done", "updated_at"), False),)
@@ -94,10 +95,10 @@ class ScheduledMessageTable(Table):
     agent = peewee.CharField(64, null=True)
     msg = peewee.TextField()
     file = peewee.CharField(32, null=True)  # the file's key
-    # The delivery time, or the expiry time if the message is held.
+    # The delivery time, or the expiry time if the message is held until its sender releases it.
     due_at = peewee.BigIntegerField(index=True)
     is_held = peewee.BooleanField()
-    node = peewee.BigIntegerField(null=True)  # the delivering node; null once delivery has begun
+    node = peewee.BigIntegerField(null=True)  # the responsible node; null once delivery has begun
     reply_to = peewee.BigIntegerField(null=True)
     after_seq = peewee.BigIntegerField(null=True)  # the last seq when this was scheduled
 
@@ -114,7 +115,7 @@ class FileTable(Table):
 
     id = peewee.BigAutoField()
     key = peewee.CharField(32, unique=True)  # its public id
-    conversation = peewee.CharField(64, index=True)  # the customer's name: there may be no row yet
+    conversation = peewee.CharField(64, index=True)  # by name, since its row may not exist yet
     uploader = peewee.CharField(64, index=True)
     name = peewee.CharField(255)
     type = peewee.CharField(128)

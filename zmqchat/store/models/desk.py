@@ -11,18 +11,18 @@ from zmqchat.store.models.conversations import (
 
 
 class EndedWaitTable(Table):
-    """A customer's completed wait; ``agent`` is null if the case was closed without a reply."""
+    """A past period in which a customer was waiting for an answer."""
 
     id = peewee.BigAutoField()
     conversation = peewee.ForeignKeyField(ConversationTable)
     site = peewee.CharField(64)  # "" if none is known
     since = peewee.BigIntegerField()
     ended_at = peewee.BigIntegerField(index=True)
-    agent = peewee.CharField(64, null=True, index=True)
+    agent = peewee.CharField(64, null=True, index=True)  # who answered; null without an answer
 
 
 class CaseEntryTable(Table):
-    """A case entry: an agent's action, an internal note or a customer's rating."""
+    """An entry in a conversation's history: an agent's action, an internal note or a rating."""
 
     id = peewee.BigAutoField()
     conversation = peewee.ForeignKeyField(ConversationTable)
@@ -35,7 +35,7 @@ class CaseEntryTable(Table):
     create_time = peewee.BigIntegerField(index=True)
     team = peewee.CharField(32, null=True)  # the team that the case was assigned to
     reason = peewee.CharField(16, null=True)  # set for automatic changes
-    # The seq of the last message before this entry; older nodes don't set it.
+    # The sequence number of the last message before this entry; older nodes don't set it.
     seq = peewee.BigIntegerField(null=True)
 
     class Meta:
@@ -70,7 +70,7 @@ class AnnouncementTable(Table):
 
 
 class ReplyTranslationTable(Table):
-    """The texts of a saved reply in languages other than English and Chinese."""
+    """The texts of a saved reply in all of its languages; see `replies`."""
 
     id = peewee.BigAutoField()
     name = peewee.CharField(64, unique=True)

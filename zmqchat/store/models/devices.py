@@ -9,12 +9,12 @@ from zmqchat.store.models.base import Table
 
 
 class DeviceTable(Table):
-    """A team member's sign-in, with the browser's push subscription."""
+    """A browser in which a team member is signed in, with its web push subscription."""
 
     id = peewee.BigAutoField()
     key = peewee.CharField(32, unique=True)  # the public id; SQLite reuses row ids
     owner = peewee.ForeignKeyField(UserTable, on_delete="CASCADE")
-    sign_in = peewee.CharField(64, unique=True)
+    sign_in = peewee.CharField(64, unique=True)  # the id of the browser's session
     password_version = peewee.BigIntegerField()
     label = peewee.CharField(64, default="")
     is_installed = peewee.BooleanField(default=False)
@@ -45,3 +45,6 @@ class LookingTable(Table):
     node = peewee.BigIntegerField(index=True)
     agent = peewee.CharField(64)
     expires_at = peewee.BigIntegerField()
+
+    class Meta:
+        table_name = "looking"

@@ -14,11 +14,11 @@ class EventTable(Table):
     """An event queued for a webhook or for e-mail. The row is deleted after delivery."""
 
     id = peewee.BigAutoField()  # never reused
-    receiver = peewee.CharField(32)
+    receiver = peewee.CharField(32)  # names the destination: a webhook, mail or alerts
     conversation = peewee.ForeignKeyField(ConversationTable, index=False)
     kind = peewee.CharField(16)
     about = peewee.BigIntegerField(null=True)  # id of the message, rating entry or notification
-    at = peewee.BigIntegerField()
+    at = peewee.BigIntegerField()  # when it was queued
     due_at = peewee.BigIntegerField()  # when to deliver it
     tries = peewee.BigIntegerField()  # failed attempts
     target = peewee.CharField(64, null=True)  # for notifications; see `notifications.Medium`

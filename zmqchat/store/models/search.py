@@ -21,11 +21,14 @@ class SearchTextTable(Table):
     tokens = peewee.TextField()
 
 
-class SearchMarkTable(Table):
-    """The seq up to which a conversation is indexed for search."""
+class IndexProgressTable(Table):
+    """The sequence number of a conversation's last message that is indexed for search."""
 
     conversation = peewee.BigIntegerField(primary_key=True)
     seq = peewee.BigIntegerField()
+
+    class Meta:
+        table_name = "search_mark"
 
 
 class UserWordTable(Table):

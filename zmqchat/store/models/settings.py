@@ -8,11 +8,11 @@ from zmqchat.store.models.base import Table
 
 
 class ShopSettingTable(Table):
-    """The stored values of one settings section (a *card*), such as a site; see `config.cards`."""
+    """The values of one *card*: a group of settings, such as a site; see `config.cards`."""
 
     id = peewee.BigAutoField()
     section = peewee.CharField(32)
-    item = peewee.CharField(64)
+    item = peewee.CharField(64)  # identifies the card among those of its section
     value = peewee.TextField()  # a JSON object, by dotted path
     version = peewee.BigIntegerField()
     changed_at = peewee.BigIntegerField()
@@ -41,7 +41,7 @@ class PictureTable(Table):
     created_at = peewee.BigIntegerField()
 
 
-class SiteSightingTable(Table):
+class WidgetLoadTable(Table):
     """When a site's widget was last loaded on an origin."""
 
     id = peewee.BigAutoField()
@@ -50,4 +50,5 @@ class SiteSightingTable(Table):
     seen_at = peewee.BigIntegerField()
 
     class Meta:
+        table_name = "site_sighting"
         indexes = ((("site", "origin"), True),)

@@ -9,16 +9,16 @@ from zmqchat.store.models.base import Table
 
 
 class SsoSessionTable(Table):
-    """A sign-in that stays valid only while the identity provider keeps confirming it."""
+    """A browser session that stays valid only while the identity provider keeps confirming it."""
 
     id = peewee.BigAutoField()
     owner = peewee.ForeignKeyField(UserTable, on_delete="CASCADE")
-    sign_in = peewee.CharField(64, unique=True)
+    sign_in = peewee.CharField(64, unique=True)  # our own session id
     sid = peewee.CharField(255)  # the provider's session id, or ""
     refresh_token = peewee.TextField()  # encrypted; "" if the provider issued none
     group_names = peewee.TextField()  # JSON
     confirmed_at = peewee.BigIntegerField()
-    check_at = peewee.BigIntegerField()
+    check_at = peewee.BigIntegerField()  # when to ask the provider again
 
 
 class SsoNonceTable(Table):

@@ -1,4 +1,4 @@
-"""Tables for team membership and the read log. Teams themselves are settings."""
+"""Tables for team membership and the access log. The teams themselves are stored as settings."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Tables for topics and their labels."""
+"""Tables for topics and their labels.
+
+A *topic* starts with a customer's question and ends when the case is closed.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +22,7 @@ class LabelTable(Table):
 
 
 class TopicTable(Table):
-    """A topic; see `topics`. An open topic may have no row yet."""
+    """A topic. One that is still open may have no row yet; see `topics`."""
 
     id = peewee.BigAutoField()
     conversation = peewee.ForeignKeyField(ConversationTable, index=False, on_delete="CASCADE")
