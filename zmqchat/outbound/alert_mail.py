@@ -10,7 +10,7 @@ from zmqchat.config.site_hours import site_hours, site_open_periods
 from zmqchat.i18n.translator import StaffTranslator, Translator
 from zmqchat.outbound.desk_links import DESK_PATH, conversation_path
 from zmqchat.outbound.email_templates import MailContent, MailLinks, MailQuote, render_email
-from zmqchat.outbound.mail import STOP_LINK_LIFETIME_S, Mailer
+from zmqchat.outbound.mail import UNSUBSCRIBE_LINK_LIFETIME_S, Mailer
 from zmqchat.outbound.sender import NotSent, SendResult
 from zmqchat.outbound.smtp import OutgoingMail
 from zmqchat.protocol.client_events import Role
@@ -39,7 +39,7 @@ class AlertMailer:
         to = smtp_address(clean_email(address))
         t = StaffTranslator(alert.language, config.alerts.language, custom=config.phrases)
         mail = render_email(
-            describe_alert(alert, t, config, mailer.base_url, self._stop_token(alert)),
+            describe_alert(alert, t, config, mailer.base_url, self._unsubscribe_token(alert)),
             t,
             mailer.branding(alert.customers[0].site if alert.total == 1 else ""),
             sender=mailer.server.sender,
@@ -49,12 +49,12 @@ class AlertMailer:
         is_sent = await mailer.deliver(OutgoingMail(to, mail.as_bytes()))
         return SendResult(ok=is_sent, status=None, response="" if is_sent else mailer.problem)
 
-    def _stop_token(self, alert: Alert) -> str:
+    def _unsubscribe_token(self, alert: Alert) -> str:
         """Return an unsubscribe token, or "" so that one member cannot unsubscribe a team."""
         if alert.agent is None:
             return ""
         at_s = alert.at_ms // 1000
-        token = UserToken(alert.agent, Role.AGENT, "", at_s, at_s + STOP_LINK_LIFETIME_S)
+        token = UserToken(alert.agent, Role.AGENT, "", at_s, at_s + UNSUBSCRIBE_LINK_LIFETIME_S)
         return self._tokens.make(Purpose.UNSUBSCRIBE_ALERTS, token)
 
 
@@ -64,7 +64,7 @@ def _team_address(config: Config, team_id: str) -> str | None:
 
 
 def describe_alert(
-    alert: Alert, t: Translator, config: Config, base_url: str, stop_token: str
+    alert: Alert, t: Translator, config: Config, base_url: str, unsubscribe_token: str
 ) -> MailContent:
     """Describe the waiting customers; the button opens the desk if there are several."""
     first, is_list = alert.customers[0], alert.total > 1
@@ -89,11 +89,11 @@ def describe_alert(
         note=t("alert_mail.note" if alert.agent else "alert_mail.team_note"),
         links=MailLinks(
             base_url + (DESK_PATH if is_list else conversation_path(first.account)),
-            f"{base_url}/mail#stop-alerts={stop_token}"
-            if stop_token
+            f"{base_url}/mail#stop-alerts={unsubscribe_token}"
+            if unsubscribe_token
             else f"{base_url}/settings/alerts",
-            stop_token and f"{base_url}/api/mail/stop-alerts?token={stop_token}",
-            "mail.stop" if stop_token else "alert_mail.settings",
+            unsubscribe_token and f"{base_url}/api/mail/stop-alerts?token={unsubscribe_token}",
+            "mail.stop" if unsubscribe_token else "alert_mail.settings",
         ),
     )
 

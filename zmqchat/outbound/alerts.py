@@ -48,7 +48,7 @@ class AlertTransport(Protocol):
 
 
 class AlertSender(DeliveryStats):
-    """Sends the alerts of one medium; ``owner`` identifies this node."""
+    """Sends the alerts of one medium; ``owner`` identifies this node as the lease holder."""
 
     def __init__(
         self,
@@ -75,7 +75,8 @@ class AlertSender(DeliveryStats):
 
     async def poll(self) -> None:
         """Start the deliveries that are due."""
-        # Remove finished tasks first: the read may return a delivery that finishes while it runs.
+        # Remove finished tasks before the read, not after: a delivery that finishes during the read
+        # may still be listed in its result, and must not be started again.
         self._in_flight = {key: task for key, task in self._in_flight.items() if not task.done()}
         queue = await self._store.read(alert_queue.read, self._medium)
         due = [queued for queued in queue if queued.due_at_ms <= self._now_ms()]

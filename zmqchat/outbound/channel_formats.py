@@ -1,4 +1,4 @@
-"""Request formats, signatures and error responses of the chat services that host channels."""
+"""Request formats, signatures and error responses of group chat services such as Slack."""
 
 from __future__ import annotations
 

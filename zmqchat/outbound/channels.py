@@ -1,4 +1,4 @@
-"""Posts alerts to the team's group chats; `channel_formats` has the details of each service."""
+"""Posts alerts to *channels*: group chats in services such as Slack; see `channel_formats`."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from zmqchat.store.alerts import Alert
 # These keep a message below the lowest limits: Discord's 2,000 characters and WeCom's 2,048 bytes.
 MAX_LINES = 5
 MAX_NAME_BYTES = 90
-MAX_WORDS_BYTES = 600  # total size of the message previews of all listed customers
+MAX_PREVIEW_BYTES = 600  # total size of the message previews of all listed customers
 
 MAX_RESPONSE_BYTES = 1000
 _HEADERS = {"Content-Type": "application/json; charset=utf-8"}
@@ -73,13 +73,13 @@ class ChannelTransport:
         listed, lines = alert.customers[:MAX_LINES], []
         for customer in listed:
             minutes = max(1, round((self._now_ms() - customer.since_ms) / 60_000))
-            shows_excerpt = config.show_content and customer.words
+            has_preview = config.show_content and customer.words
             lines.append(
                 t(
-                    "channel.customer_with_words" if shows_excerpt else "channel.customer",
+                    "channel.customer_with_words" if has_preview else "channel.customer",
                     name=neutralize(customer.name, MAX_NAME_BYTES),
                     minutes=minutes,
-                    words=neutralize(customer.words, MAX_WORDS_BYTES // len(listed)),
+                    words=neutralize(customer.words, MAX_PREVIEW_BYTES // len(listed)),
                 )
             )
         if alert.total > len(listed):

@@ -62,14 +62,14 @@ class Branding(NamedTuple):
 class MailLinks(NamedTuple):
     """The links of an e-mail."""
 
-    open: str
+    open: str  # the target of the button
     stop: str = ""  # a page that asks for confirmation
     one_click_stop: str = ""  # for mail clients, which send a POST
-    stop_label: str = "mail.stop"  # a catalogue key
+    unsubscribe_label: str = "mail.stop"  # a translation key
 
 
 class MailQuote(NamedTuple):
-    """A highlighted block; its title is a link if ``url`` is set."""
+    """A quoted block of text; its title is a link if ``url`` is set."""
 
     title: str
     text: str
@@ -177,7 +177,7 @@ def _render_text(content: MailContent, t: Translator) -> str:
         f"{content.button}: {content.links.open}\n{content.note}",
     ]
     if content.links.stop:
-        paragraphs.append(f"{t(content.links.stop_label)}: {content.links.stop}")
+        paragraphs.append(f"{t(content.links.unsubscribe_label)}: {content.links.stop}")
     return "\n\n".join(paragraphs) + "\n"
 
 
@@ -201,7 +201,7 @@ def _render_html(content: MailContent, t: Translator, branding: Branding) -> str
         url=html.escape(links.open),
         button=_to_html(content.button),
         note=_to_html(content.note),
-        footer=f"<br>{_to_html(t(links.stop_label), links.stop)}" if links.stop else "",
+        footer=f"<br>{_to_html(t(links.unsubscribe_label), links.stop)}" if links.stop else "",
     )
 
 
@@ -241,9 +241,10 @@ def _text_colour(colour: str) -> str:
     >>> _text_colour("#3b5bdb"), _text_colour("#ffd43b")
     ('#ffffff', '#000000')
     """
-    parts = (int(colour[start : start + 2], 16) / 255 for start in (1, 3, 5))
+    components = (int(colour[start : start + 2], 16) / 255 for start in (1, 3, 5))
     red, green, blue = (
-        part / 12.92 if part <= 0.04045 else ((part + 0.055) / 1.055) ** 2.4 for part in parts
+        value / 12.92 if value <= 0.04045 else ((value + 0.055) / 1.055) ** 2.4
+        for value in components
     )
     luminance = 0.2126 * red + 0.7152 * green + 0.0722 * blue
     return "#ffffff" if 1.05 / (luminance + 0.05) >= _MIN_CONTRAST else "#000000"

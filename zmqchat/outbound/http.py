@@ -1,4 +1,4 @@
-"""HTTP requests to addresses that users have entered.
+"""Sends HTTP requests to URLs that users have entered, with protection against SSRF.
 
 The IP address of each connection is checked; see `addresses`. Redirects are not followed.
 """

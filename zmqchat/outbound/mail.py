@@ -35,7 +35,7 @@ log = logging.getLogger(__name__)
 
 RECEIVER = "mail"
 OPEN_LINK_LIFETIME_S = 7 * 24 * 3600
-STOP_LINK_LIFETIME_S = 365 * 24 * 3600
+UNSUBSCRIBE_LINK_LIFETIME_S = 365 * 24 * 3600
 
 # RFC 3463 status codes that reject only one recipient, or only one message. Other codes indicate
 # a problem with the sender or this node, and are retried: for example 5.1.8 or 5.7.1 after RCPT TO.
@@ -50,7 +50,7 @@ def make_receiver(config: Config) -> Receiver:
 
 
 class Mailer:
-    """A `Channel` that e-mails customers through the configured server."""
+    """An `EventTransport` that e-mails customers through the configured server."""
 
     label = "mail"
 
@@ -90,16 +90,17 @@ class Mailer:
     def branding(self, site: str = "") -> Branding:
         """Return a site's branding.
 
-        Missing values come from the mail settings, and then from the site if there is only one.
+        Missing values come from the mail settings. If only one site is configured, its branding is
+        the last fallback.
         """
         config = self._settings.config
-        looks = {entry.name: entry.look for entry in config.auth.sites}
-        site_look = looks.get(site, Look())
-        fallback = config.auth.sites[0].look if len(looks) == 1 else Look()
-        logo = site_look.logo or fallback.logo
+        themes = {entry.name: entry.look for entry in config.auth.sites}
+        theme = themes.get(site, Look())
+        fallback = config.auth.sites[0].look if len(themes) == 1 else Look()
+        logo = theme.logo or fallback.logo
         return Branding(
-            site_look.name or config.mail.name or fallback.name,
-            site_look.colour or config.mail.colour or fallback.colour,
+            theme.name or config.mail.name or fallback.name,
+            theme.colour or config.mail.colour or fallback.colour,
             urljoin(self.base_url, logo) if logo else None,
         )
 
@@ -156,8 +157,8 @@ class Mailer:
         open_token = self._make_token(
             Purpose.MAIL, customer, OPEN_LINK_LIFETIME_S, name=first.display_name
         )
-        stop_token = self._make_token(
-            Purpose.UNSUBSCRIBE, customer, STOP_LINK_LIFETIME_S, jti=current_key
+        unsubscribe_token = self._make_token(
+            Purpose.UNSUBSCRIBE, customer, UNSUBSCRIBE_LINK_LIFETIME_S, jti=current_key
         )
         config = self._settings.config
         fallbacks = config.site_languages(get_customer_site(customer) or profile.visit.site)
@@ -173,8 +174,8 @@ class Mailer:
             branding=self.branding(get_customer_site(customer)),
             links=MailLinks(
                 f"{page}#open={open_token}",
-                f"{page}#stop={stop_token}",
-                f"{self.base_url}/api/mail/stop?token={stop_token}",
+                f"{page}#stop={unsubscribe_token}",
+                f"{self.base_url}/api/mail/stop?token={unsubscribe_token}",
             ),
             message_id=first.id,
         )

@@ -15,7 +15,7 @@ from zmqchat.outbound.channels import ChannelTransport
 from zmqchat.outbound.http import CheckedHttpClient
 from zmqchat.outbound.mail import Mailer
 from zmqchat.outbound.push import PushTransport
-from zmqchat.outbound.sender import Channel, NotSent, Sender, SendResult
+from zmqchat.outbound.sender import EventTransport, NotSent, Sender, SendResult
 from zmqchat.outbound.staff_mail import StaffMailer
 from zmqchat.outbound.webhooks import WebhookClient
 from zmqchat.protocol.tokens import Tokens
@@ -31,7 +31,7 @@ __all__ = ["CheckedHttpClient", "Outbound", "SendResult"]
 
 # Other nodes may still queue events for a deleted webhook, so the cleanup repeats.
 CLEANUP_INTERVAL_S = 300.0
-LOG_INTERVAL_S = 1.0
+DELIVERY_LOG_INTERVAL_S = 1.0
 
 _RESTORE_HOLD_RESULT = SendResult.not_sent(
     NotSent.RESTORE_HOLD, "nothing is sent until the restore is confirmed"
@@ -57,25 +57,27 @@ class Outbound:
         self._mail_server = self._mailer.server
         self._staff_mailer = StaffMailer(settings, self._mailer, store)
         self._push = PushTransport(settings, store, lambda: self._mailer.base_url, now_ms)
-        self._channels = ChannelTransport(settings, lambda: self._mailer.base_url, now_ms)
+        self._group_chats = ChannelTransport(settings, lambda: self._mailer.base_url, now_ms)
         transports: dict[Medium, AlertTransport] = {
             Medium.PUSH: self._push,
             Medium.MAIL: AlertMailer(settings, self._mailer, tokens),
-            Medium.CHANNEL: self._channels,
+            Medium.CHANNEL: self._group_chats,
         }
         self.alert_senders = [
             AlertSender(store, medium, transport, self._owner, now_ms, settings.teams.viewer_for)
             for medium, transport in transports.items()
         ]
         # Keyed by receiver name:
-        self._clients: dict[str, WebhookClient] = {}
+        self._webhook_clients: dict[str, WebhookClient] = {}
         self._senders: dict[str, Sender] = {}
         self._update_task = PeriodicTask(
             "update the senders", self._update_senders, lambda: CLEANUP_INTERVAL_S
         )
         self.periodic_tasks = (
             self._update_task,
-            PeriodicTask("log webhook deliveries", self._store_logs, lambda: LOG_INTERVAL_S),
+            PeriodicTask(
+                "log webhook deliveries", self._store_delivery_logs, lambda: DELIVERY_LOG_INTERVAL_S
+            ),
             *(sender.poll_task for sender in self.alert_senders),
         )
         settings.on_change(self._on_settings)
@@ -102,10 +104,10 @@ class Outbound:
         await asyncio.gather(
             self._staff_mailer.stop(), *(sender.stop() for sender in self.all_senders)
         )
-        for client in self._clients.values():
+        for client in self._webhook_clients.values():
             client.close()
         self._push.close()
-        self._channels.close()
+        self._group_chats.close()
 
     # Settings changes.
 
@@ -113,21 +115,21 @@ class Outbound:
         """Apply the settings now; `_update_senders` starts and stops the senders later."""
         receivers: list[Receiver] = []
         clients: dict[str, WebhookClient] = {}
-        for item, webhook in self._settings.webhooks.items():
+        for webhook_id, webhook in self._settings.webhooks.items():
             secret = self._settings.webhook_secrets.get(webhook.url)
             if secret is None:
                 continue
-            receiver = webhooks.make_receiver(item, webhook)
+            receiver = webhooks.make_receiver(webhook_id, webhook)
             receivers.append(receiver)
-            client = self._clients.pop(receiver.name, None)
+            client = self._webhook_clients.pop(receiver.name, None)
             if client is None:
                 client = WebhookClient(webhook, secret, self._now_ms)
             elif client.update(webhook, secret):
                 self._retry(receiver.name)
             clients[receiver.name] = client
-        for removed in self._clients.values():
+        for removed in self._webhook_clients.values():
             removed.close()
-        self._clients = clients
+        self._webhook_clients = clients
         if self._settings.config.mail.server:
             receivers.append(mail.make_receiver(self._settings.config))
         if self._mail_server != self._mailer.server:
@@ -141,55 +143,57 @@ class Outbound:
             self._senders[receiver].retry_soon()
 
     async def _update_senders(self) -> None:
-        channels: dict[str, Channel] = {**self._clients}
+        transports: dict[str, EventTransport] = {**self._webhook_clients}
         if self._settings.config.mail.server:
-            channels[mail.RECEIVER] = self._mailer
+            transports[mail.RECEIVER] = self._mailer
         for name, sender in list(self._senders.items()):
-            if channels.get(name) is not sender.channel:
+            if transports.get(name) is not sender.transport:
                 await sender.stop()
                 del self._senders[name]
-        for name in channels.keys() - self._senders.keys():
-            sender = Sender(self._store, name, channels[name], self._owner, self._now_ms)
+        for name in transports.keys() - self._senders.keys():
+            sender = Sender(self._store, name, transports[name], self._owner, self._now_ms)
             self._senders[name] = sender
             sender.start()
         await self._store.write(deliveries.delete_orphans)
 
-    async def test_channel(self, item: str) -> SendResult:
+    async def test_channel(self, channel_id: str) -> SendResult:
         """Post a test message; raise `Refused` if the channel is unknown."""
-        if CardId("channel", item) not in self._settings.merged.cards:
+        if CardId("channel", channel_id) not in self._settings.merged.cards:
             raise Refused(ErrorCode.NOT_FOUND, "unknown channel")
         if await self._store.read(restore_hold.is_held):
             return _RESTORE_HOLD_RESULT
-        return await self._channels.send_test(item)
+        return await self._group_chats.send_test(channel_id)
 
     # Webhooks.
 
-    async def test_webhook(self, item: str) -> SendResult:
+    async def test_webhook(self, webhook_id: str) -> SendResult:
         """Post a sample event, even to a paused webhook.
 
         Raises `Refused` if the webhook is unknown.
         """
-        receiver = self._receiver_name(item)
+        receiver = self._receiver_name(webhook_id)
         if await self._store.read(restore_hold.is_held):
             return _RESTORE_HOLD_RESULT
-        if receiver not in self._clients:
+        if receiver not in self._webhook_clients:
             return SendResult.not_sent(NotSent.INCOMPLETE, "the webhook has no secret")
-        result = await self._clients[receiver].send_test(self._settings.config.support.account)
-        await self._store_logs()
+        result = await self._webhook_clients[receiver].send_test(
+            self._settings.config.support.account
+        )
+        await self._store_delivery_logs()
         return result
 
-    async def webhook_deliveries(self, item: str) -> list[deliveries.WebhookDelivery]:
+    async def webhook_deliveries(self, webhook_id: str) -> list[deliveries.WebhookDelivery]:
         """Return the latest attempts, newest first; raise `Refused` for an unknown webhook."""
-        return await self._store.read(deliveries.list_recent, self._receiver_name(item))
+        return await self._store.read(deliveries.list_recent, self._receiver_name(webhook_id))
 
-    def _receiver_name(self, item: str) -> str:
-        webhook = self._settings.webhooks.get(item)
+    def _receiver_name(self, webhook_id: str) -> str:
+        webhook = self._settings.webhooks.get(webhook_id)
         if webhook is None:
             raise Refused(ErrorCode.NOT_FOUND, "unknown webhook")
-        return webhooks.make_receiver(item, webhook).name
+        return webhooks.make_receiver(webhook_id, webhook).name
 
-    async def _store_logs(self) -> None:
-        for name, client in list(self._clients.items()):
+    async def _store_delivery_logs(self) -> None:
+        for name, client in list(self._webhook_clients.items()):
             if attempts := client.take_attempts():
                 await self._store.write(deliveries.add, name, attempts)
 

@@ -110,7 +110,7 @@ class PushTransport:
 def render(alert: Alert, t: Translator, *, show_content: bool) -> PushMessage:
     """Return the push message. For a single customer, its ``tag`` is the account name."""
     if alert.item is not None:
-        return _render_item(alert.item, t, show_content=show_content)
+        return _render_notification(alert.item, t, show_content=show_content)
     title, body = t("push.waiting", count=alert.total), t("push.open")
     if alert.total > 1:
         if show_content:
@@ -124,11 +124,13 @@ def render(alert: Alert, t: Translator, *, show_content: bool) -> PushMessage:
     return PushMessage(title, body, customer.account, url, t.language)
 
 
-def _render_item(item: BellItem, t: Translator, *, show_content: bool) -> PushMessage:
-    title, body = t(f"bell.{item.kind}", agent=item.author_name), t("push.open")
+def _render_notification(
+    notification: BellItem, t: Translator, *, show_content: bool
+) -> PushMessage:
+    title, body = t(f"bell.{notification.kind}", agent=notification.author_name), t("push.open")
     if show_content:
-        body = item.customer_name
-        if item.text:
-            body = t("bell.quote", name=item.customer_name, text=item.text)
-    url = conversation_path(item.conversation)
-    return PushMessage(title, body, item.conversation, url, t.language)
+        body = notification.customer_name
+        if notification.text:
+            body = t("bell.quote", name=notification.customer_name, text=notification.text)
+    url = conversation_path(notification.conversation)
+    return PushMessage(title, body, notification.conversation, url, t.language)

@@ -29,11 +29,11 @@ MAX_CONCURRENT = 32  # conversations per receiver
 POLL_INTERVAL_S = 0.5
 MIN_PAUSE_S = 0.02  # minimum pause between polls, to batch more results
 DISCARD_INTERVAL_S = 60.0
-COUNT_INTERVAL_S = 10.0
+COUNT_INTERVAL_S = 10.0  # how often the queue length is measured
 STOP_TIMEOUT_S = 1.0  # how long to wait for events in flight at shutdown
 
-DEFERRED = -1  # `Channel.send` result: not a failure; try again within a minute
-MAX_DEFERRED_TRIES = 7
+DEFERRED = -1  # `EventTransport.send` result: not a failure; try again within a minute
+MAX_DEFERRED_TRIES = 7  # caps the attempt count of a deferred event, and thus its backoff
 
 
 class NotSent(enum.StrEnum):
@@ -62,8 +62,8 @@ class SendResult(msgspec.Struct, frozen=True, rename="camel"):
         return cls(ok=False, status=None, response=text, reason=reason)
 
 
-class Channel(Protocol):
-    """The transport to one receiver."""
+class EventTransport(Protocol):
+    """Sends events to one receiver, by HTTP or SMTP."""
 
     problem: str  # why the last attempt failed
 
@@ -106,17 +106,22 @@ class DeliveryStats:
 
 
 class Sender(DeliveryStats):
-    """Sends to one receiver; ``owner`` names this node."""
+    """Sends to one receiver; ``owner`` identifies this node as the lease holder."""
 
     def __init__(
-        self, store: Store, receiver: str, channel: Channel, owner: str, now_ms: Callable[[], int]
+        self,
+        store: Store,
+        receiver: str,
+        transport: EventTransport,
+        owner: str,
+        now_ms: Callable[[], int],
     ) -> None:
         super().__init__()
-        self.channel = channel
+        self.transport = transport
         self._poll_task = PeriodicTask(
             f"read events for {self.label}", self._poll, lambda: self._pause_s, min_s=MIN_PAUSE_S
         )
-        self._poller = Tasks()
+        self._poll_loop = Tasks()
         self._pause_s = POLL_INTERVAL_S
         self._is_stopping = False
         self._retry_requested = False
@@ -124,10 +129,10 @@ class Sender(DeliveryStats):
         self._receiver = receiver
         self._lease = leases.Lease(store, leases.RECEIVER_PREFIX + receiver, owner)
         self._now_ms = now_ms
-        self._tasks = Tasks()
+        self._delivery_tasks = Tasks()
         self._active_conversations: set[int] = set()  # in flight, or with an unsaved result
-        self._finished: list[int] = []  # conversations whose result is not stored yet
-        self._delivered: list[int] = []  # rows of delivered events
+        self._finished_conversations: list[int] = []  # their results are not stored yet
+        self._delivered_rows: list[int] = []
         self._failures: list[DeliveryFailure] = []
         # Timestamps from time.monotonic:
         self._next_discard_at = 0.0
@@ -135,14 +140,14 @@ class Sender(DeliveryStats):
 
     @property
     def problem(self) -> str:
-        return self.channel.problem
+        return self.transport.problem
 
     @property
     def label(self) -> str:
-        return self.channel.label
+        return self.transport.label
 
     def start(self) -> None:
-        self._poller.spawn(self._poll_task.run())
+        self._poll_loop.spawn(self._poll_task.run())
 
     def retry_soon(self) -> None:
         """End the backoff of failed events, since changed settings may have fixed the cause."""
@@ -162,7 +167,7 @@ class Sender(DeliveryStats):
                 self._failing_since = None
         if time.monotonic() >= self._next_discard_at:
             await self._discard_expired()
-        if self.channel.paused:
+        if self.transport.paused:
             self._failing_since = None
             return
         if self._retry_requested:
@@ -182,7 +187,7 @@ class Sender(DeliveryStats):
         if conversations and not await self._store.read(restore_hold.is_held):
             self._active_conversations.update(conversations)
             for conversation in conversations:
-                self._tasks.spawn(self._deliver(conversation))
+                self._delivery_tasks.spawn(self._deliver(conversation))
 
     async def _deliver(self, conversation: int) -> None:
         try:
@@ -197,17 +202,17 @@ class Sender(DeliveryStats):
                     self._failures.append(DeliveryFailure(conversation, row, tries))
                     return
                 self.count_sent(handled)
-                self._delivered += [event.row for event in events[:handled]]
+                self._delivered_rows += [event.row for event in events[:handled]]
                 events = events[handled:]
         except StoreUnavailable:
             pass  # the next poll logs the outage
         finally:
-            self._finished.append(conversation)
+            self._finished_conversations.append(conversation)
             self._poll_task.run_soon()
 
     async def _try_to_send(self, events: Sequence[QueuedEvent]) -> int:
         try:
-            return await self.channel.send(events)
+            return await self.transport.send(events)
         except StoreUnavailable:
             raise
         except Exception:  # a bug: pause before the next attempt
@@ -216,22 +221,26 @@ class Sender(DeliveryStats):
 
     async def _store_results(self) -> None:
         """Store the delivery results, which unblocks each conversation's next events."""
-        delivered, failures, finished = self._delivered, self._failures, self._finished
-        self._delivered, self._failures, self._finished = [], [], []
+        delivered, failures, finished = (
+            self._delivered_rows,
+            self._failures,
+            self._finished_conversations,
+        )
+        self._delivered_rows, self._failures, self._finished_conversations = [], [], []
         if delivered or failures:
             try:
                 await self._store.write(
                     event_queue.record_results, self._receiver, delivered, failures
                 )
             except BaseException:
-                self._delivered += delivered
+                self._delivered_rows += delivered
                 self._failures += failures
-                self._finished += finished
+                self._finished_conversations += finished
                 raise
         self._active_conversations.difference_update(finished)
 
     def _may_send(self) -> bool:
-        return self._lease.is_held and not self._is_stopping and not self.channel.paused
+        return self._lease.is_held and not self._is_stopping and not self.transport.paused
 
     async def _hold_lease(self) -> bool:
         was_held = self._lease.is_held
@@ -243,7 +252,7 @@ class Sender(DeliveryStats):
 
     async def _discard_expired(self) -> None:
         self._next_discard_at = time.monotonic() + DISCARD_INTERVAL_S
-        if self.channel.paused:
+        if self.transport.paused:
             await self._store.write(event_queue.postpone_expiry, self._receiver)
             return
         rows = await self._store.write(event_queue.discard_expired, self._receiver, self.label)
@@ -254,9 +263,9 @@ class Sender(DeliveryStats):
 
     async def stop(self) -> None:
         """Finish sending and release the lease."""
-        await self._poller.cancel()
+        await self._poll_loop.cancel()
         self._is_stopping = True
-        await self._tasks.finish(STOP_TIMEOUT_S)
+        await self._delivery_tasks.finish(STOP_TIMEOUT_S)
         try:
             await self._store_results()
             await self._lease.release()

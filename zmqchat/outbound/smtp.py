@@ -30,7 +30,7 @@ class OutgoingMail(NamedTuple):
 
 
 class MailServer(NamedTuple):
-    """A snapshot of the settings, so that a password is sent only to the server it belongs to."""
+    """A server's settings and password, read together so that no other server gets the password."""
 
     settings: Mail
     password: str | None

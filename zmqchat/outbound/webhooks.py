@@ -25,27 +25,27 @@ from zmqchat.store.events import Receiver
 log = logging.getLogger(__name__)
 
 
-def make_receiver(item: str, webhook: Webhook) -> Receiver:
+def make_receiver(webhook_id: str, webhook: Webhook) -> Receiver:
     is_in_config_file = bool(webhook.secret_file)
     name = (
         deliveries.file_receiver(webhook.url)
         if is_in_config_file
-        else deliveries.stored_receiver(item)
+        else deliveries.stored_receiver(webhook_id)
     )
     kinds = frozenset(map(EventKind, webhook.events))
     return Receiver(name, kinds, teams=frozenset(webhook.teams))
 
 
 class WebhookClient:
-    """A `Channel` that posts signed events to one webhook."""
+    """An `EventTransport` that posts signed events to one webhook."""
 
     def __init__(self, webhook: Webhook, secret: bytes, now_ms: Callable[[], int]) -> None:
         self._now_ms = now_ms
         self._attempts: deque[WebhookDelivery] = deque(maxlen=MAX_DELIVERIES)
         self.problem = ""
-        self._open(webhook, secret)
+        self._configure(webhook, secret)
 
-    def _open(self, webhook: Webhook, secret: bytes) -> None:
+    def _configure(self, webhook: Webhook, secret: bytes) -> None:
         self.label = f"webhook {urlsplit(webhook.url).netloc}"  # the path may contain a secret
         self.paused = webhook.paused
         self._webhook = webhook
@@ -57,7 +57,7 @@ class WebhookClient:
         if (webhook, secret) == (self._webhook, self._secret):
             return False
         self.close()
-        self._open(webhook, secret)
+        self._configure(webhook, secret)
         return True
 
     async def send(self, events: Sequence[QueuedEvent]) -> int:
@@ -70,10 +70,10 @@ class WebhookClient:
         self._set_problem("" if result.ok else problem)
         return int(result.ok)
 
-    async def send_test(self, desk: str) -> SendResult:
+    async def send_test(self, desk_account: str) -> SendResult:
         """Post a sample of the first kind of event that the webhook subscribes to."""
         kind = EventKind(next(iter(self._webhook.events), EventKind.MESSAGE))
-        return await self._post(sample_event(kind, desk, self._now_ms()))
+        return await self._post(sample_event(kind, desk_account, self._now_ms()))
 
     def take_attempts(self) -> list[WebhookDelivery]:
         """Return and clear the attempts recorded since the previous call."""
@@ -113,12 +113,14 @@ class WebhookClient:
         self._client.close()
 
 
-def sample_event(kind: EventKind, desk: str, now_ms: int) -> Event:
+def sample_event(kind: EventKind, desk_account: str, now_ms: int) -> Event:
     """Return an event with all fields of its kind, about a customer who does not exist."""
     customer, now = "v-0000000000000000", iso_time(now_ms)
     message = case = rating = None
     if kind in (EventKind.MESSAGE, EventKind.EDITED):
-        message = Message("0" * 16, 1, customer, customer, desk, None, "Test", now, None, "text")
+        message = Message(
+            "0" * 16, 1, customer, customer, desk_account, None, "Test", now, None, "text"
+        )
         if kind is EventKind.EDITED:
             message = msgspec.structs.replace(message, version=1, edit_time=now)
     elif kind is EventKind.RATED:
