@@ -3,17 +3,18 @@
  * plus a progress bar during the upload.
  *
  * @typedef {import("../net/protocol.js").Message} Message
- * @typedef {import("../net/protocol.js").SentFile} SentFile
+ * @typedef {import("../net/protocol.js").FileMetadata} FileMetadata
  * @typedef {import("../compose/unsent.js").Unsent} Unsent
  *
  * @typedef {object} Attachment
- * @property {SentFile} file
+ * @property {FileMetadata} file
  * @property {(() => Promise<Blob>) | null} load null if the content is unavailable
  * @property {number | null} fraction upload progress from 0 to 1; null if not uploading
  *
  * @typedef {object} FileSource Provides the content of files.
- * @property {(conversation: string, id: string) => Promise<Blob>} stored
- * @property {(clientId: string) => {file: File | null, fraction: number}} unsent
+ * @property {(conversation: string, id: string) => Promise<Blob>} stored downloads from a node
+ * @property {(clientId: string) => {file: File | null, fraction: number}} unsent returns the local
+ *   file of an unsent message, and its upload progress
  */
 
 import { icon, make, setText } from "../ui/dom.js";
@@ -48,7 +49,7 @@ export function unsentAttachment({ clientId, file, state }, source) {
 /**
  * Return a message's text, or "" for a file without a caption. For such a file, `msg` holds the
  * file name, which text-only clients display.
- * @param {{msg: string, file?: SentFile | null}} message
+ * @param {{msg: string, file?: FileMetadata | null}} message
  */
 export function getCaption({ msg, file }) {
   return file && msg === file.name ? "" : msg;

@@ -1,22 +1,24 @@
 /**
  * Renders one message: a list item with its author, text, time and delivery status.
  *
- * A seq is a message's sequence number in its conversation.
+ * A seq is a message's sequence number in its conversation. The desk is the account that all agents
+ * write as. A message is "stored" once a node has saved it, and "unsent" until then.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  * @typedef {import("../compose/unsent.js").Unsent} Unsent
  * @typedef {import("../ui/display-names.js").DisplayNames} DisplayNames
  *
- * @typedef {Unsent["state"] | "unanswered" | "lost"} DeliveryState
+ * @typedef {Unsent["state"] | "unanswered" | "lost"} DeliveryState "unanswered": no node has
+ *   acknowledged the message in time. "lost": its file was lost in a page reload.
  *
- * @typedef {object} View The viewer's side of the conversation.
+ * @typedef {object} View The context for rendering messages from the user's point of view.
  * @property {string} desk the desk's account
- * @property {string} side the account that this side of the conversation writes as
+ * @property {string} side the account that the user writes as: the customer's or the desk's
  * @property {string | null} agent display name of the signed-in agent
  * @property {DisplayNames} names
  * @property {import("./attachment.js").FileSource} files
  * @property {(seq: number) => Message | undefined} findQuoted
- * @property {number} otherRead seq up to which the other side has read
+ * @property {number} otherReadSeq seq up to which the other side has read
  *
  * @typedef {object} Entry A message in the thread, stored or unsent.
  * @property {string} key
@@ -24,13 +26,13 @@
  * @property {string} account the author's account
  * @property {string | null} picture URL of the agent's picture, known only at the desk
  * @property {boolean} isFromDesk
- * @property {boolean} isOwn whether it was written on this side of the conversation
+ * @property {boolean} isOwn whether it was sent from the account `View.side`
  * @property {string} text "" for a file without a caption
  * @property {import("./attachment.js").Attachment | null} attachment
  * @property {import("./quote.js").Quote | null} quote
  * @property {number} version incremented by each edit
  * @property {boolean} withdrawn
- * @property {boolean} hasHistory whether the viewer can open earlier texts
+ * @property {boolean} hasHistory whether the viewer can open its earlier versions
  * @property {number} seq 0 until the message is stored
  * @property {Date} date when the message was stored or, if unsent, written
  * @property {DeliveryState | "stored"} state
@@ -91,7 +93,7 @@ const ACTION_LABELS = Object.freeze({
  * @returns {Entry}
  */
 export function storedEntry(message, view) {
-  const { side, desk, names, files, otherRead } = view;
+  const { side, desk, names, files, otherReadSeq } = view;
   const { version = 0, withdrawn = false } = message;
   return {
     key: String(message.seq),
@@ -109,7 +111,7 @@ export function storedEntry(message, view) {
     seq: message.seq,
     date: new Date(message.createTime),
     state: "stored",
-    isRead: message.sender === side && message.seq <= otherRead,
+    isRead: message.sender === side && message.seq <= otherReadSeq,
     status: "",
     clientId: "",
     afterSeq: null,
@@ -157,7 +159,7 @@ function getState({ state, isOverdue, refusal }) {
 }
 
 /**
- * Add the status "sent" to the newest own message, and "read" to the newest one that has been read.
+ * Label our newest message as "sent", and the newest one that the other side has read as "read".
  * @param {Entry[]} entries in order; changed in place
  */
 export function addReceipts(entries) {
@@ -185,7 +187,7 @@ const MAX_CHARS = 4000;
  * @returns {HTMLElement[]} the text, plus an expand button if it is collapsed
  */
 function makeText(text) {
-  const end = findVisibleEnd(text);
+  const end = findCollapsedLength(text);
   const paragraph = make("p", "text", ...formatText(text.slice(0, end)));
   if (end === text.length) return [paragraph];
   const moreButton = makeActionButton("more");
@@ -209,9 +211,9 @@ function formatText(text) {
 
 /**
  * @param {string} text
- * @returns {number} the end of the initially visible part
+ * @returns {number} the length of the text that is shown before the user expands it
  */
-function findVisibleEnd(text) {
+function findCollapsedLength(text) {
   let end = 0;
   for (let lines = 0; lines < MAX_LINES && end < text.length; lines += 1) {
     end = text.indexOf("\n", end) + 1 || text.length;
@@ -232,7 +234,7 @@ export function updateBubble(bubble, entry, isGrouped) {
   if (renderKeys.get(bubble) === key && entry.attachment === null) return;
   renderKeys.set(bubble, key);
   if (entry.version > 0) showEdit(bubble, entry);
-  showQuote(findPart(bubble, ".text"), entry);
+  showQuote(findChild(bubble, ".text"), entry);
   bubble.dataset.seq = String(entry.seq);
   bubble.dataset.state = entry.state;
   bubble.dataset.clientId = entry.clientId;
@@ -241,8 +243,8 @@ export function updateBubble(bubble, entry, isGrouped) {
   bubble.classList.toggle("continued", isGrouped);
   const { account, author: displayName, picture } = entry;
   const person = entry.isFromDesk && !picture ? null : { account, displayName, picture };
-  updateAvatar(findPart(bubble, ".avatar"), person);
-  const author = findPart(bubble, ".author");
+  updateAvatar(findChild(bubble, ".avatar"), person);
+  const author = findChild(bubble, ".author");
   setText(author, entry.author);
   // The tooltip shows the account name, except on a customer's own messages.
   if (entry.isFromDesk || !entry.isOwn) author.title = entry.account;
@@ -250,13 +252,13 @@ export function updateBubble(bubble, entry, isGrouped) {
   const moreButton = /** @type {HTMLElement | null} */ (bubble.querySelector("[data-action=more]"));
   if (moreButton) setText(moreButton, t("message.more"));
   const hasFailed = ["unanswered", "refused", "lost"].includes(entry.state);
-  const status = findPart(bubble, ".note");
-  // Only failures are worth interrupting a screen reader.
+  const status = findChild(bubble, ".note");
+  // Interrupt a screen reader only for failures.
   if (hasFailed) status.setAttribute("role", "alert");
   else status.removeAttribute("role");
   setText(status, entry.status);
-  showActions(findPart(bubble, ".foot"), getActions(entry));
-  if (entry.attachment) updateAttachment(findPart(bubble, ".attachment"), entry.attachment);
+  showActions(findChild(bubble, ".foot"), getActions(entry));
+  if (entry.attachment) updateAttachment(findChild(bubble, ".attachment"), entry.attachment);
 }
 
 /**
@@ -264,18 +266,18 @@ export function updateBubble(bubble, entry, isGrouped) {
  * @param {Entry} entry an edited or withdrawn message
  */
 function showEdit(bubble, { version, text, withdrawn, hasHistory }) {
-  const footer = findPart(bubble, ".foot");
+  const footer = findChild(bubble, ".foot");
   if (bubble.dataset.version !== String(version)) {
     bubble.dataset.version = String(version);
-    for (const part of bubble.querySelectorAll(".text, [data-action=more], .edited")) part.remove();
+    for (const old of bubble.querySelectorAll(".text, [data-action=more], .edited")) old.remove();
     footer.before(...makeText(text));
     footer.prepend(make("span", "edited"));
   }
-  setText(findPart(footer, ".edited"), withdrawn || hasHistory ? "" : t("message.edited"));
+  setText(findChild(footer, ".edited"), withdrawn || hasHistory ? "" : t("message.edited"));
   if (!withdrawn) return;
   bubble.classList.add("withdrawn");
   bubble.querySelector(".attachment")?.remove();
-  setText(findPart(bubble, ".text"), text); // the language may have changed
+  setText(findChild(bubble, ".text"), text); // the language may have changed
 }
 
 /**
@@ -343,7 +345,7 @@ function makeActionButton(action) {
  * @param {Date} date
  */
 function showTime(bubble, date) {
-  const time = /** @type {HTMLTimeElement} */ (findPart(bubble, "time"));
+  const time = /** @type {HTMLTimeElement} */ (findChild(bubble, "time"));
   time.dateTime = date.toISOString();
   setText(time, formatTime(date));
   bubble.title = formatDateTime(date);
@@ -357,6 +359,6 @@ const formatDateTime = dateFormatter({ dateStyle: "full", timeStyle: "long" });
  * @param {string} selector
  * @returns {HTMLElement}
  */
-function findPart(bubble, selector) {
+function findChild(bubble, selector) {
   return /** @type {HTMLElement} */ (bubble.querySelector(selector));
 }

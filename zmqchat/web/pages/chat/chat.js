@@ -3,14 +3,15 @@
  * page has one conversation; the desk opens whichever is selected. Unsent messages in other
  * conversations are still delivered.
  *
- * A seq is a message's sequence number in its conversation.
+ * A seq is a message's sequence number in its conversation. A read mark is the seq up to which one
+ * side has read. A message is "stored" once a node has saved it, and "unsent" until then.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../ui/display-names.js").DisplayNames} DisplayNames
  * @typedef {import("../net/protocol.js").Message} Message
  * @typedef {import("../net/protocol.js").Ack} Ack
- * @typedef {import("../net/protocol.js").Failure} Failure
- * @typedef {import("../net/protocol.js").Resumed} Resumed
+ * @typedef {import("../net/protocol.js").ErrorData} ErrorData
+ * @typedef {import("../net/protocol.js").ResumeResult} ResumeResult
  * @typedef {import("../net/protocol.js").ReadMark} ReadMark
  * @typedef {import("../net/rest.js").Refused} Refused
  */
@@ -29,7 +30,7 @@ import { Thread } from "./thread.js";
 import { interleave, buildRows } from "./timeline.js";
 import { AttachmentPreview } from "../compose/attachment-preview.js";
 import { unsentActions } from "./unsent-actions.js";
-import { Watermarks } from "./watermarks.js";
+import { ReadMarks } from "./read-marks.js";
 import { t, watchLanguage } from "../i18n.js";
 
 export class Chat {
@@ -41,7 +42,7 @@ export class Chat {
   #onError;
   /** @type {ReadReporter} */
   #readReporter;
-  #extraRows;
+  #getExtraRows;
   #outgoing;
   #attachments;
   #readMarks;
@@ -59,15 +60,15 @@ export class Chat {
    * @param {object} options
    * @param {string} options.user the current user's account
    * @param {string | null} options.agent display name of the signed-in agent
-   * @param {string} options.side the account that this side of the conversation writes as
+   * @param {string} options.side the account that the user writes as: the customer's or the desk's
    * @param {string} options.desk the desk's account
    * @param {DisplayNames} options.names
    * @param {Api} options.api
    * @param {(event: object) => boolean} options.send
-   * @param {(error: Refused, conversation: string) => void} options.onRefused loading history
-   *   failed
+   * @param {(error: Refused, conversation: string) => void} options.onRefused called if a node
+   *   rejects a history request
    * @param {(text: string) => void} options.onError
-   * @param {(conversation: string, seq: number) => void} [options.onRead] a read mark was sent
+   * @param {(conversation: string, seq: number) => void} [options.onRead] receives sent read marks
    * @param {() => import("./timeline.js").ExtraRow[]} [options.extraRows] rows that are not
    *   messages
    */
@@ -82,19 +83,19 @@ export class Chat {
     this.#conversationOptions = {
       api,
       send,
-      onPage: (/** @type {Message[]} */ messages) => this.#onPage(messages),
+      onPage: (/** @type {Message[]} */ messages) => this.#onHistoryPage(messages),
       onChanged: this.#scheduleRender,
       onRefused: (/** @type {Refused} */ error, /** @type {string} */ conversation) => {
-        this.#stopSeeking(); // older messages are unavailable
+        this.#cancelPendingScroll(); // older messages are unavailable
         onRefused(error, conversation);
       },
       onUnreachable: () => {
-        this.#stopSeeking();
+        this.#cancelPendingScroll();
         onError(t("chat.older_failed"));
       },
     };
     this.#onError = onError;
-    this.#extraRows = options.extraRows ?? (() => []);
+    this.#getExtraRows = options.extraRows ?? (() => []);
     this.#outgoing = new Outgoing({
       user,
       api,
@@ -107,10 +108,10 @@ export class Chat {
       },
     });
     const isDeskSide = side === desk;
-    this.#readMarks = new Watermarks({ api, desk, isDeskSide, onChanged: this.#scheduleRender });
+    this.#readMarks = new ReadMarks({ api, desk, isDeskSide, onChanged: this.#scheduleRender });
     this.#attachments = new AttachmentPreview({
       zone: byId("chat", HTMLElement),
-      onChanged: () => this.composer.filesChanged(),
+      onChanged: () => this.composer.onFilesChanged(),
     });
     this.#thread = new Thread({
       log: byId("log", HTMLElement),
@@ -199,7 +200,7 @@ export class Chat {
     this.#scheduleRender();
   }
 
-  #stopSeeking() {
+  #cancelPendingScroll() {
     this.#targetRowKey = "";
     this.#thread.initPosition();
   }
@@ -257,9 +258,9 @@ export class Chat {
     this.#current?.onEdit(message);
   }
 
-  /** @param {Resumed} resumed */
-  onResumed(resumed) {
-    this.#current?.onResumed(resumed);
+  /** @param {ResumeResult} result */
+  onResumed(result) {
+    this.#current?.onResumed(result);
   }
 
   /** @param {ReadMark} mark */
@@ -277,20 +278,20 @@ export class Chat {
     this.#current?.merge({ id, seq, createTime, clientId, ...envelope, ...body });
   }
 
-  /** @param {Failure} failure */
-  onError(failure) {
-    if (this.#outgoing.handleError(failure)) return;
-    this.#onError(describeErrorCode(failure.code, failure.msg));
+  /** @param {ErrorData} error */
+  onError(error) {
+    if (this.#outgoing.handleError(error)) return;
+    this.#onError(describeErrorCode(error.code, error.msg));
   }
 
   /** @param {Message[]} messages a history page, already merged */
-  #onPage(messages) {
+  #onHistoryPage(messages) {
     for (const message of messages) this.#markStoredIfOwn(message);
     this.#scheduleRender();
   }
 
   /**
-   * Treat the echo of a message that this user sent as its ACK, which may have been lost.
+   * If this is one of our own messages, treat it as acknowledged. Its ACK may have been lost.
    * @param {Message} message
    */
   #markStoredIfOwn({ sender, clientId, seq }) {
@@ -317,7 +318,7 @@ export class Chat {
     const { side, desk } = this.view;
     this.#hasReplied = true;
     const receiver = side === desk ? this.name : desk;
-    this.#stopSeeking();
+    this.#cancelPendingScroll();
     this.#thread.scrollToEnd();
     const replyTo = this.replyBar.seq;
     this.#outgoing.send({ conversation: this.name, sender: side, receiver, replyTo }, text, files);
@@ -346,19 +347,19 @@ export class Chat {
     this.replyBar.render();
     if (this.#current === null) return;
     const { name, messages, isLoaded, hasOlder, newest } = this.#current.state;
-    const view = { ...this.view, otherRead: this.#readMarks.otherRead };
+    const view = { ...this.view, otherReadSeq: this.#readMarks.otherReadSeq };
     const stored = messages.map((message) => storedEntry(message, view));
     addReceipts(stored);
-    if (isLoaded) this.#outgoing.anchorStalled(name, newest);
-    const [oldest] = hasOlder ? stored : [];
+    if (isLoaded) this.#outgoing.pinStalled(name, newest);
+    const [first] = hasOlder ? stored : [];
     const unsent = this.#outgoing
       .messagesIn(name)
-      .filter(({ after }) => !oldest || typeof after !== "number" || after >= oldest.seq - 1)
-      .map((item) => unsentEntry(item, view));
+      .filter(({ after }) => !first || typeof after !== "number" || after >= first.seq - 1)
+      .map((message) => unsentEntry(message, view));
     const { unread } = this.#readMarks;
     scrollToUnread(this.#thread, this.#current, unread, stored);
-    const extraRows = isLoaded ? this.#extraRows() : [];
-    const inRange = extraRows.filter(({ date }) => !oldest || date >= oldest.date);
+    const extraRows = isLoaded ? this.#getExtraRows() : [];
+    const inRange = extraRows.filter(({ date }) => !first || date >= first.date);
     const target = extraRows.find(({ key }) => key === this.#targetRowKey);
     if (target && scrollToRow(this.#thread, this.#current, target)) this.#targetRowKey = "";
     const rows = buildRows(interleave(stored, unsent), this.#hasReplied ? null : unread, inRange);

@@ -12,7 +12,7 @@
 export class Conversation {
   name;
   upTo = 0;
-  isLoaded = false; // whether a page of history was merged
+  isLoaded = false; // whether the first page of history has been merged
   hasOlder = false;
   /** @type {Map<number, Message>} */
   #bySeq = new Map();
@@ -32,7 +32,7 @@ export class Conversation {
    */
   add(message) {
     this.#insert([message]);
-    this.#advance();
+    this.#extendContiguousRange();
   }
 
   /**
@@ -50,13 +50,13 @@ export class Conversation {
   }
 
   /**
-   * Record that the node has sent every message up to `upTo`, so any seq still missing does not
-   * exist.
-   * @param {number} upTo
+   * Record that the node has replayed every message up to `lastSeq`. A lower seq that is still
+   * missing does not exist.
+   * @param {number} lastSeq
    */
-  markResumed(upTo) {
-    this.upTo = Math.max(this.upTo, upTo);
-    this.#advance();
+  markResumed(lastSeq) {
+    this.upTo = Math.max(this.upTo, lastSeq);
+    this.#extendContiguousRange();
   }
 
   /**
@@ -81,7 +81,7 @@ export class Conversation {
     const oldest = page[0]?.seq ?? knownSeq + 1;
     for (const seq of this.#bySeq.keys()) if (seq < oldest) this.#bySeq.delete(seq);
     this.#insert(page);
-    this.#markComplete(page, knownSeq);
+    this.#markContiguous(page, knownSeq);
   }
 
   /**
@@ -93,7 +93,7 @@ export class Conversation {
    */
   addMissed(page, hasNewer, knownSeq) {
     this.#insert(page);
-    this.#markComplete(page, hasNewer ? 0 : knownSeq);
+    this.#markContiguous(page, hasNewer ? 0 : knownSeq);
   }
 
   /**
@@ -135,14 +135,14 @@ export class Conversation {
 
   /**
    * @param {Message[]} page
-   * @param {number} finalSeq
+   * @param {number} minSeq the range is complete at least up to this seq
    */
-  #markComplete(page, finalSeq) {
-    this.upTo = Math.max(this.upTo, finalSeq, page[page.length - 1]?.seq ?? 0);
-    this.#advance();
+  #markContiguous(page, minSeq) {
+    this.upTo = Math.max(this.upTo, minSeq, page[page.length - 1]?.seq ?? 0);
+    this.#extendContiguousRange();
   }
 
-  #advance() {
+  #extendContiguousRange() {
     if (!this.isLoaded) return; // the starting point is unknown until a page is loaded
     while (this.#bySeq.has(this.upTo + 1)) this.upTo += 1;
   }

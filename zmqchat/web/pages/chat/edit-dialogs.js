@@ -3,7 +3,8 @@
  * stay open until the request succeeds, so that no input is lost.
  *
  * @typedef {object} EditHandlers
- * @property {(change: {act: string, msg?: string}) => Promise<void>} submit throws if it fails
+ * @property {(change: {act: "edit" | "withdraw", msg?: string}) => Promise<void>} submit sends the
+ *   change, and throws if the request fails
  * @property {() => void} onClose
  */
 
@@ -26,7 +27,7 @@ export function openEditDialog(message, { submit, onClose }) {
   const saveButton = openDialog({
     title: t("edit.title"),
     content: [field],
-    action: t("edit.save"),
+    confirmLabel: t("edit.save"),
     onClose,
     run: async () => {
       const msg = toWellFormed(field.value).trimEnd();
@@ -49,7 +50,7 @@ export function openWithdrawDialog({ file }, { submit, onClose }) {
   openDialog({
     title: t("edit.withdraw_title"),
     content: file ? [make("p", "", t("edit.file_deleted"))] : [],
-    action: t("edit.withdraw"),
+    confirmLabel: t("edit.withdraw"),
     onClose,
     run: () => submit({ act: "withdraw" }),
   });
@@ -59,13 +60,14 @@ export function openWithdrawDialog({ file }, { submit, onClose }) {
  * @param {object} options
  * @param {string} options.title
  * @param {HTMLElement[]} options.content
- * @param {string} options.action
+ * @param {string} options.confirmLabel
  * @param {() => Promise<void>} options.run
  * @param {() => void} options.onClose
- * @returns {HTMLButtonElement} the button that runs the action
+ * @returns {HTMLButtonElement} the confirm button
  */
-function openDialog({ title, content, action, run, onClose }) {
-  const [cancel, confirm] = [make("button", "light", t("message.cancel")), make("button", "", action)];
+function openDialog({ title, content, confirmLabel, run, onClose }) {
+  const cancel = make("button", "light", t("message.cancel"));
+  const confirm = make("button", "", confirmLabel);
   const errorLabel = make("p", "problem");
   errorLabel.setAttribute("role", "alert");
   const dialog = make("dialog", "edit-dialog", make("h2", "", title), ...content);

@@ -18,7 +18,7 @@ export class History {
   #onPage;
   #startSeq;
   #isClosed = false;
-  #newerLoad = new CoalescedLoad(() => this.#loadToEnd());
+  #newerLoader = new CoalescedLoad(() => this.#loadToEnd());
   #isLoadingOlder = false;
   #pendingReloads = 0;
 
@@ -38,7 +38,7 @@ export class History {
   /** Stop loading because the conversation is no longer shown. */
   close() {
     this.#isClosed = true;
-    this.#newerLoad.stop();
+    this.#newerLoader.stop();
   }
 
   /**
@@ -46,7 +46,7 @@ export class History {
    * messages.
    */
   loadNewer() {
-    return this.#newerLoad.request();
+    return this.#newerLoader.request();
   }
 
   /** Like `loadNewer`, but also fetch the loaded messages again, as they may have been edited. */
@@ -89,7 +89,7 @@ export class History {
     /** @type {number | null} */
     let afterSeq = this.#conversation.upTo;
     if (isLoaded && oldest > 0 && reloads > 0) afterSeq = Math.min(afterSeq, oldest - 1);
-    while (!this.#isClosed && afterSeq !== null) afterSeq = await this.#loadPage(afterSeq);
+    while (!this.#isClosed && afterSeq !== null) afterSeq = await this.#loadNextPage(afterSeq);
     this.#pendingReloads -= reloads;
   }
 
@@ -115,7 +115,7 @@ export class History {
    * @param {number} afterSeq ignored if the newest page has yet to be loaded
    * @returns {Promise<number | null>} the seq to continue after, or null at the end
    */
-  async #loadPage(afterSeq) {
+  async #loadNextPage(afterSeq) {
     const conversation = this.#conversation;
     const { isLoaded, newest } = conversation;
     const page = await this.#api.history(conversation.name, isLoaded ? { after: afterSeq } : {});

@@ -11,6 +11,7 @@
 import { make } from "../ui/dom.js";
 
 const LETTER = "\\p{L}\\p{M}\\p{N}";
+// Writing systems that do not separate words from a URL with a space.
 const SCRIPTS = ["Han", "Hiragana", "Katakana", "Hangul", "Thai", "Lao", "Khmer", "Myanmar"];
 const UNSPACED = `[\\u30fc${SCRIPTS.map((name) => `\\p{Script=${name}}`).join("")}]`;
 const URL_CHARS = "\\w\\-.~:/?#[\\]@!$&'()*+,;=%";

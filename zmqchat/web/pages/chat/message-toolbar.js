@@ -7,8 +7,8 @@
 
 import { icon, make } from "../ui/dom.js";
 
-const STORED_SELECTOR = ".message[data-state=stored]";
-const LONG_TOUCH_MS = 500;
+const BUBBLE_SELECTOR = ".message[data-state=stored]"; // unsent messages get no toolbar
+const LONG_PRESS_MS = 500;
 const GAP_PX = 4;
 
 export class MessageToolbar {
@@ -17,7 +17,7 @@ export class MessageToolbar {
   #getActions;
 
   /**
-   * @param {HTMLElement} log
+   * @param {HTMLElement} log the scrolling message list
    * @param {(seq: number) => MessageAction[]} getActions
    */
   constructor(log, getActions) {
@@ -30,15 +30,17 @@ export class MessageToolbar {
     log.addEventListener("pointerleave", ({ pointerType }) => {
       if (pointerType !== "touch" && !this.#hasFocus) this.#hide();
     });
-    // Screen readers send a click. On Android, a long touch ends in a context menu event.
+    // Screen readers send a click. On Android, a long press ends in a context menu event.
     for (const type of ["click", "contextmenu", "focusin"]) {
       log.addEventListener(type, ({ target }) => this.#show(target));
     }
     log.addEventListener("keydown", (event) => this.#onKey(event));
-    document.addEventListener("focusin", ({ target }) => target === log || this.#hideOutside(target));
-    document.addEventListener("pointerdown", ({ target }) => this.#hideOutside(target));
+    document.addEventListener("focusin", ({ target }) => {
+      if (target !== log) this.#hideIfOutside(target);
+    });
+    document.addEventListener("pointerdown", ({ target }) => this.#hideIfOutside(target));
     addEventListener("resize", () => this.#hide());
-    watchLongTouch(log, (target) => this.#show(target));
+    watchLongPress(log, (target) => this.#show(target));
   }
 
   get #hasFocus() {
@@ -64,7 +66,7 @@ export class MessageToolbar {
   }
 
   /** @param {EventTarget | null} target */
-  #hideOutside(target) {
+  #hideIfOutside(target) {
     if (closestBubble(target) !== this.#element.parentElement) this.#hide();
   }
 
@@ -105,7 +107,7 @@ export class MessageToolbar {
   #onKey(event) {
     const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
     if (!step || event.shiftKey || event.altKey || event.ctrlKey || event.metaKey) return;
-    const bubbles = /** @type {HTMLElement[]} */ ([...this.#log.querySelectorAll(STORED_SELECTOR)]);
+    const bubbles = /** @type {HTMLElement[]} */ ([...this.#log.querySelectorAll(BUBBLE_SELECTOR)]);
     const current = closestBubble(event.target);
     const bottom = this.#log.scrollTop + this.#log.clientHeight;
     const next = current
@@ -129,19 +131,19 @@ export function focusBubble(bubble) {
  * @returns {HTMLElement | null}
  */
 export function closestBubble(target) {
-  return target instanceof Element ? target.closest(STORED_SELECTOR) : null;
+  return target instanceof Element ? target.closest(BUBBLE_SELECTOR) : null;
 }
 
 /**
  * @param {HTMLElement} element
- * @param {(target: EventTarget | null) => void} onLongTouch
+ * @param {(target: EventTarget | null) => void} onLongPress
  */
-function watchLongTouch(element, onLongTouch) {
+function watchLongPress(element, onLongPress) {
   let timer = 0;
   for (const type of ["pointerdown", "pointerup", "pointercancel"]) {
     element.addEventListener(type, () => clearTimeout(timer));
   }
   element.addEventListener("pointerdown", ({ pointerType, target }) => {
-    if (pointerType === "touch") timer = setTimeout(() => onLongTouch(target), LONG_TOUCH_MS);
+    if (pointerType === "touch") timer = setTimeout(() => onLongPress(target), LONG_PRESS_MS);
   });
 }

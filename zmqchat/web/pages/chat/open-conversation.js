@@ -8,7 +8,7 @@
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Message} Message
- * @typedef {import("../net/protocol.js").Resumed} Resumed
+ * @typedef {import("../net/protocol.js").ResumeResult} ResumeResult
  */
 
 import { PendingResume } from "../net/pending-resume.js";
@@ -34,9 +34,9 @@ export class OpenConversation {
    * @param {(event: object) => boolean} options.send
    * @param {(messages: Message[]) => void} options.onPage called with each merged history page
    * @param {() => void} options.onChanged
-   * @param {(refused: Refused, conversation: string) => void} options.onRefused loading history
-   *   failed
-   * @param {() => void} options.onUnreachable no node could be reached for older messages
+   * @param {(refused: Refused, conversation: string) => void} options.onRefused called if a node
+   *   rejects a history request
+   * @param {() => void} options.onUnreachable called if no node responds with older messages
    * @param {number} [startSeq] seq of the message to start at instead of the newest
    */
   constructor(name, { api, send, onPage, onChanged, onRefused, onUnreachable }, startSeq = 0) {
@@ -79,7 +79,7 @@ export class OpenConversation {
     this.#pendingResume.extendTimeout();
   }
 
-  /** @param {Resumed} resumed */
+  /** @param {ResumeResult} result the node has replayed all messages up to the seq `upTo` */
   onResumed({ conversation, upTo, complete }) {
     if (!this.#pendingResume.isPending || conversation !== this.name) return;
     this.#pendingResume.stop();

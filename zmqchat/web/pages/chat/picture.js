@@ -13,7 +13,7 @@ import { t } from "../i18n.js";
 const PRELOAD_MARGIN = "600px";
 
 /** @type {WeakMap<Element, (isNear: boolean) => void>} */
-const handlers = new WeakMap();
+const proximityHandlers = new WeakMap();
 /** @type {IntersectionObserver | null} */
 let observer = null;
 
@@ -90,14 +90,14 @@ class Picture {
     this.#isNear = false;
     if (this.blob === null) return;
     this.blob = null;
-    this.#release();
+    this.#revokeUrl();
     this.#setState("away", "");
   }
 
   /** Handle a file that was downloaded but cannot be decoded. */
   onDecodeError() {
     if (this.blob === null) return;
-    this.#release();
+    this.#revokeUrl();
     this.#setState("failed", t("files.no_picture"));
   }
 
@@ -108,13 +108,13 @@ class Picture {
     this.#setState("shown", "");
   }
 
-  #release() {
+  #revokeUrl() {
     URL.revokeObjectURL(this.#image.src);
     this.#image.removeAttribute("src");
   }
 
   /**
-   * @param {"away" | "loading" | "shown" | "failed"} state
+   * @param {"away" | "loading" | "shown" | "failed"} state "away" means far from the viewport
    * @param {string} label
    */
   #setState(state, label) {
@@ -132,11 +132,11 @@ function watchProximity(element, onChange) {
     root: document.getElementById("log"),
     rootMargin: PRELOAD_MARGIN,
   });
-  handlers.set(element, onChange);
+  proximityHandlers.set(element, onChange);
   observer.observe(element);
 }
 
 /** @param {IntersectionObserverEntry[]} entries includes removed elements */
 function onIntersection(entries) {
-  for (const { target, isIntersecting } of entries) handlers.get(target)?.(isIntersecting);
+  for (const entry of entries) proximityHandlers.get(entry.target)?.(entry.isIntersecting);
 }

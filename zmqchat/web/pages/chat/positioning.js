@@ -1,6 +1,6 @@
 /**
- * Scrolls a thread to a message or row that may not be loaded yet. Each call loads at most one
- * older page, so the caller must repeat the call on the next render.
+ * Scrolls the message list (`Thread`) to a message or row that may not be loaded yet. Each call
+ * loads at most one older page, so the caller must repeat the call on the next render.
  *
  * @typedef {import("./thread.js").Thread} Thread
  * @typedef {import("./open-conversation.js").OpenConversation} OpenConversation
@@ -13,16 +13,16 @@ const MAX_UNREAD = 500; // with more unread messages, open at the end instead
 /**
  * @param {Thread} thread
  * @param {OpenConversation} conversation
- * @param {import("./watermarks.js").UnreadRange | null} unread
- * @param {import("./bubble.js").Entry[]} stored
+ * @param {import("./read-marks.js").UnreadRange | null} unread
+ * @param {import("./bubble.js").Entry[]} stored the loaded messages
  */
 export function scrollToUnread(thread, conversation, unread, stored) {
   const { isLoaded, hasOlder, oldest } = conversation.state;
   if (!isLoaded || unread === null || thread.isPositioned) return;
-  const isInRange = !hasOlder || oldest <= unread.afterSeq + 1;
-  const isNear = unread.afterSeq > 0 && unread.upTo - unread.afterSeq <= MAX_UNREAD;
-  if (isInRange) thread.initPosition(findFirstUnread(unread, stored)?.seq);
-  else if (isNear) conversation.loadOlder();
+  const isFirstUnreadLoaded = !hasOlder || oldest <= unread.afterSeq + 1;
+  const hasFewUnread = unread.afterSeq > 0 && unread.lastSeq - unread.afterSeq <= MAX_UNREAD;
+  if (isFirstUnreadLoaded) thread.initPosition(findFirstUnread(unread, stored)?.seq);
+  else if (hasFewUnread) conversation.loadOlder();
   else thread.initPosition();
 }
 

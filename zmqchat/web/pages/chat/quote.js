@@ -4,7 +4,7 @@
  * A seq is a message's sequence number in its conversation.
  *
  * @typedef {import("../net/protocol.js").Message} Message
- * @typedef {Omit<import("./bubble.js").View, "otherRead">} QuoteView
+ * @typedef {Omit<import("./bubble.js").View, "otherReadSeq">} QuoteView
  *
  * @typedef {object} Quote
  * @property {number} seq 0 if the message is still loading, or has been purged
@@ -28,8 +28,8 @@ export function getQuote(seq, view) {
   if (!message) return { seq: 0, author: "", text: t("message.earlier") };
   const author = isAuthor(message, view) ? t("message.you") : authorName(message, view);
   const text = displayText(message);
-  const start = truncate(text, MAX_CHARS);
-  return { seq, author, text: start === text ? text : `${start}…` };
+  const excerpt = truncate(text, MAX_CHARS);
+  return { seq, author, text: excerpt === text ? text : `${excerpt}…` };
 }
 
 /** @param {Message} message */
@@ -48,7 +48,8 @@ export function authorName({ agent, sender }, { desk, side, names }) {
 }
 
 /**
- * Whether the viewer wrote a message. Agents are compared by display name; nodes check the account.
+ * Whether the current user wrote a message. Messages name an agent only by display name, so this
+ * check is approximate; the node checks the account before it accepts an edit.
  * @param {Message} message
  * @param {QuoteView} view
  */

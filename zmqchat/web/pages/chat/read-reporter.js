@@ -1,5 +1,6 @@
 /**
- * Sends read marks for the open conversation, but only while the user can see the page.
+ * Sends read marks for the open conversation, but only while the user can see the page. A read mark
+ * is the sequence number (seq) of the last message that the user has read.
  *
  * @typedef {{conversation: string, seq: number}} Position
  */
@@ -13,7 +14,7 @@ export class ReadReporter {
   #getPosition;
   #isAtEnd;
   #onSent;
-  #sentUpTo = 0;
+  #lastSentSeq = 0;
 
   /**
    * @param {object} options
@@ -35,18 +36,18 @@ export class ReadReporter {
 
   /** Forget the last mark sent, after switching conversations or reconnecting. */
   reset() {
-    this.#sentUpTo = 0;
+    this.#lastSentSeq = 0;
   }
 
   /** Send a read mark if the user has seen newer messages. */
   report() {
     const position = this.#getPosition();
-    if (position === null || position.seq <= this.#sentUpTo) return;
+    if (position === null || position.seq <= this.#lastSentSeq) return;
     if (!isPageVisible() || !this.#isAtEnd()) return;
-    // A desk may be left open and unattended all day.
+    // An agent may leave the page open and unattended all day.
     if (this.#isAgent && !isUserActive()) return;
     if (!this.#send({ key: KEY.READ, data: position })) return;
-    this.#sentUpTo = position.seq;
+    this.#lastSentSeq = position.seq;
     this.#onSent?.(position.conversation, position.seq);
   }
 }

@@ -13,7 +13,7 @@ export class ReplyBar {
   #cancel = make("button", "quiet", icon("remove"));
   #bar = make("div", "reply-bar", this.#quote, this.#cancel);
   /** @type {Map<string | null, number | undefined>} the quoted seq by conversation */
-  #targets = new Map();
+  #quotedSeqs = new Map();
   #chat;
 
   /** @param {import("./chat.js").Chat} chat */
@@ -37,7 +37,7 @@ export class ReplyBar {
 
   /** @returns {number | undefined} */
   get seq() {
-    return this.#targets.get(this.#chat.name);
+    return this.#quotedSeqs.get(this.#chat.name);
   }
 
   /**
@@ -45,7 +45,7 @@ export class ReplyBar {
    * @param {string | null} [conversation]
    */
   set(seq, conversation = this.#chat.name) {
-    this.#targets.set(conversation, seq);
+    this.#quotedSeqs.set(conversation, seq);
     this.render();
   }
 

@@ -18,7 +18,7 @@ import { showToast } from "../ui/toasts.js";
 import { fitVisibleArea } from "../ui/visible-area.js";
 import { t } from "../i18n.js";
 
-/** The desk's account name, as configured for this cluster. */
+/** The name of the desk's account, which all agents write as. */
 export const desk = metaContent("zmqchat-desk");
 
 /** Whether the cluster uses accounts. If false (open mode), every name is trusted. */
@@ -55,7 +55,8 @@ export const observers = [];
  * @property {(conversation: string, seq: number) => void} [onRead]
  * @property {() => import("./timeline.js").ExtraRow[]} [extraRows]
  * @property {() => void} [onDisconnected]
- * @property {(kind: CloseKind, cause: string) => void} [onEnded] the connection closed permanently
+ * @property {(kind: CloseKind, cause: string) => void} [onEnded] called when the connection has
+ *   closed permanently
  * @property {() => void} [onSignIn]
  */
 
@@ -125,7 +126,7 @@ export function startSession(user, options = {}) {
   /** @type {Record<number, (event: any) => void>} */
   const handlers = {
     [KEY.WELCOME]: ({ data }) => {
-      reloadIfReplaced(data.databaseEpoch);
+      reloadIfDatabaseReplaced(data.databaseEpoch);
       clockOffsetMs = data.time - Date.now();
       if (data.renewal) credentials.setBearerToken(data.renewal);
       chat.connected();
@@ -152,7 +153,7 @@ export function serverNow() {
 }
 
 let wasOnline = false;
-let wasLost = false;
+let isReconnecting = false;
 
 /**
  * Show a toast when the connection is lost or restored, but not for each retry.
@@ -161,10 +162,10 @@ let wasLost = false;
  */
 function showStateToast(name, text) {
   const isOnline = name === "online";
-  if (isOnline && wasLost) showToast(text, "good");
+  if (isOnline && isReconnecting) showToast(text, "good");
   else if (name === "closed") showToast(text, "bad");
   else if (wasOnline && !isOnline) showToast(t("status.lost"), "bad");
-  wasLost = !isOnline && (wasLost || wasOnline);
+  isReconnecting = !isOnline && (isReconnecting || wasOnline);
   wasOnline = isOnline;
 }
 
@@ -174,7 +175,7 @@ let knownEpoch = "";
  * Reload if the database was replaced, which invalidates all loaded data. Unsent messages survive.
  * @param {string} databaseEpoch
  */
-function reloadIfReplaced(databaseEpoch) {
+function reloadIfDatabaseReplaced(databaseEpoch) {
   if (knownEpoch && knownEpoch !== databaseEpoch) location.reload();
   knownEpoch = databaseEpoch;
 }

@@ -1,7 +1,7 @@
 /**
  * Renders the message list and manages its scroll position.
  *
- * While scrolled near the end, the thread follows new messages. Otherwise it keeps its position
+ * While the thread is near its end, new messages scroll into view. Otherwise it keeps its position
  * when rows are added. A conversation opens at the end. Once the read marks have loaded, the thread
  * jumps to the first unread message, unless the user has already scrolled.
  *
@@ -17,7 +17,7 @@ import { make, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
 import { dateFormatter, t } from "../i18n.js";
 
-const NEAR_PX = 100;
+const EDGE_PX = 100; // within this distance, the thread counts as scrolled to its start or end
 const formatTime = dateFormatter({ timeStyle: "short" });
 
 export class Thread {
@@ -27,9 +27,9 @@ export class Thread {
   #emptyNotice = make("p", "empty");
   #newestButton;
   #rows;
-  #onRead;
-  #onOlder;
-  #isFollowing = true;
+  #onReachedEnd;
+  #onLoadOlder;
+  #isPinnedToEnd = true;
   #height = 0; // the scrolling element's height at the last resize
   #isPositioned = false;
   #newestSeq = 0; // the highest seq rendered
@@ -37,22 +37,22 @@ export class Thread {
   /** @type {Entry[]} the other side's messages that have not been visible yet */
   #unseen = [];
   #targetKey = ""; // key of the message to scroll to
-  #isSearchResult = false; // whether that message is a search result
+  #shouldHighlight = false; // whether to centre and highlight that message
 
   /**
    * @param {object} options
    * @param {HTMLElement} options.log the scrolling element
-   * @param {HTMLButtonElement} options.newest shown while there are unseen messages below
-   * @param {() => void} options.onRead the newest message became visible
-   * @param {() => void} options.onOlder the user requested older messages
+   * @param {HTMLButtonElement} options.newest jumps to the end; shown if there are unseen messages
+   * @param {() => void} options.onRead called when the newest message becomes visible
+   * @param {() => void} options.onOlder called when the user requests older messages
    * @param {Record<string, (clientId: string) => void>} options.actions handlers for the buttons of
    *   unsent messages, by action name
    */
   constructor({ log, newest, onRead, onOlder, actions }) {
     this.#log = log;
     this.#newestButton = newest;
-    this.#onRead = onRead;
-    this.#onOlder = onOlder;
+    this.#onReachedEnd = onRead;
+    this.#onLoadOlder = onOlder;
     /** @type {KeyedList<Row>} */
     this.#rows = new KeyedList(this.#list, {
       getKey: (row) => row.key,
@@ -62,7 +62,7 @@ export class Thread {
     log.append(this.#loadOlderButton, this.#list, this.#emptyNotice);
     log.addEventListener("scroll", () => this.#onScroll());
     this.#loadOlderButton.addEventListener("click", () => this.#requestOlder());
-    newest.addEventListener("click", () => this.#goToEnd());
+    newest.addEventListener("click", () => this.#onNewestClick());
     new ResizeObserver(() => this.#onResize()).observe(log);
     this.#listenForActions(actions);
   }
@@ -71,7 +71,7 @@ export class Thread {
    * Whether the thread is scrolled to the end and visible (on phones, another pane may hide it).
    */
   get isAtEnd() {
-    return this.#isFollowing && this.#targetKey === "" && this.#log.clientHeight > 0;
+    return this.#isPinnedToEnd && this.#targetKey === "" && this.#log.clientHeight > 0;
   }
 
   /** Whether the initial scroll position has been chosen, by the user or automatically. */
@@ -82,10 +82,10 @@ export class Thread {
   /**
    * @param {Row[]} rows
    * @param {{hasOlder: boolean, isLoaded: boolean}} conversation
-   * @param {number} readUpTo seq up to which the user has already read
+   * @param {number} readSeq seq up to which the user has already read
    */
-  show(rows, { hasOlder, isLoaded }, readUpTo) {
-    const anchor = this.#isFollowing ? null : this.#findFirstVisible();
+  show(rows, { hasOlder, isLoaded }, readSeq) {
+    const anchor = this.#isPinnedToEnd ? null : this.#findFirstVisible();
     const top = anchor?.offsetTop ?? 0;
     setText(this.#loadOlderButton, t("chat.older"));
     setText(this.#emptyNotice, t("chat.empty"));
@@ -95,7 +95,7 @@ export class Thread {
     if (anchor === null) this.scrollToEnd();
     else this.#keepPosition(anchor, top);
     this.#scrollToTarget();
-    this.#findUnseen(rows, readUpTo);
+    this.#collectUnseen(rows, readSeq);
     this.#log.setAttribute("aria-busy", String(!isLoaded));
   }
 
@@ -127,8 +127,8 @@ export class Thread {
    */
   seek(key) {
     this.#targetKey = String(key);
-    this.#isSearchResult = true;
-    this.#isFollowing = false;
+    this.#shouldHighlight = true;
+    this.#isPinnedToEnd = false;
     this.#isPositioned = true;
   }
 
@@ -140,14 +140,14 @@ export class Thread {
     this.#isPositioned = true;
     if (firstUnread === undefined) return;
     this.#targetKey = String(firstUnread);
-    this.#isSearchResult = false;
-    this.#isFollowing = false;
+    this.#shouldHighlight = false;
+    this.#isPinnedToEnd = false;
     this.#seenSeq = firstUnread - 1;
   }
 
   scrollToEnd() {
     this.#log.scrollTop = this.#log.scrollHeight;
-    this.#isFollowing = true;
+    this.#isPinnedToEnd = true;
     this.#updateUnseenCount();
   }
 
@@ -156,12 +156,12 @@ export class Thread {
     const bubble = this.#rows.child(this.#targetKey);
     if (bubble === undefined || this.#log.clientHeight === 0) return;
     const middle = (this.#log.clientHeight - bubble.offsetHeight) / 2;
-    // Centre a search result; otherwise leave room for the unread divider.
-    const margin = this.#isSearchResult ? Math.max(0, middle) : NEAR_PX;
+    // Centre a highlighted row; otherwise leave room for the unread divider.
+    const margin = this.#shouldHighlight ? Math.max(0, middle) : EDGE_PX;
     this.#log.scrollTop = bubble.offsetTop - margin;
     this.#targetKey = "";
-    this.#isFollowing = this.#isNearEnd();
-    if (!this.#isSearchResult) return;
+    this.#isPinnedToEnd = this.#isNearEnd();
+    if (!this.#shouldHighlight) return;
     this.#list.querySelector("[aria-current]")?.removeAttribute("aria-current");
     bubble.setAttribute("aria-current", "true");
   }
@@ -169,19 +169,19 @@ export class Thread {
   #onResize() {
     this.#height = this.#log.clientHeight;
     this.#scrollToTarget(); // on a phone, the thread may have been hidden until now
-    if (!this.#isFollowing) return this.#updateUnseenCount();
+    if (!this.#isPinnedToEnd) return this.#updateUnseenCount();
     this.scrollToEnd();
-    this.#onRead();
+    this.#onReachedEnd();
   }
 
   /**
    * @param {Row[]} rows
-   * @param {number} readUpTo
+   * @param {number} readSeq
    */
-  #findUnseen(rows, readUpTo) {
+  #collectUnseen(rows, readSeq) {
     const entries = rows.flatMap((row) => (row.kind === "message" ? [row.entry] : []));
     this.#newestSeq = entries.reduce((newest, { seq }) => Math.max(newest, seq), 0);
-    const seenSeq = Math.max(this.#seenSeq, readUpTo);
+    const seenSeq = Math.max(this.#seenSeq, readSeq);
     this.#unseen = entries.filter(({ seq, isOwn }) => seq > seenSeq && !isOwn);
     this.#updateUnseenCount();
   }
@@ -201,10 +201,10 @@ export class Thread {
     setText(this.#newestButton, count === 0 ? "" : t("chat.newer", { count }));
   }
 
-  #goToEnd() {
+  #onNewestClick() {
     this.scrollToEnd();
     this.#log.focus({ preventScroll: true });
-    this.#onRead();
+    this.#onReachedEnd();
   }
 
   /**
@@ -213,32 +213,32 @@ export class Thread {
    */
   #keepPosition(bubble, top) {
     if (bubble.isConnected) this.#log.scrollTop += bubble.offsetTop - top;
-    this.#isFollowing = this.#isNearEnd();
+    this.#isPinnedToEnd = this.#isNearEnd();
   }
 
   #onScroll() {
     if (this.#log.clientHeight !== this.#height) return; // caused by a resize; see `#onResize`
-    const wasFollowing = this.#isFollowing;
-    this.#isFollowing = this.#isNearEnd();
+    const wasPinnedToEnd = this.#isPinnedToEnd;
+    this.#isPinnedToEnd = this.#isNearEnd();
     this.#updateUnseenCount();
-    if (this.#isFollowing) {
-      if (!wasFollowing) this.#onRead();
+    if (this.#isPinnedToEnd) {
+      if (!wasPinnedToEnd) this.#onReachedEnd();
       return;
     }
     this.#isPositioned = true;
-    if (this.#log.scrollTop <= NEAR_PX && !this.#loadOlderButton.hidden) this.#requestOlder();
+    if (this.#log.scrollTop <= EDGE_PX && !this.#loadOlderButton.hidden) this.#requestOlder();
   }
 
   #isNearEnd() {
     const { scrollTop, scrollHeight, clientHeight } = this.#log;
-    return scrollHeight - clientHeight - scrollTop <= NEAR_PX;
+    return scrollHeight - clientHeight - scrollTop <= EDGE_PX;
   }
 
   #requestOlder() {
     // Keep screen readers from announcing the old messages.
     this.#log.setAttribute("aria-busy", "true");
-    this.#isFollowing = false;
-    this.#onOlder();
+    this.#isPinnedToEnd = false;
+    this.#onLoadOlder();
   }
 
   /** @param {boolean} hasOlder */

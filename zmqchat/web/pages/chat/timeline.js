@@ -7,13 +7,14 @@
  * @typedef {import("./bubble.js").Entry} Entry
  *
  * @typedef {{kind: "day", key: string, date: Date}
- *   | {kind: "new", key: string}
+ *   | {kind: "unread", key: string}
  *   | {kind: "extra", key: string, extra: ExtraRow}
  *   | {kind: "message", key: string, entry: Entry, isGrouped: boolean}} Row
  *
  * @typedef {object} ExtraRow A row that is not a message, such as a note or the greeting.
  * @property {string} key
- * @property {"act" | "note" | "greeting" | "topic"} kind
+ * @property {"act" | "note" | "greeting" | "topic"} kind "act" is a status line, such as "Ann took
+ *   this conversation". "topic" is the divider before a customer's new question.
  * @property {string} title "" for none
  * @property {string} text
  * @property {Date} date determines its position
@@ -37,15 +38,15 @@ export function interleave(stored, unsent) {
     const afterSeq = entry.afterSeq ?? Infinity;
     while (next < stored.length && stored[next].seq <= afterSeq) entries.push(stored[next++]);
     // Never show a later time than the next stored message: this device's clock may be fast.
-    const latest = stored[next]?.date ?? entry.date;
-    entries.push(latest < entry.date ? { ...entry, date: latest } : entry);
+    const maxDate = stored[next]?.date ?? entry.date;
+    entries.push(maxDate < entry.date ? { ...entry, date: maxDate } : entry);
   }
   return [...entries, ...stored.slice(next)];
 }
 
 /**
  * @param {Entry[]} entries in order
- * @param {import("./watermarks.js").UnreadRange | null} unread
+ * @param {import("./read-marks.js").UnreadRange | null} unread
  * @param {ExtraRow[]} [extraRows] in order
  * @returns {Row[]}
  */
@@ -55,10 +56,10 @@ export function buildRows(entries, unread, extraRows = []) {
   /** @type {Entry | null} */
   let previous = null;
   let day = "";
-  const isAllNew = !unread?.afterSeq; // no divider if everything is unread
-  const firstNew = isAllNew ? null : findFirstUnread(unread, entries);
+  const isAllUnread = !unread?.afterSeq; // no divider if everything is unread
+  const firstUnread = isAllUnread ? null : findFirstUnread(unread, entries);
   let next = 0; // index into `extraRows`
-  const beginDay = (/** @type {Date} */ date) => {
+  const addDayHeadingIfNew = (/** @type {Date} */ date) => {
     if (toDateKey(date) === day) return false;
     day = toDateKey(date);
     rows.push({ kind: "day", key: `day ${day}`, date });
@@ -67,17 +68,17 @@ export function buildRows(entries, unread, extraRows = []) {
   const addExtraRowsUntil = (/** @type {number} */ time) => {
     for (; next < extraRows.length && precedes(extraRows[next], time); next += 1) {
       const extra = extraRows[next];
-      if (extra.kind !== "greeting") beginDay(extra.date); // the greeting has no date
+      if (extra.kind !== "greeting") addDayHeadingIfNew(extra.date); // the greeting has no date
       rows.push({ kind: "extra", key: extra.key, extra });
       previous = null;
     }
   };
   for (const entry of entries) {
     addExtraRowsUntil(entry.date.getTime());
-    const isNewDay = entry.seq > 0 && beginDay(entry.date);
-    if (entry === firstNew) rows.push({ kind: "new", key: "new" });
+    const isNewDay = entry.seq > 0 && addDayHeadingIfNew(entry.date);
+    if (entry === firstUnread) rows.push({ kind: "unread", key: "unread" });
     const isGrouped =
-      !isNewDay && entry !== firstNew && previous !== null && isSameGroup(previous, entry);
+      !isNewDay && entry !== firstUnread && previous !== null && isSameGroup(previous, entry);
     rows.push({ kind: "message", key: entry.key, entry, isGrouped });
     previous = entry;
   }
@@ -86,12 +87,12 @@ export function buildRows(entries, unread, extraRows = []) {
 }
 
 /**
- * @param {import("./watermarks.js").UnreadRange} unread
+ * @param {import("./read-marks.js").UnreadRange} unread
  * @param {Entry[]} entries
- * @returns {Entry | undefined} the first message that this side has not read
+ * @returns {Entry | undefined} the first message that the user has not read
  */
-export function findFirstUnread({ afterSeq, upTo }, entries) {
-  return entries.find(({ seq, isOwn }) => seq > afterSeq && seq <= upTo && !isOwn);
+export function findFirstUnread({ afterSeq, lastSeq }, entries) {
+  return entries.find(({ seq, isOwn }) => seq > afterSeq && seq <= lastSeq && !isOwn);
 }
 
 /**

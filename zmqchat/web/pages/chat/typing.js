@@ -1,5 +1,5 @@
 /**
- * Typing and viewing indicators (events with key 7).
+ * Typing and viewing indicators, which are sent as TYPING events.
  *
  * `TypingReporter` sends this page's activity on every change and repeats it every few seconds.
  * `TypingTracker` tracks the activity of other users. An activity that is not repeated expires,
@@ -17,7 +17,7 @@ import { KEY } from "../net/protocol.js";
 
 const REPEAT_MS = 4000;
 const EXPIRY_MS = 6000;
-const PAUSE_MS = 5000; // typing ends after this long without input
+const IDLE_MS = 5000; // typing ends after this long without input
 
 export class TypingReporter {
   #send;
@@ -76,7 +76,7 @@ export class TypingReporter {
   get #activity() {
     const conversation = this.#conversation;
     if (conversation === null || document.visibilityState !== "visible") return null;
-    const typing = performance.now() - this.#lastInputAt < PAUSE_MS;
+    const typing = performance.now() - this.#lastInputAt < IDLE_MS;
     const viewing = this.#isViewing();
     return typing || viewing ? { conversation, typing, viewing } : null;
   }

@@ -21,7 +21,7 @@ export function unsentActions(chat, outgoing, attachments) {
     },
     edit: (clientId) => {
       const { file } = outgoing.getUpload(clientId);
-      const unsent = chat.unsent.find((item) => item.clientId === clientId);
+      const unsent = chat.unsent.find((message) => message.clientId === clientId);
       // If a reload lost the file, keep the message until the file is selected again.
       if (unsent?.file && !file) return attachments.choose(() => restoreText(clientId));
       restoreText(clientId);

@@ -62,7 +62,7 @@ export class AttachmentPreview {
 
   /** @returns {File[]} */
   get files() {
-    return this.#current.map(({ file }) => file);
+    return this.#currentFiles.map(({ file }) => file);
   }
 
   /**
@@ -89,7 +89,7 @@ export class AttachmentPreview {
     if (this.#button.disabled) return setText(this.#errorLabel, t("files.not_in_notes"));
     const errors = files.map(validateFile);
     const valid = files.filter((_file, index) => errors[index] === null);
-    const selected = [...this.#current, ...valid.map((file) => this.#toSelected(file))];
+    const selected = [...this.#currentFiles, ...valid.map((file) => this.#toSelected(file))];
     if (selected.length > MAX_FILES) errors.push(t("files.too_many", { most: MAX_FILES }));
     for (const { url } of selected.slice(MAX_FILES)) URL.revokeObjectURL(url);
     this.#selected.set(this.#conversation, selected.slice(0, MAX_FILES));
@@ -110,14 +110,14 @@ export class AttachmentPreview {
     this.#onSelectionChange();
   }
 
-  get #current() {
+  get #currentFiles() {
     return this.#selected.get(this.#conversation ?? "") ?? [];
   }
 
   /** @param {SelectedFile} selected */
   #remove(selected) {
     URL.revokeObjectURL(selected.url);
-    const remaining = this.#current.filter((item) => item !== selected);
+    const remaining = this.#currentFiles.filter((other) => other !== selected);
     this.#selected.set(this.#conversation ?? "", remaining);
     this.#errorLabel.textContent = "";
     this.#onSelectionChange();
@@ -140,7 +140,7 @@ export class AttachmentPreview {
   }
 
   #render() {
-    this.#rows.show(this.#current);
+    this.#rows.show(this.#currentFiles);
   }
 }
 
@@ -154,8 +154,8 @@ function makeRow({ file, url }, onRemove) {
   const remove = make("button", "quiet", icon("remove"));
   remove.type = "button";
   remove.addEventListener("click", onRemove);
-  const names = make("span", "names", make("bdi", "name", file.name), make("span", "size"));
-  return make("li", "chosen", make("span", "sign", thumbnail), names, remove);
+  const labels = make("span", "names", make("bdi", "name", file.name), make("span", "size"));
+  return make("li", "chosen", make("span", "sign", thumbnail), labels, remove);
 }
 
 /**
@@ -163,7 +163,7 @@ function makeRow({ file, url }, onRemove) {
  * @param {SelectedFile} selected
  */
 function updateRow(row, { file }) {
-  const [, names, remove] = /** @type {HTMLElement[]} */ ([...row.children]);
-  setText(/** @type {HTMLElement} */ (names.lastElementChild), formatSize(file.size));
+  const [, labels, remove] = /** @type {HTMLElement[]} */ ([...row.children]);
+  setText(/** @type {HTMLElement} */ (labels.lastElementChild), formatSize(file.size));
   remove.setAttribute("aria-label", t("files.remove", { name: file.name }));
 }

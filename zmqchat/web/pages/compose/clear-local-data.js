@@ -4,14 +4,14 @@
 
 import { Drafts, NOTE_PREFIX } from "./drafts.js";
 import { allowUnload } from "./unload-guard.js";
-import { StoredMessages } from "./stored-messages.js";
+import { UnsentStorage } from "./unsent-storage.js";
 
 /**
  * Return whether this browser stores any of the user's drafts or unsent messages.
  * @param {string} user
  */
 export function hasLocalData(user) {
-  return !new Drafts(user).isEmpty || new StoredMessages(user).all().length > 0;
+  return !new Drafts(user).isEmpty || new UnsentStorage(user).all().length > 0;
 }
 
 /**
@@ -21,6 +21,6 @@ export function hasLocalData(user) {
 export function clearLocalData(user) {
   new Drafts(user).clear();
   new Drafts(user, NOTE_PREFIX).clear();
-  new StoredMessages(user).clear();
+  new UnsentStorage(user).clear();
   allowUnload();
 }

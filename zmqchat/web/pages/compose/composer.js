@@ -6,13 +6,13 @@
  */
 
 import { setText } from "../ui/dom.js";
-import { getEnterAction, hasTouchKeyboard, isSendKey, watchEnter } from "../ui/enter-key.js";
+import { getEnterAction, hasTouchKeyboard, isSendKey, watchEnterAction } from "../ui/enter-key.js";
 import { watchComposition } from "../ui/ime.js";
 import { MAX_MESSAGE_BYTES, byteLength } from "./limits.js";
 import { toWellFormed } from "../net/protocol.js";
 import { t, watchLanguage } from "../i18n.js";
 
-const NEAR_LIMIT = 0.9; // show the remaining bytes above this fraction of the limit
+const WARNING_FRACTION = 0.9; // show the byte counter once the text exceeds this part of the limit
 
 export class Composer {
   /** Lets the desk page block sending, and observe changes to the text and the files. */
@@ -61,7 +61,7 @@ export class Composer {
       field.focus();
     });
     this.#updateEnterKeyHint();
-    watchEnter(() => this.#updateEnterKeyHint());
+    watchEnterAction(() => this.#updateEnterKeyHint());
     watchLanguage(() => this.#refresh());
   }
 
@@ -106,7 +106,7 @@ export class Composer {
   }
 
   /** Update the composer after files were added or removed. */
-  filesChanged() {
+  onFilesChanged() {
     this.#updateButton();
     if (this.hasFiles) this.focus();
   }
@@ -134,8 +134,8 @@ export class Composer {
     this.#updateButton();
     this.#resize();
     const remaining = MAX_MESSAGE_BYTES - byteLength(this.text.trimEnd());
-    const isNear = remaining < (1 - NEAR_LIMIT) * MAX_MESSAGE_BYTES;
-    setText(this.#byteCounter, isNear ? formatCount(remaining) : "");
+    const isNearLimit = remaining < (1 - WARNING_FRACTION) * MAX_MESSAGE_BYTES;
+    setText(this.#byteCounter, isNearLimit ? formatRemaining(remaining) : "");
     // The error text is constant, so that it is announced once rather than on every keystroke.
     const error = remaining < 0 ? t("composer.too_long", { most: MAX_MESSAGE_BYTES }) : "";
     setText(this.#errorLabel, error);
@@ -157,7 +157,7 @@ export class Composer {
 }
 
 /** @param {number} remaining bytes; negative if over the limit */
-function formatCount(remaining) {
+function formatRemaining(remaining) {
   if (remaining < 0) return t("composer.too_many", { count: -remaining });
   return t("composer.left", { count: remaining });
 }

@@ -20,20 +20,20 @@ export function isScalable(type) {
 
 /**
  * @template {{file: File, type: string}} T
- * @param {T} payload
+ * @param {T} upload
  * @returns {Promise<T>} unchanged if the file is small enough
  * @throws {Refused} if the file is too large and cannot be decoded
  */
-export async function downscaleToFit(payload) {
-  const { file, type } = payload;
-  if (file.size <= MAX_FILE_BYTES || !isScalable(type)) return payload;
+export async function downscaleToFit(upload) {
+  const { file, type } = upload;
+  if (file.size <= MAX_FILE_BYTES || !isScalable(type)) return upload;
   const picture = make("img");
   picture.src = URL.createObjectURL(file);
   try {
     await picture.decode();
     const name = file.name.replace(/(\.\w+)?$/, ".jpg");
     const smaller = new File([await downscale(picture)], name, { type: JPEG });
-    return { ...payload, file: smaller, type: JPEG };
+    return { ...upload, file: smaller, type: JPEG };
   } catch (error) {
     if (!(error instanceof DOMException)) throw error;
     throw new Refused(`${file.name} cannot be drawn: ${error}`, "file_too_large");

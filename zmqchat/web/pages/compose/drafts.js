@@ -1,11 +1,11 @@
 /**
  * Drafts per user and conversation, persisted in browser storage.
  *
- * A draft is saved when the user pauses or the page is hidden. A sent draft is retained until a
- * node has stored the message, but the composer does not show it. The draft refers to its message
- * by the client id that this page generated.
+ * A draft is saved when the user pauses or the page is hidden. After it is sent, it is retained
+ * until a node has stored the message, but the composer does not show it. `sentAs` then holds the
+ * message's client id, which this page generated.
  *
- * @typedef {{text: string, sentAs: string}} Draft `sentAs` is the client id, "" until sent
+ * @typedef {{text: string, sentAs: string}} Draft `sentAs` is "" until the draft is sent
  */
 
 import { browserStorage } from "../ui/storage.js";
@@ -17,9 +17,9 @@ const DEBOUNCE_MS = 300;
 const EMPTY = Object.freeze({ text: "", sentAs: "" });
 
 /** @type {Map<string, Draft>} unsaved drafts of all users, by storage key */
-const pending = new Map();
+const unsaved = new Map();
 /** @type {number | undefined} */
-let timer;
+let flushTimer;
 
 addEventListener("pagehide", flush);
 document.addEventListener("visibilitychange", flush);
@@ -42,7 +42,7 @@ export class Drafts {
    */
   watch(onChange) {
     addEventListener("storage", ({ key, oldValue, newValue }) => {
-      if (!key?.startsWith(this.#prefix) || pending.has(key)) return;
+      if (!key?.startsWith(this.#prefix) || unsaved.has(key)) return;
       const [previous, current] = [oldValue, newValue].map((text) => parse(text ?? "") ?? EMPTY);
       onChange(key.slice(this.#prefix.length), previous.text, current.sentAs ? "" : current.text);
     });
@@ -63,10 +63,10 @@ export class Drafts {
    * @param {string} text "" deletes the draft
    */
   save(conversation, text) {
-    pending.set(this.#prefix + conversation, { text, sentAs: "" });
-    clearTimeout(timer);
+    unsaved.set(this.#prefix + conversation, { text, sentAs: "" });
+    clearTimeout(flushTimer);
     if (browserStorage.isDelegated) flush();
-    else timer = setTimeout(flush, DEBOUNCE_MS);
+    else flushTimer = setTimeout(flush, DEBOUNCE_MS);
   }
 
   /**
@@ -76,7 +76,7 @@ export class Drafts {
    * @param {string} clientId
    */
   markSent(conversation, text, clientId) {
-    pending.set(this.#prefix + conversation, { text, sentAs: clientId });
+    unsaved.set(this.#prefix + conversation, { text, sentAs: clientId });
     flush();
   }
 
@@ -101,23 +101,23 @@ export class Drafts {
   }
 
   clear() {
-    for (const key of pending.keys()) if (key.startsWith(this.#prefix)) pending.delete(key);
+    for (const key of unsaved.keys()) if (key.startsWith(this.#prefix)) unsaved.delete(key);
     browserStorage.removeAll(this.#prefix);
   }
 }
 
 /** @param {string} key */
 function forget(key) {
-  pending.delete(key);
+  unsaved.delete(key);
   browserStorage.set(key, "");
 }
 
 function flush() {
-  clearTimeout(timer);
-  for (const [key, draft] of pending) {
+  clearTimeout(flushTimer);
+  for (const [key, draft] of unsaved) {
     browserStorage.set(key, draft.text && JSON.stringify(draft));
   }
-  pending.clear();
+  unsaved.clear();
 }
 
 /**
@@ -125,7 +125,7 @@ function flush() {
  * @returns {Draft}
  */
 function read(key) {
-  return pending.get(key) ?? parse(browserStorage.get(key)) ?? EMPTY;
+  return unsaved.get(key) ?? parse(browserStorage.get(key)) ?? EMPTY;
 }
 
 /**

@@ -39,7 +39,7 @@ export function watchFiles({ zone, hint, button, picker, onFiles }) {
 
 /**
  * Return the pasted files, unless the clipboard also has text: some applications add a picture to
- * copied text. Text that lists the names of the copied files is ignored.
+ * copied text. Text that only names the copied files does not count.
  * @param {DataTransfer | null} clipboard
  * @returns {File[]} empty if the text should be pasted
  */

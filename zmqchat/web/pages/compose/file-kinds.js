@@ -1,7 +1,7 @@
 /**
  * File type detection, validation and size formatting.
  *
- * @typedef {import("../net/protocol.js").SentFile} SentFile
+ * @typedef {import("../net/protocol.js").FileMetadata} FileMetadata
  */
 
 import { MAX_FILE_BYTES, FILE_TYPES } from "./limits.js";
@@ -15,7 +15,7 @@ const HEIC = "image/heic";
 const OFFICE = "application/vnd.openxmlformats-officedocument";
 const OPEN_DOCUMENT = "application/vnd.oasis.opendocument";
 
-/** Reported types that are not validated here; the node detects the real type from the content. */
+/** Files of these reported types pass validation; the node detects their type from the content. */
 const SNIFFED_TYPES = /^($|application\/octet-stream$|image\/(?!svg))/;
 
 /** @type {Readonly<Record<string, string>>} fallback media types by file extension */
@@ -84,9 +84,9 @@ export function getMediaType(file) {
 /**
  * Return the metadata of a file that is not uploaded yet.
  * @param {File} file
- * @returns {SentFile}
+ * @returns {FileMetadata}
  */
-export function fileMetadata(file) {
+export function getFileMetadata(file) {
   return { id: "", name: file.name, type: getMediaType(file), bytes: file.size };
 }
 

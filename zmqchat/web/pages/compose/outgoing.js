@@ -6,7 +6,7 @@
  * @typedef {import("./unsent.js").Unsent} Unsent
  * @typedef {import("../net/api.js").Api} Api
  *
- * @typedef {object} Envelope
+ * @typedef {object} Envelope The addressing fields of a message.
  * @property {string} conversation
  * @property {string} sender
  * @property {string} receiver
@@ -14,12 +14,12 @@
  */
 
 import { Drafts } from "./drafts.js";
-import { fileMetadata } from "./file-kinds.js";
+import { getFileMetadata } from "./file-kinds.js";
 import { UPLOAD_LOST, UnsentMessages } from "./unsent.js";
 import { Uploads } from "./uploads.js";
 
 const NO_FILE = "no_file"; // error code for an expired or unknown upload
-const PROGRESS_MS = 250;
+const PROGRESS_INTERVAL_MS = 250;
 
 export class Outgoing {
   #user;
@@ -28,7 +28,7 @@ export class Outgoing {
   #uploads;
   #onChanged;
   /** @type {number | undefined} */
-  #timer;
+  #progressTimer;
 
   /**
    * @param {object} options
@@ -36,8 +36,8 @@ export class Outgoing {
    * @param {Api} options.api
    * @param {(event: object) => boolean} options.send
    * @param {() => void} options.onChanged
-   * @param {(conversation: string, before: string, after: string) => void} options.onDraft another
-   *   tab has changed a draft
+   * @param {(conversation: string, oldText: string, newText: string) => void} options.onDraft
+   *   called when another tab changes a draft
    */
   constructor({ user, api, send, onChanged, onDraft }) {
     this.#user = user;
@@ -69,7 +69,8 @@ export class Outgoing {
     const attachments = files.length > 0 ? files : [null];
     for (const [index, file] of attachments.entries()) {
       const body = index === 0 ? { msg: text } : { msg: "", replyTo: undefined };
-      const clientId = this.#unsent.add({ ...envelope, ...body, file: file && fileMetadata(file) });
+      const metadata = file && getFileMetadata(file);
+      const clientId = this.#unsent.add({ ...envelope, ...body, file: metadata });
       if (index === 0) this.#drafts.markSent(conversation, text, clientId);
       if (file) this.#upload(clientId, conversation, file);
     }
@@ -84,12 +85,12 @@ export class Outgoing {
   }
 
   /**
-   * Pin the position of overdue, uploading and rejected messages in the thread.
+   * Pin overdue, uploading and rejected messages in place, so that newer ones appear below them.
    * @param {string} conversation
    * @param {number} newestSeq the conversation's newest seq
    */
-  anchorStalled(conversation, newestSeq) {
-    this.#unsent.anchorStalled(conversation, newestSeq);
+  pinStalled(conversation, newestSeq) {
+    this.#unsent.pinStalled(conversation, newestSeq);
   }
 
   /**
@@ -113,11 +114,11 @@ export class Outgoing {
 
   /**
    * Handle an ERROR event.
-   * @param {import("../net/protocol.js").Failure} failure
+   * @param {import("../net/protocol.js").ErrorData} error
    * @returns {boolean} whether the error refers to an unsent message
    */
-  handleError(failure) {
-    return this.#unsent.handleError(failure);
+  handleError(error) {
+    return this.#unsent.handleError(error);
   }
 
   /**
@@ -174,7 +175,7 @@ export class Outgoing {
    * @param {File} file
    */
   #upload(clientId, conversation, file) {
-    const { type } = fileMetadata(file);
+    const { type } = getFileMetadata(file);
     this.#uploads.add(clientId, { conversation, uploader: this.#user, file, type });
   }
 
@@ -184,9 +185,9 @@ export class Outgoing {
    */
   #onProgress(clientId) {
     if (this.#unsent.get(clientId)?.state === "waiting") this.#unsent.markUploading(clientId);
-    this.#timer ??= setTimeout(() => {
-      this.#timer = undefined;
+    this.#progressTimer ??= setTimeout(() => {
+      this.#progressTimer = undefined;
       this.#onChanged();
-    }, PROGRESS_MS);
+    }, PROGRESS_INTERVAL_MS);
   }
 }

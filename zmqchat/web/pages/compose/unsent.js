@@ -7,28 +7,29 @@
  * message waits for the user to retry or discard it. Messages stay in browser storage until they
  * are acknowledged or discarded.
  *
- * A seq is a message's sequence number in its conversation.
+ * A seq is a message's sequence number in its conversation. An unsent message has none yet. It is
+ * displayed below the message whose seq is in its `after` property, or else last.
  *
- * @typedef {import("../net/protocol.js").Failure} Failure
- * @typedef {import("../net/protocol.js").SentFile} SentFile
- * @typedef {import("./stored-messages.js").SavedMessage} SavedMessage
+ * @typedef {import("../net/protocol.js").ErrorData} ErrorData
+ * @typedef {import("../net/protocol.js").FileMetadata} FileMetadata
+ * @typedef {import("./unsent-storage.js").SavedMessage} SavedMessage
  *
- * @typedef {import("./outgoing.js").Envelope & Pick<SavedMessage, "msg" | "file">} Draft
+ * @typedef {import("./outgoing.js").Envelope & Pick<SavedMessage, "msg" | "file">} NewMessage
  *
- * @typedef {object} Delivery
+ * @typedef {object} DeliveryStatus
  * @property {"uploading" | "waiting" | "sending" | "refused"} state
  * @property {boolean} isOverdue whether the message has waited long enough to warn the user
  * @property {number} failures consecutive failures on this connection
  * @property {number | undefined} ackTimer
  * @property {number | undefined} overdueTimer
  *
- * @typedef {SavedMessage & Delivery} Unsent
+ * @typedef {SavedMessage & DeliveryStatus} Unsent
  */
 
 import { retryDelayMs } from "../net/backoff.js";
 import { newClientId } from "./client-id.js";
 import { KEY } from "../net/protocol.js";
-import { StoredMessages } from "./stored-messages.js";
+import { UnsentStorage } from "./unsent-storage.js";
 
 const ACK_TIMEOUT_MS = 10_000;
 const OVERDUE_MS = 10_000;
@@ -57,22 +58,22 @@ export class UnsentMessages {
   constructor(user, send, onChanged) {
     this.#send = send;
     this.#onChanged = onChanged;
-    this.#storage = new StoredMessages(user, (clientId) => this.#drop(clientId));
+    this.#storage = new UnsentStorage(user, (clientId) => this.#untrack(clientId));
     this.#restore();
   }
 
   /**
-   * @param {Draft} draft
+   * @param {NewMessage} message
    * @returns {string} the new message's client id
    */
-  add(draft) {
+  add(message) {
     const clientId = newClientId();
     // Preserve the order of messages written within the same millisecond.
     const writtenAt = Math.max(Date.now(), this.#lastWrittenAt + 1);
     this.#lastWrittenAt = writtenAt;
-    const unsent = this.#track({ ...draft, clientId, writtenAt, refusal: "", refusalText: "" });
+    const unsent = this.#track({ ...message, clientId, writtenAt, refusal: "", refusalText: "" });
     this.#storage.put(unsent);
-    this.#dispatch(unsent);
+    this.#sendOrQueue(unsent);
     return clientId;
   }
 
@@ -81,7 +82,7 @@ export class UnsentMessages {
     return this.#byClientId.get(clientId);
   }
 
-  /** Send all sendable messages in the order they were written. */
+  /** Resend all messages that are ready, in the order they were written. */
   connected() {
     this.#restore(); // pick up messages left by closed tabs
     for (const timer of this.#retryTimers.values()) clearTimeout(timer);
@@ -108,24 +109,24 @@ export class UnsentMessages {
    */
   remove(clientId, seq = 0) {
     if (this.#byClientId.has(clientId)) this.#storage.remove(clientId);
-    const removed = this.#drop(clientId);
-    const later = removed ? this.messagesIn(removed.conversation) : [];
-    for (const unsent of later) {
+    const removed = this.#untrack(clientId);
+    const others = removed ? this.messagesIn(removed.conversation) : [];
+    for (const unsent of others) {
       const isAbove = typeof unsent.after === "number" && unsent.after < seq;
-      if (isAbove && unsent.writtenAt > (removed?.writtenAt ?? 0)) this.#pin(unsent, seq);
+      if (isAbove && unsent.writtenAt > (removed?.writtenAt ?? 0)) this.#pinAfter(unsent, seq);
     }
     return removed;
   }
 
   /**
-   * Pin the position of overdue, uploading and rejected messages, so that newer ones appear below.
+   * Pin overdue, uploading and rejected messages in place, so that newer ones appear below them.
    * @param {string} conversation
    * @param {number} newestSeq the conversation's newest seq
    */
-  anchorStalled(conversation, newestSeq) {
+  pinStalled(conversation, newestSeq) {
     for (const unsent of this.messagesIn(conversation)) {
-      const isStuck = unsent.isOverdue || !canSend(unsent);
-      if (isStuck && typeof unsent.after !== "number") this.#pin(unsent, newestSeq);
+      const isStalled = unsent.isOverdue || !canSend(unsent);
+      if (isStalled && typeof unsent.after !== "number") this.#pinAfter(unsent, newestSeq);
     }
   }
 
@@ -135,14 +136,14 @@ export class UnsentMessages {
 
   /**
    * Handle an ERROR event.
-   * @param {Failure} failure
+   * @param {ErrorData} error
    * @returns {boolean} whether the error refers to an unsent message
    */
-  handleError(failure) {
-    const unsent = this.#byClientId.get(failure.clientId ?? "");
+  handleError(error) {
+    const unsent = this.#byClientId.get(error.clientId ?? "");
     if (unsent === undefined) return false;
-    if (failure.retryable) this.#retryLater(unsent, RETRY_DELAYS_MS[failure.code] ?? 0);
-    else this.markRefused(unsent.clientId, failure.code, failure.msg);
+    if (error.retryable) this.#retryLater(unsent, RETRY_DELAYS_MS[error.code] ?? 0);
+    else this.markRefused(unsent.clientId, error.code, error.msg);
     return true;
   }
 
@@ -202,14 +203,14 @@ export class UnsentMessages {
 
   /**
    * @param {string} clientId
-   * @param {SentFile} file the file metadata returned by the node
+   * @param {FileMetadata} file the file metadata returned by the node
    */
   markUploaded(clientId, file) {
     const unsent = this.#byClientId.get(clientId);
     if (unsent === undefined) return;
     Object.assign(unsent, { file, after: null });
     this.#storage.put(unsent);
-    this.#dispatch(unsent);
+    this.#sendOrQueue(unsent);
   }
 
   /**
@@ -224,7 +225,7 @@ export class UnsentMessages {
    * @param {Unsent} unsent
    * @param {number} afterSeq
    */
-  #pin(unsent, afterSeq) {
+  #pinAfter(unsent, afterSeq) {
     unsent.after = afterSeq;
     this.#storage.put(unsent);
   }
@@ -234,7 +235,7 @@ export class UnsentMessages {
   }
 
   /** @param {Unsent} unsent */
-  #dispatch(unsent) {
+  #sendOrQueue(unsent) {
     if (!isFileReady(unsent)) this.#setState(unsent, "uploading");
     // Queue behind a pending retry to preserve the message order.
     else if (this.#retryTimers.has(unsent.conversation)) this.#setState(unsent, "waiting");
@@ -285,7 +286,7 @@ export class UnsentMessages {
    * @returns {Unsent}
    */
   #track(saved) {
-    /** @type {Delivery} */
+    /** @type {DeliveryStatus} */
     const delivery = {
       state: saved.refusal ? "refused" : "waiting",
       isOverdue: false,
@@ -302,7 +303,7 @@ export class UnsentMessages {
    * @param {string} clientId
    * @returns {Unsent | undefined}
    */
-  #drop(clientId) {
+  #untrack(clientId) {
     const unsent = this.#byClientId.get(clientId);
     if (unsent === undefined) return undefined;
     clearTimeout(unsent.ackTimer);

@@ -5,7 +5,7 @@
  * its message is stored, because the uploaded copy may expire on the node and have to be sent
  * again.
  *
- * @typedef {import("../net/protocol.js").SentFile} SentFile
+ * @typedef {import("../net/protocol.js").FileMetadata} FileMetadata
  * @typedef {import("../net/files.js").UploadRequest} UploadRequest
  *
  * @typedef {object} Upload
@@ -27,15 +27,15 @@ export class Uploads {
   /** @type {{clientId: string, controller: AbortController} | null} the active upload */
   #current = null;
   #failureCount = 0; // consecutive failures
-  /** @type {number | undefined} retry timer */
-  #timer;
+  /** @type {number | undefined} */
+  #retryTimer;
 
   /**
    * @param {import("../net/api.js").Api["upload"]} upload
    * @param {object} listener
-   * @param {(clientId: string, file: SentFile) => void} listener.onDone
+   * @param {(clientId: string, file: FileMetadata) => void} listener.onDone
    * @param {(clientId: string, refused: Refused) => void} listener.onRefused
-   * @param {(clientId: string) => void} listener.onFailed the upload will be retried
+   * @param {(clientId: string) => void} listener.onFailed called if the upload will be retried
    * @param {(clientId: string) => void} listener.onProgress
    */
   constructor(upload, listener) {
@@ -68,8 +68,8 @@ export class Uploads {
 
   /** Skip the retry delay, after a reconnect or at the user's request. */
   retryNow() {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
+    clearTimeout(this.#retryTimer);
+    this.#retryTimer = undefined;
     this.#startNext();
   }
 
@@ -96,7 +96,7 @@ export class Uploads {
   }
 
   #startNext() {
-    if (this.#current !== null || this.#timer !== undefined) return;
+    if (this.#current !== null || this.#retryTimer !== undefined) return;
     for (const [clientId, upload] of this.#uploads) {
       if (!upload.isDone) {
         this.#run(clientId, upload);
@@ -139,8 +139,9 @@ export class Uploads {
   #handleError(clientId, upload, error) {
     if (error instanceof Unreachable) {
       this.#failureCount += 1;
-      const delayMs = error instanceof RateLimited ? error.retryAfterS * 1000 : 0;
-      this.#timer = setTimeout(() => this.retryNow(), delayMs + retryDelayMs(this.#failureCount));
+      const minDelayMs = error instanceof RateLimited ? error.retryAfterS * 1000 : 0;
+      const delayMs = minDelayMs + retryDelayMs(this.#failureCount);
+      this.#retryTimer = setTimeout(() => this.retryNow(), delayMs);
       this.#listener.onFailed(clientId);
     } else if (error instanceof Refused) {
       upload.isDone = true;

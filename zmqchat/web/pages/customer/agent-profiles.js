@@ -7,7 +7,7 @@
 
 import { api, names } from "../chat/session.js";
 import { Refused, Unreachable } from "../net/rest.js";
-import { showsAgents } from "./intro.js";
+import { showsAgentProfiles } from "./intro.js";
 
 const RETRY_MS = 30_000;
 
@@ -16,7 +16,7 @@ const requests = new Map();
 
 /** @param {string | null} agent a display name */
 export async function loadProfile(agent) {
-  if (agent === null || !showsAgents) return null;
+  if (agent === null || !showsAgentProfiles) return null;
   const request = requests.get(agent) ?? fetchProfile(agent);
   requests.set(agent, request);
   return request;
@@ -25,7 +25,7 @@ export async function loadProfile(agent) {
 /** @param {string} agent */
 async function fetchProfile(agent) {
   try {
-    const profile = await api.publicProfile(agent);
+    const profile = await api.getPublicProfile(agent);
     if (profile) names.setPublicProfile(agent, profile);
     return profile;
   } catch (error) {

@@ -1,5 +1,6 @@
 /**
- * Tracks the newest unread answer, and prepares it for the card above the widget's launcher.
+ * Tracks the newest unread message from an agent (the "answer"), and prepares it for the preview
+ * card above the widget's launcher.
  *
  * A seq is a message's sequence number in its conversation.
  *
@@ -27,7 +28,7 @@ export class AnswerPreview {
   #show;
   /** @type {Message | null} */
   #message = null;
-  #readUpTo = 0;
+  #readSeq = 0;
 
   /** @param {(answer: Answer | null) => void} show */
   constructor(show) {
@@ -36,7 +37,7 @@ export class AnswerPreview {
 
   /** @param {Message} message a new or edited message from the desk, in any order */
   async add(message) {
-    if (message.seq <= this.#readUpTo || !isNewer(message, this.#message)) return;
+    if (message.seq <= this.#readSeq || !isNewer(message, this.#message)) return;
     this.#message = message;
     const answer = message.withdrawn ? null : await toAnswer(message);
     if (this.#message === message) this.#show(answer);
@@ -44,7 +45,7 @@ export class AnswerPreview {
 
   /** @param {number} seq */
   markRead(seq) {
-    this.#readUpTo = Math.max(this.#readUpTo, seq);
+    this.#readSeq = Math.max(this.#readSeq, seq);
     if (this.#message === null || this.#message.seq > seq) return;
     this.#message = null;
     this.#show(null);

@@ -25,8 +25,8 @@ const BLACK = [0, 0, 0];
 const WHITE = [255, 255, 255];
 const BACKGROUNDS = Object.freeze({ light: [241, 242, 245], dark: [27, 29, 35] }); // see tokens.css
 
-/** @type {Map<string, CSSRule>} the site's rule in each style sheet */
-const rules = new Map();
+/** @type {Map<string, CSSRule>} the rule that was added to each style sheet */
+const insertedRules = new Map();
 
 /** @param {Appearance} appearance replaces the previous one */
 export function applyAppearance({ colour, name, logo, greeting, theme }) {
@@ -56,7 +56,7 @@ function cssUrl(url) {
  * @param {string} declarations
  */
 function setRule(id, declarations) {
-  if (!declarations && !rules.has(id)) return;
+  if (!declarations && !insertedRules.has(id)) return;
   const link = /** @type {HTMLLinkElement} */ (document.getElementById(id));
   const { sheet } = link;
   if (!sheet) {
@@ -64,12 +64,14 @@ function setRule(id, declarations) {
     link.addEventListener("load", () => setRule(id, declarations), { once: true });
     return;
   }
-  if (rules.get(id)?.parentStyleSheet === sheet) sheet.deleteRule(sheet.cssRules.length - 1);
+  const hasRule = insertedRules.get(id)?.parentStyleSheet === sheet;
+  if (hasRule) sheet.deleteRule(sheet.cssRules.length - 1);
   const index = sheet.insertRule(`:root{${declarations}}`, sheet.cssRules.length);
-  rules.set(id, sheet.cssRules[index]);
+  insertedRules.set(id, sheet.cssRules[index]);
 }
 
 /**
+ * Return the CSS declarations of the colours that are derived from a site's colour.
  * @param {Rgb} colour
  * @param {Rgb} background
  */

@@ -1,5 +1,5 @@
 /**
- * Shows whether an agent is available and, if not, when the desk opens next.
+ * Shows whether an agent is available and, if not, when the next opening period starts.
  *
  * @typedef {import("../chat/timeline.js").ExtraRow} ExtraRow
  */
@@ -38,7 +38,7 @@ export class Availability {
     document.addEventListener("visibilitychange", () => this.#render()); // timers pause when hidden
   }
 
-  /** After a reconnect, the node may have restarted with different opening hours. */
+  /** Mark the opening hours as stale after a reconnect: the node may have restarted. */
   connected() {
     this.#areHoursStale = this.#isAvailable !== null;
   }

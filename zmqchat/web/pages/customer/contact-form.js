@@ -13,9 +13,9 @@ import { site, siteText } from "./site-settings.js";
 
 const STATE_KEY = "zmqchat-asked"; // storage key; holds "" or one of the four states below
 const OPEN = "open"; // the form is showing
-const ASKED_NAME = "name"; // submitted or dismissed
-const ASKED_EMAIL = "email"; // submitted or dismissed while no agent was available
-const COMPLETED = "completed"; // a required question was answered
+const ASKED_NAME = "name"; // the form was submitted or dismissed
+const ASKED_EMAIL = "email"; // the same, but while no agent was available
+const COMPLETED = "completed"; // the required form was filled in
 const EXPANDED_CLASS = "opened"; // without this class, small screens show a single line
 const TOUCH_QUERY = "(pointer: coarse)"; // matches devices with an on-screen keyboard
 
@@ -37,12 +37,12 @@ export class ContactForm {
   #email = byId("reach-email", HTMLInputElement);
   #errorLabel = byId("reach-problem", HTMLElement);
   #save;
-  #currentName;
+  #getCurrentName;
   #canRename;
   #hasName; // whether the customer or the site has already given a name
   #isRequired = site.contact.ask === "required";
   #isAway = false;
-  #isOpenedByUser = false; // opened from the preferences menu
+  #isOpenedByUser = false; // whether the form was opened from the preferences menu
   #savedEmail = "";
 
   /**
@@ -54,7 +54,7 @@ export class ContactForm {
    */
   constructor({ name, currentName, canRename, save }) {
     this.#save = save;
-    this.#currentName = currentName;
+    this.#getCurrentName = currentName;
     this.#canRename = canRename;
     this.#name.value = name;
     this.#name.hidden = !canRename;
@@ -81,9 +81,9 @@ export class ContactForm {
     this.#render();
   }
 
-  /** Show the form after a customer message, if it is still unanswered. */
+  /** Show the form after a customer message, unless the customer has already responded to it. */
   onCustomerMessage() {
-    if (this.#isAnswered) return;
+    if (this.#isDone) return;
     browserStorage.set(STATE_KEY, OPEN);
     this.#render();
     if (this.#isRequired) this.#expand();
@@ -98,15 +98,15 @@ export class ContactForm {
     this.#render();
   }
 
-  /** Show the form even if it was already answered. */
+  /** Show the form even if the customer has already responded to it. */
   open() {
     this.#isOpenedByUser = true;
-    this.#name.value ||= this.#currentName();
+    this.#name.value ||= this.#getCurrentName();
     this.#render();
     this.#expand();
   }
 
-  get #isAnswered() {
+  get #isDone() {
     const state = browserStorage.get(STATE_KEY);
     if (site.contact.ask === "off" || state === COMPLETED) return true;
     if (this.#isRequired) return false;
@@ -116,7 +116,7 @@ export class ContactForm {
 
   #render() {
     const isDue = site.contact.when === "before" || browserStorage.get(STATE_KEY) === OPEN;
-    const shouldAsk = isDue && !this.#isAnswered;
+    const shouldAsk = isDue && !this.#isDone;
     if (this.#form.classList.toggle("required", shouldAsk && this.#isRequired)) {
       this.#form.classList.add(EXPANDED_CLASS);
     }
@@ -149,7 +149,7 @@ export class ContactForm {
     this.#form.toggleAttribute("aria-busy", true);
     try {
       await this.#save({
-        name: name && name !== this.#currentName() ? name.normalize("NFC") : undefined,
+        name: name && name !== this.#getCurrentName() ? name.normalize("NFC") : undefined,
         email: email === this.#savedEmail ? undefined : email,
       });
     } catch (error) {

@@ -25,24 +25,24 @@ export class HostEvents {
   #unread;
   #preview = new AnswerPreview((answer) => this.#host.post("answer", { answer }));
   #user = "";
-  #connectedAt = 0; // when the connection opened
+  #connectedAt = 0; // database time at which the connection opened
   #newestSeq = 0; // seq of the newest message handled
   #reportedCount = 0;
-  #catchUpPromise = Promise.resolve();
+  #unreadLoaded = Promise.resolve();
   /** @type {Record<number, (data: any) => void>} */
   #handlers = {
     [KEY.WELCOME]: ({ user, time }) => {
       this.#user = user;
       this.#connectedAt = time;
-      this.#catchUpPromise = this.#catchUp();
+      this.#unreadLoaded = this.#loadUnread();
     },
     [KEY.MESSAGE]: (message) => {
-      this.#add([message]);
+      this.#addMessages([message]);
       this.#reportMessage(message);
     },
     [KEY.EDIT]: async (message) => {
-      await this.#catchUpPromise; // without the read mark, replayed edits would look unread
-      this.#add([message]);
+      await this.#unreadLoaded; // without the read mark, replayed edits would look unread
+      this.#addMessages([message]);
     },
     [KEY.READ]: ({ reader, seq }) => {
       if (reader !== this.#user) return;
@@ -82,7 +82,7 @@ export class HostEvents {
   }
 
   /** @param {Message[]} messages in order */
-  #add(messages) {
+  #addMessages(messages) {
     for (const message of messages) this.#unread.add(message);
     this.reportUnread();
     const answer = messages.filter(({ sender }) => sender === this.#desk).pop();
@@ -107,14 +107,14 @@ export class HostEvents {
   }
 
   /** Load the customer's read mark and unread messages. */
-  async #catchUp() {
+  async #loadUnread() {
     try {
       const { lastSeq, customerReadSeq } = await this.#api.readState(this.#user);
       this.#markRead(customerReadSeq);
-      if (lastSeq > this.#unread.readUpTo) {
-        const range = { after: this.#unread.readUpTo };
+      if (lastSeq > this.#unread.readSeq) {
+        const range = { after: this.#unread.readSeq };
         const { messages } = await this.#api.history(this.#user, range);
-        this.#add(messages);
+        this.#addMessages(messages);
       }
       this.reportUnread();
     } catch (error) {

@@ -3,11 +3,13 @@
  *
  * Both sides use `postMessage` with an exact target origin. Messages are exchanged only with the
  * parent window, and only if the server allows its origin. The host sends "hello" and starts the
- * chat once this page has replied.
+ * chat once this page has replied. Message types and field names must not change, because sites
+ * may run a cached older widget.
  *
  * @typedef {object} StartMessage
  * @property {string} lang used with widgets up to 0.2; newer widgets put the languages in the URL
- * @property {{browser: Record<string, string>, tab: Record<string, string>}} kept the stored data
+ * @property {{browser: Record<string, string>, tab: Record<string, string>}} kept the contents of
+ *   the host's local storage and session storage
  * @property {HostUser | null} who the user that the host passed to `identify`
  * @property {boolean} isOpen whether the frame is shown
  * @property {boolean} [hasFocus] whether the chat has keyboard focus
@@ -35,7 +37,7 @@ export function isHosted() {
 export class Host {
   #origin;
   /** @type {Record<string, (data: any) => void>} */
-  #handlers = { moved: () => hostPage.onChanged() }; // the host has navigated
+  #handlers = { moved: () => hostPage.onChanged() }; // "moved": the host has navigated
 
   /** @returns {Promise<Host>} resolves when an allowed host sends "hello" */
   static connect() {
@@ -64,8 +66,8 @@ export class Host {
   }
 
   /**
-   * Notify the host that this page has loaded. The host shows a placeholder until this page sends
-   * "filled".
+   * Notify the host that this page has loaded (message type "here"). The host shows a placeholder
+   * until this page has rendered and sends "filled".
    * @returns {Promise<StartMessage>} the host's reply, which precedes all its other messages
    */
   start() {

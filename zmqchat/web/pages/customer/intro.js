@@ -13,7 +13,7 @@ const profiles = JSON.parse(metaContent("zmqchat-agents"));
 const featuredAgents = profiles ?? [];
 
 /** Whether the admin allows public profiles. */
-export const showsAgents = profiles !== null;
+export const showsAgentProfiles = profiles !== null;
 
 export class Intro {
   #caption = make("p");

@@ -28,6 +28,7 @@ export class OpenModeSignIn {
     return user ? { user, displayName: user } : null;
   }
 
+  /** Do nothing: unlike an identity token, a name does not expire. */
   async renew() {}
 
   /**
@@ -35,11 +36,11 @@ export class OpenModeSignIn {
    * @throws {Refused} if the name is not allowed
    */
   async register(name) {
-    if (name === this.#desk) throw new Refused("the desk's own name", "name_of_the_desk");
+    if (name === this.#desk) throw new Refused("reserved for the desk", "name_of_the_desk");
     try {
-      await this.#api.socketAddress(name);
+      await this.#api.getSocketAddress(name);
     } catch (error) {
-      if (!(error instanceof Unreachable)) throw error; // if unreachable, the connection retries
+      if (!(error instanceof Unreachable)) throw error; // the connection will check the name later
     }
     tabStorage.set(NAME_KEY, name);
     return { user: name, displayName: name };

@@ -61,7 +61,7 @@ export class RatingForm {
     watchLanguage(() => this.#render());
   }
 
-  /** Mark an unconfirmed rating for resending. */
+  /** After a reconnect, make the next `update` resend a rating that no node has confirmed. */
   connected() {
     this.#needsResend = true;
   }

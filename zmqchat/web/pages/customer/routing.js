@@ -1,7 +1,7 @@
 /**
- * Lets the customer choose a team by its subject ("topic"). Adds that team, the site, the page and
- * the language to the first message. The node uses these values to route the conversation to a
- * team.
+ * Lets the customer choose a topic, such as "Billing"; each topic stands for one team. Adds that
+ * team, the site, the page and the language to the first message. The node uses these values to
+ * route the conversation to a team.
  *
  * @typedef {object} Topic A team that customers can choose.
  * @property {string} id
@@ -21,16 +21,16 @@ import { describeVisit, hostPage } from "./visit.js";
 const CHOICE_KEY = "zmqchat-topic"; // stored because an unsent first message survives a reload
 
 export class Routing {
-  /** @type {{topics: Topic[], usesPages: boolean} | null} null if there is nothing to route */
+  /** @type {{topics: Topic[], usesPages: boolean} | null} null if routing is not needed */
   #settings = JSON.parse(metaContent("zmqchat-routing"));
   #fieldset = byId("topics", HTMLElement);
   #page = { title: "", address: "" };
   #selectedTeam = tabStorage.get(CHOICE_KEY);
-  #readState;
+  #loadReadState;
 
-  /** @param {() => Promise<{lastSeq: number}>} readState loads the conversation's state */
-  constructor(readState) {
-    this.#readState = readState;
+  /** @param {() => Promise<{lastSeq: number}>} loadReadState loads the conversation's state */
+  constructor(loadReadState) {
+    this.#loadReadState = loadReadState;
     this.#fieldset.append(
       ...(this.#settings?.topics ?? []).map((topic) => this.#makeOption(topic)),
     );
@@ -45,10 +45,10 @@ export class Routing {
   async connected() {
     if ((this.#settings?.topics.length ?? 0) < 2) return;
     try {
-      if ((await this.#readState()).lastSeq > 0) this.finish();
+      if ((await this.#loadReadState()).lastSeq > 0) this.finish();
       this.#fieldset.hidden = this.#settings === null;
     } catch (error) {
-      // The question is optional, and the next connection retries.
+      // Choosing a topic is optional, and the next connection retries.
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
     }
   }

@@ -8,9 +8,11 @@
  * @property {string} [name]
  * @property {string} [logo]
  * @property {Texts} [greeting]
- * @property {Texts} [questions] one per line
+ * @property {Texts} [questions] suggested questions, one per line
  * @property {Texts} [awayMessage]
- * @property {{ask?: string, when?: string, question?: Texts}} contact
+ * @property {{ask?: string, when?: string, question?: Texts}} contact the contact form: `ask` is
+ *   whether it is optional, required or off, and `when` is "before" to show it before the first
+ *   message
  * @property {string} language used if there is no text in the visitor's languages
  */
 

@@ -1,14 +1,15 @@
 /**
- * Counts the desk's messages above the customer's read mark. Duplicate, late and reordered events
- * do not affect the count.
+ * Counts the messages from agents that the customer has not read. Duplicate, late and reordered
+ * events do not affect the count.
  *
- * A seq is a message's sequence number in its conversation.
+ * A seq is a message's sequence number in its conversation. The read mark is the seq of the last
+ * message that the customer has read.
  */
 
 export class UnreadCounter {
   #desk;
-  #readUpTo = 0;
-  /** @type {Set<number>} seqs of the desk's messages above the mark */
+  #readSeq = 0;
+  /** @type {Set<number>} seqs of the agents' messages after the read mark */
   #unreadSeqs = new Set();
   /** @type {Set<number>} remembered because a withdrawal may arrive before its message */
   #withdrawnSeqs = new Set();
@@ -22,22 +23,22 @@ export class UnreadCounter {
     return this.#unreadSeqs.size;
   }
 
-  get readUpTo() {
-    return this.#readUpTo;
+  get readSeq() {
+    return this.#readSeq;
   }
 
   /** @param {import("../net/protocol.js").Message} message */
   add({ sender, seq, withdrawn }) {
     if (withdrawn) this.#withdrawnSeqs.add(seq);
     if (this.#withdrawnSeqs.has(seq)) this.#unreadSeqs.delete(seq);
-    else if (sender === this.#desk && seq > this.#readUpTo) this.#unreadSeqs.add(seq);
+    else if (sender === this.#desk && seq > this.#readSeq) this.#unreadSeqs.add(seq);
   }
 
   /** @param {number} seq the customer's read mark, from any tab */
   markRead(seq) {
-    this.#readUpTo = Math.max(this.#readUpTo, seq);
+    this.#readSeq = Math.max(this.#readSeq, seq);
     for (const unread of this.#unreadSeqs) {
-      if (unread <= this.#readUpTo) this.#unreadSeqs.delete(unread);
+      if (unread <= this.#readSeq) this.#unreadSeqs.delete(unread);
     }
   }
 }

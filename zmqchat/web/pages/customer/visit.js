@@ -1,6 +1,6 @@
 /**
- * Sends the desk the customer's current page, and the customer details that the host provides. The
- * host is the page that embeds the chat.
+ * Reports the customer's current page to the agents, along with any customer details that the host
+ * provides. The host is the page that embeds the chat.
  *
  * A visit consists of the page's title and URL (without the query), the chat's language, and the
  * browser's name, language and time zone. The setting `visits: false` disables these reports.
@@ -26,7 +26,7 @@ export const hostPage = {
   user: null,
   /** @type {() => Promise<PageLocation>} */
   location: async () => ({ title: "", address: "" }),
-  /** @type {(problem: Refused) => void} */
+  /** @type {(error: Refused) => void} */
   reportError: () => {},
   /** Called when the host's user or location changes. */
   onChanged: () => {},
@@ -105,11 +105,14 @@ export class VisitReporter {
   }
 }
 
-/** @param {HostUser | null} user */
+/**
+ * Return the user's details for the request body. The API calls unverified details `said`.
+ * @param {HostUser | null} user
+ */
 function getUserDetails(user) {
   if (user === null) return {};
   const { email = "", fields = {}, token } = user;
-  return { said: { email, fields }, token: token || undefined }; // `said`: unverified details
+  return { said: { email, fields }, token: token || undefined };
 }
 
 /**

@@ -18,7 +18,7 @@ import { browserStorage } from "../ui/storage.js";
 
 const IDENTITY_KEY = "zmqchat-identity";
 const SIGNED_OUT_KEY = "zmqchat-identity-dropped"; // if set, the cookie is not restored
-const FRAMED_PATH = "/chat"; // only on this page is the `site` parameter validated
+const FRAMED_PATH = "/chat"; // the server validates the `site` parameter only on this page
 const RENEW_AFTER_MS = 30 * 24 * 3600 * 1000;
 
 export class VisitorSignIn {
@@ -30,8 +30,8 @@ export class VisitorSignIn {
   /**
    * @param {Api} api
    * @param {Credentials} credentials
-   * @param {(user: string | undefined) => void} onReplaced another tab changed or removed the
-   *   identity; the previous user's data must be cleared
+   * @param {(user: string | undefined) => void} onReplaced called when another tab changes or
+   *   removes the identity; it must clear the previous user's data
    */
   constructor(api, credentials, onReplaced) {
     this.#api = api;
@@ -114,7 +114,7 @@ export class VisitorSignIn {
   }
 
   /**
-   * @param {"keep" | "use" | "drop"} action
+   * @param {"keep" | "use" | "drop"} action set, read or delete the cookie, respectively
    * @returns {Promise<Identity | null>}
    */
   async #requestCookie(action) {

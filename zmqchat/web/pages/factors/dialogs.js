@@ -94,15 +94,15 @@ export function showRecoveryCodes(codes) {
 
 /**
  * @param {unknown} error
- * @param {Key} rejectionKey the text for a wrong code, passkey or password
+ * @param {Key} wrongInputKey the i18n key of the message for a wrong code, passkey or password
  */
-export function describeFactorError(error, rejectionKey) {
+export function describeFactorError(error, wrongInputKey) {
   if (error instanceof DOMException) {
     return t(error.name === "InvalidStateError" ? "factor.duplicate" : "factor.no_passkey");
   }
   const code = error instanceof Refused ? error.code : "";
   if (code === "unauthenticated") return t("factor.expired");
-  return code === "sign_in_failed" ? t(rejectionKey) : describeError(error);
+  return code === "sign_in_failed" ? t(wrongInputKey) : describeError(error);
 }
 
 class FactorDialog {
@@ -136,13 +136,14 @@ class FactorDialog {
   }
 
   /**
+   * Show the dialog with Cancel and Verify buttons, and resolve to the result of `submit`.
    * @param {() => Promise<unknown>} submit
-   * @param {Key} rejectionKey
+   * @param {Key} wrongInputKey
    */
-  ask(submit, rejectionKey) {
+  ask(submit, wrongInputKey) {
     this.#form.addEventListener("submit", async (event) => {
       event.preventDefault();
-      await this.run(submit, rejectionKey);
+      await this.run(submit, wrongInputKey);
       this.#form.querySelector("input")?.select();
     });
     const cancel = button(t("message.cancel"), () => this.#element.close());
@@ -159,15 +160,16 @@ class FactorDialog {
     this.#element.showModal();
     await new Promise((resolve) => this.#element.addEventListener("close", resolve));
     this.#element.remove();
-    return this.#pendingRequest?.catch(() => null) ?? null; // cancelling cannot undo a sent request
+    // Cancelling cannot undo a request that has been sent, so wait for its result.
+    return this.#pendingRequest?.catch(() => null) ?? null;
   }
 
   /**
    * Close the dialog if the action succeeds, or else show its error.
    * @param {() => Promise<unknown>} action
-   * @param {Key} rejectionKey
+   * @param {Key} wrongInputKey
    */
-  async run(action, rejectionKey) {
+  async run(action, wrongInputKey) {
     if (this.#pendingRequest) return;
     this.#errorLabel.textContent = "";
     try {
@@ -175,7 +177,7 @@ class FactorDialog {
       this.#element.close();
     } catch (error) {
       this.#pendingRequest = null;
-      this.#errorLabel.textContent = describeFactorError(error, rejectionKey);
+      this.#errorLabel.textContent = describeFactorError(error, wrongInputKey);
       this.#errorLabel.scrollIntoView({ block: "nearest" });
     }
   }

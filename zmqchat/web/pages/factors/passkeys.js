@@ -13,7 +13,7 @@ export const SUPPORTS_PASSKEYS =
 export async function createPasskey(options) {
   const publicKey = {
     ...options,
-    challenge: decode(options.challenge),
+    challenge: fromBase64Url(options.challenge),
     user: decodeId(options.user),
     excludeCredentials: options.excludeCredentials.map(decodeId),
   };
@@ -24,7 +24,7 @@ export async function createPasskey(options) {
 export async function getPasskey(options) {
   const publicKey = {
     ...options,
-    challenge: decode(options.challenge),
+    challenge: fromBase64Url(options.challenge),
     allowCredentials: options.allowCredentials.map(decodeId),
   };
   return toJson(await navigator.credentials.get({ publicKey }), ["authenticatorData", "signature"]);
@@ -35,23 +35,23 @@ export async function getPasskey(options) {
  * @param {string[]} fields
  */
 function toJson({ id, type, response }, fields) {
-  const entries = ["clientDataJSON", ...fields].map((name) => [name, encode(response[name])]);
+  const entries = ["clientDataJSON", ...fields].map((name) => [name, toBase64Url(response[name])]);
   return { id, rawId: id, type, response: Object.fromEntries(entries) };
 }
 
-/** @param {{id: string}} item */
-function decodeId(item) {
-  return { ...item, id: decode(item.id) };
+/** @param {{id: string}} entity a user or a credential descriptor */
+function decodeId(entity) {
+  return { ...entity, id: fromBase64Url(entity.id) };
 }
 
-/** @param {string} text in Base64URL */
-function decode(text) {
+/** @param {string} text */
+function fromBase64Url(text) {
   const binary = atob(text.replace(/-/g, "+").replace(/_/g, "/"));
   return Uint8Array.from(binary, (character) => character.charCodeAt(0));
 }
 
 /** @param {ArrayBuffer} data */
-function encode(data) {
+function toBase64Url(data) {
   const text = btoa(String.fromCharCode(...new Uint8Array(data)));
   return text.replace(/\+/g, "-").replace(/\//g, "_").replace(/=/g, "");
 }

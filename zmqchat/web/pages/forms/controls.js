@@ -77,7 +77,7 @@ export function chipControl(iconName, text) {
 }
 
 /**
- * Create a drop-down menu. Setting an unlisted value adds it.
+ * Create a drop-down menu. Setting a value that is not in the menu adds an option for it.
  * @param {any[]} choices
  * @param {(value: any) => string} describe
  * @returns {Control}

@@ -1,4 +1,4 @@
-/** Layout parts of forms: cards, panels, hints and buttons. Styled by forms.css. */
+/** Building blocks of forms: cards, panels, hints and buttons. Styled by forms.css. */
 
 import { copyText } from "../ui/clipboard.js";
 import { icon, make } from "../ui/dom.js";

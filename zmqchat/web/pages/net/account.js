@@ -20,7 +20,7 @@ export async function currentAccount() {
 }
 
 /**
- * Whether the account may view statistics and the list of staff.
+ * Whether the account has a team lead's access: it may view statistics and the list of staff.
  * @param {Account} account
  */
 export function hasLeadAccess({ role, auditor = false, leads = [] }) {
@@ -80,6 +80,7 @@ export function goToSignIn(isDisabled = false, path = location.pathname.split("/
 }
 
 /**
+ * Send a request, with the sign-in cookie, to the node that served this page.
  * @param {import("./rest.js").RestRequest} request
  * @param {Record<string, string>} headers
  */

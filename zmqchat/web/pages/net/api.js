@@ -1,7 +1,9 @@
 /**
  * REST client with failover between nodes.
  *
- * A seq is a message's sequence number in its conversation.
+ * A seq is a message's sequence number in its conversation. A case is a conversation's handling
+ * state, such as its assignee; its entries are agents' actions and notes. A head is a
+ * conversation's row in the agents' list.
  *
  * @typedef {import("./protocol.js").Message} Message
  * @typedef {import("./protocol.js").Head} Head
@@ -36,7 +38,7 @@ const SEARCH_PAGE_SIZE = 30;
 const SEARCH_TIMEOUT_MS = 15_000; // a node runs searches one at a time
 
 export class Api {
-  #hasPartialReplies = false; // an older node returned only English and Chinese texts
+  #hasLegacyReplies = false; // whether an older node listed only English and Chinese replies
   #nodes;
   #credentials;
 
@@ -53,7 +55,7 @@ export class Api {
    * @param {string} user
    * @returns {Promise<string>} address of a WebSocket on a live node
    */
-  async socketAddress(user) {
+  async getSocketAddress(user) {
     const path = `/chatMsg/getWebSocketAddress/${encodeURIComponent(user)}`;
     return (await this.#request({ path })).data;
   }
@@ -66,7 +68,7 @@ export class Api {
    */
   async createIdentity(displayName, site) {
     const request = { path: "/api/identity", body: { displayName, site } };
-    return (await this.#requestAny(request, () => NO_AUTH)).data;
+    return (await this.#requestWithAuth(request, () => NO_AUTH)).data;
   }
 
   /**
@@ -76,7 +78,7 @@ export class Api {
    */
   async exchangeSiteToken(token) {
     const request = { path: "/api/identity", body: { token } };
-    return (await this.#requestAny(request, () => NO_AUTH)).data;
+    return (await this.#requestWithAuth(request, () => NO_AUTH)).data;
   }
 
   /**
@@ -90,7 +92,7 @@ export class Api {
 
   /**
    * Set, read or delete the identity cookie at the node that served the page.
-   * @param {"keep" | "use" | "drop"} action
+   * @param {"keep" | "use" | "drop"} action set, read or delete, respectively
    * @returns {Promise<Identity | null>} the identity, if the action is `use`
    */
   async visitorCookie(action) {
@@ -140,7 +142,7 @@ export class Api {
   }
 
   /** @param {string} agent a display name */
-  async publicProfile(agent) {
+  async getPublicProfile(agent) {
     return (await this.#request({ path: "/api/public-profile", query: { agent } })).data;
   }
 
@@ -218,7 +220,7 @@ export class Api {
   async replies() {
     /** @type {{name: string, en: string, zh: string, texts?: Reply["texts"]}[]} */
     const rows = (await this.#request({ path: "/api/replies" })).data;
-    this.#hasPartialReplies = rows.some(({ texts }) => !texts);
+    this.#hasLegacyReplies = rows.some(({ texts }) => !texts);
     return rows.map(({ name, en, zh, texts }) => {
       return { name, texts: texts ?? { ...(en && { en }), ...(zh && { zh }) } };
     });
@@ -231,17 +233,17 @@ export class Api {
   async saveReply(reply) {
     const { en, zh, ...others } = reply.texts;
     const hasOthers = Object.keys(others).length > 0;
-    const outdated = new Refused("the node is outdated", "reply_languages");
+    const outdatedError = new Refused("the node is outdated", "reply_languages");
     // `texts` replaces all languages, including those that an older node did not list.
-    if (hasOthers && this.#hasPartialReplies) throw outdated;
-    const texts = this.#hasPartialReplies ? undefined : reply.texts;
+    if (hasOthers && this.#hasLegacyReplies) throw outdatedError;
+    const texts = this.#hasLegacyReplies ? undefined : reply.texts;
     // An older node would drop the other languages; `en: null` makes it reject the request.
     const body = { ...reply, en: hasOthers ? null : en, zh, texts };
     try {
       await this.#request({ path: "/api/replies", body });
     } catch (error) {
       const isBadJson = error instanceof Refused && error.code === "bad_json";
-      throw isBadJson && error.message.includes("`$.en`") ? outdated : error;
+      throw isBadJson && error.message.includes("`$.en`") ? outdatedError : error;
     }
   }
 
@@ -253,7 +255,7 @@ export class Api {
   /** @returns {Promise<string[]>} waiting customers who wrote outside the opening hours */
   async wroteWhileClosed() {
     const result = await nullIfNotFound(this.#request({ path: "/api/alerts/closed" }));
-    return result?.data.customers ?? []; // older nodes do not have the operation
+    return result?.data.customers ?? []; // older nodes lack this endpoint
   }
 
   /** @returns {Promise<{agents: import("./protocol.js").AgentWorkload[]}>} */
@@ -271,8 +273,8 @@ export class Api {
     return (await this.#request({ path: "/api/notifications" })).data;
   }
 
-  /** @param {number[]} entries */
-  async readNotifications(entries) {
+  /** @param {number[]} entries the notifications' entry ids */
+  async markNotificationsRead(entries) {
     await this.#request({ path: "/api/notifications/read", body: { entries } });
   }
 
@@ -318,7 +320,7 @@ export class Api {
 
   /**
    * Search all messages, notes and customers.
-   * @param {string} q
+   * @param {string} q the search query
    * @param {string} [before] the cursor from the previous response
    * @returns {Promise<import("./protocol.js").SearchPage>}
    */
@@ -340,14 +342,14 @@ export class Api {
 
   /** @param {RestRequest} request */
   #request(request) {
-    return this.#requestAny(request, (node) => this.#credentials.authFor(node));
+    return this.#requestWithAuth(request, (node) => this.#credentials.authFor(node));
   }
 
   /**
    * @param {RestRequest} request
    * @param {(node: string) => Auth | null} authFor
    */
-  #requestAny(request, authFor) {
+  #requestWithAuth(request, authFor) {
     return this.#withFailover(authFor, (node, auth) => sendRequest(node, request, auth));
   }
 
@@ -370,7 +372,7 @@ export class Api {
         const affectsAllNodes = error instanceof RateLimited || error instanceof QueryTimeout;
         if (affectsAllNodes || signal?.aborted) throw error;
         if (error instanceof Unreachable) this.#nodes.markFailed(node);
-        else if (this.#canUseCookie(node, error)) lastError = /** @type {Error} */ (error);
+        else if (this.#fallBackToCookie(node, error)) lastError = /** @type {Error} */ (error);
         else throw error;
       }
     }
@@ -378,10 +380,11 @@ export class Api {
   }
 
   /**
+   * Switch to the cookie if the node rejected the bearer token. Return whether that is possible.
    * @param {string} node
    * @param {unknown} error
    */
-  #canUseCookie(node, error) {
+  #fallBackToCookie(node, error) {
     const isRejected = error instanceof Refused && error.code === "unauthenticated";
     return isRejected && this.#credentials.fallBackToCookie(node);
   }

@@ -11,12 +11,12 @@
  * @property {number} agents
  * @property {number | null} memoryBytes
  * @property {number} cpu CPU usage; 1 means one full core
- * @property {number} loopLag
+ * @property {number} loopLag event loop lag
  * @property {number | null} commitP95
  * @property {number | null} deliveryP95
  * @property {number} messagesPerSecond
  * @property {Record<string, string>} hears the state of each peer, as seen by this node
- * @property {Record<string, boolean>} forwarders
+ * @property {Record<string, boolean>} forwarders whether each forwarder is connected
  *
  * @typedef {object} NodeReport
  * @property {string} name
@@ -45,7 +45,7 @@
  * @property {string} role
  * @property {string} node
  * @property {string} since ISO 8601
- * @property {number} waitingBytes
+ * @property {number} waitingBytes bytes that are queued for sending to the client
  *
  * @typedef {object} QueueStats Customers waiting for a reply.
  * @property {number} waiting
@@ -80,14 +80,17 @@ export class ClusterApi {
   }
 
   /**
+   * Close all sessions of a user.
    * @param {string} user
-   * @returns {Promise<{sessions: number, silent: string[]}>}
+   * @returns {Promise<{sessions: number, silent: string[]}>} the number of closed sessions, and the
+   *   nodes that did not respond
    */
   kick(user) {
     return this.#request({ path: "/api/cluster/sessions", body: { user } });
   }
 
   /**
+   * Ask a node to move its clients to other nodes.
    * @param {string} node
    * @returns {Promise<string>}
    */

@@ -6,8 +6,8 @@
  *
  * There is at most one socket and one timer: scheduling an action cancels the previous one.
  *
- * Under the single-session rule, a newer login ends the older one. The `continue` token from
- * WELCOME lets a node distinguish a reconnect from a new login. The token is held in memory only.
+ * If users are limited to a single session, a new login ends the previous one. The `continue` token
+ * from WELCOME lets a node distinguish a reconnect from a new login. It is held in memory only.
  *
  * @typedef {import("./api.js").Api} Api
  * @typedef {import("./nodes.js").NodeList} NodeList
@@ -51,7 +51,7 @@ export class Connection {
   #onlineSince = 0;
   #isAwaitingPong = false;
   #pingIntervalMs = 0;
-  #isDraining = false; // received DRAIN and waiting to reconnect
+  #isDraining = false; // true between a DRAIN event and the reconnect
   /** @type {string | null} */
   #continueToken = null; // proves that the next connection continues the same login
 
@@ -110,7 +110,7 @@ export class Connection {
     const attempt = this.#attempt;
     this.#setState({ name: "connecting" });
     try {
-      const address = await this.#api.socketAddress(this.#user);
+      const address = await this.#api.getSocketAddress(this.#user);
       if (attempt === this.#attempt) this.#open(address);
     } catch (error) {
       if (attempt !== this.#attempt) return;
@@ -122,6 +122,7 @@ export class Connection {
 
   /** @param {string} address */
   #open(address) {
+    // Browsers cannot set WebSocket headers, so the token is sent as a second subprotocol.
     const proof = this.#continueToken === null ? [] : [PROOF_PREFIX + this.#continueToken];
     const socket = new WebSocket(address, [SUBPROTOCOL, ...proof]);
     socket.onmessage = (message) => this.#onMessage(JSON.parse(message.data));

@@ -12,8 +12,8 @@ import { NO_AUTH } from "./rest.js";
 
 export class Credentials {
   #isRequired;
-  #bearer = "";
-  #xsrf = "";
+  #bearerToken = "";
+  #xsrfToken = "";
 
   /** @param {boolean} isRequired false in open mode */
   constructor(isRequired) {
@@ -22,7 +22,7 @@ export class Credentials {
 
   /** @param {string} token an identity token or an agent's renewal token */
   setBearerToken(token) {
-    this.#bearer = token;
+    this.#bearerToken = token;
   }
 
   /**
@@ -30,7 +30,7 @@ export class Credentials {
    * @param {string} xsrf the matching XSRF token
    */
   useCookie(xsrf) {
-    this.#xsrf = xsrf;
+    this.#xsrfToken = xsrf;
   }
 
   /**
@@ -39,21 +39,21 @@ export class Credentials {
    */
   authFor(origin) {
     if (!this.#isRequired) return NO_AUTH;
-    if (this.#xsrf && origin === location.origin) {
-      return { credentials: "same-origin", headers: { "X-XSRF-Token": this.#xsrf } };
+    if (this.#xsrfToken && origin === location.origin) {
+      return { credentials: "same-origin", headers: { "X-XSRF-Token": this.#xsrfToken } };
     }
-    if (!this.#bearer) return null;
-    return { credentials: "omit", headers: { Authorization: `Bearer ${this.#bearer}` } };
+    if (!this.#bearerToken) return null;
+    return { credentials: "omit", headers: { Authorization: `Bearer ${this.#bearerToken}` } };
   }
 
   /**
    * Drop a bearer token that a node rejected, if the cookie can be used instead.
    * @param {string} origin
-   * @returns {boolean} whether to try other nodes: the cookie may outlive the renewal token
+   * @returns {boolean} whether to retry with the cookie, which may outlive the renewal token
    */
   fallBackToCookie(origin) {
-    if (!this.#xsrf || origin === location.origin) return false;
-    this.#bearer = "";
+    if (!this.#xsrfToken || origin === location.origin) return false;
+    this.#bearerToken = "";
     return true;
   }
 }

@@ -5,7 +5,7 @@
  * progress.
  *
  * @typedef {import("./rest.js").Auth} Auth
- * @typedef {import("./protocol.js").SentFile} SentFile
+ * @typedef {import("./protocol.js").FileMetadata} FileMetadata
  *
  * @typedef {object} UploadRequest
  * @property {string} conversation
@@ -26,7 +26,7 @@ const STALLED_MS = 30_000; // abort an upload that makes no progress for this lo
  * @param {Auth} auth
  * @param {UploadRequest} payload
  * @param {{onProgress: (fraction: number) => void, signal: AbortSignal}} options
- * @returns {Promise<SentFile>} the file metadata returned by the node
+ * @returns {Promise<FileMetadata>} the file metadata returned by the node
  */
 export function upload(node, auth, payload, { onProgress, signal }) {
   return new Promise((resolve, reject) => {

@@ -7,7 +7,7 @@
  * @property {string} email "" if there is none
  * @property {string | null} picture
  * @property {boolean} isPublic whether the agent agrees to be shown to customers
- * @property {boolean} showAgents whether the admin allows that
+ * @property {boolean} showAgents whether the admin allows showing agents to customers
  *
  * @typedef {object} ProfileChange
  * @property {string} [displayName]

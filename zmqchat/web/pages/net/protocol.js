@@ -3,9 +3,10 @@
  *
  * A test checks the numbers against zmqchat/protocol/client_events.py and zmqchat/errors.py.
  *
- * Under the single-session rule, a newer login ends the older one.
+ * A seq is a message's sequence number in its conversation. The desk is the account that all agents
+ * write as. Property names are those on the wire, and cannot change.
  *
- * @typedef {object} Message A stored message, as sent in key 3 events and history pages.
+ * @typedef {object} Message A stored message, as sent in MESSAGE events and history pages.
  * @property {string} id
  * @property {number} seq 1, 2, 3 … in the conversation, without gaps
  * @property {string} conversation the customer's name
@@ -16,7 +17,7 @@
  * @property {string} createTime ISO 8601
  * @property {string | null} clientId
  * @property {string} kind "text" or "file"
- * @property {SentFile} [file] the attachment; without a caption, `msg` is the file name
+ * @property {FileMetadata} [file] the attachment; without a caption, `msg` is the file name
  * @property {number} [replyTo] seq of the quoted message
  * @property {number} [version] incremented by each edit; the highest one wins
  * @property {string} [editTime] ISO 8601
@@ -28,7 +29,7 @@
  * @property {string | null} fileName
  * @property {string} replaceTime ISO 8601
  *
- * @typedef {object} SentFile A message's attachment.
+ * @typedef {object} FileMetadata A message's attachment.
  * @property {string} id "" until the file is uploaded
  * @property {string} name
  * @property {string} type
@@ -43,7 +44,8 @@
  * @property {string} displayName
  * @property {"customer" | "agent" | "admin"} role
  * @property {string | null} renewal an agent's bearer token for any node, null for customers
- * @property {boolean} [acceptsLooking] whether this session may send LOOKING
+ * @property {boolean} [acceptsLooking] whether this session may send LOOKING, which reports that
+ *   the agent is viewing the desk page
  * @property {number} pingIntervalMs
  * @property {string} databaseEpoch changes when the database is replaced, invalidating all seqs
  * @property {number} time database time, in milliseconds since 1970
@@ -55,7 +57,7 @@
  * @property {string} createTime
  * @property {boolean} duplicate
  *
- * @typedef {object} Failure `data` of ERROR.
+ * @typedef {object} ErrorData `data` of ERROR.
  * @property {string} code
  * @property {string} msg
  * @property {string | null} clientId
@@ -66,7 +68,7 @@
  * @property {number} seq
  * @property {string} reader the customer, or the desk's account
  *
- * @typedef {object} Resumed `data` of RESUME for one conversation.
+ * @typedef {object} ResumeResult `data` of RESUME for one conversation.
  * @property {string} conversation
  * @property {number} upTo all messages up to this seq have been sent
  * @property {boolean} complete false if the conversation must be reloaded
@@ -79,8 +81,8 @@
  * @typedef {object} ChangedHead A conversation with newer messages.
  * @property {string} conversation
  * @property {number} seq the newest message's seq
- * @property {number} customerRead
- * @property {number} deskRead
+ * @property {number} customerRead seq of the last message that the customer has read
+ * @property {number} deskRead seq of the last message that an agent has read
  * @property {string} updatedAt ISO 8601
  * @property {Case} case
  *
@@ -100,6 +102,8 @@
  * @typedef {object} CaseEntry An action on a case, or an internal note.
  * @property {number} id
  * @property {"take" | "give" | "give_back" | "done" | "reopen" | "wait" | "block" | "unblock" | "urgent" | "not_urgent" | "note" | "good" | "bad"} kind
+ *   "take", "give" and "give_back" mean assign to oneself, assign to another, and unassign. "good"
+ *   and "bad" are the customer's ratings.
  * @property {string} author the author's account
  * @property {string} agent the author's display name
  * @property {string | null} to the new assignee
@@ -147,18 +151,18 @@
  * @property {number} conversations
  * @property {number} answers
  * @property {number} prompt number of answers sent within two minutes
- * @property {number} late number of answers that took longer
+ * @property {number} late number of waits longer than two minutes, including ongoing ones
  * @property {number | null} medianMs
- * @property {number} good
- * @property {number} bad
+ * @property {number} good number of good ratings
+ * @property {number} bad number of bad ratings
  *
  * @typedef {object} Statistics Response statistics for a range of days.
  * @property {{done: number, unlabelled: number,
  *   labels: {name: string, colour: number, done: number, open: number}[]}} topics
  * @property {number} waiting customers currently waiting
- * @property {number | null} longestMs
+ * @property {number | null} longestMs the longest current wait
  * @property {number | null} medianMs median time from the first unanswered message to the reply
- * @property {number | null} mostMs 90th percentile
+ * @property {number | null} mostMs 90th percentile of that time
  * @property {number} unanswered
  * @property {Counts} total
  * @property {boolean} perAgent
@@ -176,12 +180,12 @@
  * @typedef {object} Details A customer's profile.
  * @property {boolean} blocked
  * @property {string} [email] entered by the customer
- * @property {Partial<Record<VisitPart, string>>} [visit]
+ * @property {Partial<Record<VisitField, string>>} [visit]
  * @property {SiteDetails} [said] provided by the page, unverified
  * @property {SiteDetails} [proven] verified by the site's token
  *
  * @typedef {"title" | "address" | "site" | "language" | "chatLanguage" | "browser" | "system"
- *   | "timeZone"} VisitPart
+ *   | "timeZone"} VisitField
  *
  * @typedef {object} Reply A saved reply.
  * @property {string} name
@@ -198,7 +202,7 @@
  * @property {string} user
  * @property {string} name
  * @property {string | null} picture URL
- * @property {"here" | "away" | "gone"} state
+ * @property {"here" | "away" | "gone"} state "here" means available and "gone" means offline
  * @property {number} open
  * @property {number} waiting
  * @property {string | null} waitingSince
@@ -209,8 +213,8 @@
  * @property {{user: string, lead: boolean}[]} members
  *
  * @typedef {object} PresenceChange OPEN or CLOSE; the fields are next to `key`, not in `data`.
- * @property {string[]} opened
- * @property {string[]} closed
+ * @property {string[]} opened users who came online
+ * @property {string[]} closed users who went offline
  * @property {string[]} unknown users on nodes that may be down
  * @property {Names} [displayNames]
  * @property {number} online
@@ -282,6 +286,7 @@ export const SUBPROTOCOL = "zmqchat.v1";
 /** Prefix of a second subprotocol that carries the `continue` token from WELCOME. */
 export const PROOF_PREFIX = "c.";
 
+/** Event types. Each event has its type in the field `key`. */
 export const KEY = Object.freeze({
   WELCOME: 0,
   OPEN: 1,
@@ -316,6 +321,7 @@ export const EDIT_WINDOW_MS = 900_000;
 export const FIRST_TERMINAL_CLOSE = 4500;
 export const LAST_TERMINAL_CLOSE = 4999;
 
+/** The close code for missing or expired credentials. */
 export const SIGN_IN_AGAIN = 4500;
 
 /**
@@ -323,13 +329,13 @@ export const SIGN_IN_AGAIN = 4500;
  * next.
  * @type {Readonly<Record<string, CloseKind>>}
  *
- * @typedef {"elsewhere" | "signed-out" | "unknown" | "banned" | "other"} CloseKind
- *   "elsewhere": a newer login replaced this one. "unknown": the node does not know the account.
+ * @typedef {"replaced" | "signed-out" | "unknown" | "banned" | "other"} CloseKind
+ *   "replaced": a newer login ended this one. "unknown": the node does not know the account.
  */
 export const CLOSE_KINDS = Object.freeze({
   signed_out: "signed-out",
   4500: "signed-out",
-  4501: "elsewhere",
+  4501: "replaced",
   4502: "banned",
   4505: "unknown",
   unauthenticated: "unknown",

@@ -1,7 +1,8 @@
 /**
  * Turns web push on and off for this browser and the signed-in agent.
  *
- * @typedef {"insecure" | "needs_install" | "unsupported" | "blocked"} PushBlocker
+ * @typedef {"insecure" | "needs_install" | "unsupported" | "blocked"} PushBlocker The reason why
+ *   push is unavailable.
  * @typedef {PushBlocker | "on" | "off"} PushState
  */
 
@@ -10,9 +11,10 @@ import { findWorker, ignoreBrowserRefusal, startWorker } from "../ui/service-wor
 import { browserStorage } from "../ui/storage.js";
 import { currentAccount, postSignedIn, requestOwnNode } from "./account.js";
 
-// The browser's subscription outlives a sign-in, and the next user must not inherit it.
+// Storage key of the account that subscribed. The browser's subscription outlives a sign-in, and
+// the next user must not inherit it.
 const OWNER_KEY = "zmqchat-push-owner";
-const SERVER_KEY = "zmqchat-push-key";
+const SERVER_KEY = "zmqchat-push-key"; // storage key of the public key used to subscribe
 
 /** @returns {Promise<PushState>} */
 export async function getPushState() {

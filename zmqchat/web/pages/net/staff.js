@@ -1,6 +1,6 @@
 /**
- * API for staff accounts, teams and the read log (who read which customer data). Uses only the node
- * that served the page, which receives the cookie.
+ * API for staff accounts, teams and the read log, which records access to customer data. Uses only
+ * the node that served the page, because no other node receives the cookie.
  *
  * @typedef {import("./credentials.js").Credentials} Credentials
  * @typedef {import("./rest.js").RestRequest} RestRequest

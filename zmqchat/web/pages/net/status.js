@@ -22,7 +22,7 @@ const STATUS_TEXTS = {
 /** @type {Readonly<Record<CloseKind, Key | null>>} the reconnect button's label; null hides it */
 const RECONNECT_LABELS = Object.freeze({
   other: "status.again",
-  elsewhere: "status.use_here",
+  replaced: "status.use_here",
   "signed-out": "status.again",
   unknown: "status.again",
   banned: null,

@@ -21,9 +21,9 @@ export class BellView {
   #toasts;
   #callbacks;
   #list = make("ul", "bell-list");
-  #empty = make("p", "bell-empty");
-  #readAll = makeButton("quiet", () => this.#markAllRead());
-  #shown = ""; // the items in the panel, as JSON
+  #emptyNotice = make("p", "bell-empty");
+  #readAllButton = makeButton("quiet", () => this.#markAllRead());
+  #renderedJson = ""; // the items in the panel, as JSON
   /** @type {Popover | null} */
   #panel = null;
 
@@ -46,16 +46,16 @@ export class BellView {
   openPanel() {
     if (this.#panel) return;
     this.#toasts.replaceChildren();
-    this.#empty.textContent = t("bell.empty");
-    this.#readAll.textContent = t("bell.read_all");
+    this.#emptyNotice.textContent = t("bell.empty");
+    this.#readAllButton.textContent = t("bell.read_all");
     this.#fillPanel();
     const firstRow = this.#list.querySelector(".bell-unread") ?? this.#list.firstElementChild;
     this.#panel = new Popover({
       id: "bell-panel",
       title: t("bell.title"),
       anchor: byId("bell", HTMLElement),
-      content: [this.#list, this.#empty],
-      actions: [this.#readAll],
+      content: [this.#list, this.#emptyNotice],
+      actions: [this.#readAllButton],
       focus: firstRow?.querySelector("button") ?? undefined,
       onClose: () => (this.#panel = null),
     });
@@ -64,12 +64,12 @@ export class BellView {
   update() {
     const { items } = this.#bell;
     for (const toast of [...this.#toasts.children]) {
-      const item = items.find((one) => toastId(one) === toast.id);
+      const item = items.find((candidate) => toastId(candidate) === toast.id);
       if (item === undefined) toast.remove();
       // Deferred, because the desk may be about to open the toast's conversation.
-      else queueMicrotask(() => this.#markIfShown(toast, item));
+      else queueMicrotask(() => this.#updateToastStyle(toast, item));
     }
-    if (this.#panel === null || this.#shown === JSON.stringify(items)) return;
+    if (this.#panel === null || this.#renderedJson === JSON.stringify(items)) return;
     const focused = this.#list.querySelector(":focus");
     this.#fillPanel();
     if (focused) document.getElementById(focused.id)?.focus();
@@ -83,7 +83,7 @@ export class BellView {
     close.setAttribute("aria-label", t("files.close"));
     toast.append(makeButton("light", () => this.#open(item, false), t("bell.open")), close);
     toast.id = toastId(item);
-    this.#markIfShown(toast, item);
+    this.#updateToastStyle(toast, item);
     this.#toasts.replaceChildren(toast); // one at a time: several would cover the list
     const timer = setInterval(() => {
       if (toast.matches(":hover,:focus-within")) return;
@@ -93,19 +93,20 @@ export class BellView {
   }
 
   /**
+   * Hide the Open button, with a CSS class, if the conversation is already on the screen.
    * @param {Element} toast
    * @param {BellItem} item
    */
-  #markIfShown(toast, { conversation }) {
+  #updateToastStyle(toast, { conversation }) {
     toast.classList.toggle("bell-shown", conversation === this.#callbacks.shown?.());
   }
 
   #fillPanel() {
     const { items, unread } = this.#bell;
-    this.#shown = JSON.stringify(items);
+    this.#renderedJson = JSON.stringify(items);
     this.#list.replaceChildren(...items.map((item) => this.#makeRow(item)));
-    this.#empty.hidden = items.length > 0;
-    this.#readAll.hidden = unread.length === 0;
+    this.#emptyNotice.hidden = items.length > 0;
+    this.#readAllButton.hidden = unread.length === 0;
   }
 
   /** @param {BellItem} item */

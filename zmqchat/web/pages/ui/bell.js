@@ -1,12 +1,13 @@
 /**
- * The bell in the header: an agent's notifications and their read state.
+ * The bell in the header: an agent's notifications and their read state. A notification's `entry`
+ * property is its id.
  *
  * @typedef {import("../net/protocol.js").BellItem} BellItem
  * @typedef {(item: BellItem, isReply: boolean) => void} OpenItem
  *
  * @typedef {object} BellSource
  * @property {() => Promise<BellItem[]>} listNotifications
- * @property {(entries: number[]) => Promise<unknown>} readNotifications
+ * @property {(entries: number[]) => Promise<unknown>} markNotificationsRead
  */
 
 import { deskPath } from "../desk/address.js";
@@ -29,13 +30,13 @@ export class Bell {
   #source;
   #callbacks;
   #loader = new CoalescedLoad(() => this.#sync());
-  /** @type {Set<number>} entries marked as read on this page but not yet saved */
-  #unsaved = new Set();
+  /** @type {Set<number>} ids of notifications that were read here, but not yet on the server */
+  #pendingReadIds = new Set();
   /** @type {import("./bell-view.js").BellView | null} */
   #view = null;
   #loadView = onDemand(
     () => import("./bell-view.js"),
-    (problem) => setText(this.#toasts, problem),
+    (error) => setText(this.#toasts, error),
   );
 
   /**
@@ -76,7 +77,7 @@ export class Bell {
   async markRead(items) {
     const unread = items.filter(({ read }) => !read);
     if (unread.length === 0) return;
-    for (const { entry } of unread) this.#unsaved.add(entry);
+    for (const { entry } of unread) this.#pendingReadIds.add(entry);
     this.#setItems(this.items);
     await this.reload();
   }
@@ -87,9 +88,9 @@ export class Bell {
   }
 
   async #sync() {
-    const entries = [...this.#unsaved].slice(0, MAX_UNREAD);
-    if (entries.length > 0) await this.#source.readNotifications(entries);
-    for (const entry of entries) this.#unsaved.delete(entry);
+    const entries = [...this.#pendingReadIds].slice(0, MAX_UNREAD);
+    if (entries.length > 0) await this.#source.markNotificationsRead(entries);
+    for (const entry of entries) this.#pendingReadIds.delete(entry);
     const items = await this.#source.listNotifications();
     const known = new Set(this.items.map(({ entry }) => entry));
     const added = items.filter(({ entry, read }) => !read && !known.has(entry)).reverse();
@@ -102,7 +103,7 @@ export class Bell {
 
   /** @param {BellItem[]} items */
   #setItems(items) {
-    for (const item of items) item.read ||= this.#unsaved.has(item.entry);
+    for (const item of items) item.read ||= this.#pendingReadIds.has(item.entry);
     this.items = items;
     this.#render();
     this.#callbacks.onChanged?.();
@@ -132,7 +133,7 @@ export async function activatePolledBell({ xsrf }) {
   /** @type {BellSource} */
   const source = {
     listNotifications: async () => (await requestOwnNode({ path })).data,
-    readNotifications: (entries) =>
+    markNotificationsRead: (entries) =>
       requestOwnNode({ path: `${path}/read`, body: { entries } }, { "X-XSRF-Token": xsrf }),
   };
   const bell = new Bell(source, {

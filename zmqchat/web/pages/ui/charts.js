@@ -47,11 +47,11 @@ export function drawLineChart(values, capacity) {
  * Draw a network graph: the `outer` vertices on an ellipse, the `inner` ones inside, and the edges.
  * @param {Vertex[]} outer
  * @param {Vertex[]} inner
- * @param {Edge[]} lines
+ * @param {Edge[]} edges
  */
-export function drawNetworkGraph(outer, inner, lines) {
+export function drawNetworkGraph(outer, inner, edges) {
   const positions = new Map([...placeOnEllipse(outer, 150, 95), ...placeOnEllipse(inner, 45, 0)]);
-  const edges = lines.flatMap(({ from, to, isHealthy }) => {
+  const lines = edges.flatMap(({ from, to, isHealthy }) => {
     const [a, b] = [positions.get(from), positions.get(to)];
     if (a === undefined || b === undefined) return [];
     const endpoints = { x1: a.x, y1: a.y, x2: b.x, y2: b.y };
@@ -62,7 +62,7 @@ export function drawNetworkGraph(outer, inner, lines) {
     const circle = makeSvg("circle", { cx: x, cy: y, r: 22, class: isHealthy ? "good" : "bad" });
     return makeSvg("g", {}, circle, makeSvg("text", { x, y: y + 5 }, name));
   });
-  return makeSvg("svg", { viewBox: "0 0 400 260" }, ...edges, ...vertices);
+  return makeSvg("svg", { viewBox: "0 0 400 260" }, ...lines, ...vertices);
 }
 
 /**

@@ -94,7 +94,7 @@ export function metaContent(name) {
 }
 
 /**
- * Merge repeated calls into one call that runs a frame later. Uses a timer, because animation
+ * Merge repeated calls into one that runs about 16 ms later. Uses a timer, because animation
  * frames stop while the page is hidden and the title must still show the unread count.
  * @param {() => void} action
  * @returns {() => void}

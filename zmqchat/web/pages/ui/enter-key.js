@@ -11,16 +11,16 @@ import { browserStorage } from "./storage.js";
 
 const STORAGE_KEY = "zmqchat-enter";
 
-const query = matchMedia("(pointer: coarse)");
+const touchQuery = matchMedia("(pointer: coarse)");
 
 /** @type {(() => void)[]} */
 const watchers = [];
 
-query.addEventListener("change", notifyWatchers);
+touchQuery.addEventListener("change", notifyWatchers);
 
 /** Whether the device probably has an on-screen keyboard. */
 export function hasTouchKeyboard() {
-  return query.matches;
+  return touchQuery.matches;
 }
 
 /** @returns {EnterAction} */
@@ -37,7 +37,7 @@ export function setEnterAction(action) {
 }
 
 /** @param {() => void} onChanged called after each change */
-export function watchEnter(onChanged) {
+export function watchEnterAction(onChanged) {
   watchers.push(onChanged);
 }
 

@@ -2,7 +2,8 @@
  * Matches the user's languages to those that are available.
  *
  * @typedef {object} LanguageSettings From web/localization.py.
- * @property {Record<string, string[]>} offered each language's name, locale, direction and aliases
+ * @property {Record<string, string[]>} offered the available languages by code, each as
+ *   [name, locale, direction, ...aliases]
  * @property {string[]} requested language tags from the widget tag, the host page and the site
  * @property {string} fallback
  * @property {Record<string, import("../i18n.js").Phrases>} custom the installation's own texts
@@ -32,7 +33,7 @@ export function findBrowserTag(code) {
 }
 
 /**
- * Find the offered language for a tag, by the lookup of RFC 4647.
+ * Find the offered language for a tag, using the RFC 4647 lookup algorithm.
  * @param {string} tag
  */
 export function findLanguage(tag) {

@@ -3,7 +3,7 @@
 import { currentLocale } from "../i18n.js";
 
 const LETTERS = [..."abcdefghijklmnopqrstuvwxyz"];
-const LONGER_TAGS = ["fil", "pt-BR", "yue", "zh-TW"];
+const EXTRA_TAGS = ["fil", "pt-BR", "yue", "zh-TW"]; // listed in addition to all two-letter tags
 
 /**
  * @param {string} tag
@@ -22,8 +22,8 @@ export function languageName(tag) {
 
 /** @returns {{tag: string, name: string}[]} the languages that the browser knows, sorted by name */
 export function knownLanguages() {
-  const pairs = LETTERS.flatMap((first) => LETTERS.map((second) => first + second));
-  return [...pairs, ...LONGER_TAGS]
+  const twoLetterTags = LETTERS.flatMap((first) => LETTERS.map((second) => first + second));
+  return [...twoLetterTags, ...EXTRA_TAGS]
     .filter((tag) => new Intl.Locale(tag).baseName === tag) // not an alias
     .map((tag) => ({ tag, name: languageName(tag) }))
     .filter(({ tag, name }) => name !== tag)

@@ -38,7 +38,7 @@ export class Listbox {
    *   list
    * @param {(option: T, event: Event) => void} options.onPick
    * @param {(option: T | null) => void} [options.onSelect]
-   * @param {() => void} [options.onClickSelect] called after a click that only selects
+   * @param {() => void} [options.onClickSelect] called when a click selects without picking
    */
   constructor({ id, label, control, onPick, onSelect, onClickSelect }) {
     const { element } = this;
@@ -55,7 +55,7 @@ export class Listbox {
     if (control instanceof HTMLInputElement) control.setAttribute("role", "combobox");
     const isComposing = watchComposition(this.#control);
     // Capture, to run before the field's own handlers.
-    this.#control.addEventListener("keydown", (key) => isComposing(key) || this.#onKey(key), true);
+    this.#control.addEventListener("keydown", (e) => isComposing(e) || this.#onKey(e), true);
   }
 
   /** @returns {T | null} */

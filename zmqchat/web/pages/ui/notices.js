@@ -55,7 +55,7 @@ export class MessageAlerts {
     this.#onOpen = onOpen;
     this.#getUrl = getUrl;
     sound.bind("sound");
-    bindCheckbox();
+    bindNotificationsCheckbox();
   }
 
   /** @param {number} time database time at which the connection opened */
@@ -76,7 +76,7 @@ export class MessageAlerts {
   /**
    * Alert the agent to a new item in the notification list.
    * @param {import("../net/protocol.js").BellItem} item
-   * @param {string} msg
+   * @param {string} msg the text of the browser notification
    */
   onBellItem({ entry, conversation, time }, msg) {
     const parties = { conversation, sender: conversation, receiver: conversation, agent: null };
@@ -89,7 +89,7 @@ export class MessageAlerts {
     return this.#isOpen(conversation) && isPageVisible() && document.hasFocus();
   }
 
-  /** @param {Message} message already seen, so no other tab should alert */
+  /** @param {Message} message a message that the user has seen; no other tab may alert for it */
   #suppress({ id }) {
     tryLock(`${id}/sound`, LOCK_MS);
     tryLock(`${id}/notification`, LOCK_MS);
@@ -129,8 +129,8 @@ function canNotify() {
   return "Notification" in window && Notification.permission === "granted";
 }
 
-/** Set up the checkbox. Permission is requested only when the user ticks the box. */
-function bindCheckbox() {
+/** The browser's permission is requested only when the user ticks the checkbox. */
+function bindNotificationsCheckbox() {
   const errorLabel = byId("notifications-problem", HTMLElement);
   let isBlocked = false;
   const showError = () => setText(errorLabel, isBlocked ? t("settings.notifications_blocked") : "");

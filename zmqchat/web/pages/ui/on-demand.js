@@ -45,7 +45,8 @@ export async function loadStyles(name) {
 }
 
 /**
- * Collect the characters typed while a panel loads, so that they are not sent to the customer.
+ * Capture the characters typed while a panel loads. They are meant for the panel, and must not end
+ * up in a message to the customer.
  * @template T
  * @param {Promise<T>} loading
  * @returns {Promise<[T, string]>}

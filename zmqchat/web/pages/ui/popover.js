@@ -32,7 +32,7 @@ export class Popover {
     const { element } = this;
     this.#anchor = anchor;
     this.#onClose = onClose;
-    document.getElementById(id)?.dispatchEvent(new Event("close")); // close a duplicate
+    document.getElementById(id)?.dispatchEvent(new Event("close")); // if it is already open
     element.id = id;
     element.setAttribute("aria-label", title);
     const header = make("div", "popover-head", make("h2", "", title), ...actions);

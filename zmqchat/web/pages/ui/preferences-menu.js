@@ -39,22 +39,22 @@ function addLanguages() {
 }
 
 function renderChoices() {
-  addThemes();
-  if (document.getElementById("enter-key")) addEnterKey(); // only on chat pages
+  renderThemes();
+  if (document.getElementById("enter-key")) renderEnterKey(); // only on chat pages
 }
 
-function addEnterKey() {
+function renderEnterKey() {
   const actions = { send: t("settings.enter_send"), line: t("settings.enter_line") };
-  addChoices("enter-key", actions, getEnterAction(), setEnterAction);
+  renderRadioGroup("enter-key", actions, getEnterAction(), setEnterAction);
 }
 
-function addThemes() {
+function renderThemes() {
   const themes = {
     system: t("settings.theme_system"),
     light: t("settings.theme_light"),
     dark: t("settings.theme_dark"),
   };
-  addChoices("themes", themes, currentTheme(), setTheme);
+  renderRadioGroup("themes", themes, currentTheme(), setTheme);
 }
 
 export function openPreferencesMenu() {
@@ -78,7 +78,7 @@ function setOpen(isOpen) {
  * @param {string} selected
  * @param {(value: string) => void} onChoose
  */
-function addChoices(id, choices, selected, onChoose) {
+function renderRadioGroup(id, choices, selected, onChoose) {
   const fieldset = byId(id, HTMLFieldSetElement);
   for (const label of fieldset.querySelectorAll("label")) label.remove();
   for (const [value, label] of Object.entries(choices)) {

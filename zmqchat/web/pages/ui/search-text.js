@@ -3,15 +3,16 @@
  * checks that the two implementations agree.
  */
 
+// Invisible characters, and diacritics that users omit when searching.
 const IGNORED =
   /[\u00ad\u200b-\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff\u0300-\u036f\u1ab0-\u1aff\u1dc0-\u1dff\u20d0-\u20ff\ufe20-\ufe2f\u0591-\u05bd\u05bf\u05c1\u05c2\u05c4\u05c5\u05c7\u0610-\u061a\u0640\u064b-\u065f\u0670\u06d6-\u06dc\u06df-\u06e4\u06e7\u06e8\u06ea-\u06ed\ufe00-\ufe0f\u{e0100}-\u{e01ef}]+/gu;
-const ZEROS = "٠۰߀०০੦૦୦௦౦೦൦෦๐໐༠၀០᠐";
+const ZERO_DIGITS = "٠۰߀०০੦૦୦௦౦೦൦෦๐໐༠၀០᠐"; // the digit 0 of each supported script
 /** @type {Map<string, string>} */
 const REPLACEMENTS = new Map([
   ..."ß=ss ς=σ ı=i æ=ae œ=oe ø=o ł=l đ=d ð=d þ=th ħ=h ی=ي ى=ي ک=ك ة=ه"
     .split(" ")
     .map((pair) => /** @type {[string, string]} */ (pair.split("="))),
-  ...[...ZEROS].flatMap((zero) =>
+  ...[...ZERO_DIGITS].flatMap((zero) =>
     [..."0123456789"].map(
       (digit) =>
         /** @type {[string, string]} */ ([
@@ -21,15 +22,15 @@ const REPLACEMENTS = new Map([
     ),
   ),
 ]);
-const NUMBER = /[0-9][0-9 ()./\u2010-\u2015-]{5,}[0-9]/g;
-const PHONE_DIGITS = 7;
+const PHONE_CANDIDATE = /[0-9][0-9 ()./\u2010-\u2015-]{5,}[0-9]/g;
+const MIN_PHONE_DIGITS = 7;
 
 /**
  * @param {string} text
  * @returns {string} the normalized form in which a text is searched
  */
 export function fold(text) {
-  return foldLetters(text).replace(NUMBER, compactPhone);
+  return foldLetters(text).replace(PHONE_CANDIDATE, compactPhone);
 }
 
 /** @param {string} text */
@@ -42,7 +43,7 @@ function foldLetters(text) {
 /** @param {string} number */
 function compactPhone(number) {
   const digits = number.replace(/[^0-9]/g, "");
-  return digits.length >= PHONE_DIGITS ? digits : number;
+  return digits.length >= MIN_PHONE_DIGITS ? digits : number;
 }
 
 /**
@@ -78,7 +79,7 @@ export function matchRanges(text, query) {
   }
   const letters = units.map(({ unit }) => unit).join("");
   const separators = new Set();
-  for (const { 0: number, index = 0 } of letters.matchAll(NUMBER)) {
+  for (const { 0: number, index = 0 } of letters.matchAll(PHONE_CANDIDATE)) {
     if (compactPhone(number) === number) continue;
     for (const { index: offset = 0 } of number.matchAll(/[^0-9]/g)) separators.add(index + offset);
   }

@@ -2,7 +2,7 @@
  * Loads the setup status, and shows restore-banner.html until a database restore is confirmed.
  *
  * @typedef {object} Setup
- * @property {boolean} restoreHold
+ * @property {boolean} restoreHold whether a database restore is awaiting confirmation
  * @property {string[]} oldNodes names of nodes that run an older release
  * @property {boolean} isNew
  * @property {Record<string, boolean>} steps whether each setup step is complete

@@ -4,7 +4,7 @@ import { browserStorage } from "./storage.js";
 
 const STORAGE_KEY = "zmqchat-theme";
 
-/** @type {Readonly<Record<string, string>>} media query of the dark stylesheet */
+/** @type {Readonly<Record<string, string>>} the dark stylesheet's media query for each theme */
 const MEDIA = Object.freeze({
   system: "(prefers-color-scheme: dark)",
   light: "not all",

@@ -9,7 +9,7 @@
 
 import { hasTouchKeyboard } from "./enter-key.js";
 
-const KEYBOARD_PX = 120; // smaller height changes come from browser toolbars
+const MIN_KEYBOARD_PX = 120; // smaller height changes come from browser toolbars
 
 const viewport = window.visualViewport;
 
@@ -25,7 +25,7 @@ function fit() {
   const { scale, height, offsetTop } = viewport ?? { scale: 1, height: innerHeight, offsetTop: 0 };
   const { classList, style } = document.documentElement;
   // Zooming in also shrinks the viewport, and must not be mistaken for a keyboard.
-  const isCovered = scale < 1.1 && innerHeight - height > KEYBOARD_PX;
+  const isCovered = scale < 1.1 && innerHeight - height > MIN_KEYBOARD_PX;
   classList.toggle("covered", isCovered);
   style.setProperty("--visible-height", `${height}px`);
   setSizeClasses(innerWidth, isCovered ? height : innerHeight);

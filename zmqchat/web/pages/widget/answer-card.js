@@ -3,9 +3,10 @@ const ANNOUNCE_DELAY_MS = 300; // screen readers ignore the initial text of a ne
 const DISMISSED_KEY = "dismissed"; // storage key of the last dismissed answer's id
 
 /**
- * Shows an unread answer above the launcher. It never takes the focus.
+ * Previews an agent's unread message above the launcher button. The card never takes the focus.
  *
- * Served as /widget-card.js. Cached widgets call the constructor and `show`: keep both compatible.
+ * Served as /widget-card.js. Older, cached widgets call the constructor and `show`, so their
+ * signatures must not change.
  */
 class AnswerCard {
   /**

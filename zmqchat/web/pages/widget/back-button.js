@@ -15,7 +15,7 @@ class BackButton {
     return (history.state || {}).zmqchat === true;
   }
 
-  /** Push a history entry. Copy the site's state, or its router would not recognise the entry. */
+  /** Push a history entry. It copies the site's state, so that the site's router recognises it. */
   enter() {
     try {
       if (!this.isOnTop()) history.pushState({ ...history.state, zmqchat: true }, "");

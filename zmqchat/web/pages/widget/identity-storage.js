@@ -1,7 +1,7 @@
 /** The host page's storage, with an in-memory fallback if the browser denies access. */
 class HostStorage {
   /**
-   * @param {() => Storage} open may throw
+   * @param {() => Storage} open returns the browser's storage; may throw
    * @param {string} prefix the storage key prefix
    */
   constructor(open, prefix) {
@@ -35,7 +35,7 @@ class HostStorage {
     for (const key of Object.keys(this.all())) this.put(key, "");
   }
 
-  /** @param {(storage: Storage) => void} action */
+  /** @param {(storage: Storage) => void} action @returns {boolean} whether it succeeded */
   access(action) {
     try {
       action(this.open());

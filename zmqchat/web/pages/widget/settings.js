@@ -1,7 +1,7 @@
 /**
- * Leniently parses the settings from the script tag or a `boot` call.
+ * Parses the settings from the script tag or a `boot` call.
  *
- * Invalid values are logged to the console and ignored, so the site's settings apply.
+ * Invalid values are logged to the console and ignored, so that the site's defaults apply.
  */
 
 /** @type {Record<string, string[]>} */
@@ -61,7 +61,7 @@ function mergeAppearance(defaults, settings) {
   const merged = { ...defaults };
   for (const key in settings) if (settings[key]) merged[key] = settings[key];
   const text = merged.greeting;
-  if (typeof text === "string") merged.greeting = { en: text, zh: text }; // for 0.2 frames
+  if (typeof text === "string") merged.greeting = { en: text, zh: text }; // for release 0.2
   return merged;
 }
 
@@ -77,7 +77,7 @@ function toHex(text) {
   return /^#/.test(ctx.fillStyle) && ctx.fillStyle !== sentinel ? ctx.fillStyle : "";
 }
 
-/** @param {HTMLElement} root @param {Record<string, any>} look */
+/** @param {HTMLElement} root @param {Record<string, any>} appearance */
 function applyTheme(root, { colour = "#5b3cc4", position = "auto", theme }) {
   if (position === "auto") position = root.dir === "rtl" ? "left" : "right";
   root.style.setProperty("--colour", colour);

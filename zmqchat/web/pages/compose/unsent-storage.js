@@ -12,7 +12,7 @@
  * @property {string} sender
  * @property {string} receiver
  * @property {string} msg
- * @property {import("../net/protocol.js").SentFile | null} file the attachment
+ * @property {import("../net/protocol.js").FileMetadata | null} file the attachment
  * @property {number} [replyTo] seq of the quoted message
  * @property {number} writtenAt milliseconds since 1970
  * @property {number | null} [after] seq of the preceding message; null to show this message last
@@ -25,12 +25,12 @@ import { browserStorage, tabStorage } from "../ui/storage.js";
 const PREFIX = "zmqchat-unsent/";
 const STORAGES = [tabStorage, browserStorage];
 
-export class StoredMessages {
+export class UnsentStorage {
   #prefix;
 
   /**
    * @param {string} user
-   * @param {(clientId: string) => void} [onRemoved] another tab removed the message
+   * @param {(clientId: string) => void} [onRemoved] called when another tab removes a message
    */
   constructor(user, onRemoved = () => {}) {
     this.#prefix = `${PREFIX}${encodeURIComponent(user)}/`;

@@ -1,7 +1,7 @@
 /**
- * Read marks of both sides of the open conversation. A read mark (watermark) is the seq, or message
- * number, up to which a side has read. A mark only increases, so late and duplicate events are
- * harmless.
+ * Read marks of both sides of the open conversation. The sides are the customer and the desk (all
+ * agents). A read mark is the seq, or sequence number, of the last message that a side has read. A
+ * mark only increases, so late and duplicate events are harmless.
  *
  * The unread range is fixed when the conversation is opened and does not change as messages are
  * marked as read.
@@ -9,13 +9,13 @@
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").ReadMark} ReadMark
  *
- * @typedef {{afterSeq: number, upTo: number}} UnreadRange A range of seqs, possibly empty.
+ * @typedef {{afterSeq: number, lastSeq: number}} UnreadRange A range of seqs, possibly empty.
  */
 
 import { CoalescedLoad } from "../net/coalesced-load.js";
 import { Refused } from "../net/rest.js";
 
-export class Watermarks {
+export class ReadMarks {
   /** @type {UnreadRange | null} the unread range at the time of opening; null until loaded */
   unread = null;
   #api;
@@ -31,7 +31,7 @@ export class Watermarks {
    * @param {object} options
    * @param {Api} options.api
    * @param {string} options.desk the desk's account
-   * @param {boolean} options.isDeskSide whether this side is the desk
+   * @param {boolean} options.isDeskSide whether the user is an agent
    * @param {() => void} options.onChanged
    */
   constructor({ api, desk, isDeskSide, onChanged }) {
@@ -55,8 +55,8 @@ export class Watermarks {
     return this.#loader.request();
   }
 
-  /** How far the other side has read. */
-  get otherRead() {
+  /** The other side's read mark. */
+  get otherReadSeq() {
     return this.#isDeskSide ? this.#customerReadSeq : this.#deskReadSeq;
   }
 
@@ -72,7 +72,7 @@ export class Watermarks {
     const readState = await this.#fetchReadState(conversation);
     if (conversation !== this.#conversation) return; // another conversation was opened meanwhile
     const { lastSeq, customerReadSeq, deskReadSeq } = readState;
-    this.unread ??= { afterSeq: this.#isDeskSide ? deskReadSeq : customerReadSeq, upTo: lastSeq };
+    this.unread ??= { afterSeq: this.#isDeskSide ? deskReadSeq : customerReadSeq, lastSeq };
     this.#advance(customerReadSeq, deskReadSeq);
   }
 
