@@ -1,8 +1,9 @@
 """Fetches messages that were written while a client was disconnected.
 
-A customer's client resumes its only conversation; an agent's client first requests the list of
-changed conversations. The client reads the history instead if the node cannot resume, or if the
-client has not seen the conversation before. A *seq* is a message's number in its conversation.
+To *resume* a conversation is to ask the node for the messages after a given *seq* (a message's
+number in its conversation). A customer's client resumes its only conversation; an agent's client
+first requests the list of changed conversations. The client reads the history over REST instead if
+the node cannot resume, or if the client has not seen the conversation before.
 """
 
 from __future__ import annotations
@@ -56,8 +57,8 @@ class Backfill:
         self._rest = rest
         self._deliver = deliver
         self._since_ms = since_ms
-        self._confirmed_ms = 0  # last time at which the previous connection is known to have worked
-        self._epoch = ""
+        self._received_until_ms = 0  # the previous connection received all events up to this time
+        self._epoch = ""  # identifies the database that the known seqs belong to
         self._order = MessageOrder()
         self._gaps: asyncio.Queue[str] = asyncio.Queue()
 
@@ -67,7 +68,7 @@ class Backfill:
             self._order.forget()
             self._epoch = welcome.database_epoch
             if self._since_ms is not None:  # do not deliver the earlier messages again
-                self._since_ms = max(self._since_ms, self._confirmed_ms - LOOK_BACK_MS)
+                self._since_ms = max(self._since_ms, self._received_until_ms - LOOK_BACK_MS)
         self._order.start_backfill()
 
     def add_live(self, message: Message) -> None:
@@ -104,7 +105,7 @@ class Backfill:
                     await self._recover(session, conversation, MAX_NUMBER)
         finally:
             if self._order.is_complete:
-                self._confirmed_ms = session.confirmed_ms
+                self._received_until_ms = session.received_until_ms
 
     async def _fetch_changed_conversations(
         self, session: NodeSession, since_ms: int
@@ -127,7 +128,7 @@ class Backfill:
 
     async def _recover(self, session: NodeSession, conversation: str, seq: int) -> None:
         """Fetch the missing messages of a conversation, at least up to ``seq``."""
-        last_seq = self._order.last(conversation)
+        last_seq = self._order.last_seq(conversation)
         try:
             if last_seq is None:
                 await self._fetch_recent(conversation)

@@ -26,7 +26,7 @@ from zmqchat.client.logins import Login
 from zmqchat.client.outbox import SendQueue
 from zmqchat.client.reconnecting import Reconnector
 from zmqchat.client.rest import RestResponse
-from zmqchat.client.scheduling import DueFields, When, due_fields, to_ms
+from zmqchat.client.scheduling import DeliveryTime, ScheduleFields, schedule_fields, to_ms
 from zmqchat.client.transmitter import RECEIPT_DECODER, Transmitter
 from zmqchat.errors import ErrorCode, Refused, Unreachable, ZmqchatError
 from zmqchat.protocol.cases import Act, Case, Entry
@@ -88,7 +88,7 @@ class Client:
         self._reconnector = Reconnector(nodes, login, since_ms, tls, self._on_event)
         self._reconnector.connection_task.add_done_callback(lambda _: self._events_ready.set())
         transmitter = Transmitter(self._reconnector, timeout_s)
-        self._outbox = SendQueue(transmitter.attempt, retries, timeout_s)
+        self._send_queue = SendQueue(transmitter.attempt, retries, timeout_s)
 
     @classmethod
     @contextlib.asynccontextmanager
@@ -121,10 +121,10 @@ class Client:
         try:
             await client._reconnector.start()
             yield client
-            await client._outbox.finish(FLUSH_TIMEOUT_S)
+            await client._send_queue.finish(FLUSH_TIMEOUT_S)
         finally:
             await client._reconnector.close()
-            await client._outbox.finish()  # pending calls get an error
+            await client._send_queue.finish()  # pending calls get an error
 
     @property
     def welcome(self) -> Welcome:
@@ -133,7 +133,7 @@ class Client:
 
     @property
     def token(self) -> str | None:
-        """The token for logging in to any node with `Token`; None with ``auth: {mode: open}``."""
+        """A token that `Token` can use to log in to any node; None if ``auth.mode`` is open."""
         return self._reconnector.rest.token
 
     @property
@@ -191,7 +191,7 @@ class Client:
         to: str | None = None,
         client_id: str | None = None,
         reply_to: int | None = None,
-        **when: Unpack[When],
+        **when: Unpack[DeliveryTime],
     ) -> Message | Receipt:
         """Send a message. Return the stored message, or a receipt if it was scheduled.
 
@@ -200,7 +200,7 @@ class Client:
         code, or `Unanswered`.
         """
         return await self._enqueue(
-            text, to, client_id or new_client_id(), due_fields(when), reply_to
+            text, to, client_id or new_client_id(), schedule_fields(when), reply_to
         )
 
     def send_soon(
@@ -211,7 +211,7 @@ class Client:
         to: str | None = None,
         client_id: str | None = None,
         reply_to: int | None = None,
-        **when: Unpack[When],
+        **when: Unpack[DeliveryTime],
     ) -> None:
         """Send a message in the background; ``on_done`` gets what `send` returns or raises."""
 
@@ -219,12 +219,16 @@ class Client:
             failure = outcome.exception()
             on_done(failure if isinstance(failure, Exception) else outcome.result())
 
-        outcome = self._enqueue(text, to, client_id or new_client_id(), due_fields(when), reply_to)
+        outcome = self._enqueue(
+            text, to, client_id or new_client_id(), schedule_fields(when), reply_to
+        )
         outcome.add_done_callback(report_outcome)
 
-    def send_and_forget(self, text: str, *, to: str | None = None, **when: Unpack[When]) -> None:
+    def send_and_forget(
+        self, text: str, *, to: str | None = None, **when: Unpack[DeliveryTime]
+    ) -> None:
         """Send a message once, without waiting for the result or retrying."""
-        self._enqueue(text, to, None, due_fields(when))
+        self._enqueue(text, to, None, schedule_fields(when))
 
     async def edit(self, message: Message, text: str) -> Message:
         """Replace the text of this user's message; raise `Refused` if it is too late to edit."""
@@ -238,7 +242,7 @@ class Client:
 
     async def tell(self, event: MarkRead | Typing | Rate) -> None:
         """Send an event other than a message: a read mark, a typing status, or a rating."""
-        await (await self._reconnector.session()).post(event)
+        await (await self._reconnector.session()).send_event(event)
 
     # Conversations.
 
@@ -251,7 +255,7 @@ class Client:
         return (await self._reconnector.rest.history(conversation, **bounds)).data
 
     async def case(self, conversation: str) -> tuple[Case, list[Entry]]:
-        """Return the case of a conversation and its entries, oldest first.
+        """Return a conversation's case and its entries (agents' actions and notes), oldest first.
 
         Raise `Refused` if the conversation does not exist.
         """
@@ -273,10 +277,9 @@ class Client:
     ) -> Case:
         """Change the case of conversation ``on``, for example take it or give it to a colleague.
 
-        ``to`` names that colleague. ``seen`` is the assignee that this user last saw. Raise
-        `Refused` with the code ``taken`` if another agent has taken the case since then. With
-        ``give``, ``team`` moves the case to the team with that id; "" removes the case from its
-        team.
+        ``to`` names that colleague. ``seen`` is the assignee that this user last saw; if another
+        agent has taken the case since then, `Refused` is raised with the code ``taken``. For the
+        action ``give``, ``team`` is the id of the case's new team, or "" for no team.
         """
         body = {"act": act, "to": to, "seen": seen}
         if team is not None:
@@ -290,7 +293,7 @@ class Client:
     # Scheduled messages.
 
     async def scheduled(self) -> list[ToCome]:
-        """Return this user's scheduled messages."""
+        """Return this user's scheduled messages that have not been delivered yet."""
         messages: list[ToCome] = []
         has_more = True
         while has_more:
@@ -336,7 +339,7 @@ class Client:
         return welcome.user if welcome.role == Role.CUSTOMER else welcome.desk
 
     async def _update_scheduled(self, client_id: str, act: str) -> Receipt:
-        """Release or cancel a scheduled message."""
+        """Deliver or cancel a scheduled message."""
         path = f"{SCHEDULED_PATH}/{quote(client_id, safe='')}"
         return await self._post_action(path, RECEIPT_DECODER, act=act)
 
@@ -358,19 +361,21 @@ class Client:
         text: str,
         to: str | None,
         client_id: str | None,
-        due: DueFields | None,
+        schedule: ScheduleFields | None,
         reply_to: int | None = None,
     ) -> asyncio.Future[Message | Receipt]:
         sender, desk = self._sender, self.welcome.desk
         if sender != desk:
             if to not in (None, desk):
                 raise ValueError(f"to: customers can only write to {desk!r}, got {to!r}")
-            return self._outbox.put(
-                sender, Send(text, sender, desk, client_id, reply_to=reply_to), due
+            return self._send_queue.put(
+                sender, Send(text, sender, desk, client_id, reply_to=reply_to), schedule
             )
         if to is None:
             raise ValueError("to: expected the name of a customer")
-        return self._outbox.put(to, Send(text, sender, to, client_id, reply_to=reply_to), due)
+        return self._send_queue.put(
+            to, Send(text, sender, to, client_id, reply_to=reply_to), schedule
+        )
 
 
 def _conversation_path(conversation: str) -> str:

@@ -1,6 +1,6 @@
 """A WebSocket connection to a node, which sends and receives raw text frames.
 
-Used by `Client`, and directly by tests that need control over events.
+`Client` builds on it. Tests use it directly when they need to control each event.
 """
 
 from __future__ import annotations
@@ -88,7 +88,7 @@ class Connection:
             await self._socket.send_str(text)
 
     async def receive(self) -> str | None:
-        """Return the next text frame, None if the connection is closed."""
+        """Return the next text frame, or None if the connection is closed."""
         message = await self._socket.receive()
         self.received_at = self._now()
         if message.type is WSMsgType.TEXT:

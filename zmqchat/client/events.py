@@ -66,10 +66,10 @@ class CaseChange(msgspec.Struct, frozen=True):
 
 
 class Team(msgspec.Struct, frozen=True):
-    """TEAM: the accounts of the agents who are online, and of those who have just left."""
+    """TEAM: the account names of the agents who are online, and of those who have just left."""
 
     here: list[str]  # available agents and bots
-    gone: list[str]  # agents who recently left or went away, and still keep their cases
+    gone: list[str]  # agents who recently left or went away, but whose cases are still theirs
 
 
 class Desk(msgspec.Struct, frozen=True):
@@ -132,7 +132,7 @@ class Failure(msgspec.Struct, frozen=True, rename="camel"):
         return to_exception(self.code, self.msg, self.client_id, retryable=self.retryable)
 
 
-class ReOpen(msgspec.Struct, frozen=True, rename="camel"):
+class LoggedInElsewhere(msgspec.Struct, frozen=True, rename="camel"):
     """RE_OPEN: this user has logged in elsewhere."""
 
     node: str
@@ -143,7 +143,7 @@ class Resumed(msgspec.Struct, frozen=True, rename="camel"):
     """RESUME: the response to a resume request.
 
     For a single conversation, ``up_to`` is the last seq sent. For a `ResumeHeads` request,
-    ``heads`` lists the changed conversations.
+    ``heads`` lists the changed conversations, each with its newest seq.
     """
 
     complete: bool
@@ -154,7 +154,7 @@ class Resumed(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class Drain(msgspec.Struct, frozen=True, rename="camel"):
-    """DRAIN: the node is leaving; reconnect to ``url`` after the given delay."""
+    """DRAIN: the node is shutting down; reconnect to ``url`` after the given delay."""
 
     node: str
     url: str
@@ -183,7 +183,7 @@ Event = (
     | QueuePosition
     | UnreadNotifications
     | Failure
-    | ReOpen
+    | LoggedInElsewhere
     | Ack
     | Resumed
     | Drain
@@ -204,7 +204,7 @@ _DECODERS: dict[int, msgspec.json.Decoder[Event]] = {
     for key, kind in {
         Key.WELCOME: Welcome,
         Key.MESSAGE: Message,
-        Key.RE_OPEN: ReOpen,
+        Key.RE_OPEN: LoggedInElsewhere,
         Key.ACK: Ack,
         Key.ERROR: Failure,
         Key.TYPING: TypingStatus,

@@ -23,7 +23,7 @@ class MessageOrder:
         # Per conversation, the seq up to which another node may send duplicates.
         self._duplicates_up_to: dict[str, int] = {}
 
-    def last(self, conversation: str) -> int | None:
+    def last_seq(self, conversation: str) -> int | None:
         return self._last_seqs.get(conversation)
 
     def has_gap(self, conversation: str) -> bool:

@@ -1,4 +1,4 @@
-"""The outbox: sends messages in order within a conversation, and retries until they are stored.
+"""The send queue: sends messages in order within a conversation, and retries until they are stored.
 
 A conversation's next message is sent only after the node has responded to the previous one. The
 number of messages in flight is limited, so that the node throttles a program that writes to
@@ -14,7 +14,7 @@ from typing import NamedTuple
 from weakref import WeakValueDictionary
 
 from zmqchat.client.connection import retry_delay_s
-from zmqchat.client.scheduling import DueFields
+from zmqchat.client.scheduling import ScheduleFields
 from zmqchat.errors import ErrorCode, Refused, Unanswered, Unreachable
 from zmqchat.protocol.client_events import Message, Send
 from zmqchat.protocol.client_frames import Receipt
@@ -24,14 +24,14 @@ RATE_LIMIT_DELAY_S = 1.0  # minimum delay after a rate limit error
 MAX_BACKOFF_STEPS = 3  # further failures do not increase the retry delay
 
 Outcome = Message | Receipt
-Attempt = Callable[[Send, DueFields | None], Awaitable[Outcome | None]]
+Attempt = Callable[[Send, ScheduleFields | None], Awaitable[Outcome | None]]
 
 
 class PendingMessage(NamedTuple):
     """A message with the future for its outcome."""
 
-    send: Send
-    due: DueFields | None
+    request: Send
+    schedule: ScheduleFields | None
     outcome: asyncio.Future[Outcome]
 
 
@@ -52,10 +52,12 @@ class SendQueue:
         self._queues: dict[str, collections.deque[PendingMessage]] = {}
         self._workers: set[asyncio.Task[None]] = set()
 
-    def put(self, conversation: str, send: Send, due: DueFields | None) -> asyncio.Future[Outcome]:
+    def put(
+        self, conversation: str, request: Send, schedule: ScheduleFields | None
+    ) -> asyncio.Future[Outcome]:
         """Queue a message."""
         loop = asyncio.get_running_loop()
-        pending = PendingMessage(send, due, loop.create_future())
+        pending = PendingMessage(request, schedule, loop.create_future())
         if (queue := self._queues.get(conversation)) is not None:
             queue.append(pending)
         else:
@@ -75,7 +77,7 @@ class SendQueue:
         while queue:
             pending = queue[0]
             if not pending.outcome.done():  # the caller may have been cancelled
-                async with self._get_lock(pending.send.client_id), self._slots:
+                async with self._get_lock(pending.request.client_id), self._slots:
                     await self._deliver(pending)
             queue.popleft()
         del self._queues[conversation]
@@ -91,7 +93,7 @@ class SendQueue:
 
     async def _deliver(self, pending: PendingMessage) -> None:
         """Send a message, with retries, and set its outcome."""
-        client_id = pending.send.client_id
+        client_id = pending.request.client_id
         failure: Exception = Unanswered(client_id or "")
         may_be_stored = False
         wait_s = 0.0
@@ -100,7 +102,7 @@ class SendQueue:
             wait_s = 0.0
             try:
                 async with asyncio.timeout(self._timeout_s):
-                    outcome = await self._attempt(pending.send, pending.due)
+                    outcome = await self._attempt(pending.request, pending.schedule)
             except TimeoutError:
                 may_be_stored = True
             except Unreachable:

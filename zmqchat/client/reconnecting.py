@@ -41,7 +41,7 @@ class Reconnector:
         self._tls = tls
         self._emit = emit
         self._backfill = Backfill(self.rest, self._deliver, since_ms)
-        self._login_proof: str | None = None  # proves that the next connection is not a new login
+        self._login_proof: str | None = None  # sent on reconnect, to continue the same login
         self._last_error: Exception = Unreachable("no node is reachable")
         self._failures = 0  # consecutive failures
         self._ticket_retries = 0
@@ -121,7 +121,7 @@ class Reconnector:
         self._raise_close_reason(session, results)
 
     def _raise_close_reason(self, session: NodeSession, results: Iterable[object]) -> None:
-        """Raise the reason why a connection ended, unless the node sent the next address."""
+        """Raise the reason why a connection ended, unless the node named another node to use."""
         code, reason = session.connection.close_code, session.connection.close_reason
         if session.duration_s >= STABLE_AFTER_S:
             self._failures = 0
@@ -129,7 +129,8 @@ class Reconnector:
             self.rest.user = ""  # log in again, for example with a new site token
             raise Unreachable(reason)
         if code is not None and not may_reconnect(code):
-            # A ticket expires within seconds, or when its node restarts.
+            # A rejected ticket (the one-time credential in the address) is worth a retry, since
+            # tickets expire within seconds, or when their node restarts.
             was_accepted = session.duration_s or code != CloseCode.SIGN_IN_AGAIN
             self._ticket_retries += 1
             if was_accepted or self._ticket_retries > MAX_TICKET_RETRIES:

@@ -44,7 +44,7 @@ _MESSAGES_DECODER = Decoder(RestResponse[list[Message]])
 _decode_error = Decoder(_ErrorBody).decode
 
 
-class Nodes:
+class NodeList:
     """Node URLs, ordered by how likely they are to respond.
 
     ``seeds`` are the URLs that the program supplied. They are never removed, and are re-read on
@@ -83,7 +83,7 @@ class Rest:
     """Sends REST requests on behalf of one user."""
 
     def __init__(self, urls: Iterable[str], login: Login, tls: SSLContext | None) -> None:
-        self.nodes = Nodes(urls)
+        self.nodes = NodeList(urls)
         self.user = ""  # empty until `log_in` succeeds
         self.token: str | None = None  # valid on all nodes; if None, one node has set a cookie
         self._login = login

@@ -5,20 +5,22 @@ from __future__ import annotations
 import datetime
 from typing import TypedDict
 
-LEVELS_S = (1, 5, 10, 30, *(60 * minutes for minutes in (*range(1, 11), 20, 30, 60, 120)))
+DELAY_LEVELS_S = (1, 5, 10, 30, *(60 * minutes for minutes in (*range(1, 11), 20, 30, 60, 120)))
 
-DueFields = dict[str, int]  # the delivery time of a message, as fields of the REST request
+ScheduleFields = dict[str, int]  # the delivery time of a message, as fields of the REST request
 
 
-class When(TypedDict, total=False):
+class DeliveryTime(TypedDict, total=False):
     """A message's delivery time. Set at most one field; the default is immediate delivery."""
 
     delay: float  # seconds from now
     deliver_at: datetime.datetime
-    level: int  # 1 to 18: 1 s, 5 s, 10 s, 30 s, 1 to 10 min, 20 min, 30 min, 1 h, 2 h
+    level: (
+        int  # a preset delay, 1 to 18: 1 s, 5 s, 10 s, 30 s, 1 to 10 min, 20 min, 30 min, 1 h, 2 h
+    )
 
 
-def due_fields(when: When) -> DueFields | None:
+def schedule_fields(when: DeliveryTime) -> ScheduleFields | None:
     """Return the REST fields of a delivery time; raise `ValueError` if it is invalid."""
     if not when:
         return None
@@ -29,9 +31,9 @@ def due_fields(when: When) -> DueFields | None:
             raise ValueError(f"delay: expected seconds from now, got {when['delay']}")
         return {"delayMs": round(when["delay"] * 1000)}
     if "level" in when:
-        if when["level"] not in range(1, len(LEVELS_S) + 1):
-            raise ValueError(f"level: expected 1 to {len(LEVELS_S)}, got {when['level']}")
-        return {"delayMs": LEVELS_S[when["level"] - 1] * 1000}
+        if when["level"] not in range(1, len(DELAY_LEVELS_S) + 1):
+            raise ValueError(f"level: expected 1 to {len(DELAY_LEVELS_S)}, got {when['level']}")
+        return {"delayMs": DELAY_LEVELS_S[when["level"] - 1] * 1000}
     return {"deliverAt": to_ms(when["deliver_at"], "deliver_at")}
 
 

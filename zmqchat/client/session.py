@@ -24,7 +24,7 @@ class NodeSession:
 
     def __init__(self, connection: Connection, emit: Callable[[Event], None]) -> None:
         self.connection = connection
-        self.next_url: str | None = None  # where to reconnect, if the node has sent it
+        self.next_url: str | None = None  # the node to reconnect to, if DRAIN named one
         self.is_closed = False
         self._emit = emit
         self._welcome: asyncio.Future[Welcome] = asyncio.get_running_loop().create_future()
@@ -36,7 +36,7 @@ class NodeSession:
         self._now = asyncio.get_running_loop().time
         self._welcome_at = 0.0
         self._ping_times: collections.deque[float] = collections.deque()  # unanswered pings
-        self.confirmed_ms = 0  # database time up to which all events have arrived
+        self.received_until_ms = 0  # all events up to this database time have arrived
 
     async def read(self) -> None:
         """Handle events until the connection ends."""
@@ -65,14 +65,14 @@ class NodeSession:
             self._ping_requested.clear()
             sent_at = self._now()
             self._ping_times.append(sent_at)
-            await self.post(Ping())
+            await self.send_event(Ping())
             await asyncio.sleep(PING_TIMEOUT_S)
             if self.connection.received_at < sent_at:
                 await self.connection.drop()  # the closing handshake would time out too
                 raise Unreachable("timeout: the node does not answer pings")
 
     async def close_on_drain(self) -> None:
-        """Close the connection after the node sends DRAIN."""
+        """Close the connection after the node sends DRAIN, which announces its shutdown."""
         drain = await self._drain
         self.next_url = drain.url
         await asyncio.sleep(drain.after_ms / 1000)
@@ -87,17 +87,17 @@ class NodeSession:
         """Send a ping at once."""
         self._ping_requested.set()
 
-    async def post(self, event: ClientEvent) -> None:
+    async def send_event(self, event: ClientEvent) -> None:
         """Send an event; a closed connection is ignored here, and handled by `read`."""
         with contextlib.suppress(OSError):
             await self.connection.send(encode(event))
 
-    async def send(self, send: Send, client_id: str) -> Ack:
+    async def send(self, request: Send, client_id: str) -> Ack:
         """Send a message and wait for its ACK. May raise `Refused` or `Unreachable`."""
         ack: asyncio.Future[Ack] = self._new_future()
         self._acks[client_id] = ack
         try:
-            await self.post(send)
+            await self.send_event(request)
             return await ack
         finally:
             del self._acks[client_id]
@@ -110,7 +110,7 @@ class NodeSession:
         self._resume_conversation = request.conversation if isinstance(request, Resume) else ""
         while True:
             self._pending_resume = self._new_future()
-            await self.post(request)
+            await self.send_event(request)
             try:
                 return await self._pending_resume
             except Refused as error:
@@ -144,10 +144,10 @@ class NodeSession:
         elif isinstance(event, Pong):
             if self._ping_times:
                 elapsed_s = self._ping_times.popleft() - self._welcome_at
-                self.confirmed_ms = self._welcome.result().time + round(elapsed_s * 1000)
+                self.received_until_ms = self._welcome.result().time + round(elapsed_s * 1000)
         else:
             if isinstance(event, Welcome):
-                self._welcome_at, self.confirmed_ms = self._now(), event.time
+                self._welcome_at, self.received_until_ms = self._now(), event.time
                 _resolve(self._welcome, event)
             self._emit(event)
 

@@ -9,7 +9,7 @@ from msgspec.json import Decoder
 
 from zmqchat.client.reconnecting import Reconnector
 from zmqchat.client.rest import RestResponse
-from zmqchat.client.scheduling import DueFields
+from zmqchat.client.scheduling import ScheduleFields
 from zmqchat.errors import Refused, Unreachable
 from zmqchat.protocol.client_events import Message, Send
 from zmqchat.protocol.client_frames import Ack, Receipt
@@ -24,25 +24,30 @@ class Transmitter:
         self._reconnector = reconnector
         self._timeout_s = timeout_s
 
-    async def attempt(self, send: Send, due: DueFields | None) -> Message | Receipt | None:
+    async def attempt(
+        self, request: Send, schedule: ScheduleFields | None
+    ) -> Message | Receipt | None:
         """Make one attempt to send a message. If disconnected, wait for a reconnect."""
-        if due is not None:
+        if schedule is not None:
             await self._reconnector.session()  # raises if the client is closed
-            body = msgspec.to_builtins(send) | due
+            body = msgspec.to_builtins(request) | schedule
             return (
                 await self._reconnector.rest.request("/api/messages", RECEIPT_DECODER, body)
             ).data
         was_connection_lost = False
         while True:
             session = await self._reconnector.session()
-            if send.client_id is None:
-                await session.post(send)
+            if request.client_id is None:
+                await session.send_event(request)
                 return None
+            # If the ACK is slow, ping the node to detect a dead connection early.
             ping_timer = asyncio.get_running_loop().call_later(
                 self._timeout_s / 2, session.ping_now
             )
             try:
-                return self._message_from_ack(send, await session.send(send, send.client_id))
+                return self._message_from_ack(
+                    request, await session.send(request, request.client_id)
+                )
             except Unreachable:
                 was_connection_lost = True
             except Refused as error:
@@ -53,20 +58,20 @@ class Transmitter:
             finally:
                 ping_timer.cancel()
 
-    def _message_from_ack(self, send: Send, ack: Ack) -> Message:
+    def _message_from_ack(self, request: Send, ack: Ack) -> Message:
         """Reconstruct the stored message from the request and its ACK."""
         welcome = self._reconnector.welcome
-        is_agent = send.sender == welcome.desk
+        is_agent = request.sender == welcome.desk
         return Message(
             id=ack.id,
             seq=ack.seq,
-            conversation=send.receiver if is_agent else send.sender,
-            sender=send.sender,
-            receiver=send.receiver,
+            conversation=request.receiver if is_agent else request.sender,
+            sender=request.sender,
+            receiver=request.receiver,
             agent=welcome.display_name if is_agent else None,
-            msg=send.msg,
+            msg=request.msg,
             create_time=ack.create_time,
             client_id=ack.client_id,
             kind="text",
-            reply_to=send.reply_to,
+            reply_to=request.reply_to,
         )
