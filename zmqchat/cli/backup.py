@@ -23,7 +23,7 @@ _path_argument = click.argument(
 @click.command()
 @with_config
 @_path_argument
-def backup(settings: Config, path: Path) -> None:
+def backup(config: Config, path: Path) -> None:
     """Back up the database to FILE.
 
     The backup is consistent, and nodes can keep running.
@@ -31,7 +31,7 @@ def backup(settings: Config, path: Path) -> None:
     from zmqchat.store.backup import save
 
     with Progress() as progress:
-        manifest = save(settings.database, path, progress)
+        manifest = save(config.database, path, progress)
     click.echo(f"{path}: {_describe_backup(manifest)}")
 
 
@@ -58,7 +58,7 @@ def verify(path: Path) -> int:
 @with_config
 @_path_argument
 @click.option("--yes", is_flag=True, help="Replace existing messages without asking.")
-def restore(settings: Config, path: Path, yes: bool) -> int:
+def restore(config: Config, path: Path, yes: bool) -> int:
     """Replace the database with the backup FILE.
 
     All nodes must be stopped.
@@ -72,16 +72,16 @@ def restore(settings: Config, path: Path, yes: bool) -> int:
         manifest, problems = verify_backup(path, progress)
     if problems:
         raise click.ClickException(f"{path}: {problems[0]}; zmqchat verify lists all problems")
-    migrate(dialect_from_url(settings.database))
-    current = inspect_database(settings.database)
-    messages = current.rows["messages"]
-    contents = format_count(messages, "message")
+    migrate(dialect_from_url(config.database))
+    current = inspect_database(config.database)
+    message_count = current.rows["messages"]
+    contents = format_count(message_count, "message")
     question = f"Permanently replace {current.database}, which has {contents}?"
-    if messages and not confirm_action(question, yes=yes):
+    if message_count and not confirm_action(question, yes=yes):
         return ERROR
     with Progress() as progress:
-        desk = settings.support.account
-        erasures = restore_backup(settings.database, path, desk=desk, report=progress)
+        desk = config.support.account
+        erasures = restore_backup(config.database, path, desk=desk, report=progress)
     click.echo(f"{current.database}: restored the backup {_describe_backup(manifest)}")
     if erasures:
         click.echo(f"re-applied {format_count(erasures, 'erasure')} made after the backup")
@@ -93,7 +93,7 @@ def restore(settings: Config, path: Path, yes: bool) -> int:
 
 @click.command()
 @with_config
-def confirm_restore(settings: Config) -> None:
+def confirm_restore(config: Config) -> None:
     """Confirm that the restored database is now the live one.
 
     Resumes e-mail, webhooks and automatic deletion, which a restore pauses.
@@ -101,9 +101,9 @@ def confirm_restore(settings: Config) -> None:
     from zmqchat.store import restore_hold
     from zmqchat.store.transactions import OPERATOR
 
-    with open_database(settings) as transactions:
-        was_held = restore_hold.confirm(transactions, OPERATOR)
-    if was_held:
+    with open_database(config) as transactions:
+        was_paused = restore_hold.confirm(transactions, OPERATOR)
+    if was_paused:
         click.echo("restore confirmed: e-mail, webhooks and automatic deletion have resumed")
     else:
         click.echo("no restore is waiting for confirmation")

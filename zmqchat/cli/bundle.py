@@ -18,7 +18,7 @@ import msgspec
 
 from zmqchat import __version__, config
 from zmqchat.cli.checks import read_merged_settings
-from zmqchat.cli.common import config_option, load
+from zmqchat.cli.common import config_option, load_config
 from zmqchat.cli.doctor import run_checks
 from zmqchat.cli.nodes import query_nodes
 from zmqchat.cli.ops import fetch_status
@@ -108,27 +108,27 @@ def _add_redacted(
 def _collect_files(file: Path | None, logs: Sequence[Path]) -> Iterator[tuple[str, bytes]]:
     yield "version.txt", f"{__version__}\n".encode()
     yield "doctor.json", msgspec.json.format(msgspec.json.encode(run_checks(file)), indent=2)
-    with suppress(ConfigError):  # doctor.json has the errors
-        settings = load(file)
-        yield "config.yaml", config.as_yaml(settings).encode()
-        yield from _collect_node_reports(settings)
+    with suppress(ConfigError):  # the error is already in doctor.json
+        cfg = load_config(file)
+        yield "config.yaml", config.as_yaml(cfg).encode()
+        yield from _collect_node_reports(cfg)
     for number, log in enumerate(logs, 1):
         with log.open("rb") as stream:
             stream.seek(max(0, log.stat().st_size - MAX_LOG_BYTES))
             yield f"logs/{number}-{log.name}", stream.read()
 
 
-def _collect_node_reports(settings: config.Config) -> Iterator[tuple[str, bytes]]:
-    yield "status.json", msgspec.json.format(msgspec.json.encode(fetch_status(settings)), indent=2)
+def _collect_node_reports(cfg: config.Config) -> Iterator[tuple[str, bytes]]:
+    yield "status.json", msgspec.json.format(msgspec.json.encode(fetch_status(cfg)), indent=2)
     # If the database is hanging, a node waits 2 s before returning its metrics.
-    for response in query_nodes(settings, "/metrics", within_s=METRICS_TIMEOUT_S):
+    for response in query_nodes(cfg, "/metrics", within_s=METRICS_TIMEOUT_S):
         yield f"metrics/{response.node.name}.txt", (response.problem or response.data).encode()
 
 
 def _try_read_merged_settings(file: Path | None) -> MergedSettings | None:
     try:
-        return read_merged_settings(load(file))
-    except (ConfigError, StartError):  # doctor.json has the errors
+        return read_merged_settings(load_config(file))
+    except (ConfigError, StartError):  # the error is already in doctor.json
         return None
 
 
@@ -143,15 +143,16 @@ def _collect_secrets(file: Path | None, merged: MergedSettings | None) -> Iterat
 
 
 def _collect_stored_secrets(merged: MergedSettings) -> Iterator[bytes]:
+    """Yield the secrets of each card (a group of settings, such as a site or a webhook)."""
     for card in merged.cards.values():
         yield card.secret or b""
-        if isinstance(card.part, config.Webhook):
-            yield _secret_path(card.part.url)
+        if isinstance(card.config, config.Webhook):
+            yield _secret_url_part(card.config.url)
     for channel in merged.channel_secrets.values():
-        yield from (_secret_path(channel.url), channel.signing_secret.encode())
+        yield from (_secret_url_part(channel.url), channel.signing_secret.encode())
 
 
-def _secret_path(url: str) -> bytes:
+def _secret_url_part(url: str) -> bytes:
     """Return the part of a webhook's URL that may be a secret."""
     return urlsplit(url)._replace(scheme="", netloc="").geturl().encode()
 
@@ -160,16 +161,16 @@ def _collect_file_secrets(file: Path | None) -> Iterator[bytes]:
     for variable in (config.SECRET_VARIABLE, config.KEYS_VARIABLE, "ZMQCHAT_DB_PASSWORD"):
         yield os.fsencode(os.environ.get(variable, ""))
     with suppress(ConfigError):
-        settings = load(file)
-        yield from (_secret_path(webhook.url) for webhook in settings.webhooks)
-        files = [site.secret_file for site in settings.auth.sites]
-        files += [webhook.secret_file for webhook in settings.webhooks]
-        files += [settings.mail.password_file, settings.sso.secret_file]
+        cfg = load_config(file)
+        yield from (_secret_url_part(webhook.url) for webhook in cfg.webhooks)
+        files = [site.secret_file for site in cfg.auth.sites]
+        files += [webhook.secret_file for webhook in cfg.webhooks]
+        files += [cfg.mail.password_file, cfg.sso.secret_file]
         for path in filter(None, files):
             with suppress(OSError):
                 yield Path(path).read_bytes()
-        for channel in settings.channels:
+        for channel in cfg.channels:
             with suppress(OSError, ValueError):
                 url, *signing_secret = Path(channel.secret_file).read_bytes().split()
                 yield from (*signing_secret, url)
-                yield _secret_path(url.decode())
+                yield _secret_url_part(url.decode())

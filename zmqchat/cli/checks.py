@@ -44,7 +44,7 @@ class Finding(msgspec.Struct, frozen=True):
     """The result of one check, with advice on how to fix a problem."""
 
     verdict: Verdict
-    subject: str
+    subject: str  # the area checked, such as "database"
     text: str
     advice: str = ""
 
@@ -64,43 +64,43 @@ def error_finding(subject: str, text: str, advice: str) -> Finding:
 # -- files --------------------------------------------------------------------------------------
 
 
-def check_secrets(settings: config.Config, file: Path) -> Iterator[Finding]:
+def check_secrets(cfg: config.Config, file: Path) -> Iterator[Finding]:
     """Check that this account can read every secret file, and that none is world-accessible."""
     try:
-        config.check_secrets(settings)
+        config.check_secrets(cfg)
     except ConfigError as error:
         for line in str(error).splitlines():
             yield error_finding("secrets", line, "correct the file, or its path in nodes.yaml")
     modes: dict[Path, int] = {}
-    for path in _secret_files(settings, file):
+    for path in _secret_files(cfg, file):
         with suppress(OSError):  # reported above, or by `check_database`
             modes[path] = path.stat().st_mode
-    exposed = [path for path, mode in modes.items() if mode & 0o007]
-    database = config.sqlite_path(settings.database)
-    for path in exposed:
-        # The database gets only a warning, because release 0.2 made it world-readable.
+    world_accessible = [path for path, mode in modes.items() if mode & 0o007]
+    database = config.sqlite_path(cfg.database)
+    for path in world_accessible:
+        # The database gets only a warning, because release 0.2 created it world-readable.
         make_finding = warning_finding if str(path) == database else error_finding
         text = f"{path} is accessible to all accounts on this machine"
         yield make_finding("secrets", text, f"chmod o= {path}")
-    if modes and not exposed:
+    if modes and not world_accessible:
         yield ok_finding("secrets", f"safe permissions on {format_count(len(modes), 'file')}")
 
 
-def _secret_files(settings: config.Config, file: Path) -> Iterator[Path]:
+def _secret_files(cfg: config.Config, file: Path) -> Iterator[Path]:
     """Yield the files that contain secrets, including an SQLite database."""
-    mesh = settings.mesh
+    mesh = cfg.mesh
     if mesh.keys_file is not None:
         yield file.resolve().parent / mesh.keys_file
     elif mesh.keys and not os.environ.get(config.KEYS_VARIABLE):
         yield file
     paths = [
-        settings.tls.key,
-        settings.mail.password_file,
-        settings.sso.secret_file,
-        *(site.secret_file for site in settings.auth.sites),
-        *(channel.secret_file for channel in settings.channels),
-        *(webhook.secret_file for webhook in settings.webhooks),
-        config.sqlite_path(settings.database),
+        cfg.tls.key,
+        cfg.mail.password_file,
+        cfg.sso.secret_file,
+        *(site.secret_file for site in cfg.auth.sites),
+        *(channel.secret_file for channel in cfg.channels),
+        *(webhook.secret_file for webhook in cfg.webhooks),
+        config.sqlite_path(cfg.database),
     ]
     yield from (Path(path) for path in paths if path is not None)
 
@@ -108,17 +108,17 @@ def _secret_files(settings: config.Config, file: Path) -> Iterator[Path]:
 # -- certificates -------------------------------------------------------------------------------
 
 
-def check_certificate_file(settings: config.Config) -> Iterator[Finding]:
+def check_certificate_file(cfg: config.Config) -> Iterator[Finding]:
     from zmqchat.web.server.tls import load_certificate
 
     try:
-        load_certificate(settings.tls)
+        load_certificate(cfg.tls)
     except ConfigError as error:
         yield error_finding("certificate", str(error), "see docs/https.md")
     else:
-        if settings.tls.cert is not None:
-            text = Path(settings.tls.cert).read_text(errors="replace")
-            yield _check_validity(settings.tls.cert, text)
+        if cfg.tls.cert is not None:
+            text = Path(cfg.tls.cert).read_text(errors="replace")
+            yield _check_expiry(cfg.tls.cert, text)
 
 
 def check_served_certificate(url: str) -> Iterator[Finding]:
@@ -131,10 +131,10 @@ def check_served_certificate(url: str) -> Iterator[Finding]:
         return
     address = (parts.hostname, parts.port or 443)
     with suppress(OSError, ValueError):
-        yield _check_validity(url, ssl.get_server_certificate(address, timeout=CONNECT_TIMEOUT_S))
+        yield _check_expiry(url, ssl.get_server_certificate(address, timeout=CONNECT_TIMEOUT_S))
 
 
-def _check_validity(source: str, pem: str) -> Finding:
+def _check_expiry(source: str, pem: str) -> Finding:
     from zmqchat.web.server.tls import parse_validity
 
     validity = parse_validity(pem)
@@ -153,12 +153,12 @@ def _check_validity(source: str, pem: str) -> Finding:
 # -- the database -------------------------------------------------------------------------------
 
 
-def check_database(settings: config.Config) -> Iterator[Finding]:
+def check_database(cfg: config.Config) -> Iterator[Finding]:
     from zmqchat.store.dialects import dialect_from_url
     from zmqchat.store.migrate import inspect_database
 
     try:
-        overview = inspect_database(settings.database)
+        overview = inspect_database(cfg.database)
         if not overview.is_current:
             text = f"{overview.database}: schema {overview.schema.value}"
             advice = "run zmqchat db migrate; if the schema is newer, upgrade zmqchat"
@@ -169,14 +169,14 @@ def check_database(settings: config.Config) -> Iterator[Finding]:
             yield warning_finding("database", warning, "see docs/databases.md")
         if overview.full_disk:
             yield error_finding("disk", overview.full_disk, _FULL_DISK_ADVICE)
-        with open_database(settings) as transactions:
+        with open_database(cfg) as transactions:
             started_ms = time.time_ns() // 1_000_000
             database_ms = transactions.now_ms()
             behind_ms = database_ms - (started_ms + time.time_ns() // 1_000_000) // 2
-            free_bytes = dialect_from_url(settings.database).free_bytes(transactions.database)
+            free_bytes = dialect_from_url(cfg.database).free_bytes(transactions.database)
     except StartError as error:
         text = str(error).removeprefix("database ")
-        if config.sqlite_path(settings.database) is None:
+        if config.sqlite_path(cfg.database) is None:
             advice = "start or restart the server, or correct its address in nodes.yaml"
         else:
             advice = "grant read and write access to the file, or correct its path in nodes.yaml"
@@ -186,25 +186,25 @@ def check_database(settings: config.Config) -> Iterator[Finding]:
         return
     yield check_clock("this machine", behind_ms)
     if free_bytes is not None and not overview.full_disk:
-        yield _check_disk(free_bytes, settings.limits.free_disk_bytes)
+        yield _check_disk(free_bytes, cfg.limits.free_disk_bytes)
 
 
-def read_merged_settings(settings: config.Config) -> MergedSettings:
+def read_merged_settings(cfg: config.Config) -> MergedSettings:
     """Return the configuration merged with the settings configured in the browser.
 
     May raise `ConfigError` or `StartError`.
     """
     from zmqchat.settings.merging import read_settings
 
-    with open_database(settings) as transactions:
-        get_cluster_secret(transactions)  # fails if only the nodes have ZMQCHAT_SECRET
-        return read_settings(transactions, settings)
+    with open_database(cfg) as transactions:
+        get_cluster_secret(transactions)  # raises if the nodes use ZMQCHAT_SECRET but it is unset
+        return read_settings(transactions, cfg)
 
 
-def check_stored_settings(settings: config.Config) -> Iterator[Finding]:
+def check_stored_settings(cfg: config.Config) -> Iterator[Finding]:
     """Check that the settings configured in the browser are valid, including their secrets."""
     try:
-        merged = read_merged_settings(settings)
+        merged = read_merged_settings(cfg)
     except (ConfigError, StartError):  # reported by `check_secrets` or `check_database`
         return
     for problem in merged.problems:
@@ -242,11 +242,11 @@ def _check_disk(free_bytes: int, reserved_bytes: int) -> Finding:
 # -- forwarders ---------------------------------------------------------------------------------
 
 
-def check_forwarders(settings: config.Config) -> Iterator[Finding]:
-    """Check every forwarder, since a working forwarder hides the failure of the others."""
-    if settings.mesh.topology != "forwarder":
+def check_forwarders(cfg: config.Config) -> Iterator[Finding]:
+    """Check every forwarder, since one working forwarder masks the failure of the others."""
+    if cfg.mesh.topology != "forwarder":
         return
-    for forwarder in settings.forwarders:
+    for forwarder in cfg.forwarders:
         for endpoint in (forwarder.xsub, forwarder.xpub):
             host, _, port = endpoint.removeprefix("tcp://").rpartition(":")
             host = host.strip("[]")

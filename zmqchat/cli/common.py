@@ -39,18 +39,18 @@ config_option = click.option(
 )
 
 
-def load(file: Path | None) -> config.Config:
+def load_config(file: Path | None) -> config.Config:
     """Load ``file``, or the default configuration file; raise `ConfigError` if it is invalid."""
     if (path := file or config_file.find_file()) is None:
-        settings = config_file.default_config()
+        cfg = config_file.default_config()
     else:
         config_file.load_environment(path.with_name("environment"))
-        settings = config.load(path)
+        cfg = config.load(path)
     context = click.get_current_context(silent=True)
-    if context is not None and (database := config.sqlite_path(settings.database)) is not None:
+    if context is not None and (database := config.sqlite_path(cfg.database)) is not None:
         db_files = [Path(f"{database}{suffix}") for suffix in ("", "-wal", "-shm", ".migrate")]
         context.call_on_close(lambda: match_directory_owner(*db_files))
-    return settings
+    return cfg
 
 
 def with_config(command: Callable[..., _Result]) -> Callable[..., _Result]:
@@ -59,17 +59,17 @@ def with_config(command: Callable[..., _Result]) -> Callable[..., _Result]:
     @config_option
     @functools.wraps(command)
     def run(file: Path | None, **options: Any) -> _Result:
-        return command(load(file), **options)
+        return command(load_config(file), **options)
 
     return run
 
 
 @contextlib.contextmanager
-def open_database(settings: config.Config, *, may_create: bool = False) -> Iterator[Transactions]:
+def open_database(cfg: config.Config, *, may_create: bool = False) -> Iterator[Transactions]:
     """Open the cluster's database; see `zmqchat.store.transactions.open_database`."""
     from zmqchat.store import transactions
 
-    with transactions.open_database(settings.database, may_create=may_create) as opened:
+    with transactions.open_database(cfg.database, may_create=may_create) as opened:
         yield opened
 
 
@@ -109,7 +109,7 @@ def confirm_action(question: str, *, yes: bool) -> bool:
     return click.confirm(question)
 
 
-PIPE_WIDTH = 1000  # characters per line if the output is not a terminal
+PIPED_TABLE_WIDTH = 1000  # table width when the output is piped; wide enough to avoid wrapping
 
 
 def print_table(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> None:
@@ -122,7 +122,7 @@ def print_table(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> None:
     table = Table(*columns, box=box.SIMPLE_HEAD, pad_edge=False, collapse_padding=True)
     for row in rows:
         table.add_row(*(Text(_sanitize(cell)) for cell in row))
-    Console(width=None if sys.stdout.isatty() else PIPE_WIDTH).print(table)
+    Console(width=None if sys.stdout.isatty() else PIPED_TABLE_WIDTH).print(table)
 
 
 def _sanitize(text: str) -> str:

@@ -7,7 +7,7 @@ from pathlib import Path
 import click
 
 from zmqchat import config
-from zmqchat.cli.common import config_option, load, with_config
+from zmqchat.cli.common import config_option, load_config, with_config
 from zmqchat.cli.config_file import find_file
 from zmqchat.cli.counts import format_count
 
@@ -21,31 +21,31 @@ def config_commands() -> None:
 @config_option
 def config_check(file: Path | None) -> None:
     """Validate the configuration file and list every error."""
-    settings = load(file)
-    config.check_files(settings)
+    cfg = load_config(file)
+    config.check_files(cfg)
     # Warnings do not fail the check, since a failure could prevent a service from starting.
-    for problem in config.find_warnings(settings):
+    for problem in config.find_warnings(cfg):
         click.echo(f"warning: {problem}", err=True)
-    click.echo(f"OK: {file or find_file() or 'defaults'}: {summarize(settings)}")
+    click.echo(f"OK: {file or find_file() or 'defaults'}: {summarize(cfg)}")
 
 
-def summarize(settings: config.Config) -> str:
+def summarize(cfg: config.Config) -> str:
     return (
-        f"cluster {settings.cluster}, {format_count(len(settings.nodes), 'node')},"
-        f" {format_count(len(settings.forwarders), 'forwarder')}, topology {settings.mesh.topology}"
+        f"cluster {cfg.cluster}, {format_count(len(cfg.nodes), 'node')},"
+        f" {format_count(len(cfg.forwarders), 'forwarder')}, topology {cfg.mesh.topology}"
     )
 
 
 @config_commands.command("show")
 @with_config
 @click.option("--json", "json", is_flag=True, help="Write JSON instead of YAML.")
-def config_show(settings: config.Config, json: bool) -> None:
+def config_show(cfg: config.Config, json: bool) -> None:
     """Print the effective configuration.
 
     It combines the file, the defaults and environment variables. For the settings configured in
     the browser, run zmqchat settings export.
     """
-    click.echo(config.as_json(settings) if json else config.as_yaml(settings), nl=False)
+    click.echo(config.as_json(cfg) if json else config.as_yaml(cfg), nl=False)
 
 
 @config_commands.command("default")

@@ -29,8 +29,8 @@ DEFAULT_PORT = 8001  # as in the examples
 
 # The syntax of systemd's EnvironmentFile (see its src/basic/env-file.c): quoted parts come first,
 # and any part may continue on the next line.
-_IGNORED = re.compile(r"\s*(?:[#;][^\r\n]*)?(?:[\r\n]|\Z)")
-_VARIABLE = re.compile(
+_BLANK_OR_COMMENT = re.compile(r"\s*(?:[#;][^\r\n]*)?(?:[\r\n]|\Z)")
+_ASSIGNMENT = re.compile(
     r"""\s*(?:export\s+)?(?P<name>[A-Za-z_][A-Za-z0-9_]*)[ \t]*=[ \t]*
     (?P<quoted>(?:(?:'[^']*'|"(?:[^"\\]|\\.)*")[ \t]*)*)
     (?P<plain>(?![ \t'"])(?:\\.|[^\\\r\n])*?)[ \t]*(?:[\r\n]|\Z)""",
@@ -41,15 +41,15 @@ _ESCAPED = re.compile(r"\\(.)", re.DOTALL)
 
 
 def find_file() -> Path | None:
-    """Return the configuration file to use, None if there is none."""
+    """Return the configuration file to use, or None if there is none."""
     # Unlike pathlib, os.path treats a file in an inaccessible directory as missing.
     return next((file for file in (DEFAULT_FILE, SERVICE_FILE) if os.path.exists(file)), None)  # noqa: PTH110
 
 
 def default_config() -> config.Config:
     """Return the configuration that `zmqchat up` uses in this directory when there is no file."""
-    settings = config.default_config(f"127.0.0.1:{DEFAULT_PORT}")
-    database = config.sqlite_path(settings.database)
+    cfg = config.default_config(f"127.0.0.1:{DEFAULT_PORT}")
+    database = config.sqlite_path(cfg.database)
     if database is not None and not os.path.exists(database):  # noqa: PTH110
         try:
             with contextlib.suppress(FileNotFoundError):
@@ -63,21 +63,21 @@ def default_config() -> config.Config:
             " run zmqchat init to create one",
             click.get_current_context(silent=True),
         )
-    return config.default_config(_registered_address(settings) or f"127.0.0.1:{DEFAULT_PORT}")
+    return config.default_config(_registered_address(cfg) or f"127.0.0.1:{DEFAULT_PORT}")
 
 
-def _registered_address(settings: config.Config) -> str | None:
+def _registered_address(cfg: config.Config) -> str | None:
     """Return the address of the node started by `zmqchat up`, which may use a fallback port."""
     from zmqchat.store import nodes
     from zmqchat.store.transactions import open_database
 
     try:
-        with open_database(settings.database) as transactions:
+        with open_database(cfg.database) as transactions:
             records = nodes.list_registered(transactions.database)
     except StartError:  # the command itself reports this if it needs the database
         return None
     return next(
-        (node.http for node in records if node.name == settings.nodes[0].name and node.http), None
+        (node.http for node in records if node.name == cfg.nodes[0].name and node.http), None
     )
 
 
@@ -108,10 +108,10 @@ def load_environment(file: Path) -> None:
 def parse_variables(file: Path, text: str) -> Iterator[tuple[str, str]]:
     position = 0
     while position < len(text):
-        if (ignored := _IGNORED.match(text, position)) is not None:
+        if (ignored := _BLANK_OR_COMMENT.match(text, position)) is not None:
             position = ignored.end()
             continue
-        if (match := _VARIABLE.match(text, position)) is None:
+        if (match := _ASSIGNMENT.match(text, position)) is None:
             line = text.count("\n", 0, position) + 1
             raise ConfigError(f"{file}: line {line}: expected NAME=VALUE")  # never echo secrets
         quoted = "".join(map(_unquote, _QUOTED.finditer(match["quoted"])))

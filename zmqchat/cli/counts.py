@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-# The singular and plural for kinds of rows whose name is not a regular countable noun.
-_NOUNS = {
+# (singular, plural) for the row categories whose names are not regular countable nouns.
+_IRREGULAR_NOUNS = {
     "audit": ("audit entry", "audit entries"),
     "customer details": ("customer profile", "customer profiles"),
     "details": ("customer profile", "customer profiles"),
@@ -23,7 +23,9 @@ def format_count(count: int, noun: str) -> str:
     ('1 audit entry', '1,200 case entries', '0 nodes')
     """
     stem = re.sub("ies$", "y", noun).removesuffix("s")
-    singular, plural = _NOUNS.get(noun, (stem, re.sub("(?<![aeiou])y$", "ie", stem) + "s"))
+    singular, plural = _IRREGULAR_NOUNS.get(
+        noun, (stem, re.sub("(?<![aeiou])y$", "ie", stem) + "s")
+    )
     return f"{count:,} {singular if count == 1 else plural}"
 
 

@@ -16,7 +16,7 @@ def db_commands() -> None:
 
 @db_commands.command("migrate")
 @with_config
-def db_migrate(settings: Config) -> None:
+def db_migrate(config: Config) -> None:
     """Migrate the schema to this version.
 
     Every node also does this when it starts.
@@ -24,7 +24,7 @@ def db_migrate(settings: Config) -> None:
     from zmqchat.store.dialects import dialect_from_url
     from zmqchat.store.migrate import migrate
 
-    dialect = dialect_from_url(settings.database)
+    dialect = dialect_from_url(config.database)
     applied = migrate(dialect)
     result = f"ran {', '.join(applied)}" if applied else "schema is current"
     click.echo(f"{dialect.where}: {result}")
@@ -32,28 +32,28 @@ def db_migrate(settings: Config) -> None:
 
 @db_commands.command("compact")
 @with_config
-def db_compact(settings: Config) -> None:
+def db_compact(config: Config) -> None:
     """Shrink an SQLite database file after a purge.
 
     All nodes must be stopped.
     """
     from zmqchat.store.dialects import dialect_from_url
 
-    dialect = dialect_from_url(settings.database)
+    dialect = dialect_from_url(config.database)
     click.echo(f"{dialect.where}: reclaimed {dialect.compact() / 1e6:,.1f} MB")
 
 
 @db_commands.command("status")
 @with_config
 @click.option("--json", "json", is_flag=True, help="Write JSON.")
-def db_status(settings: Config, json: bool) -> int:
+def db_status(config: Config, json: bool) -> int:
     """Show the status of the database.
 
     Exits with 1 if the schema is not current or the disk is full.
     """
     from zmqchat.store.migrate import SchemaState, inspect_database
 
-    overview = inspect_database(settings.database)
+    overview = inspect_database(config.database)
     if json:
         write_json(overview)
     else:

@@ -11,7 +11,7 @@ import click
 from zmqchat import config
 from zmqchat.cli import checks
 from zmqchat.cli.checks import Finding, Verdict, error_finding, ok_finding, warning_finding
-from zmqchat.cli.common import DEFAULT_FILE, ERROR, SUCCESS, config_option, load, write_json
+from zmqchat.cli.common import DEFAULT_FILE, ERROR, SUCCESS, config_option, load_config, write_json
 from zmqchat.cli.config import summarize
 from zmqchat.cli.config_file import find_file
 from zmqchat.cli.ops import fetch_status
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from zmqchat.web.node_status import NodeStatus
 
 MIN_FILE_LIMIT = 4096  # with a lower limit, a node runs out of descriptors before other resources
-FILE_USE_ERROR_RATIO = 0.8  # fraction of the open-file limit
+MAX_FILE_USAGE = 0.8  # fraction of the open-file limit
 _COLOURS = {Verdict.OK: "green", Verdict.WARNING: "yellow", Verdict.ERROR: "red"}
 
 
@@ -51,27 +51,27 @@ def _format_finding(finding: Finding) -> str:
 def run_checks(file: Path | None) -> list[Finding]:
     """Run all checks that the configuration and the state of the cluster allow."""
     try:
-        settings = load(file)
+        cfg = load_config(file)
     except ConfigError as error:
         advice = "correct it; zmqchat config default describes every key"
         return [error_finding("configuration", line, advice) for line in str(error).splitlines()]
-    findings = [ok_finding("configuration", summarize(settings))]
-    findings += checks.check_secrets(settings, file or find_file() or DEFAULT_FILE)
-    findings += checks.check_certificate_file(settings)
-    findings += checks.check_database(settings)
-    findings += checks.check_stored_settings(settings)
-    findings += _check_nodes(settings)
+    findings = [ok_finding("configuration", summarize(cfg))]
+    findings += checks.check_secrets(cfg, file or find_file() or DEFAULT_FILE)
+    findings += checks.check_certificate_file(cfg)
+    findings += checks.check_database(cfg)
+    findings += checks.check_stored_settings(cfg)
+    findings += _check_nodes(cfg)
     return findings
 
 
 # -- nodes --------------------------------------------------------------------------------------
 
 
-def _check_nodes(settings: config.Config) -> Iterator[Finding]:
+def _check_nodes(cfg: config.Config) -> Iterator[Finding]:
     """Report the problems that `zmqchat status` finds, with advice, and check each node."""
     from zmqchat.web.cluster_status import ProblemKind
 
-    cluster = fetch_status(settings)
+    cluster = fetch_status(cfg)
     names = {node.name for node in cluster.nodes}
     running = {node.name: node.status for node in cluster.nodes if node.status is not None}
     for problem in cluster.troubles:
@@ -80,25 +80,28 @@ def _check_nodes(settings: config.Config) -> Iterator[Finding]:
         if problem.kind is ProblemKind.CERTIFICATE and problem.subject in running:
             continue  # its expiry is checked below
         make_finding = error_finding if problem.kind in _ERROR_KINDS else warning_finding
-        # The kernel still accepts connections for a hung process.
+        # The kernel still accepts connections for a hung process, so its requests time out.
         is_hung = problem.kind is ProblemKind.NOT_RESPONDING and problem.detail.startswith(
             "timed out after"
         )
         advice = _HANG_ADVICE if is_hung else _ADVICE[problem.kind]
         yield make_finding("cluster", problem.text, advice.format(problem.subject))
     for name, status in running.items():
-        yield from _check_node(settings, name, status)
+        yield from _check_node(cfg, name, status)
+    # `hears` maps each peer's name to its health, as that node sees it.
     peer_states = [state for status in running.values() for state in status.hears.values()]
-    if links := peer_states.count("alive"):
+    if live_links := peer_states.count("alive"):
         yield ok_finding(
-            "links", f"{links} of {len(running) * (len(running) - 1)} links between nodes are up"
+            "links",
+            f"{live_links} of {len(running) * (len(running) - 1)} links between nodes are up",
         )
     if not running:  # otherwise the nodes have reported on the forwarders
-        yield from checks.check_forwarders(settings)
+        yield from checks.check_forwarders(cfg)
     for url in sorted({node.url for node in cluster.nodes}):
         yield from checks.check_served_certificate(url)
 
 
+# These strings, and the keys of `_ADVICE`, are the values of `ProblemKind`, which explains them.
 _ERROR_KINDS = frozenset(
     {"database", "silent", "forwarder", "unheard", "receiver", "twice", "certificate"}
 )
@@ -106,7 +109,7 @@ _HANG_ADVICE = (
     "the process is hung; zmqchat up and systemd restart it after 20 s. Otherwise, kill it and"
     " run: zmqchat node --name {}"
 )
-_ADVICE = {  # keyed by problem kind; {} is the name of the node, forwarder or webhook
+_ADVICE = {  # {} is the name of the node, forwarder or webhook
     "database": "run zmqchat db status on the node's machine; messages are queued for the database",
     "silent": "start it: zmqchat node --name {}; if it is running, check its log and"
     " whether its url is reachable",
@@ -128,7 +131,7 @@ _ADVICE = {  # keyed by problem kind; {} is the name of the node, forwarder or w
 }
 
 
-def _check_node(settings: config.Config, name: str, status: NodeStatus) -> Iterator[Finding]:
+def _check_node(cfg: config.Config, name: str, status: NodeStatus) -> Iterator[Finding]:
     if status.state == "up" and not status.is_ready:
         text = f"{name} is not ready, /readyz returns 503: {status.database}"
         yield error_finding(
@@ -142,7 +145,7 @@ def _check_node(settings: config.Config, name: str, status: NodeStatus) -> Itera
             f"{name} is not accepting connections: it is {status.state}",
             "wait, or check its log",
         )
-    local_hashes = config.shared_hashes(settings)
+    local_hashes = config.shared_hashes(cfg)
     if changed_keys := sorted(
         key for key in local_hashes if status.config.get(key) != local_hashes[key]
     ):
@@ -157,7 +160,7 @@ def _check_node(settings: config.Config, name: str, status: NodeStatus) -> Itera
 def _check_file_limit(name: str, open_files: int, limit: int) -> Finding:
     text = f"{name} has {open_files:,} open files and connections, with a limit of {limit:,}"
     advice = "raise its open-file limit, for example with LimitNOFILE in a systemd unit"
-    if open_files > FILE_USE_ERROR_RATIO * limit:
+    if open_files > MAX_FILE_USAGE * limit:
         return error_finding("files", text, advice)
     return (
         warning_finding("files", text, advice)

@@ -26,7 +26,7 @@ from zmqchat.cli.common import (
     SUCCESS,
     USAGE,
     config_option,
-    load,
+    load_config,
     open_database,
     with_config,
 )
@@ -53,7 +53,7 @@ from zmqchat.process import (
 )
 from zmqchat.protocol.client_events import To
 
-INTERRUPTED = 128 + signal.SIGINT  # Ctrl-C before a command handles the signal
+INTERRUPTED = 128 + signal.SIGINT  # exit code after a Ctrl-C that no command handled
 
 # The parent's PID, passed by `zmqchat up`. This process is killed when the parent exits.
 _parent_option = click.option("--parent", type=int, hidden=True)
@@ -150,7 +150,8 @@ for command in (
     metavar="ADDR",
     help="With --http: endpoint for other nodes in a direct mesh, as tcp://host:port.",
 )
-@click.option("--only", metavar="ADDR", hidden=True)  # for `zmqchat up` without a file
+# `zmqchat up` passes --only when there is no configuration file.
+@click.option("--only", "standalone_address", metavar="ADDR", hidden=True)
 @_insecure_option
 @_parent_option
 def node(
@@ -159,27 +160,31 @@ def node(
     http: str | None,
     url: str | None,
     mesh: str | None,
-    only: str | None,
+    standalone_address: str | None,
     insecure: bool,
     parent: int | None,
 ) -> None:
     """Run a node of the cluster until SIGTERM or Ctrl-C."""
-    settings = load(file) if only is None else config.default_config(only)
-    name = name or os.environ.get(config.NODE_VARIABLE)  # `load` may have set it
+    cfg = (
+        load_config(file)
+        if standalone_address is None
+        else config.default_config(standalone_address)
+    )
+    name = name or os.environ.get(config.NODE_VARIABLE)  # may come from the `environment` file
     if http is not None:
-        settings, spec = config.join(settings, name, http=http, url=url, mesh=mesh)
+        cfg, process = config.add_node(cfg, name, http=http, url=url, mesh=mesh)
     elif url is not None or mesh is not None:
         raise click.UsageError("--url and --mesh require --http, for a node that is not listed")
     else:
-        spec = config.find_node(settings, name)
+        process = config.find_node(cfg, name)
     exit_with_parent(parent)
     notify_while_starting()
-    _set_up_logging(settings.log, spec.name)
+    _set_up_logging(cfg.log, process.name)
 
     from zmqchat.node import run
 
     # `zmqchat up` does not retry a failed start, so its nodes wait for the database instead.
-    run(settings, spec, insecure=insecure, wait_for_db=parent is not None)
+    run(cfg, process, insecure=insecure, wait_for_db=parent is not None)
 
 
 @commands.command()
@@ -217,14 +222,14 @@ def forwarder(
         ):
             if value:
                 raise click.UsageError(f"{option} requires --xsub; in a file, set {key}")
-        settings = load(file)
-        spec, keys, log = config.find_forwarder(settings, name), settings.mesh.keys, settings.log
+        cfg = load_config(file)
+        process, keys, log = config.find_forwarder(cfg, name), cfg.mesh.keys, cfg.log
     elif xsub is None or xpub is None or file is not None:
         raise click.UsageError("expected either --config, or both --xsub and --xpub")
     else:
         mesh = config.Mesh(keys_file=None if keys_file is None else str(keys_file))
         keys = config.mesh_keys(mesh, Path(), file_option="--keys-file")
-        spec = config.Forwarder(
+        process = config.Forwarder(
             name=name or "forwarder",
             xsub=config.check_endpoint("--xsub", xsub, keys=keys, insecure=insecure),
             xpub=config.check_endpoint("--xpub", xpub, keys=keys, insecure=insecure),
@@ -232,8 +237,8 @@ def forwarder(
         log = config.effective_log(config.Log())
     exit_with_parent(parent)
     notify_while_starting()
-    _set_up_logging(log, spec.name)
-    _run_forwarder(spec, keys)
+    _set_up_logging(log, process.name)
+    _run_forwarder(process, keys)
 
 
 def _set_up_logging(log: config.Log, name: str) -> None:
@@ -241,12 +246,12 @@ def _set_up_logging(log: config.Log, name: str) -> None:
     configure_logging(level=log.level.upper(), json_node=name if log.format == "json" else None)
 
 
-def _run_forwarder(spec: config.Forwarder, keys: Sequence[str]) -> None:
+def _run_forwarder(process: config.Forwarder, keys: Sequence[str]) -> None:
     from zmqchat.mesh.forwarder import ForwarderProxy
     from zmqchat.mesh.keys import Keys
 
     raise_file_limit()
-    proxy = ForwarderProxy(spec.xsub, spec.xpub, Keys(keys))
+    proxy = ForwarderProxy(process.xsub, process.xpub, Keys(keys))
     proxy.bind()
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda _number, _frame: proxy.stop())
@@ -256,7 +261,7 @@ def _run_forwarder(spec: config.Forwarder, keys: Sequence[str]) -> None:
             proxy.stop()
 
     signal.signal(signal.SIGHUP, on_sighup)
-    click.echo(f"{spec.name} ready: xsub {proxy.xsub} xpub {proxy.xpub}")
+    click.echo(f"{process.name} ready: xsub {proxy.xsub} xpub {proxy.xpub}")
     proxy.run()
 
 
@@ -279,13 +284,13 @@ def up(file: Path | None, insecure: bool) -> int:
 
     if file is None and DEFAULT_FILE.exists():
         file = DEFAULT_FILE
-    settings = config.default_config(default_address()) if file is None else load(file)
-    for listed_node in settings.nodes:
-        config.check_open_mode(settings, listed_node, insecure=insecure)
+    cfg = config.default_config(default_address()) if file is None else load_config(file)
+    for listed_node in cfg.nodes:
+        config.check_open_mode(cfg, listed_node, insecure=insecure)
     return run(
-        build_stages(settings, file, insecure=insecure),
-        welcome=make_welcome(settings, file),
-        as_json=settings.log.format == "json",
+        build_stages(cfg, file, insecure=insecure),
+        welcome=make_welcome(cfg, file),
+        as_json=cfg.log.format == "json",
     )
 
 
@@ -310,11 +315,11 @@ def init() -> None:
 @with_config
 @click.argument("text")
 @click.option("--to", type=click.Choice([to.value for to in To]), required=True, help="Recipients.")
-def announce(settings: config.Config, text: str, to: str) -> None:
+def announce(cfg: config.Config, text: str, to: str) -> None:
     """Show the announcement TEXT to connected users."""
     from zmqchat.store import announcements
 
-    with open_database(settings) as transactions:
+    with open_database(cfg) as transactions:
         announcements.add(transactions, text, To(to))
     click.echo(f"sent the announcement to connected users ({to})")
 

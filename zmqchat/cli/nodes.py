@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 
 def query_nodes(
-    settings: config.Config,
+    cfg: config.Config,
     path: str,
     body: object = None,
     *,
@@ -32,16 +32,16 @@ def query_nodes(
 ) -> list[NodeResponse]:
     """Request a path from all live nodes, and return each response or error.
 
-    Crashed nodes count as live for ten minutes. With a ``body``, the request is a POST. ``names``
+    A crashed node is included for ten minutes. With a ``body``, the request is a POST. ``names``
     selects the nodes to query. Raise `StartError` for an unknown name.
     """
     import asyncio
 
     from zmqchat.web.node_client import request_all
 
-    live_nodes, header, problem = find_targets(settings)
+    live_nodes, auth_header, problem = find_targets(cfg)
     if problem:
-        text = f"{problem}{get_secret_hint()}; falling back to the configured nodes"
+        text = f"{problem}{missing_secret_hint()}; falling back to the configured nodes"
         click.echo(text, err=True)
     live_names = [node.name for node in live_nodes]
     for name in names:
@@ -51,7 +51,7 @@ def query_nodes(
             )
     selected = [node for node in live_nodes if not names or node.name in names]
     return asyncio.run(
-        request_all(selected, path, header, body, within_s=within_s, tls=settings.tls)
+        request_all(selected, path, auth_header, body, within_s=within_s, tls=cfg.tls)
     )
 
 
@@ -59,52 +59,51 @@ class Targets(NamedTuple):
     """The nodes to query, and the authentication header to send."""
 
     nodes: list[NodeRecord]
-    header: str
+    auth_header: str
     problem: str = ""  # a database error; if set, the nodes come from the configuration
 
 
-def find_targets(settings: config.Config) -> Targets:
+def find_targets(cfg: config.Config) -> Targets:
     """Return the live nodes, or those in the configuration if the database is unavailable."""
     try:
-        return _registered_targets(settings)
+        return _registered_targets(cfg)
     except StartError as error:
-        return _configured_targets(settings, str(error))
+        return _configured_targets(cfg, str(error))
 
 
-def _registered_targets(settings: config.Config) -> Targets:
+def _registered_targets(cfg: config.Config) -> Targets:
     from zmqchat.protocol.tokens import Tokens
     from zmqchat.store import nodes
 
-    with open_database(settings) as transactions:
+    with open_database(cfg) as transactions:
         live_nodes = [node for node in nodes.list_registered(transactions.database) if node.http]
-        header = Tokens(get_cluster_secret(transactions), settings.cluster).command(
+        auth_header = Tokens(get_cluster_secret(transactions), cfg.cluster).command(
             transactions.now_ms()
         )
-    return Targets(live_nodes, header)
+    return Targets(live_nodes, auth_header)
 
 
-def _configured_targets(settings: config.Config, problem: str) -> Targets:
+def _configured_targets(cfg: config.Config, problem: str) -> Targets:
     from zmqchat.protocol.tokens import Tokens
     from zmqchat.store.records import NodeRecord
 
     secret = config.read_cluster_secret()
     records = [
-        NodeRecord(0, node.name, 0, node.http, _node_url(settings, node), "")
-        for node in settings.nodes
+        NodeRecord(0, node.name, 0, node.http, _node_url(cfg, node), "") for node in cfg.nodes
     ]
-    header = Tokens(secret or b"", settings.cluster).command(time.time_ns() // 1_000_000)
-    return Targets(records, header, problem)
+    auth_header = Tokens(secret or b"", cfg.cluster).command(time.time_ns() // 1_000_000)
+    return Targets(records, auth_header, problem)
 
 
-def get_secret_hint() -> str:
+def missing_secret_hint() -> str:
     """Return a hint to append to a database error, or "" if ``ZMQCHAT_SECRET`` is set."""
     if config.read_cluster_secret() is not None:
         return ""
     return f"; without the database, nodes accept commands only if {config.SECRET_VARIABLE} is set"
 
 
-def _node_url(settings: config.Config, node: config.Node) -> str:
-    return node.public_url(node.http_address.port, secure=settings.tls.in_use)
+def _node_url(cfg: config.Config, node: config.Node) -> str:
+    return node.public_url(node.http_address.port, secure=cfg.tls.in_use)
 
 
 def get_cluster_secret(transactions: Transactions) -> bytes:

@@ -21,7 +21,7 @@ from zmqchat.cli.common import (
     write_json,
 )
 from zmqchat.cli.counts import format_count
-from zmqchat.cli.nodes import find_targets, get_secret_hint, query_nodes
+from zmqchat.cli.nodes import find_targets, missing_secret_hint, query_nodes
 from zmqchat.errors import StartError
 from zmqchat.process import describe_build
 
@@ -39,13 +39,13 @@ _json_option = click.option("--json", "json", is_flag=True, help="Write JSON.")
 @with_config
 @click.option("--watch", is_flag=True, help="Refresh every 2 s, until Ctrl-C.")
 @_json_option
-def status(settings: config.Config, watch: bool, json: bool) -> int:
+def status(cfg: config.Config, watch: bool, json: bool) -> int:
     """Show the status of every node, problems first.
 
     Exits with 1 if there are any problems.
     """
     while True:
-        cluster = fetch_status(settings)
+        cluster = fetch_status(cfg)
         if watch and not json:
             click.clear()
         if json:
@@ -57,28 +57,29 @@ def status(settings: config.Config, watch: bool, json: bool) -> int:
         time.sleep(WATCH_INTERVAL_S)
 
 
-def fetch_status(settings: config.Config) -> ClusterStatus:
+def fetch_status(cfg: config.Config) -> ClusterStatus:
     """Query the status of all nodes."""
     import asyncio
 
     from zmqchat.web.cluster_status import ClusterProblem, ProblemKind, collect_status
 
-    nodes, header, problem = find_targets(settings)
-    has_hold = not problem and _has_restore_hold(settings)
-    cluster = asyncio.run(collect_status(settings, nodes, header, restore_hold=has_hold))
+    nodes, auth_header, problem = find_targets(cfg)
+    has_hold = not problem and _has_restore_hold(cfg)
+    cluster = asyncio.run(collect_status(cfg, nodes, auth_header, restore_hold=has_hold))
     if not problem:
         return cluster
-    if any(item.kind is ProblemKind.REQUEST_REJECTED for item in cluster.troubles):
-        problem += get_secret_hint()
+    if any(other.kind is ProblemKind.REQUEST_REJECTED for other in cluster.troubles):
+        problem += missing_secret_hint()
     database_problem = ClusterProblem(ProblemKind.DATABASE, "status", problem, problem)
     return msgspec.structs.replace(cluster, troubles=[database_problem, *cluster.troubles])
 
 
-def _has_restore_hold(settings: config.Config) -> bool:
+def _has_restore_hold(cfg: config.Config) -> bool:
+    """Whether outgoing mail and webhooks are on hold until a database restore is confirmed."""
     from zmqchat.store import restore_hold
 
     try:
-        with open_database(settings) as transactions:
+        with open_database(cfg) as transactions:
             return restore_hold.is_held(transactions.database)
     except StartError:  # the database has just failed; the nodes will report that
         return False
@@ -137,7 +138,7 @@ def _status_row(report: NodeReport, unresponsive: Collection[str]) -> Sequence[s
             *[""] * 7,
         )
     memory = "?" if node.memory_bytes is None else f"{node.memory_bytes / 2**20:.0f} MiB"
-    alive_peers = sum(state == "alive" for state in node.hears.values())
+    peer_states = list(node.hears.values())  # each peer's health, as this node sees it
     return (
         report.name,
         node.state,
@@ -149,7 +150,7 @@ def _status_row(report: NodeReport, unresponsive: Collection[str]) -> Sequence[s
         f"{100 * node.cpu:.0f}%",
         _format_latency(node.loop_lag),
         _format_latency(node.commit_p95),
-        f"{alive_peers}/{len(node.hears)}",
+        f"{peer_states.count('alive')}/{len(peer_states)}",
     )
 
 
@@ -180,14 +181,14 @@ def _format_latency(seconds: float | None) -> str:
     callback=lambda c, p, name: name and parse_account_name(c, p, name),
 )
 @_json_option
-def conns(settings: config.Config, user: str | None, json: bool) -> int:
+def conns(cfg: config.Config, user: str | None, json: bool) -> int:
     """List the sessions on all nodes.
 
     Exits with 1 if a node does not respond.
     """
     from zmqchat.web.ops import SESSIONS_PATH, OpenSession
 
-    responses = query_nodes(settings, SESSIONS_PATH)
+    responses = query_nodes(cfg, SESSIONS_PATH)
     sessions: list[OpenSession] = []
     for response in responses:
         if response.problem:
@@ -207,14 +208,14 @@ def conns(settings: config.Config, user: str | None, json: bool) -> int:
 @click.command()
 @with_config
 @click.argument("user", callback=parse_account_name)
-def kick(settings: config.Config, user: str) -> int:
+def kick(cfg: config.Config, user: str) -> int:
     """Close all of USER's sessions.
 
     The user can reconnect. Exits with 1 if there were no sessions, or a node does not respond.
     """
     from zmqchat.web.ops import SESSIONS_PATH, Kick, merge_kick_results
 
-    responses = query_nodes(settings, SESSIONS_PATH, Kick(user))
+    responses = query_nodes(cfg, SESSIONS_PATH, Kick(user))
     result = merge_kick_results(responses)
     click.echo(f"closed {format_count(result.sessions, 'session')} for {user}")
     for response in responses:
@@ -227,33 +228,33 @@ def kick(settings: config.Config, user: str) -> int:
 @click.command()
 @with_config
 @click.argument("node")
-def drain(settings: config.Config, node: str) -> int:
+def drain(cfg: config.Config, node: str) -> int:
     """Move NODE's clients to other nodes and stop it.
 
     Sending SIGTERM to the node has the same effect. Under zmqchat up, the node is then restarted.
     """
     from zmqchat.web.ops import DRAIN_PATH
 
-    (response,) = query_nodes(settings, DRAIN_PATH, {}, names=[node])
+    (response,) = query_nodes(cfg, DRAIN_PATH, {}, names=[node])
     if response.problem:
         raise StartError(f"{node}: {response.problem}")
     deadline = time.monotonic() + STOP_TIMEOUT_S
     while time.monotonic() < deadline:
-        if not _is_running(settings, response.node):
+        if not _is_running(cfg, response.node):
             click.echo(f"{node} has drained and is stopping")
             return SUCCESS
         time.sleep(0.2)
     raise StartError(f"{node} is still running after {STOP_TIMEOUT_S:g} s")
 
 
-def _is_running(settings: config.Config, node: NodeRecord) -> bool:
+def _is_running(cfg: config.Config, node: NodeRecord) -> bool:
     import asyncio
 
     from zmqchat.web.node_client import request_all
 
-    live_nodes, header, problem = find_targets(settings)
+    live_nodes, auth_header, problem = find_targets(cfg)
     if problem:
-        return not asyncio.run(request_all([node], "/livez", header, tls=settings.tls))[0].silent
+        return not asyncio.run(request_all([node], "/livez", auth_header, tls=cfg.tls))[0].silent
     return (node.number, node.incarnation) in {
         (other.number, other.incarnation) for other in live_nodes
     }

@@ -43,14 +43,14 @@ _yes_option = click.option("--yes", is_flag=True, help="Do not ask for confirmat
     help="Maximum number of entries.",
 )
 @click.option("--json", "json", is_flag=True, help="Write JSON.")
-def audit(settings: Config, name: str | None, limit: int, json: bool) -> None:
+def audit(config: Config, name: str | None, limit: int, json: bool) -> None:
     """List the audit log, newest first.
 
     It records sign-ins, rejected credentials, and changes to accounts and settings.
     """
     from zmqchat.store import audit_log
 
-    with open_database(settings) as transactions:
+    with open_database(config) as transactions:
         entries = audit_log.read(transactions.database, user=name, limit=limit)
     records = [audit_log.as_record(entry) for entry in entries]
     if json:
@@ -83,7 +83,7 @@ def _parse_optional_name(
     metavar="FILE",
     help="Output file, which must not exist yet; by default stdout.",
 )
-def export(settings: Config, name: str | None, export_all: bool, output: Path | None) -> None:
+def export(config: Config, name: str | None, export_all: bool, output: Path | None) -> None:
     """Export one user's data, or all data.
 
     With --user the output is JSON Lines; with --all it is a ZIP archive.
@@ -91,14 +91,14 @@ def export(settings: Config, name: str | None, export_all: bool, output: Path | 
     if export_all == (name is not None):
         raise click.UsageError("expected either --user NAME or --all")
     if name is not None:
-        _export_user(settings, name, output)
+        _export_user(config, name, output)
     elif output is None and sys.stdout.isatty():
         raise click.UsageError("--all writes a ZIP archive; add --output FILE")
     else:
-        _export_all(settings, output)
+        _export_all(config, output)
 
 
-def _export_all(settings: Config, output: Path | None) -> None:
+def _export_all(config: Config, output: Path | None) -> None:
     import asyncio
 
     from zmqchat.export.archive import AUDIT_ACTION, ArchiveWriter
@@ -114,8 +114,8 @@ def _export_all(settings: Config, output: Path | None) -> None:
         target.write(data)
         target.flush()
 
-    with open_database(settings) as transactions, _open_output(output) as target:
-        merged = read_settings(transactions, settings)
+    with open_database(config) as transactions, _open_output(output) as target:
+        merged = read_settings(transactions, config)
         audit_log.record(transactions, AuditEntry(AUDIT_ACTION, OPERATOR))
         counts = asyncio.run(ArchiveWriter(read, send, transactions.now_ms()).write(merged))
     if output is not None:
@@ -125,10 +125,10 @@ def _export_all(settings: Config, output: Path | None) -> None:
         click.echo(f"wrote {output} ({size}): {summary}", err=True)
 
 
-def _export_user(settings: Config, name: str, output: Path | None) -> None:
+def _export_user(config: Config, name: str, output: Path | None) -> None:
     from zmqchat.store import privacy
 
-    with open_database(settings) as transactions:
+    with open_database(config) as transactions:
         records = privacy.export(transactions, name)
         with _open_output(output) as target:
             _write_lines(records, target)
@@ -170,18 +170,18 @@ def _write_lines(records: Iterable[dict[str, Any]], target: IO[bytes]) -> None:
 )
 @click.option("--verify", is_flag=True, help="Erase nothing, only check for remaining data.")
 @_yes_option
-def erase(settings: Config, name: str, verify: bool, yes: bool) -> int:
+def erase(config: Config, name: str, verify: bool, yes: bool) -> int:
     """Erase all of a user's data.
 
     Exits with 1 if any data remains.
     """
     from zmqchat.store import privacy
 
-    with open_database(settings) as transactions:
+    with open_database(config) as transactions:
         if not verify:
             if not confirm_action(f"Permanently erase all data for {name!r}?", yes=yes):
                 return ERROR
-            rows = privacy.erase(transactions, name, desk=settings.support.account)
+            rows = privacy.erase(transactions, name, desk=config.support.account)
             click.echo(f"erased {name}: {format_counts(rows)}")
         remaining = {
             table: n for table, n in privacy.count_remaining(transactions, name).items() if n
@@ -208,7 +208,7 @@ def erase(settings: Config, name: str, verify: bool, yes: bool) -> int:
 )
 @click.option("--dry-run", is_flag=True, help="Delete nothing, only count.")
 @_yes_option
-def purge(settings: Config, days: int, dry_run: bool, yes: bool) -> int:
+def purge(config: Config, days: int, dry_run: bool, yes: bool) -> int:
     """Delete old data.
 
     Deletes old messages and audit entries, and customers who never sent a message.
@@ -216,13 +216,13 @@ def purge(settings: Config, days: int, dry_run: bool, yes: bool) -> int:
     from zmqchat.store import purge
     from zmqchat.store.dialects import dialect_from_url
 
-    with open_database(settings) as transactions:
+    with open_database(config) as transactions:
         question = f"Permanently delete data older than {format_count(days, 'day')}?"
         if not (dry_run or confirm_action(question, yes=yes)):
             return ERROR
         with Progress() as progress:
             rows = purge.purge(transactions, days=days, dry_run=dry_run, report=progress)
-        unused_bytes = dialect_from_url(settings.database).unused_bytes(transactions.database)
+        unused_bytes = dialect_from_url(config.database).unused_bytes(transactions.database)
     click.echo(f"{'would delete' if dry_run else 'deleted'} {format_counts(rows)}")
     if unused_bytes > COMPACT_HINT_BYTES:
         click.echo(

@@ -28,7 +28,7 @@ def export_settings(config: Config) -> None:
     """Print the stored settings as YAML, without secrets."""
     from zmqchat.settings import merging, transfer
 
-    _require_accounts(config)
+    _require_accounts_mode(config)
     with open_database(config) as transactions:
         settings = merging.read_settings(transactions, config)
     for problem in settings.problems:
@@ -47,7 +47,7 @@ def import_settings(config: Config, source: Path, yes: bool) -> int:
     """
     from zmqchat.settings import editing, merging, transfer
 
-    _require_accounts(config)
+    _require_accounts_mode(config)
     document = read_yaml(source, strict=True)
     with open_database(config, may_create=True) as transactions:
         editor = editing.Editor(merging.read_sources(transactions, config))
@@ -67,6 +67,7 @@ def import_settings(config: Config, source: Path, yes: bool) -> int:
 
 
 def _confirm_deletion(transactions: Transactions, periods: Retention, *, yes: bool) -> bool:
+    """Ask for confirmation if the shortened retention ``periods`` would delete any data."""
     from zmqchat.store import retention
 
     now_ms = transactions.now_ms()
@@ -83,6 +84,6 @@ def _confirm_deletion(transactions: Transactions, periods: Retention, *, yes: bo
     return confirm_action("Import, and permanently delete the expired data?", yes=yes)
 
 
-def _require_accounts(config: Config) -> None:
+def _require_accounts_mode(config: Config) -> None:
     if config.auth.mode == "open":
         raise ConfigError("auth.mode: must be 'accounts' to use stored settings")

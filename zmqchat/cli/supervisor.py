@@ -24,7 +24,7 @@ _MAX_LINE_BYTES = 65_536
 _OUTPUT_DRAIN_TIMEOUT_S = 1.0  # timeout for reading the last output of a child
 _MAX_POLL_S = 1.0  # maximum interval between heartbeat checks
 _MIN_POLLS = 5  # minimum number of checks within each deadline
-_MAX_STATE_BYTES = 4096
+_MAX_NOTIFICATION_BYTES = 4096
 
 WriteLine = Callable[[str, str], None]  # takes the name of the source, and a line
 
@@ -67,25 +67,27 @@ class Phase(enum.Enum):
 
     STARTING = "sent no heartbeat within {:g} s of its start"
     RUNNING = "sent no heartbeat for {:g} s"
-    UNWATCHED = "runs, but sends no heartbeats"
+    UNWATCHED = "runs, but sends no heartbeats"  # never times out
     STOPPING = "did not stop within {:g} s"
 
 
 class Watchdog:
-    """Detects a frozen child by missing heartbeats, with the protocol of sd_notify(3).
+    """Detects a frozen child from its missing heartbeats, using the sd_notify(3) protocol.
 
     Heartbeats work on Linux only. Elsewhere, only the deadline for stopping is enforced.
     """
 
     def __init__(self, timeouts: Timeouts) -> None:
         is_linux = sys.platform == "linux"
-        self._deadlines = {
+        self._phase_timeouts = {
             Phase.STARTING: timeouts.start_s if is_linux else math.inf,
             Phase.RUNNING: timeouts.heartbeat_s,
             Phase.UNWATCHED: math.inf,
             Phase.STOPPING: timeouts.stop_s,
         }
-        self._poll_s = min(_MAX_POLL_S, *(limit / _MIN_POLLS for limit in self._deadlines.values()))
+        self._poll_s = min(
+            _MAX_POLL_S, *(limit / _MIN_POLLS for limit in self._phase_timeouts.values())
+        )
         self._phase = Phase.STARTING
         self._waited_s = 0.0
         self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
@@ -104,11 +106,11 @@ class Watchdog:
         The wait is measured in polls rather than elapsed time, so that periods when the supervisor
         itself was frozen do not count.
         """
-        while self._waited_s < self._deadlines[self._phase]:
+        while self._waited_s < self._phase_timeouts[self._phase]:
             await asyncio.sleep(self._poll_s)
             self._waited_s += self._poll_s
             self._receive_notifications()
-        return self._phase.value.format(self._deadlines[self._phase])
+        return self._phase.value.format(self._phase_timeouts[self._phase])
 
     def mark_ready(self) -> None:
         """Record that the child is running, even if it never sends a heartbeat."""
@@ -129,7 +131,7 @@ class Watchdog:
     def _receive_notifications(self) -> None:
         with contextlib.suppress(BlockingIOError):
             while True:
-                state = self._socket.recv(_MAX_STATE_BYTES)
+                state = self._socket.recv(_MAX_NOTIFICATION_BYTES)
                 if state == b"WATCHDOG=1":
                     self._enter(Phase.RUNNING)
                 elif state == b"STOPPING=1":
@@ -148,7 +150,7 @@ class Child:
         on_ready: Callable[[], None],
     ) -> None:
         self.name = program.name
-        self.was_ready = False
+        self.was_ready = False  # whether it has ever been ready
         self._is_ready = False  # reset on every restart
         self.url: str | None = None  # public URL, parsed from the ready line
         self._argv = program.argv
@@ -234,8 +236,8 @@ class Child:
     def _on_line(self, line: bytes, watchdog: Watchdog) -> None:
         text = line.decode(errors="replace").rstrip()
         self._write_line(self.name, text)
-        _, ready, addresses = text.partition(f"{self.name} ready: ")
-        if ready and text.startswith(ready):
+        _, prefix, addresses = text.partition(f"{self.name} ready: ")
+        if prefix and text.startswith(prefix):
             address = addresses.partition(" ")[0]
             self.url = address if address.startswith("http") else None
             self.was_ready = self._is_ready = True

@@ -34,7 +34,7 @@ class TraceLine(NamedTuple):
 @with_config
 @click.argument("message")
 @click.option("--json", "json", is_flag=True, help="Write JSON.")
-def trace(settings: Config, message: str, json: bool) -> int:
+def trace(config: Config, message: str, json: bool) -> int:
     """Trace the delivery of MESSAGE.
 
     MESSAGE is a 16-digit id or CUSTOMER/SEQ, where SEQ is the message's number in the conversation.
@@ -44,43 +44,43 @@ def trace(settings: Config, message: str, json: bool) -> int:
 
     from zmqchat.web.trace import MessageTrace
 
-    stored = _find_message(settings, message)
-    responses = query_nodes(settings, f"/api/trace/{_url_quote(stored.conversation)}/{stored.seq}")
-    nodes = [
+    stored = _find_message(config, message)
+    responses = query_nodes(config, f"/api/trace/{_url_quote(stored.conversation)}/{stored.seq}")
+    traces = [
         msgspec.convert(response.data, MessageTrace)
         for response in responses
         if not response.problem
     ]
     if json:
         summary = {"id": stored.id, "conversation": stored.conversation, "seq": stored.seq}
-        write_json({**summary, "createTime": stored.create_time, "nodes": nodes})
-        return SUCCESS if nodes else ERROR
+        write_json({**summary, "createTime": stored.create_time, "nodes": traces})
+        return SUCCESS if traces else ERROR
     click.echo(
         f"{stored.id}: message {stored.seq} of {stored.conversation!r}, by {stored.sender!r}"
     )
     # The sort is stable, so a node's steps with equal timestamps keep their order.
     lines = sorted(
-        (line for node in nodes for line in _trace_lines(node)), key=lambda line: line.at_ms
+        (line for node in traces for line in _trace_lines(node)), key=lambda line: line.at_ms
     )
     if lines:
         print_table(
             ["When", "Node", "What"],
             [(_format_time(at_ms), node, text) for at_ms, node, text in lines],
         )
-    stored_ms = datetime.datetime.fromisoformat(stored.create_time).timestamp() * 1000
-    for node in nodes:
-        if (reason := _explain_missing(node, stored_ms)) is not None:
+    created_ms = datetime.datetime.fromisoformat(stored.create_time).timestamp() * 1000
+    for node in traces:
+        if (reason := _explain_missing(node, created_ms)) is not None:
             click.echo(f"{node.node}: {reason}")
     for response in responses:
         if response.problem:
             click.echo(f"{response.node.name}: {response.problem}")
-    return SUCCESS if nodes else ERROR
+    return SUCCESS if traces else ERROR
 
 
-def _find_message(settings: Config, message: str) -> Message:
+def _find_message(config: Config, message: str) -> Message:
     from zmqchat.store import conversations
 
-    with open_database(settings) as transactions:
+    with open_database(config) as transactions:
         database = transactions.database
         if _ID.fullmatch(message):
             stored = conversations.by_id(database, int(message, 16))
@@ -107,13 +107,13 @@ def _format_time(at_ms: int) -> str:
     return f"{timestamp:%Y-%m-%d %H:%M:%S}.{at_ms % 1000:03}"
 
 
-def _explain_missing(node: MessageTrace, stored_ms: float) -> str | None:
+def _explain_missing(node: MessageTrace, created_ms: float) -> str | None:
     """Explain why a node recorded no steps for a message; return None if it recorded some."""
     if node.steps:
         return None
-    if node.since_ms is not None and node.since_ms > stored_ms:
+    if node.since_ms is not None and node.since_ms > created_ms:
         return f"has no records before {_format_time(node.since_ms)}"
-    if node.follows:
+    if node.follows:  # a session on the node is subscribed to the conversation
         return (
             "has not seen the message since startup, but a session there follows the conversation"
         )

@@ -46,6 +46,8 @@ def default_address() -> str:
 
 
 def build_stages(config: Config, file: Path | None, *, insecure: bool) -> list[list[Program]]:
+    """Return the programs to run, in two stages: the forwarders, then the nodes."""
+
     def make_program(kind: str, name: str, *flags: str) -> Program:
         source = ("--only", config.nodes[0].http) if file is None else ("--config", str(file))
         common = (*source, "--name", name, "--parent", str(os.getpid()))
@@ -124,7 +126,7 @@ class _ClusterRunner:
         self._timeouts = timeouts
         self._stages: list[dict[Child, asyncio.Task[int]]] = []
         self._exit_code: int | None = None  # set as soon as everything must stop
-        self._changed = asyncio.Event()
+        self._state_changed = asyncio.Event()
         names = [program.name for stage in programs for program in stage]
         self._colours = {name: _COLOURS[i % len(_COLOURS)] for i, name in enumerate(names)}
 
@@ -138,15 +140,15 @@ class _ClusterRunner:
         try:
             for stage in self._programs:
                 self._stages.append(dict(map(self._launch, stage)))
-                await self._wait_until(self._is_all_ready)
+                await self._wait_until(self._are_all_ready)
             await self._print_welcome()
-            await self._wait_until(lambda: False)
+            await self._wait_until(lambda: False)  # returns once an exit code is set
         finally:
             await self._stop_all()
         return self._exit_code or 0
 
     def _launch(self, program: Program) -> tuple[Child, asyncio.Task[int]]:
-        child = Child(program, self._timeouts, self._write_line, self._log, self._changed.set)
+        child = Child(program, self._timeouts, self._write_line, self._log, self._state_changed.set)
         task = asyncio.create_task(child.supervise(), name=program.name)
         task.add_done_callback(self._on_child_exit)
         return child, task
@@ -154,7 +156,7 @@ class _ClusterRunner:
     def _children(self) -> list[Child]:
         return [child for stage in self._stages for child in stage]
 
-    def _is_all_ready(self) -> bool:
+    def _are_all_ready(self) -> bool:
         """Whether all children are ready, ignoring nodes that a newer instance has replaced."""
         return all(
             child.was_ready or task.done()
@@ -164,8 +166,8 @@ class _ClusterRunner:
 
     async def _wait_until(self, condition: Callable[[], bool]) -> None:
         while self._exit_code is None and not condition():
-            self._changed.clear()
-            await self._changed.wait()
+            self._state_changed.clear()
+            await self._state_changed.wait()
 
     async def _print_welcome(self) -> None:
         if self._exit_code is not None:
@@ -208,7 +210,7 @@ class _ClusterRunner:
                 f"{task.get_name()} {outcome} and {describe_exit(code)};"
                 " the other nodes keep running"
             )
-            self._changed.set()
+            self._state_changed.set()
             return
         self._log(f"{task.get_name()} {outcome} and {describe_exit(code)}; stopping")
         self._stop(code)
@@ -216,7 +218,7 @@ class _ClusterRunner:
     def _stop(self, code: int) -> None:
         if self._exit_code is None:
             self._exit_code = code
-            self._changed.set()
+            self._state_changed.set()
 
     async def _stop_all(self) -> None:
         outcomes: list[int | BaseException] = []
@@ -245,7 +247,7 @@ class _ClusterRunner:
             click.echo(line)
         except OSError as error:
             if error.errno not in (errno.EPIPE, errno.EIO):
-                return  # a full disk only loses log lines
+                return  # on other errors, such as a full disk, drop the line
             # Stop the cluster: the terminal or the pipe (to `tee`, for example) was closed.
             os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
             self._stop(1)

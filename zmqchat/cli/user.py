@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from zmqchat.store.records import AccountRecord
 
 LINK_PATH = "/sign-in#link="
-AUDITOR = "auditor"  # stored as an agent with a flag
+AUDITOR = "auditor"  # not a `Role`: an auditor is stored as an agent with the auditor flag
 
 _name_argument = click.argument("name", callback=parse_account_name)
 _password_stdin_option = click.option(
@@ -40,13 +40,13 @@ def user_commands() -> None:
 @click.option("--display-name", metavar="TEXT", help="Name shown to others, by default NAME.")
 @_password_stdin_option
 def user_add(
-    settings: Config, name: str, role: str | None, display_name: str | None, password_stdin: bool
+    config: Config, name: str, role: str | None, display_name: str | None, password_stdin: bool
 ) -> None:
     """Create the account NAME.
 
     Prompts for a password, unless the role is customer.
     """
-    default_role = Role.ADMIN if name == settings.support.account else Role.AGENT
+    default_role = Role.ADMIN if name == config.support.account else Role.AGENT
     is_auditor = role == AUDITOR
     account_role = Role.AGENT if is_auditor else Role(role or default_role)
     if is_auditor and default_role is Role.ADMIN:
@@ -59,7 +59,7 @@ def user_add(
     password = (
         None if account_role is Role.CUSTOMER else _read_new_password(from_stdin=password_stdin)
     )
-    with open_database(settings, may_create=True) as transactions:
+    with open_database(config, may_create=True) as transactions:
         accounts.add_user(
             transactions,
             name,
@@ -75,7 +75,7 @@ def user_add(
 @with_config
 @_name_argument
 @_password_stdin_option
-def user_passwd(settings: Config, name: str, password_stdin: bool) -> None:
+def user_passwd(config: Config, name: str, password_stdin: bool) -> None:
     """Change NAME's password.
 
     NAME must sign in again in every browser.
@@ -83,7 +83,7 @@ def user_passwd(settings: Config, name: str, password_stdin: bool) -> None:
     from zmqchat.store import accounts
 
     password = _read_new_password(from_stdin=password_stdin)
-    with open_database(settings) as transactions:
+    with open_database(config) as transactions:
         accounts.set_password(transactions, name, password)
     click.echo(f"changed the password for {name}")
 
@@ -91,11 +91,11 @@ def user_passwd(settings: Config, name: str, password_stdin: bool) -> None:
 @user_commands.command("reset-factors")
 @with_config
 @_name_argument
-def user_reset_factors(settings: Config, name: str) -> None:
+def user_reset_factors(config: Config, name: str) -> None:
     """Remove NAME's second factors and end their sessions."""
     from zmqchat.store import factors
 
-    with open_database(settings) as transactions:
+    with open_database(config) as transactions:
         factors.reset(transactions, name)
     click.echo(f"removed the second factors of {name}")
 
@@ -103,11 +103,11 @@ def user_reset_factors(settings: Config, name: str) -> None:
 @user_commands.command("disable")
 @with_config
 @_name_argument
-def user_disable(settings: Config, name: str) -> None:
+def user_disable(config: Config, name: str) -> None:
     """Disable the account NAME and close its sessions."""
     from zmqchat.store import accounts
 
-    with open_database(settings) as transactions:
+    with open_database(config) as transactions:
         accounts.disable_user(transactions, name)
     click.echo(f"disabled {name}")
 
@@ -115,11 +115,11 @@ def user_disable(settings: Config, name: str) -> None:
 @user_commands.command("enable")
 @with_config
 @_name_argument
-def user_enable(settings: Config, name: str) -> None:
+def user_enable(config: Config, name: str) -> None:
     """Enable the account NAME again."""
     from zmqchat.store import accounts
 
-    with open_database(settings) as transactions:
+    with open_database(config) as transactions:
         accounts.enable_user(transactions, name)
     click.echo(f"enabled {name}")
 
@@ -128,11 +128,11 @@ def user_enable(settings: Config, name: str) -> None:
 @with_config
 @click.option("--all", "customers", is_flag=True, help="Include customer accounts.")
 @click.option("--json", "json", is_flag=True, help="Write JSON.")
-def user_list(settings: Config, customers: bool, json: bool) -> None:
+def user_list(config: Config, customers: bool, json: bool) -> None:
     """List the accounts of agents, admins and bots."""
     from zmqchat.store import accounts
 
-    with open_database(settings) as transactions:
+    with open_database(config) as transactions:
         users = accounts.list_users(transactions, customers=customers)
     if json:
         common.write_json([account.to_record() for account in users])
@@ -165,26 +165,26 @@ def _account_row(account: AccountRecord) -> tuple[str, ...]:
 @user_commands.command("link")
 @with_config
 @_name_argument
-def user_link(settings: Config, name: str) -> None:
+def user_link(config: Config, name: str) -> None:
     """Print a one-time sign-in link for NAME.
 
     The link is valid on all nodes.
     """
     from zmqchat.store import accounts
 
-    with open_database(settings, may_create=True) as transactions:
-        if name == settings.support.account:
+    with open_database(config, may_create=True) as transactions:
+        if name == config.support.account:
             accounts.ensure_desk_account(transactions, name, name)  # as every node does at startup
         link = accounts.create_link(transactions, name)
-    for url in _node_urls(settings) or [""]:
+    for url in _node_urls(config) or [""]:
         click.echo(f"{url}{LINK_PATH}{link}")
     click.echo(
         f"The link can be used once and expires in {accounts.LINK_MINUTES} minutes.", err=True
     )
 
 
-def _node_urls(settings: Config) -> list[str]:
+def _node_urls(config: Config) -> list[str]:
     """Return the public URLs of the nodes that the configuration lists."""
-    nodes = [node for node in settings.nodes if node.url or node.http_address.port]
-    secure = settings.tls.in_use
+    nodes = [node for node in config.nodes if node.url or node.http_address.port]
+    secure = config.tls.in_use
     return [node.public_url(node.http_address.port, secure=secure) for node in nodes]

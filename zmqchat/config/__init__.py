@@ -11,7 +11,7 @@ from zmqchat.config.channels import ChannelConfig
 from zmqchat.config.desk import AutoClose, DeskConfig
 from zmqchat.config.formats import parse_address, sqlite_path
 from zmqchat.config.limits import AgentLimits, CustomerLimits, Limits
-from zmqchat.config.loading import NODE_VARIABLE, default_config, effective_log, join, load
+from zmqchat.config.loading import NODE_VARIABLE, add_node, default_config, effective_log, load
 from zmqchat.config.log import Log
 from zmqchat.config.network import Forwarder, Mesh, Node, Tls
 from zmqchat.config.outbound import Mail, Webhook
@@ -28,13 +28,13 @@ from zmqchat.config.secrets import (
     KEYS_VARIABLE,
     SECRET_VARIABLE,
     append_key,
-    channel_secrets,
     check_files,
     check_secrets,
     fingerprint,
     mail_password,
     mesh_keys,
     new_key,
+    read_channel_secrets,
     read_cluster_secret,
     site_secrets,
     webhook_secrets,

@@ -25,7 +25,7 @@ from zmqchat.config.shop import Auth, Files, Retention, Site, Support
 from zmqchat.config.sso import SsoConfig
 from zmqchat.config.teams import ReadLog, Routing, TeamConfig
 
-SINGLE = "-"  # the `CardId.item` value for sections that have only one card
+NO_ITEM_ID = "-"  # the `CardId.item` of a section that is not a list
 
 # The default values for each section's card.
 DEFAULTS: dict[str, msgspec.Struct] = {
@@ -45,20 +45,20 @@ DEFAULTS: dict[str, msgspec.Struct] = {
     "desk": DeskConfig(),
 }
 LIST_SECTIONS = ("site", "webhook", "team", "channel")
-SINGLE_SECTIONS = tuple(section for section in DEFAULTS if section not in LIST_SECTIONS)
+SINGLETON_SECTIONS = tuple(section for section in DEFAULTS if section not in LIST_SECTIONS)
 
 Values = dict[str, Any]  # keyed by dotted path
 _Section = TypeVar("_Section", bound=msgspec.Struct)
 
 
 class CardId(NamedTuple):
-    """Identifies a card by its section and, where needed, a site's name or an item's id."""
+    """Identifies a card by its section and, in a list section, by the item's name or id."""
 
     section: str
-    item: str = SINGLE
+    item: str = NO_ITEM_ID
 
     def __str__(self) -> str:
-        return self.section if self.item == SINGLE else f"{self.section}/{self.item}"
+        return self.section if self.item == NO_ITEM_ID else f"{self.section}/{self.item}"
 
 
 @functools.cache
@@ -67,8 +67,10 @@ def editable_keys(section: str) -> dict[str, KeySpec]:
     return dict(_walk_editable_keys(type(DEFAULTS[section]), ""))
 
 
-def _walk_editable_keys(kind: type[msgspec.Struct], prefix: str) -> Iterator[tuple[str, KeySpec]]:
-    for name, key in keys(kind).items():
+def _walk_editable_keys(
+    section_type: type[msgspec.Struct], prefix: str
+) -> Iterator[tuple[str, KeySpec]]:
+    for name, key in keys(section_type).items():
         if prefix or key.scope is EDITABLE:
             if key.is_section:
                 yield from _walk_editable_keys(key.kind, f"{prefix}{name}.")
@@ -76,8 +78,8 @@ def _walk_editable_keys(kind: type[msgspec.Struct], prefix: str) -> Iterator[tup
                 yield prefix + name, key
 
 
-def get_card_values(section: str, part: msgspec.Struct) -> Values:
-    return {path: operator.attrgetter(path)(part) for path in editable_keys(section)}
+def get_card_values(section: str, config: msgspec.Struct) -> Values:
+    return {path: operator.attrgetter(path)(config) for path in editable_keys(section)}
 
 
 def without_defaults(section: str, values: Mapping[str, Any]) -> Values:
@@ -85,13 +87,13 @@ def without_defaults(section: str, values: Mapping[str, Any]) -> Values:
     return {path: value for path, value in values.items() if value != defaults[path]}
 
 
-def with_values(part: _Section, values: Mapping[str, Any]) -> _Section:
+def with_values(config: _Section, values: Mapping[str, Any]) -> _Section:
     """Return a copy of a section with some values replaced."""
     for path, value in values.items():
         name, _, rest = path.partition(".")
-        new = with_values(getattr(part, name), {rest: value}) if rest else value
-        part = msgspec.structs.replace(part, **{name: new})
-    return part
+        new = with_values(getattr(config, name), {rest: value}) if rest else value
+        config = msgspec.structs.replace(config, **{name: new})
+    return config
 
 
 def webhook_id(url: str) -> str:
@@ -99,12 +101,12 @@ def webhook_id(url: str) -> str:
     return hashlib.blake2b(url.encode(), digest_size=8).hexdigest()
 
 
-def file_cards(config: Config) -> dict[CardId, msgspec.Struct]:
+def config_by_card_id(config: Config) -> dict[CardId, msgspec.Struct]:
     """Return the sections and list items of nodes.yaml, by the id of their card."""
     return {
         **{CardId("site", site.name): site for site in config.auth.sites},
         **{CardId("webhook", webhook_id(hook.url)): hook for hook in config.webhooks},
         **{CardId("team", team.id): team for team in config.teams},
         **{CardId("channel", channel.id): channel for channel in config.channels},
-        **{CardId(section): getattr(config, section) for section in SINGLE_SECTIONS},
+        **{CardId(section): getattr(config, section) for section in SINGLETON_SECTIONS},
     }

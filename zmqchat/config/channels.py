@@ -11,14 +11,14 @@ from urllib.parse import urlsplit
 import msgspec
 from msgspec import Meta
 
-from zmqchat.config.formats import FILE, HTTP_URL, TEAM_ID, TITLE
+from zmqchat.config.formats import FILE, HTTP_URL, SLUG, TITLE
 from zmqchat.config.key_specs import EDITABLE
 
 
 class ChannelConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """A group chat that receives alerts through an incoming webhook; see docs/channels.md."""
 
-    id: Annotated[str, TEAM_ID, "Permanent identifier of the channel.", Meta(examples=["shop"])]
+    id: Annotated[str, SLUG, "Permanent identifier of the channel.", Meta(examples=["shop"])]
     secret_file: Annotated[
         str,
         FILE,
@@ -29,7 +29,7 @@ class ChannelConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     name: Annotated[str | None, TITLE, EDITABLE, "Name shown in the settings."] = None
     enabled: Annotated[bool, EDITABLE, "Send alerts to this channel."] = True
     teams: Annotated[
-        list[Annotated[str, TEAM_ID]],
+        list[Annotated[str, SLUG]],
         EDITABLE,
         "Send alerts only for conversations of these teams. If empty, all alerts are sent.",
     ] = []

@@ -35,6 +35,6 @@ class DeskConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     agent_statistics: Annotated[
         bool,
         EDITABLE,
-        "Show statistics and ratings per agent. Local law may require their consent.",
+        "Show statistics and ratings per agent. Local law may require the agents' consent.",
     ] = True
     auto_close: Annotated[AutoClose, EDITABLE] = AutoClose()

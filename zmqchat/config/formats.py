@@ -1,4 +1,4 @@
-"""Formats of single values in nodes.yaml: a description, a check and a normal form.
+"""Formats of single values in nodes.yaml. Each has a description, a validator and a normalizer.
 
 `rules` validates combinations of values.
 """
@@ -81,7 +81,7 @@ def parse_address(text: str) -> Address | None:
     return Address(match[1].strip("[]"), int(match[2])) if _is_host(match[1]) else None
 
 
-def parse_listener(text: str) -> Address | None:
+def parse_listen_address(text: str) -> Address | None:
     """Parse an address to listen on, like `parse_address`; ``*`` is the same as ``[::]``."""
     host, _, port = text.rpartition(":")
     return parse_address(f"[::]:{port}" if host == "*" else text)
@@ -90,7 +90,7 @@ def parse_listener(text: str) -> Address | None:
 def parse_endpoint(text: str) -> Address | None:
     """Parse ``tcp://host:port``; return None if it is invalid."""
     scheme, _, rest = text.partition("://")
-    return parse_listener(rest) if scheme == "tcp" else None
+    return parse_listen_address(rest) if scheme == "tcp" else None
 
 
 def sqlite_path(url: str) -> str | None:
@@ -106,7 +106,8 @@ def parse_network(text: str) -> ipaddress.IPv4Network | ipaddress.IPv6Network | 
 
 
 def _is_origin(text: str) -> bool:
-    # Browsers send an origin in lower case and without a default port; origins match as text.
+    # Browsers send an origin in lower case and without a default port, and origins are compared
+    # as strings.
     if (match := _ORIGIN.fullmatch(text)) is None or text != text.lower():
         return False
     scheme, host, port = match.groups()
@@ -171,7 +172,7 @@ IDENTIFIER = ValueFormat(
     " or digit",
     lambda text: len(text) <= MAX_NAME_CHARS and _IDENTIFIER.fullmatch(text) is not None,
 )
-TEAM_ID = ValueFormat(
+SLUG = ValueFormat(
     "1 to 32 lower-case letters, digits or dashes, starting with a letter or digit",
     lambda text: re.fullmatch(r"[a-z0-9][a-z0-9-]{0,31}", text) is not None,
 )
@@ -189,7 +190,7 @@ DOMAIN = ValueFormat(
     lambda text: re.fullmatch(r"([a-z0-9-]+\.)+[a-z][a-z0-9-]*", text) is not None,
 )
 HOST_PORT = ValueFormat("host:port", lambda text: parse_address(text) is not None)
-LISTENER = ValueFormat("host:port", lambda text: parse_listener(text) is not None)
+LISTEN_ADDRESS = ValueFormat("host:port", lambda text: parse_listen_address(text) is not None)
 ENDPOINT = ValueFormat("tcp://host:port", lambda text: parse_endpoint(text) is not None)
 ORIGIN = ValueFormat(
     "http://host[:port] or https://host[:port], without a path",
@@ -232,7 +233,9 @@ ISSUER = ValueFormat(
     lambda text: _is_http_url(text) and "?" not in text and len(text) <= 255,
     normalize=lambda text: text.strip().removesuffix("/.well-known/openid-configuration"),
 )
-EVENT = ValueFormat(f"one of {', '.join(WEBHOOK_KINDS)}", lambda text: text in WEBHOOK_KINDS)
+WEBHOOK_EVENT = ValueFormat(
+    f"one of {', '.join(WEBHOOK_KINDS)}", lambda text: text in WEBHOOK_KINDS
+)
 EMAIL = ValueFormat("an e-mail address", lambda text: text.isascii() and is_email(text))
 FILE = ValueFormat("a file path", lambda text: text.strip() != "" and "\0" not in text)
 FILE_TYPE = ValueFormat(f"one of {', '.join(FILE_TYPES)}", lambda text: text in FILE_TYPES)

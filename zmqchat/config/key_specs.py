@@ -50,6 +50,7 @@ class KeySpec(NamedTuple):
 
     @property
     def item(self) -> KeySpec | None:
+        """The definition of a list's items, or None if the key is not a list."""
         return key_spec(get_args(self.kind)[0]) if get_origin(self.kind) is list else None
 
     @property
@@ -58,12 +59,13 @@ class KeySpec(NamedTuple):
         return get_origin(self.kind) is dict
 
     @property
-    def translation(self) -> KeySpec:
+    def translation_spec(self) -> KeySpec:
         """The definition of each text of a translated value."""
         return KeySpec(str, self.value_format or TEXT)
 
     @property
     def expected(self) -> str:
+        """A description of the valid values, for error messages and docs."""
         if self.is_translated:
             return "a map of language to text, such as {en: Hello, de: Hallo}"
         if self.value_format is not None:

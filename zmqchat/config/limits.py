@@ -9,11 +9,11 @@ from msgspec import Meta
 
 from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES
 
-MAX_FILE_BYTES = 100 * 1024 * 1024  # the largest value that databases must store
+MAX_FILE_BYTES = 100 * 1024 * 1024  # upper bound for the file_bytes key
 _MILLION = 1_000_000
 _PETABYTE = 10**15
 
-_Number = Annotated[int, Meta(ge=1, le=_MILLION)]
+_Count = Annotated[int, Meta(ge=1, le=_MILLION)]
 _Rate = Annotated[float, Meta(ge=0.1, le=_MILLION)]
 _Seconds = Annotated[float, Meta(ge=0.1, le=3600)]
 
@@ -24,7 +24,7 @@ _MessagesPerS = Annotated[
     " for at least a second. Once the rejected events reach ten times the burst size, the session"
     " is closed with code 4005.",
 ]
-_MessageBurst = Annotated[_Number, "Maximum burst of events that a session may send after a pause."]
+_MessageBurst = Annotated[_Count, "Maximum burst of events that a session may send after a pause."]
 _ConnectionsPerUser = Annotated[
     int,
     Meta(ge=2, le=_MILLION),
@@ -99,19 +99,19 @@ class Limits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         _Seconds, "Time limit for an upload, in seconds. Slower ones get status 408."
     ] = 300
     connections_per_address: Annotated[
-        _Number,
+        _Count,
         "Maximum open connections per IP address on a node; excess connections are closed"
         " immediately. An open page uses one, plus up to six more for a minute after loading."
         " Connections from a trusted proxy are exempt, but proxied WebSockets count against the"
         " client address that the proxy reports.",
     ] = 1000
     half_open_per_address: Annotated[
-        _Number,
+        _Count,
         "Maximum half-open connections per IP address: those that have not yet sent their first"
         " request headers. A stalled TLS handshake uses more memory than an active connection.",
     ] = 100
     half_open: Annotated[
-        _Number,
+        _Count,
         "Maximum half-open connections in total. At the limit, a new connection either waits or"
         " evicts an older one from the address that holds the most, so that no client can lock out"
         " the others. A stalled TLS handshake can use 160 KiB.",

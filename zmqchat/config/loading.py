@@ -112,10 +112,10 @@ def effective_log(log: Log, environ: Mapping[str, str] = os.environ) -> Log:
     return msgspec.structs.replace(log, **options)
 
 
-def _resolve_secret_files(file: Path, parts: Sequence[_HasSecretFile]) -> list[_HasSecretFile]:
+def _resolve_secret_files(file: Path, entries: Sequence[_HasSecretFile]) -> list[_HasSecretFile]:
     return [
-        msgspec.structs.replace(part, secret_file=_resolve_path(file, part.secret_file))
-        for part in parts
+        msgspec.structs.replace(entry, secret_file=_resolve_path(file, entry.secret_file))
+        for entry in entries
     ]
 
 
@@ -145,7 +145,7 @@ def _resolve_database(key: str, url: str, file: Path) -> str:
     return absolute
 
 
-def join(
+def add_node(
     config: Config, name: str | None, *, http: str, url: str | None = None, mesh: str | None = None
 ) -> tuple[Config, Node]:
     """Add a node to a loaded configuration. Return the new configuration and the node.
@@ -168,6 +168,7 @@ def join(
 
 
 def _paths_to_options(path: str, errors: Iterator[str]) -> Iterator[str]:
+    """Rewrite key paths such as ``nodes[2].http`` as command-line options (``--http``)."""
     return (line.replace(f"{path}.", "--") for line in errors)
 
 
@@ -191,7 +192,7 @@ def normalize(value: Any, key: KeySpec) -> Any:
         texts = {
             # YAML parses `no`, the language tag for Norwegian, as false.
             normalize("no" if tag is False else tag, _LANGUAGE_TAG): normalize(
-                text, key.translation
+                text, key.translation_spec
             )
             for tag, text in value.items()
         }
@@ -217,7 +218,7 @@ def find_errors(value: object, key: KeySpec, path: str) -> Iterator[str]:
     elif key.is_translated and isinstance(value, dict):
         for tag, text in value.items():
             yield from find_errors(tag, _LANGUAGE_TAG, path)
-            yield from find_errors(text, key.translation, f"{path}.{_format_value(tag)}")
+            yield from find_errors(text, key.translation_spec, f"{path}.{_format_value(tag)}")
     elif not _is_valid(value, key):
         advice = _quoting_hint(value, key)
         # Also hide a secret that was given as a single value where a list is expected.

@@ -11,11 +11,11 @@ from zmqchat.config.formats import (
     ENDPOINT,
     FILE,
     IDENTIFIER,
-    LISTENER,
+    LISTEN_ADDRESS,
     MESH_KEY,
     ORIGIN,
     Address,
-    parse_listener,
+    parse_listen_address,
 )
 
 
@@ -98,7 +98,7 @@ class Node(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     name: Annotated[str, IDENTIFIER, "Name for logs and for --name.", Meta(examples=["n1"])]
     http: Annotated[
         str,
-        LISTENER,
+        LISTEN_ADDRESS,
         "Address to listen on for browsers: an IP address or name of this machine, or * for all"
         " addresses, IPv4 and IPv6. [::] is the same as *; 0.0.0.0 is IPv4 only. Port 0 picks a"
         " free port.",
@@ -124,8 +124,8 @@ class Node(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
         Raises `ValueError` for an address that `zmqchat.config.load` would have rejected.
         """
-        if (address := parse_listener(self.http)) is None:
-            raise ValueError(f"{self.name}: expected {LISTENER.expected}, got {self.http}")
+        if (address := parse_listen_address(self.http)) is None:
+            raise ValueError(f"{self.name}: expected {LISTEN_ADDRESS.expected}, got {self.http}")
         return address
 
     def public_url(self, port: int, *, secure: bool = False) -> str:

@@ -58,10 +58,10 @@ def _make_shift(
     end = _to_minutes(end_h, end_min, end_am_pm)
     start = _to_minutes(start_h, start_min, start_am_pm)
     if end_am_pm and not start_am_pm:  # 1-5pm is all in the afternoon, 9-5pm is not
-        shifted_start = _to_minutes(start_h, start_min, end_am_pm)
+        inferred_start = _to_minutes(start_h, start_min, end_am_pm)
         start = (
-            shifted_start
-            if shifted_start is not None and end is not None and shifted_start < end
+            inferred_start
+            if inferred_start is not None and end is not None and inferred_start < end
             else start
         )
     if start is None or end is None or start == end or start == 24 * 60:
@@ -114,18 +114,18 @@ def is_date(text: str) -> bool:
 
 
 def open_periods(
-    week: Sequence[str], time_zone: str, closed: Collection[str], now: datetime.datetime
+    week: Sequence[str], time_zone: str, closed_dates: Collection[str], now: datetime.datetime
 ) -> list[tuple[int, int]]:
     """Return the current and future open periods as (start, end), in ms since 1970.
 
-    ``week`` lists each day's shifts, Monday first. No shift starts on a date in ``closed``.
+    ``week`` lists each day's shifts, Monday first. No shift starts on a date in ``closed_dates``.
     """
     if not any(week):
         return []
     zone = zoneinfo.ZoneInfo(time_zone)
     today = now.astimezone(zone).date()
     periods: list[tuple[int, int]] = []
-    for start, end in _iter_shifts(week, zone, closed, today - datetime.timedelta(days=1)):
+    for start, end in _iter_shifts(week, zone, closed_dates, today - datetime.timedelta(days=1)):
         if end <= now.timestamp() * 1000:
             continue
         if periods and start <= periods[-1][1]:  # no break in between
@@ -136,11 +136,14 @@ def open_periods(
 
 
 def _iter_shifts(
-    week: Sequence[str], zone: zoneinfo.ZoneInfo, closed: Collection[str], first_day: datetime.date
+    week: Sequence[str],
+    zone: zoneinfo.ZoneInfo,
+    closed_dates: Collection[str],
+    first_day: datetime.date,
 ) -> Iterator[tuple[int, int]]:
     for offset in range(LOOKAHEAD_DAYS + 1):
         day = first_day + datetime.timedelta(days=offset)
-        if day.isoformat() in closed:
+        if day.isoformat() in closed_dates:
             continue
         for shift in sorted(parse_shifts(week[day.weekday()]) or ()):
             yield _to_unix_ms(day, shift.start, zone), _to_unix_ms(day, shift.end, zone)

@@ -10,14 +10,14 @@ from msgspec import Meta
 from zmqchat.config.formats import (
     COLOUR,
     EMAIL,
-    EVENT,
     FILE,
     HOST_PORT,
     HTTP_URL,
     ORIGIN,
-    TEAM_ID,
+    SLUG,
     TEXT,
     TITLE,
+    WEBHOOK_EVENT,
 )
 from zmqchat.config.key_specs import EDITABLE
 from zmqchat.protocol.webhooks import DEFAULT_WEBHOOK_KINDS
@@ -41,7 +41,7 @@ class Webhook(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         Meta(examples=["webhook.secret"]),
     ]
     events: Annotated[
-        list[Annotated[str, EVENT]],
+        list[Annotated[str, WEBHOOK_EVENT]],
         EDITABLE,
         "Events to send. message: any message; opened: a conversation was started or reopened;"
         " waiting: a customer started to wait for an answer; done: a conversation was marked as"
@@ -54,7 +54,7 @@ class Webhook(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = False
     paused: Annotated[bool, EDITABLE, "Suspend deliveries to this webhook."] = False
     teams: Annotated[
-        list[Annotated[str, TEAM_ID]],
+        list[Annotated[str, SLUG]],
         EDITABLE,
         "Send events only for conversations of these teams. If empty, all events are sent.",
     ] = []

@@ -41,7 +41,7 @@ def as_yaml(config: Config) -> str:
 
 
 def as_json(config: Config) -> str:
-    """Format a configuration as indented JSON, with mesh keys as in `as_yaml`."""
+    """Format a configuration as indented JSON, with fingerprints instead of mesh keys."""
     return msgspec.json.format(msgspec.json.encode(_redact(config)), indent=2).decode() + "\n"
 
 
@@ -113,7 +113,7 @@ def _normalize_for_hash(value: Any) -> Any:
             if key.value_format is not FILE
             if name not in _NEW_KEYS.get(type(value), ()) or getattr(value, name) != key.default
         }
-    if isinstance(value, dict):  # the previous release always has these two languages
+    if isinstance(value, dict):  # the previous release always hashes these two languages
         return {"en": "", "zh": ""} | value
     return [_normalize_for_hash(item) for item in value] if isinstance(value, list) else value
 
@@ -124,8 +124,8 @@ def _redact(config: Config) -> Config:
     return msgspec.structs.replace(config, mesh=mesh)
 
 
-def _format_section(kind: type[msgspec.Struct], indent: str = "") -> Iterator[str]:
-    for name, key in keys(kind).items():
+def _format_section(section: type[msgspec.Struct], indent: str = "") -> Iterator[str]:
+    for name, key in keys(section).items():
         yield from _format_entry(name, key, indent)
 
 
@@ -142,10 +142,10 @@ def _format_entry(name: str, key: KeySpec, indent: str) -> Iterator[str]:
         yield f"{indent}{name}: {json.dumps(_default_or_example(key), ensure_ascii=False)}"
 
 
-def _format_item(kind: type[msgspec.Struct], indent: str) -> Iterator[str]:
+def _format_item(section: type[msgspec.Struct], indent: str) -> Iterator[str]:
     """Format a list item, with a dash before its first key."""
     dash: str | None = "- "
-    for line in _format_section(kind):
+    for line in _format_section(section):
         if dash is None or line.startswith("#"):
             yield f"{indent}{'' if dash else '  '}{line}"
         else:

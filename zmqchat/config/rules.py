@@ -10,7 +10,7 @@ from zmqchat.config.formats import (
     Address,
     parse_address,
     parse_endpoint,
-    parse_listener,
+    parse_listen_address,
     parse_network,
 )
 from zmqchat.config.network import Forwarder, Node
@@ -19,7 +19,7 @@ from zmqchat.config.texts import find_text_errors
 from zmqchat.errors import ConfigError
 from zmqchat.protocol.mesh_frames import MAX_NODE
 
-MESH_PORTS_END = 32_768  # mesh ports must be below the range of ephemeral ports
+FIRST_EPHEMERAL_PORT = 32_768  # mesh ports must be lower; see `Node.mesh`
 
 
 def rule_violations(config: Config) -> Iterator[str]:
@@ -34,7 +34,7 @@ def find_warnings(config: Config) -> Iterator[str]:
     yield from _find_duplicates(
         (f"nodes[{index}].url", node.url)
         for index, node in enumerate(config.nodes)
-        if node.url is not None  # browsers tell nodes apart by URL
+        if node.url is not None  # URLs must be unique, since browsers identify nodes by URL
     )
 
 
@@ -42,7 +42,7 @@ def check_endpoint(path: str, text: str, *, keys: Sequence[str] = (), insecure: 
     """Validate a bind endpoint and return it unchanged, or raise `ConfigError`."""
     if (address := parse_endpoint(text)) is None:
         raise ConfigError(f"{path}: expected {ENDPOINT.expected}, got {text}")
-    if address.port >= MESH_PORTS_END:
+    if address.port >= FIRST_EPHEMERAL_PORT:
         raise ConfigError(f"{path}: {_port_problem(address)}")
     if not (address.is_loopback or keys or insecure):
         raise ConfigError(
@@ -114,7 +114,7 @@ def _check_unique_addresses(config: Config) -> Iterator[str]:
 
 def _check_mesh_endpoints(config: Config) -> Iterator[str]:
     for path, address in _mesh_endpoints(config):
-        if address.port >= MESH_PORTS_END:
+        if address.port >= FIRST_EPHEMERAL_PORT:
             yield f"{path}: {_port_problem(address)}"
         if address.is_wildcard:
             yield f"{path}: expected an address that nodes can connect to, got {address}"
@@ -239,7 +239,7 @@ _RULES: tuple[Callable[[Config], Iterator[str]], ...] = (
 
 
 def _port_problem(address: Address) -> str:
-    return f"expected a port below {MESH_PORTS_END}, got {address.port}"
+    return f"expected a port below {FIRST_EPHEMERAL_PORT}, got {address.port}"
 
 
 def _exposure_problem(address: Address) -> str:
@@ -276,5 +276,8 @@ def _addresses(config: Config) -> Iterator[tuple[str, Address]]:
     """Yield every address with its path, grouped by process."""
     for path, process in _processes(config):
         yield from _process_endpoints(path, process)
-        if isinstance(process, Node) and (address := parse_listener(process.http)) is not None:
+        if (
+            isinstance(process, Node)
+            and (address := parse_listen_address(process.http)) is not None
+        ):
             yield f"{path}.http", address

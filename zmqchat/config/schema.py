@@ -1,8 +1,8 @@
 """The keys of nodes.yaml: their types, formats, defaults and descriptions.
 
-The annotations of a field and the docstring of its section are the only source: validation,
-`zmqchat config default` and docs/configuration.md read them. Keys marked `EDITABLE` can also be
-set in the browser; see `cards`.
+Each key is defined once, by its field's annotations and its section's docstring. Validation,
+`zmqchat config default` and docs/configuration.md are all derived from these. Keys marked
+`EDITABLE` can also be set in the browser; see `cards`.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ from zmqchat.protocol.client_events import Role
 
 
 class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The complete file."""
+    """The complete contents of nodes.yaml."""
 
     nodes: Annotated[list[Node], "All nodes of the cluster, 1 to 1,023."]
     cluster: Annotated[str, IDENTIFIER, "Cluster name. Frames from other clusters are dropped."] = (
@@ -75,9 +75,8 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     operators: Annotated[
         list[Annotated[str, NETWORK]],
         "IP addresses of monitoring systems, which may read /metrics and the details of /readyz"
-        " without an account. The"
-        " request must be for localhost, an IP address, or the host of a node's url. A forwarded"
-        " request is accepted only from a trusted proxy.",
+        " without an account. The request must be for localhost, an IP address, or the host of a"
+        " node's url. A forwarded request is accepted only from a trusted proxy.",
     ] = msgspec.field(default_factory=lambda: ["127.0.0.1", "::1"])
     teams: Annotated[list[TeamConfig], "Teams of agents; see docs/teams.md."] = []
     routing: Routing = Routing()
@@ -94,6 +93,7 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     @property
     def phrases(self) -> CustomPhrases:
+        """The overrides in ``texts``, by language and key."""
         return custom_phrases(self.texts)
 
     def find_site(self, name: str | None) -> Site | None:

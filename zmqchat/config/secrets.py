@@ -1,7 +1,7 @@
 """Reads secrets: mesh keys, the cluster secret, and site, webhook, channel and mail secrets.
 
 A mesh key is the secret half of a CURVE key pair, shared by all nodes and forwarders. It is written
-as 64 hexadecimal digits, not in ZeroMQ's Z85, whose $, %, #, & and quotes are special in shells,
+as 64 hexadecimal digits, because ZeroMQ's Z85 encoding uses characters that are special in shells,
 unit files and YAML. A second key is needed only during key rotation.
 
 Errors never contain a secret, since they are logged. Signing secrets are not part of `Config`, so
@@ -132,7 +132,7 @@ def webhook_secrets(config: Config) -> list[bytes]:
     ]
 
 
-def channel_secrets(config: Config) -> dict[str, bytes]:
+def read_channel_secrets(config: Config) -> dict[str, bytes]:
     """Read and validate the secret of each channel, by id. Raises `ConfigError` on failure."""
     secrets_by_id = {}
     for index, channel in enumerate(config.channels):
@@ -153,7 +153,7 @@ def mail_password(config: Config) -> str | None:
     return _read_file("mail.password_file", Path(path)).decode(errors="surrogateescape")
 
 
-def sso_secret(config: Config) -> bytes | None:
+def read_sso_secret(config: Config) -> bytes | None:
     path = config.sso.secret_file
     return None if path is None else _read_file("sso.secret_file", Path(path))
 
@@ -164,9 +164,9 @@ def check_secrets(config: Config) -> None:
         read_cluster_secret,
         lambda: site_secrets(config),
         lambda: webhook_secrets(config),
-        lambda: channel_secrets(config),
+        lambda: read_channel_secrets(config),
         lambda: mail_password(config),
-        lambda: sso_secret(config),
+        lambda: read_sso_secret(config),
     )
 
 

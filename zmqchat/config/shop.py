@@ -32,7 +32,9 @@ class Hours(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """Opening hours of the desk."""
 
     time_zone: Annotated[str, ZONE, "Time zone of all hours below."] = "UTC"
-    weekdays: Annotated[str, SHIFTS, "Default for Monday to Friday; mon to fri override it."] = ""
+    weekdays: Annotated[
+        str, SHIFTS, "Default for Monday to Friday; each day's own key overrides it."
+    ] = ""
     mon: Annotated[str, SHIFTS, "Monday."] = ""
     tue: Annotated[str, SHIFTS, "Tuesday."] = ""
     wed: Annotated[str, SHIFTS, "Wednesday."] = ""
@@ -46,6 +48,7 @@ class Hours(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     @property
     def week(self) -> list[str]:
+        """The effective hours of each day, Monday first."""
         days = [self.mon, self.tue, self.wed, self.thu, self.fri]
         return [*(day or self.weekdays for day in days), self.sat, self.sun]
 

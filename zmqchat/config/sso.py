@@ -60,15 +60,18 @@ class SsoConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     def allows_passwords(self) -> bool:
         return self.passwords or self.active_issuer is None
 
-    def role_for(self, groups: frozenset[str], current: str) -> str | None:
-        """Return ``admin``, ``auditor`` or ``agent``, or None if the groups grant no access."""
-        by_role = {"admin": self.admin_groups, "auditor": self.auditor_groups}
-        for role, required in by_role.items():
-            if groups.intersection(required):
+    def role_for(self, groups: frozenset[str], current_role: str) -> str | None:
+        """Return ``admin``, ``auditor`` or ``agent``, or None if the groups grant no access.
+
+        A user in no admin or auditor group keeps the current role, unless groups control that role.
+        """
+        groups_by_role = {"admin": self.admin_groups, "auditor": self.auditor_groups}
+        for role, role_groups in groups_by_role.items():
+            if groups.intersection(role_groups):
                 return role
         if self.agent_groups and groups.isdisjoint(self.agent_groups):
             return None
-        return "agent" if by_role.get(current) else current
+        return "agent" if groups_by_role.get(current_role) else current_role
 
     def violations(self) -> Iterator[tuple[str, str, str]]:
         """Yield the key, reason code and message for each invalid combination of values."""

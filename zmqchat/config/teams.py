@@ -7,14 +7,14 @@ from typing import Annotated, Literal
 import msgspec
 from msgspec import Meta
 
-from zmqchat.config.formats import EMAIL, IDENTIFIER, LANGUAGE, PAGE_PREFIX, TEAM_ID, TEXT, TITLE
+from zmqchat.config.formats import EMAIL, IDENTIFIER, LANGUAGE, PAGE_PREFIX, SLUG, TEXT, TITLE
 from zmqchat.config.key_specs import EDITABLE
 
 
 class TeamConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """A team of agents. A new conversation must match all of its non-empty rules."""
 
-    id: Annotated[str, TEAM_ID, "Permanent identifier of the team.", Meta(examples=["sales"])]
+    id: Annotated[str, SLUG, "Permanent identifier of the team.", Meta(examples=["sales"])]
     name: Annotated[str, TITLE, EDITABLE, "Name shown to agents.", Meta(examples=["Sales"])]
     label: Annotated[dict[str, str], EDITABLE, "Name shown to customers; defaults to name."] = {}
     email: Annotated[
@@ -45,7 +45,7 @@ class Routing(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """Assignment and visibility of conversations; see docs/teams.md."""
 
     default_team: Annotated[
-        str | None, TEAM_ID, EDITABLE, "Team for new conversations that match no team's rules."
+        str | None, SLUG, EDITABLE, "Team for new conversations that match no team's rules."
     ] = None
     ask_customer: Annotated[
         bool, EDITABLE, "Ask customers to choose a team before their first message."

@@ -1,6 +1,6 @@
 """Decodes text files in UTF-8, or in UTF-16 with a byte-order mark (BOM).
 
-Windows editors write both. Legacy code pages are rejected, not guessed.
+Windows editors produce both encodings. Legacy code pages are rejected, not guessed.
 """
 
 from __future__ import annotations

@@ -37,25 +37,29 @@ class CustomText(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 def custom_phrases(texts: Sequence[CustomText]) -> CustomPhrases:
     custom: dict[str, dict[str, Phrase]] = {}
-    for item in texts:
-        for language, text in item.text.items():
+    for override in texts:
+        for language, text in override.text.items():
             phrases = custom.setdefault(language, {})
-            forms = _plural_forms(phrases.get(item.key) or _built_in_phrase(language, item.key))
-            phrases[item.key] = text if item.plural == "all" else forms | {item.plural: text}
+            forms = _plural_forms(
+                phrases.get(override.key) or _built_in_phrase(language, override.key)
+            )
+            phrases[override.key] = (
+                text if override.plural == "all" else forms | {override.plural: text}
+            )
     return custom
 
 
-def find_text_errors(item: CustomText, path: str) -> Iterator[str]:
-    if (catalogue := _catalogues_by_key().get(item.key)) is None:
-        similar = difflib.get_close_matches(item.key, _catalogues_by_key(), n=1)
+def find_text_errors(override: CustomText, path: str) -> Iterator[str]:
+    if (catalogue := _catalogues_by_key().get(override.key)) is None:
+        similar = difflib.get_close_matches(override.key, _catalogues_by_key(), n=1)
         advice = f"did you mean {similar[0]}?" if similar else "see zmqchat/i18n/en.toml"
-        yield f"{path}.key: there is no text {item.key}; {advice}"
+        yield f"{path}.key: there is no text {override.key}; {advice}"
         return
-    original = _plural_forms(_built_in_phrase(DEFAULT_LANGUAGE, item.key))["other"]
+    original = _plural_forms(_built_in_phrase(DEFAULT_LANGUAGE, override.key))["other"]
     allowed = set(_PLACEHOLDER_OR_BRACE.findall(original))
-    if item.plural != "all" and "{count}" not in allowed:
-        yield f"{path}.plural: {item.key} has no plural forms"
-    for language, text in item.text.items():
+    if override.plural != "all" and "{count}" not in allowed:
+        yield f"{path}.plural: {override.key} has no plural forms"
+    for language, text in override.text.items():
         if language not in languages(catalogue):
             yield f"{path}.text: expected one of {', '.join(languages(catalogue))}, got {language}"
         if unknown := set(_PLACEHOLDER_OR_BRACE.findall(text)) - allowed:

@@ -66,7 +66,7 @@ class _Loader(yaml.SafeLoader):
 
 
 class _StrictLoader(_Loader):
-    """Also rejects values that YAML reads differently than their authors expect."""
+    """Also rejects two YAML pitfalls: empty values, and numbers with a leading zero."""
 
     def construct_scalar(self, node: yaml.ScalarNode | yaml.MappingNode) -> str:
         if node.tag.endswith(":null") and not node.value:
@@ -130,13 +130,12 @@ def _error_position(text: str, error: yaml.MarkedYAMLError) -> str:
     is_at_line_start = current_line > len(lines) or not lines[current_line - 1][
         : mark.column
     ].strip(" -")
-    is_unclosed = is_at_line_start and "flow" in (
-        error.context or ""
-    )  # a bracket that was not closed
+    # PyYAML calls bracketed lists and mappings "flow" collections.
+    has_unclosed_bracket = is_at_line_start and "flow" in (error.context or "")
     # The parser joins a key that lacks its colon with the key on the next line.
     is_joined = "mapping values are not allowed" in (error.problem or "")
     if (
-        is_unclosed or (is_joined and ":" not in lines[previous_line - 1])
+        has_unclosed_bracket or (is_joined and ":" not in lines[previous_line - 1])
     ) and previous_line < current_line:
         return f"line {previous_line} or {current_line}"
     return f"line {current_line}, column {mark.column + 1}"

@@ -1,7 +1,8 @@
-"""Changes stored settings: checks locks, conflicts and rules, and writes the audit log.
+"""Validates and applies changes to the stored settings, and writes the audit log.
 
-A card is a group of settings that are edited together; see `config.cards`. All functions block.
-Each runs one exclusive transaction, since rules can span several cards.
+A *card* is a group of settings that are edited together; see `config.cards`. A value that is set in
+nodes.yaml is *locked*, and cannot be changed here. All functions block. Each runs one exclusive
+transaction, since validation rules can span several cards.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ from zmqchat.settings.encryption import SecretCipher
 from zmqchat.settings.merging import (
     MAIL,
     ROUTING,
-    SECRET_SERVER_KEYS,
+    SERVER_ADDRESS_KEYS,
     SSO,
     Card,
     MergedSettings,
@@ -69,7 +70,8 @@ def change(
 ) -> Card:
     """Update a card's values, creating the card if necessary.
 
-    Raises `Refused` if the change is invalid or conflicts with another admin's change.
+    ``expected`` holds the values that the admin last saw. Raises `Refused` if the change is invalid
+    or conflicts with another admin's change.
     """
     values = parse_changes(card_id, raw_values)
     with _edit_transaction(transactions, editor) as edit:
@@ -97,7 +99,9 @@ def change_all(
             if logo is not None and pictures.find(transactions.database, logo) is None:
                 skipped.append(f"{card_id}: {_LOGO_PATH}: the picture is not in this database")
                 del values[_LOGO_PATH]
-            edit.change(card, {path: values[path] for path in values if path not in card.locked})
+            edit.change(
+                card, {path: values[path] for path in values if path not in card.locked_paths}
+            )
     return skipped
 
 
@@ -114,10 +118,10 @@ def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
             raise InvalidSetting([make_problem(card_id, "name", "locked", _LOCKED_MESSAGE)])
         if card.row.version:
             shop_settings.delete(transactions.database, card_id)
-            edit.record("setting_deleted", card, card.stored, {})
+            edit.audit("setting_deleted", card, card.stored, {})
         if card_id.section == "team":
             teams.delete_members(transactions.database, card_id.item)
-            if (routing := edit.card(ROUTING)).part.default_team == card_id.item:
+            if (routing := edit.card(ROUTING)).config.default_team == card_id.item:
                 edit.change(routing, {"default_team": None})
 
 
@@ -138,7 +142,7 @@ def set_secret(
             raise InvalidSetting([make_problem(card_id, "secret", "locked", _LOCKED_MESSAGE)])
         if expected not in (None, card.secret_state):
             raise SettingConflict(card)
-        if secret and (key := SECRET_SERVER_KEYS.get(card_id)) and card.values[key] is None:
+        if secret and (key := SERVER_ADDRESS_KEYS.get(card_id)) and card.values[key] is None:
             raise InvalidSetting(
                 [make_problem(card_id, key, "required", "must be set before the secret")]
             )
@@ -158,7 +162,9 @@ def _check_channel_secret(card_id: CardId, secret: str, merged: MergedSettings) 
         raise InvalidSetting(
             [make_problem(card_id, "secret", "internal_address", _INTERNAL_ADDRESS_MESSAGE)]
         )
-    if url in (other.url for item, other in merged.channel_secrets.items() if item != card_id.item):
+    if url in (
+        other.url for item_id, other in merged.channel_secrets.items() if item_id != card_id.item
+    ):
         text = "another channel has this address"
         raise InvalidSetting([make_problem(card_id, "secret", "duplicate", text)])
 
@@ -193,7 +199,9 @@ def _edit_transaction(transactions: Transactions, editor: Editor) -> Iterator[_E
         old_sso = edit.merged.config.sso
         yield edit
         problems = [
-            item for item in edit.merged.violations.values() if item not in existing_violations
+            violation
+            for violation in edit.merged.violations.values()
+            if violation not in existing_violations
         ]
         problems += sso_problems(
             transactions.database, editor.account, old_sso, edit.merged.config.sso
@@ -203,7 +211,7 @@ def _edit_transaction(transactions: Transactions, editor: Editor) -> Iterator[_E
 
 
 class _Edit:
-    """Writes settings within one transaction. Each write must end with a call to `record`."""
+    """Writes settings within one transaction. Each write must end with a call to `audit`."""
 
     def __init__(self, transactions: Transactions, editor: Editor, now_ms: int) -> None:
         self._transactions = transactions
@@ -221,28 +229,28 @@ class _Edit:
     def change(self, card: Card, values: Values) -> None:
         current = card.values
         raw = decode_values(card.row) or {}
-        ignored = raw.keys() - card.stored.keys()
-        ignored |= {path for path, value in card.stored.items() if raw.get(path) != value}
+        invalid_paths = raw.keys() - card.stored.keys()
+        invalid_paths |= {path for path, value in card.stored.items() if raw.get(path) != value}
         changes = {
             path: value
             for path, value in values.items()
-            if value != current[path] or path in ignored
+            if value != current[path] or path in invalid_paths
         }
         for check in (
             _lock_problems,
             self._address_problems,
             self._team_problems,
-            self._factor_problems,
+            self._second_factor_problems,
         ):
             if problems := list(check(card, changes)):
                 raise InvalidSetting(problems)
         if not changes and card.id in self.merged.cards:
             return
         self.save(card, changes)
-        self.record("setting_changed", card, {path: current[path] for path in changes}, changes)
+        self.audit("setting_changed", card, {path: current[path] for path in changes}, changes)
         has_secret = card.secret_state in (SecretState.STORED, SecretState.UNREADABLE)
-        if has_secret and SECRET_SERVER_KEYS.get(card.id) in changes:
-            self.set_secret(card, "")
+        if has_secret and SERVER_ADDRESS_KEYS.get(card.id) in changes:
+            self.set_secret(card, "")  # never send the old server's secret to the new one
 
     def save(self, card: Card, changes: Values) -> None:
         if card.id not in self.merged.cards and len(self.merged.cards) >= MAX_CARDS:
@@ -259,9 +267,9 @@ class _Edit:
         encrypted = cipher.encrypt(secret, card.secret_purpose) if secret else None
         shop_settings.set_secret(self._database, card.id, encrypted)
         state = SecretState.STORED if secret else SecretState.NONE
-        self.record("secret_changed", card, {"secret": card.secret_state}, {"secret": state})
+        self.audit("secret_changed", card, {"secret": card.secret_state}, {"secret": state})
 
-    def record(self, action: str, card: Card, before: Values, after: Values) -> None:
+    def audit(self, action: str, card: Card, before: Values, after: Values) -> None:
         """Add a write to the audit log, and update ``merged``."""
         entry = AuditEntry(
             action,
@@ -275,7 +283,7 @@ class _Edit:
         self.merged = self._merge()
 
     def _team_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
-        if card.id.section == "team" and not (card.part.name or "name" in changes):
+        if card.id.section == "team" and not (card.config.name or "name" in changes):
             yield make_problem(card.id, "name", "required", "must not be empty")
         is_restricting = card.id == ROUTING and changes.get("visibility") == "teams"
         if is_restricting and (outdated := nodes.list_outdated(self._database)):
@@ -283,7 +291,7 @@ class _Edit:
                 ROUTING, "visibility", "old_nodes", f"upgrade {', '.join(outdated)} first"
             )
 
-    def _factor_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
+    def _second_factor_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         path = "require_second_factor"
         if changes.get(path) and (outdated := nodes.list_outdated(self._database)):
             yield make_problem(card.id, path, "old_nodes", f"upgrade {', '.join(outdated)} first")
@@ -295,15 +303,15 @@ class _Edit:
             elif _is_internal(url):
                 yield make_problem(card.id, "url", "internal_address", _INTERNAL_ADDRESS_MESSAGE)
         server = changes.get("server") if card.id == MAIL else None
-        if server and not card.part.internal and _is_internal(f"//{server}"):
+        if server and not card.config.internal and _is_internal(f"//{server}"):
             yield make_problem(MAIL, "server", "internal_address", _INTERNAL_ADDRESS_MESSAGE)
         issuer = changes.get("issuer") if card.id == SSO else None
-        if issuer and not card.part.internal and _is_internal(issuer):
+        if issuer and not card.config.internal and _is_internal(issuer):
             yield make_problem(SSO, "issuer", "internal_address", _INTERNAL_ADDRESS_MESSAGE)
 
 
 def _lock_problems(card: Card, values: Values) -> Iterator[SettingProblem]:
-    for path in card.locked:
+    for path in card.locked_paths:
         if path in values and values[path] != card.values[path]:
             yield make_problem(card.id, path, "locked", _LOCKED_MESSAGE)
 

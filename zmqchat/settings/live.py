@@ -25,14 +25,14 @@ POLL_INTERVAL_S = 3.0  # polling picks up CLI changes and changes whose mesh fra
 class LiveSettings:
     """The configuration and secrets in effect.
 
-    ``announce`` notifies the other nodes to reload their settings.
+    ``announce`` asks the other nodes to reload their settings.
     """
 
     def __init__(
         self, sources: SettingsSources, store: Store, announce: Callable[[], object]
     ) -> None:
         self.sources = sources
-        self.file = sources.file
+        self.file = sources.file_config
         self._store = store
         self._announce = announce
         self._stored = StoredSettings({}, {})
@@ -65,13 +65,13 @@ class LiveSettings:
     def mail_password(self) -> str | None:
         return self.merged.mail_password
 
-    def webhook(self, item: str) -> Webhook | None:
-        return self.webhooks.get(item)
+    def webhook(self, item_id: str) -> Webhook | None:
+        return self.webhooks.get(item_id)
 
-    def is_locked(self, section: str, item: str, path: str) -> bool:
+    def is_locked(self, section: str, item_id: str, path: str) -> bool:
         """Whether nodes.yaml sets this value."""
-        card = self.merged.cards.get(CardId(section, item))
-        return card is not None and path in card.locked
+        card = self.merged.cards.get(CardId(section, item_id))
+        return card is not None and path in card.locked_paths
 
     def on_change(self, callback: Callable[[], object]) -> None:
         """Call a function after each change, in the event loop."""
@@ -92,10 +92,10 @@ class LiveSettings:
                 self._apply(stored)
             self.teams.update(self.config, staff, teams_in_use)
             if is_changed:
-                self._notify()
+                self._run_callbacks()
 
     async def catch_up(self, account: AccountRecord) -> None:
-        """Reload if an agent's account has changed, so that no request uses outdated rights."""
+        """Reload if the agent's account has changed, so that requests use current permissions."""
         cached = self.teams.staff.get(account.name)
         if cached is None or cached.changed_at_ms != account.changed_at_ms:
             await self.reload()
@@ -107,7 +107,7 @@ class LiveSettings:
             if problem not in known_problems:
                 log.warning("cannot use a stored setting: %s", problem)
 
-    def _notify(self) -> None:
+    def _run_callbacks(self) -> None:
         for callback in self._callbacks:
             try:
                 callback()

@@ -1,6 +1,7 @@
 """Merges nodes.yaml, stored settings and defaults, from highest to lowest precedence.
 
-Invalid stored values are reported and ignored, so they cannot stop a node.
+A *card* is a group of settings that are edited together; see `config.cards`. Invalid stored values
+are reported and ignored, so they cannot stop a node.
 """
 
 from __future__ import annotations
@@ -17,20 +18,20 @@ from zmqchat.config import (
     Config,
     Mail,
     Webhook,
-    channel_secrets,
     mail_password,
     parse_address,
+    read_channel_secrets,
     read_cluster_secret,
     site_secrets,
     webhook_secrets,
 )
 from zmqchat.config.cards import (
     DEFAULTS,
-    SINGLE_SECTIONS,
+    SINGLETON_SECTIONS,
     CardId,
     Values,
+    config_by_card_id,
     editable_keys,
-    file_cards,
     get_card_values,
     webhook_id,
     with_values,
@@ -38,7 +39,7 @@ from zmqchat.config.cards import (
 )
 from zmqchat.config.channels import ChannelSecret, ChannelSecretError
 from zmqchat.config.formats import SHIFTS
-from zmqchat.config.secrets import sso_secret
+from zmqchat.config.secrets import read_sso_secret
 from zmqchat.settings.encryption import SecretCipher
 from zmqchat.settings.parsing import (
     SettingProblem,
@@ -54,7 +55,7 @@ from zmqchat.store.transactions import Transactions
 MAIL, AUTH, ROUTING = CardId("mail"), CardId("auth"), CardId("routing")
 SSO = CardId("sso")
 # Cards whose secret is sent to a server, and the key that holds the server's address.
-SECRET_SERVER_KEYS = {MAIL: "server", SSO: "issuer"}
+SERVER_ADDRESS_KEYS = {MAIL: "server", SSO: "issuer"}
 _WEEKDAYS = [f"hours.{day}" for day in ("mon", "tue", "wed", "thu", "fri")]
 
 
@@ -71,53 +72,56 @@ class SecretState(enum.StrEnum):
 class SettingsSources:
     """The inputs of a merge that do not change while a process runs."""
 
-    file: Config
+    file_config: Config
     file_secrets: dict[CardId, bytes]
     cipher: SecretCipher
 
 
-def read_file_secrets(file: Config) -> dict[CardId, bytes]:
+def read_file_secrets(file_config: Config) -> dict[CardId, bytes]:
     """Read the secret files listed in nodes.yaml. Raises `ConfigError` on failure."""
-    secrets = {CardId("site", name): secret for name, secret in site_secrets(file).items()}
-    for hook, secret in zip(file.webhooks, webhook_secrets(file), strict=True):
+    secrets = {CardId("site", name): secret for name, secret in site_secrets(file_config).items()}
+    for hook, secret in zip(file_config.webhooks, webhook_secrets(file_config), strict=True):
         secrets[CardId("webhook", webhook_id(hook.url))] = secret
-    secrets |= {CardId("channel", item): secret for item, secret in channel_secrets(file).items()}
+    secrets |= {
+        CardId("channel", item_id): secret
+        for item_id, secret in read_channel_secrets(file_config).items()
+    }
     # Use the password only for the server in nodes.yaml, never for one entered in the browser.
-    if (password := mail_password(file)) is not None and file.mail.server is not None:
+    if (password := mail_password(file_config)) is not None and file_config.mail.server is not None:
         secrets[MAIL] = password.encode(errors="surrogateescape")
-    if client_secret := sso_secret(file):
+    if client_secret := read_sso_secret(file_config):
         secrets[SSO] = client_secret
     return secrets
 
 
-def read_sources(transactions: Transactions, file: Config) -> SettingsSources:
+def read_sources(transactions: Transactions, file_config: Config) -> SettingsSources:
     """Return the sources for a CLI command, without creating a cluster secret."""
     with transactions.database.connection_context():
         stored = settings.get(transactions.database, settings.CLUSTER_SECRET)
     secret = read_cluster_secret() or bytes.fromhex(stored or "")
-    return SettingsSources(file, read_file_secrets(file), SecretCipher(secret))
+    return SettingsSources(file_config, read_file_secrets(file_config), SecretCipher(secret))
 
 
-def read_settings(transactions: Transactions, file: Config) -> MergedSettings:
+def read_settings(transactions: Transactions, file_config: Config) -> MergedSettings:
     """Return the effective settings for a CLI command.
 
     Raises `ConfigError` if a secret file or ``ZMQCHAT_SECRET`` is unusable.
     """
-    sources = read_sources(transactions, file)
+    sources = read_sources(transactions, file_config)
     with transactions.database.connection_context():
         return MergedSettings(sources, shop_settings.read(transactions.database))
 
 
 @dataclasses.dataclass(repr=False)
 class Card:
-    """A card (a group of settings that are edited together) with its effective values."""
+    """A card with its effective values."""
 
     id: CardId
-    part: Any  # its section of the configuration, such as a `Site`
+    config: Any  # its section of the configuration, such as a `Site`
     row: CardRow = dataclasses.field(default_factory=CardRow)
     stored: Values = dataclasses.field(default_factory=dict)  # the valid values of the row
-    locked: list[str] = dataclasses.field(default_factory=list)
-    in_file: bool = False
+    locked_paths: list[str] = dataclasses.field(default_factory=list)  # set in nodes.yaml
+    in_file: bool = False  # whether nodes.yaml defines the card or any of its values
     secret: bytes | None = None
     secret_state: SecretState = SecretState.NONE
 
@@ -126,14 +130,14 @@ class Card:
         keys = editable_keys(self.id.section)
         return {
             path: normalize_hours(value) if keys[path].value_format is SHIFTS and value else value
-            for path, value in get_card_values(self.id.section, self.part).items()
+            for path, value in get_card_values(self.id.section, self.config).items()
         }
 
     @property
     def secret_purpose(self) -> str:
         """The encryption context, which binds a secret to its card and its server."""
-        key = SECRET_SERVER_KEYS.get(self.id)
-        return f"{self.id} {getattr(self.part, key)}" if key else str(self.id)
+        key = SERVER_ADDRESS_KEYS.get(self.id)
+        return f"{self.id} {getattr(self.config, key)}" if key else str(self.id)
 
 
 def new_card(card_id: CardId) -> Card:
@@ -159,46 +163,47 @@ class MergedSettings:
     def __init__(self, sources: SettingsSources, stored: StoredSettings) -> None:
         self.problems: list[str] = []
         self.cards = {card.id: card for card in _cards_in_file(sources)}
-        if sources.file.auth.mode == "accounts":
+        if sources.file_config.auth.mode == "accounts":
             for card_id, row in stored.cards.items():
                 if is_valid_id(card_id):  # an unknown card is from a newer release
                     card = self._add_row(card_id, row)
                     self._add_secret(card, stored.secrets.get(str(card_id)), sources.cipher)
-        self.violations = dict(self._find_violations(sources.file))
+        self.violations = dict(self._find_violations(sources.file_config))
         self.problems += [violation.message for violation in self.violations.values()]
 
         hooks = [
             card
             for card in self._cards_in_section("webhook")
-            if card.part.url and card.id not in self.violations
+            if card.config.url and card.id not in self.violations
         ]
-        self.webhooks: dict[str, Webhook] = {card.id.item: card.part for card in hooks}
+        self.webhooks: dict[str, Webhook] = {card.id.item: card.config for card in hooks}
         self.webhook_secrets: dict[str, bytes] = {
-            card.part.url: card.secret for card in hooks if card.secret
+            card.config.url: card.secret for card in hooks if card.secret
         }
         self.site_secrets = {
             card.id.item: card.secret
             for card in self._cards_in_section("site")
-            if card.secret and self.cards[AUTH].part.identity != "off"
+            if card.secret and self.cards[AUTH].config.identity != "off"
         }
         self.channel_secrets = dict(self._channel_secrets())
         mail = self.cards[MAIL]
-        password = mail.secret if mail.part.user is not None else None
+        password = mail.secret if mail.config.user is not None else None
         self.mail_password = None if password is None else password.decode(errors="surrogateescape")
         self.config: Config = with_values(
-            sources.file,
-            {section: self.cards[CardId(section)].part for section in SINGLE_SECTIONS}
+            sources.file_config,
+            {section: self.cards[CardId(section)].config for section in SINGLETON_SECTIONS}
             | {
-                "auth.sites": [card.part for card in self._cards_in_section("site")],
-                "webhooks": [card.part for card in hooks if card.secret],
+                "auth.sites": [card.config for card in self._cards_in_section("site")],
+                "webhooks": [card.config for card in hooks if card.secret],
                 "channels": [
-                    self.cards[CardId("channel", item)].part for item in self.channel_secrets
+                    self.cards[CardId("channel", item_id)].config
+                    for item_id in self.channel_secrets
                 ],
                 "teams": [
-                    replace(card.part, name=card.part.name or card.id.item)
+                    replace(card.config, name=card.config.name or card.id.item)
                     for card in self._cards_in_section("team")
                 ],
-                "mail": self._usable_mail(mail.part),
+                "mail": self._usable_mail(mail.config),
             },
         )
 
@@ -210,20 +215,20 @@ class MergedSettings:
             if card.secret is None:
                 continue
             try:
-                yield card.id.item, ChannelSecret.parse(card.secret, internal=card.part.internal)
+                yield card.id.item, ChannelSecret.parse(card.secret, internal=card.config.internal)
             except ChannelSecretError as error:
                 self.problems.append(f"{card.id}: {error}")
 
     def _add_row(self, card_id: CardId, row: CardRow) -> Card:
         stored = dict(self._valid_values(card_id, row))
         if card_id == ROUTING and ((raw := decode_values(row)) is None or "visibility" in raw):
-            stored.setdefault("visibility", "teams")  # fail closed: the default shows everything
+            stored.setdefault("visibility", "teams")  # fail closed if the stored value is corrupt
         card = (
             self.cards.get(card_id) or self._pop_file_webhook(card_id, stored) or new_card(card_id)
         )
         card.id, card.row, card.stored = card_id, row, stored
-        unlocked = {path: value for path, value in stored.items() if path not in card.locked}
-        card.part = with_values(card.part, unlocked)
+        unlocked = {path: value for path, value in stored.items() if path not in card.locked_paths}
+        card.config = with_values(card.config, unlocked)
         self.cards[card_id] = card
         return card
 
@@ -241,7 +246,7 @@ class MergedSettings:
         """Remove and return the webhook in nodes.yaml whose URL matches the stored webhook."""
         if card_id.section == "webhook":
             for card in self._cards_in_section("webhook"):
-                if card.part.url == stored.get("url") and card.row.version == 0:
+                if card.config.url == stored.get("url") and card.row.version == 0:
                     return self.cards.pop(card.id)
         return None
 
@@ -255,31 +260,31 @@ class MergedSettings:
                 f"{card.id}: cannot decrypt the secret; check ZMQCHAT_SECRET, or set a new secret"
             )
 
-    def _find_violations(self, file: Config) -> Iterator[tuple[CardId, SettingProblem]]:
-        """Check the combinations of values that `config.rules` checks in nodes.yaml."""
-        urls = {hook.url for hook in file.webhooks}
+    def _find_violations(self, file_config: Config) -> Iterator[tuple[CardId, SettingProblem]]:
+        """Check combinations of stored values, as `config.rules` does for nodes.yaml."""
+        urls = {hook.url for hook in file_config.webhooks}
         for card in self._cards_in_section("webhook"):
-            if card.in_file or not card.part.url:
+            if card.in_file or not card.config.url:
                 continue
-            if card.part.url in urls:
+            if card.config.url in urls:
                 yield card.id, duplicate_url_problem(card.id)
-            elif card.part.url.startswith("http:"):
+            elif card.config.url.startswith("http:"):
                 yield card.id, make_problem(card.id, "url", "https_required", "expected https://")
-            urls.add(card.part.url)
-        mail = self.cards[MAIL].part
+            urls.add(card.config.url)
+        mail = self.cards[MAIL].config
         server = parse_address(mail.server or "")
         if mail.security == "none" and server is not None and not server.is_loopback:
             yield (
                 MAIL,
                 make_problem(MAIL, "security", "encryption_required", "expected starttls or tls"),
             )
-        auth = self.cards[AUTH].part
+        auth = self.cards[AUTH].config
         has_secret = any(card.secret for card in self._cards_in_section("site"))
         if auth.mode == "accounts" and auth.identity == "required" and not has_secret:
             yield AUTH, make_problem(AUTH, "identity", "secret_required", "no site has a secret")
-        for violation in self.cards[SSO].part.violations():
+        for violation in self.cards[SSO].config.violations():
             yield SSO, make_problem(SSO, *violation)
-        default_team = self.cards[ROUTING].part.default_team
+        default_team = self.cards[ROUTING].config.default_team
         if default_team is not None and CardId("team", default_team) not in self.cards:
             yield (
                 ROUTING,
@@ -296,16 +301,16 @@ def duplicate_url_problem(card_id: CardId) -> SettingProblem:
 
 
 def _cards_in_file(sources: SettingsSources) -> Iterator[Card]:
-    for card_id, part in file_cards(sources.file).items():
-        locked = list(without_defaults(card_id.section, get_card_values(card_id.section, part)))
+    for card_id, config in config_by_card_id(sources.file_config).items():
+        locked = list(without_defaults(card_id.section, get_card_values(card_id.section, config)))
         if "hours.weekdays" in locked:  # per-day hours would override the weekday hours
             locked += [day for day in _WEEKDAYS if day not in locked]
         secret = sources.file_secrets.get(card_id)
         yield Card(
             card_id,
-            part,
-            locked=locked,
-            in_file=bool(locked) or card_id.section not in SINGLE_SECTIONS,
+            config,
+            locked_paths=locked,
+            in_file=bool(locked) or card_id.section not in SINGLETON_SECTIONS,
             secret=secret,
             secret_state=SecretState.NONE if secret is None else SecretState.FILE,
         )

@@ -16,8 +16,8 @@ import msgspec
 from zmqchat.config import formats
 from zmqchat.config.cards import (
     LIST_SECTIONS,
-    SINGLE,
-    SINGLE_SECTIONS,
+    NO_ITEM_ID,
+    SINGLETON_SECTIONS,
     CardId,
     Values,
     editable_keys,
@@ -30,7 +30,7 @@ from zmqchat.errors import ErrorCode, Refused
 MAX_ITEMS = 400  # maximum entries in a list, or translations of a text
 _MAX_CHARS = {formats.TITLE: 60, formats.ORIGIN: 255, formats.HOST_PORT: 255}
 _DEFAULT_MAX_CHARS = 1000
-_ADDRESSES = (
+_ADDRESS_FORMATS = (
     formats.ORIGIN,
     formats.HTTP_URL,
     formats.IMAGE_URL,
@@ -55,67 +55,69 @@ class InvalidSetting(Refused):
     """A change was rejected, and nothing was stored."""
 
     def __init__(self, problems: Sequence[SettingProblem]) -> None:
-        super().__init__(ErrorCode.INVALID_SETTING, "; ".join(item.message for item in problems))
+        super().__init__(
+            ErrorCode.INVALID_SETTING, "; ".join(problem.message for problem in problems)
+        )
         self.problems = problems
         self.data = {"problems": problems}
 
 
-def make_problem(card: CardId, path: str, reason: str, text: str) -> SettingProblem:
-    return SettingProblem(path, reason, f"{card}: {path}: {text}")
+def make_problem(card_id: CardId, path: str, reason: str, text: str) -> SettingProblem:
+    return SettingProblem(path, reason, f"{card_id}: {path}: {text}")
 
 
-def is_valid_id(card: CardId) -> bool:
-    if card.section not in LIST_SECTIONS:
-        return card.section in SINGLE_SECTIONS and card.item == SINGLE
-    if card.section == "site":
-        return formats.IDENTIFIER.is_valid(card.item)
-    if card.section in ("team", "channel"):
-        return formats.TEAM_ID.is_valid(card.item)
-    return _WEBHOOK_ID.fullmatch(card.item) is not None
+def is_valid_id(card_id: CardId) -> bool:
+    if card_id.section not in LIST_SECTIONS:
+        return card_id.section in SINGLETON_SECTIONS and card_id.item == NO_ITEM_ID
+    if card_id.section == "site":
+        return formats.IDENTIFIER.is_valid(card_id.item)
+    if card_id.section in ("team", "channel"):
+        return formats.SLUG.is_valid(card_id.item)
+    return _WEBHOOK_ID.fullmatch(card_id.item) is not None
 
 
 def check_id(section: str, item: str) -> CardId:
-    card = CardId(section, item)
-    if not is_valid_id(card):
-        raise Refused(ErrorCode.NOT_FOUND, f"no settings named {str(card)[:100]!r}")
-    return card
+    card_id = CardId(section, item)
+    if not is_valid_id(card_id):
+        raise Refused(ErrorCode.NOT_FOUND, f"no settings named {str(card_id)[:100]!r}")
+    return card_id
 
 
-def parse_changes(card: CardId, raw_values: Mapping[str, Any]) -> Values:
+def parse_changes(card_id: CardId, raw_values: Mapping[str, Any]) -> Values:
     """Normalize the values, replacing empty values with their defaults.
 
     Raises `Refused` if any value is invalid.
     """
-    keys = editable_keys(card.section)
+    keys = editable_keys(card_id.section)
     values = {
         path: _parse(value, keys[path]) if path in keys else value
         for path, value in raw_values.items()
     }
-    if problems := [error for item in values.items() if (error := check_value(card, *item))]:
+    if problems := [error for pair in values.items() if (error := check_value(card_id, *pair))]:
         raise InvalidSetting(problems)
     return values
 
 
-def check_value(card: CardId, path: str, value: object) -> SettingProblem | None:
-    key = editable_keys(card.section).get(path)
+def check_value(card_id: CardId, path: str, value: object) -> SettingProblem | None:
+    key = editable_keys(card_id.section).get(path)
     if key is None:
         return make_problem(
-            card, path[:100], "unknown", "unknown key, or allowed in nodes.yaml only"
+            card_id, path[:100], "unknown", "unknown key, or allowed in nodes.yaml only"
         )
     if value is None and key.required:
-        return make_problem(card, path, "required", "must not be empty")
-    items = _items(value)
+        return make_problem(card_id, path, "required", "must not be empty")
+    items = _as_list(value)
     if len(items) > MAX_ITEMS:
-        return make_problem(card, path, "too_long", f"expected at most {MAX_ITEMS} entries")
+        return make_problem(card_id, path, "too_long", f"expected at most {MAX_ITEMS} entries")
     limit = _MAX_CHARS.get((key.item or key).value_format or formats.TEXT, _DEFAULT_MAX_CHARS)
     if any(isinstance(item, str) and len(item) > limit for item in items):
-        return make_problem(card, path, "too_long", f"expected at most {limit} characters")
+        return make_problem(card_id, path, "too_long", f"expected at most {limit} characters")
     if (error := next(find_errors(value, key, path), None)) is not None:
-        return SettingProblem(path, "invalid", f"{card}: {error}")
-    if (key.item or key).value_format in _ADDRESSES and not all(
+        return SettingProblem(path, "invalid", f"{card_id}: {error}")
+    if (key.item or key).value_format in _ADDRESS_FORMATS and not all(
         map(_has_valid_host, filter(None, items))
     ):
-        return make_problem(card, path, "invalid", "invalid host name")
+        return make_problem(card_id, path, "invalid", "invalid host name")
     return None
 
 
@@ -128,7 +130,7 @@ def _has_valid_host(address: str) -> bool:
     return re.search(r"^(\w+://)?\[[\d.]+\]", address) is None  # IPv4 in brackets
 
 
-def _items(value: object) -> list[Any]:
+def _as_list(value: object) -> list[Any]:
     if isinstance(value, dict):
         return list(value.values())
     return value if isinstance(value, list) else [value]
@@ -178,7 +180,7 @@ def _parse_page_prefix(text: str) -> str:
 
 
 def _parse_mail_server(text: str) -> str:
-    """Add the submission port if there is none."""
+    """Add the SMTP submission port (587) if no port is given."""
     server = text.lower().removeprefix("smtp://").removesuffix("/")
     return server if ":" in server else f"{server}:587"
 

@@ -37,7 +37,7 @@ def get_or_create(transactions: Transactions, cipher: SecretCipher) -> str:
 
 
 def _find_key(database: Database, cipher: SecretCipher) -> tuple[int, str | None]:
-    """Return the slot and value of the key that can be decrypted, or a free slot and None."""
+    """Return (slot number, key) for the first decryptable key, or (next free slot, None)."""
     secrets, slot = shop_settings.read(database).secrets, 0
     while (name := str(_card_id(slot))) in secrets:
         if key := cipher.decrypt(secrets[name], name):

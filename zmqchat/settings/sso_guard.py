@@ -15,11 +15,12 @@ from zmqchat.store.dialects.base import Database
 def sso_problems(
     database: Database, editor: str, old: SsoConfig, new: SsoConfig
 ) -> Iterator[SettingProblem]:
-    """Check a change. ``editor`` is "" for the CLI, which needs no lockout protection."""
+    """Check a change by the account ``editor``; "" is the CLI, which cannot be locked out."""
     if new.enabled and not old.enabled and (outdated := nodes.list_outdated(database)):
         yield make_problem(SSO, "enabled", "old_nodes", f"upgrade {', '.join(outdated)} first")
-    if not editor or old == new or (new.allows_passwords and _has_password_admin(database)):
+    if not editor or old == new or (new.allows_passwords and _has_admin_with_password(database)):
         return
+    # A session without a device is one that the user has signed out of.
     sessions = [row for row in sso_sessions.read(database, editor) if row.has_device]
     groups = next((row.groups for row in sessions if row.issuer == old.active_issuer), None)
     if groups is None:  # the admin signed in another way, such as with `zmqchat user link`
@@ -34,7 +35,7 @@ def sso_problems(
         yield make_problem(SSO, "passwords", "sso_lockout", text)
 
 
-def _has_password_admin(database: Database) -> bool:
+def _has_admin_with_password(database: Database) -> bool:
     staff = accounts.list_agents(database)
     return any(account.role is Role.ADMIN and account.password_hash for account in staff)
 

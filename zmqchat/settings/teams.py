@@ -1,4 +1,7 @@
-"""A node's in-memory directory of teams and account permissions; `LiveSettings` refreshes it."""
+"""A node's in-memory directory of teams and account permissions; `LiveSettings` refreshes it.
+
+A `Viewer` describes which conversations an account may see.
+"""
 
 from __future__ import annotations
 
@@ -60,9 +63,9 @@ class TeamDirectory:
         self._callbacks.append(callback)
 
     def update(
-        self, config: Config, staff: Mapping[str, StaffMember], in_use: frozenset[str]
+        self, config: Config, staff: Mapping[str, StaffMember], referenced_teams: frozenset[str]
     ) -> None:
-        """Replace the contents; ``in_use`` lists the teams that conversations refer to."""
+        """Replace the contents. ``referenced_teams`` are those that conversations refer to."""
         previous_state = (self.by_id, self.restricted, self._members, self._viewers)
         self.staff = staff
         self.public_profiles = public_profiles(staff.values()) if config.support.show_agents else {}
@@ -75,7 +78,7 @@ class TeamDirectory:
             for team in self.by_id
         }
         self._teams_without_members = frozenset(
-            team for team in in_use.union(self.by_id) if not self.members(team)
+            team for team in referenced_teams.union(self.by_id) if not self.members(team)
         )
         self._viewers = {name: self._build_viewer(name, staff[name]) for name in staff}
         if previous_state != (self.by_id, self.restricted, self._members, self._viewers):
@@ -89,7 +92,7 @@ class TeamDirectory:
         if account.auditor:
             return Viewer(name, auditor=True)
         teams = frozenset(account.teams.keys() & self.by_id.keys())
-        leads = frozenset(team for team in teams if account.teams[team])
+        leads = frozenset(team for team in teams if account.teams[team])  # the teams it leads
         return Viewer(name, self._visible_teams(account.role, teams), teams=teams, leads=leads)
 
     def _visible_teams(self, role: Role, own_teams: frozenset[str]) -> frozenset[str] | None:

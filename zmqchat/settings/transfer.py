@@ -13,7 +13,7 @@ from typing import Any
 import yaml
 
 from zmqchat.config import Retention
-from zmqchat.config.cards import SINGLE, CardId, Values, editable_keys
+from zmqchat.config.cards import NO_ITEM_ID, CardId, Values, editable_keys
 from zmqchat.errors import ConfigError
 from zmqchat.settings.merging import MergedSettings
 from zmqchat.settings.parsing import check_id, parse_changes
@@ -25,15 +25,17 @@ _HEADER = (
 
 def to_yaml(settings: MergedSettings) -> str:
     document: dict[str, Any] = {}
-    for (section, item), card in settings.cards.items():
+    for (section, item_id), card in settings.cards.items():
         values = _nest(card.stored)
         if section == "site" and card.row.version:
-            document.setdefault("auth", {}).setdefault("sites", []).append({"name": item} | values)
+            document.setdefault("auth", {}).setdefault("sites", []).append(
+                {"name": item_id} | values
+            )
         elif section == "webhook":
-            if values and card.part.url:
-                document.setdefault("webhooks", []).append({"url": card.part.url} | values)
+            if values and card.config.url:
+                document.setdefault("webhooks", []).append({"url": card.config.url} | values)
         elif section in ("team", "channel") and card.row.version:
-            document.setdefault(f"{section}s", []).append({"id": item} | values)
+            document.setdefault(f"{section}s", []).append({"id": item_id} | values)
         elif values:
             document.setdefault(section, {}).update(values)
     return _HEADER + yaml.safe_dump(document, allow_unicode=True)
@@ -61,27 +63,29 @@ def from_document(document: object, settings: MergedSettings) -> dict[CardId, Va
     channels = _expect_list("channels", sections.pop("channels", []))
     sections["auth"] = _expect_mapping("auth", sections.get("auth", {}))
     sites = _expect_list("auth.sites", sections["auth"].pop("sites", []))
-    cards = {check_id(name, SINGLE): _expect_mapping(name, part) for name, part in sections.items()}
+    cards = {
+        check_id(name, NO_ITEM_ID): _expect_mapping(name, entry) for name, entry in sections.items()
+    }
     cards |= _index_cards("auth.sites", "site", "name", sites) | _index_cards(
         "teams", "team", "id", teams
     )
     cards |= _index_cards("channels", "channel", "id", channels)
-    items = {hook.url: item for item, hook in settings.webhooks.items()}
+    ids_by_url = {hook.url: item_id for item_id, hook in settings.webhooks.items()}
     for index, hook in enumerate(hooks):
         url = parse_changes(CardId("webhook"), {"url": hook.get("url")})["url"]
-        card = CardId("webhook", items.setdefault(url, secrets.token_hex(8)))
-        if cards.setdefault(card, hook) is not hook:
+        card_id = CardId("webhook", ids_by_url.setdefault(url, secrets.token_hex(8)))
+        if cards.setdefault(card_id, hook) is not hook:
             raise ConfigError(f"webhooks[{index}]: duplicate url")
-    return {card: dict(_flatten(card.section, part)) for card, part in cards.items()}
+    return {card_id: dict(_flatten(card_id.section, entry)) for card_id, entry in cards.items()}
 
 
-def _index_cards(path: str, section: str, key: str, parts: list[Values]) -> dict[CardId, Values]:
+def _index_cards(path: str, section: str, key: str, entries: list[Values]) -> dict[CardId, Values]:
     cards: dict[CardId, Values] = {}
-    for part in parts:
-        if not isinstance(item := part.pop(key, None), str):
+    for entry in entries:
+        if not isinstance(item_id := entry.pop(key, None), str):
             raise ConfigError(f"{path}: each {section} must have the key {key}")
-        if cards.setdefault(check_id(section, item), part) is not part:
-            raise ConfigError(f"{path}: duplicate {key} {item}")
+        if cards.setdefault(check_id(section, item_id), entry) is not entry:
+            raise ConfigError(f"{path}: duplicate {key} {item_id}")
     return cards
 
 
@@ -94,13 +98,13 @@ def shortened_retention(cards: dict[CardId, Values], settings: MergedSettings) -
     shortened = {
         path: days
         for path, days in parse_changes(card.id, cards.get(card.id, {})).items()
-        if days and path not in card.locked and days < (card.values[path] or math.inf)
+        if days and path not in card.locked_paths and days < (card.values[path] or math.inf)
     }
     return Retention(**shortened)
 
 
-def _flatten(section: str, part: dict[str, Any], prefix: str = "") -> Iterator[tuple[str, Any]]:
-    for name, value in part.items():
+def _flatten(section: str, entry: dict[str, Any], prefix: str = "") -> Iterator[tuple[str, Any]]:
+    for name, value in entry.items():
         path = f"{prefix}{name}"
         if isinstance(value, dict) and any(
             key.startswith(f"{path}.") for key in editable_keys(section)
