@@ -10,7 +10,7 @@ import enum
 
 
 class ErrorCode(enum.StrEnum):
-    """Why a request was rejected: code, HTTP status, whether a retry can help, and text.
+    """Why a request was rejected. Members are (code, HTTP status, is retryable, text).
 
     `Refused` appends the details of each error to the text. The pages have their own texts:
     ``refused.…`` in ``i18n/en.toml``.
@@ -73,7 +73,7 @@ class ErrorCode(enum.StrEnum):
 
 
 class CloseCode(enum.IntEnum):
-    """Why a WebSocket was closed: the code and its reason.
+    """Why a WebSocket was closed. Members are (close code, reason text).
 
     Clients should reconnect after codes 4000 to 4499. They must not reconnect after 4500 to 4999.
     """
@@ -134,7 +134,7 @@ class StoreUnavailable(ZmqchatError):  # noqa: N818 - names a state
 
 
 class QueryTimeout(StoreUnavailable):
-    """A query was too slow, so an immediate retry is pointless. The database is available."""
+    """The database is up, but one query took too long, so an immediate retry is pointless."""
 
 
 class Refused(ZmqchatError):  # noqa: N818 - a response to the client, not a bug
@@ -193,7 +193,7 @@ class Closed(ZmqchatError):  # noqa: N818 - a state of the client
 
 
 class BadFrame(ZmqchatError):  # noqa: N818 - names the invalid input
-    """An invalid mesh frame; ``reason`` is the label of its metric."""
+    """An invalid frame from another node; ``reason`` labels the dropped-frames metric."""
 
     def __init__(self, reason: str) -> None:
         super().__init__(f"frame dropped: {reason}")

@@ -17,10 +17,10 @@ def describe_os_error(error: OSError) -> str:
         return text
     path = Path(os.fsdecode(error.filename)).absolute()
     parents = reversed(path.parents)
-    inaccessible = (
+    inaccessible_parents = (
         parent for parent in parents if not os.access(parent, os.X_OK, effective_ids=True)
     )
-    denied_path = next(inaccessible, None) or (path if path.exists() else path.parent)
+    denied_path = next(inaccessible_parents, None) or (path if path.exists() else path.parent)
     owner, user = _user_name(denied_path.stat().st_uid), _user_name(os.geteuid())
     return f"{text}; {denied_path} belongs to {owner}, and this process runs as {user}"
 
@@ -62,7 +62,7 @@ def match_directory_owner(*paths: Path) -> None:
     for path in paths:
         with contextlib.suppress(OSError):
             directory, file = path.parent.stat(), path.lstat()
-            # Skip links, since that would change the owner of a different file.
+            # Skip symbolic and hard links, which could point to any file on the system.
             is_root_file = file.st_uid == 0 and file.st_nlink == 1 and stat.S_ISREG(file.st_mode)
             if is_root_file and directory.st_uid != 0:
                 os.chown(path, directory.st_uid, directory.st_gid, follow_symlinks=False)

@@ -44,7 +44,8 @@ def format_json_line(
 ) -> str:
     """Format a log line as ASCII-only JSON, which cannot contain terminal control sequences.
 
-    ``node`` is the name of a node or forwarder, or ``up``. ``at_s`` defaults to the current time.
+    ``node`` names the process: a node, a forwarder, or "up" for the supervisor (`zmqchat up`).
+    ``at_s`` defaults to the current time.
     """
     line = {
         "time": timestamp(at_s),
@@ -105,7 +106,7 @@ class RateLimitedLog:
         self._last_warnings: dict[tuple[str, str], _LastWarning] = {}
 
     def warn(self, message: str, address: str, detail: str = "") -> bool:
-        """Log a warning about an address; return False if it was suppressed as a repeat.
+        """Log a warning about a client address; return False if it was suppressed as a repeat.
 
         Client-controlled text belongs in ``detail``, or clients could bypass the rate limit.
         """

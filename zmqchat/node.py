@@ -42,7 +42,7 @@ log = logging.getLogger(__name__)
 DATABASE_RETRY_S = 2.0  # delay between connection attempts while the server is down
 # Thresholds of the garbage collector. A connection has several hundred long-lived objects. With
 # Python's default of 700, scanning them took a fifth of the connection setup time, and frequent
-# full collections delayed 10,000 clients by 100 ms.
+# full collections paused a node with 10,000 clients for 100 ms.
 GC_THRESHOLDS = (10_000, 2, 1000)
 # How long a thread may hold the GIL while others wait. Acknowledging a message takes a dozen thread
 # switches. During a search, each switch would otherwise take Python's default of 5 ms.
@@ -134,10 +134,10 @@ async def running(
     ``stopping`` is set when an operator asks the node to stop.
     """
     stopping = stopping or asyncio.Event()
-    external_secret, file_secrets = read_cluster_secret(), read_file_secrets(config)
+    environment_secret, file_secrets = read_cluster_secret(), read_file_secrets(config)
     async with contextlib.AsyncExitStack() as stack:
-        # Bind first, so that a duplicate node fails before it changes anything. Use a thread, as
-        # for the bus below, because resolving a host name can be slow.
+        # Bind first, so that a duplicate node fails before it changes anything. Binding runs in a
+        # thread, because resolving a host name can be slow.
         listeners = await asyncio.to_thread(_listen, node)
         for listener in listeners:
             stack.callback(listener.close)
@@ -147,9 +147,9 @@ async def running(
         record = await _register(store, config, node, port)
         try:
             bus = await stack.enter_async_context(_open_bus(store, config, node, record))
-            secret = external_secret or await store.write(nodes.cluster_secret)
+            secret = environment_secret or await store.write(nodes.cluster_secret)
             sources = SettingsSources(config, file_secrets, SecretCipher(secret))
-            if external_secret:
+            if environment_secret:
                 await store.write(reencrypt_secrets, sources)
             settings = LiveSettings(sources, store, lambda: bus.publish_control(Announced()))
             await settings.reload()
@@ -192,7 +192,7 @@ async def _register(store: Store, config: Config, node: Node, port: int) -> Node
 async def _open_bus(
     store: Store, config: Config, node: Node, record: NodeRecord
 ) -> AsyncIterator[Bus]:
-    """Open the mesh sockets, and store their endpoint for the other nodes."""
+    """Open the mesh (the ZeroMQ links between nodes), and store its endpoint for the peers."""
     codec = Codec(config.cluster, record.number, record.incarnation)
     with contextlib.closing(await asyncio.to_thread(_make_bus, config, node, codec)) as bus:
         if bus.endpoint:
@@ -211,7 +211,7 @@ async def _prepare_database(store: Store, config: Config) -> str:
     if config.auth.mode == "accounts":
         desk = config.support.account
         await store.write(accounts.ensure_desk_account, desk, desk)
-    await store.write(cases.mark_waiting)
+    await store.write(cases.mark_waiting)  # backfills data written by an older release
     return await store.write(nodes.database_epoch)
 
 
@@ -247,7 +247,8 @@ async def _open_store(config: Config, stopping: asyncio.Event | None) -> Store:
 
 def _listen(node: Node) -> list[socket.socket]:
     address = node.http_address
-    # One socket per address family, so that IPv4 clients have IPv4 addresses, not mapped ones.
+    # Without a host, Tornado binds one socket per address family. IPv4 clients then appear with
+    # their plain addresses, not with IPv4-mapped IPv6 addresses.
     host = None if address.host == "::" else address.host
     try:
         return bind_sockets(address.port, host, backlog=1024)

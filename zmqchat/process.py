@@ -31,6 +31,7 @@ def raise_file_limit() -> None:
 
 
 def file_limit() -> int:
+    """Return the maximum number of open file descriptors."""
     soft, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
     return sys.maxsize if soft == resource.RLIM_INFINITY else soft
 
@@ -144,7 +145,7 @@ def notify_while_starting() -> None:
 
 
 def is_compiled() -> bool:
-    """Whether this is the compiled build; see setup.py."""
+    """Whether this build was compiled with mypyc; see setup.py."""
     return importlib.util.find_spec("zmqchat.hot_path__mypyc") is not None
 
 

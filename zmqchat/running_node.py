@@ -58,7 +58,7 @@ class RunningNode:
         stopping: asyncio.Event,
     ) -> None:
         self.record = record
-        self.failed = asyncio.Event()  # an essential background task has failed
+        self.failed = asyncio.Event()  # set when an essential background task fails
         self._essential_tasks = Tasks(self.failed.set)
         self._maintenance_tasks = Tasks()  # not essential for chat
         self._rng = random.Random()  # nosec B311 # noqa: S311 - only for load balancing
@@ -119,6 +119,7 @@ class RunningNode:
 
     @property
     def ready_line(self) -> str:
+        """The line to print after startup; `zmqchat up` waits for it and parses the URL."""
         names = ", ".join(forwarder.name for forwarder in self.services.config.forwarders)
         mesh = self._bus.endpoint or f"through {names}"
         return f"{self.record.name} ready: {self.record.url} mesh {mesh}"
@@ -158,6 +159,7 @@ class RunningNode:
         self._server.add_sockets(listeners)
 
     async def join(self) -> None:
+        """Join the cluster. The node is ready when this returns."""
         await self.services.cluster.join()
 
     async def stop(self) -> None:

@@ -84,8 +84,9 @@ async def run_in_batches(values: Iterable[T], work: Callable[[T], object]) -> No
 class PeriodicTask:
     """Runs work periodically, and immediately after `run_soon`.
 
-    ``interval_s`` returns the delay before each run, and ``min_s`` is the minimum delay. A database
-    outage is logged when it begins, as ``cannot {description}``, and when it ends.
+    ``interval_s`` returns the delay before each run. Runs are at least ``min_s`` apart, even after
+    `run_soon`. ``description`` is a verb phrase such as "reload the settings". It appears in the
+    log when a database outage begins, and when it ends.
     """
 
     def __init__(
@@ -101,7 +102,7 @@ class PeriodicTask:
         self._interval_s = interval_s
         self._min_s = min_s
         self._wake = asyncio.Event()
-        self.is_failing = False  # the database was unavailable in the last run
+        self.is_failing = False  # whether the database was unavailable during the last run
 
     def run_soon(self) -> None:
         self._wake.set()

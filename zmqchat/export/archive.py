@@ -22,7 +22,7 @@ from zmqchat.store.records import StoredFile
 
 FORMAT_VERSION = 1
 AUDIT_ACTION = "export_all"
-SLICE_BYTES = 32 * 1024  # compressed in about a millisecond, so the event loop stays responsive
+SLICE_BYTES = 32 * 1024  # takes about 1 ms to compress, so the event loop stays responsive
 
 _encode_lines = msgspec.json.Encoder().encode_lines
 
@@ -58,7 +58,7 @@ class ArchiveWriter:
     async def write(self, settings: MergedSettings) -> dict[str, int]:
         """Send the archive, and return the number of records in each dataset.
 
-        After a failure the archive has no index, so ZIP readers reject it.
+        If this fails, the archive lacks its central directory, so ZIP readers reject it.
         """
         with self._zip:
             counts = {name: await self._add_dataset(name) for name in datasets.DATASETS}
@@ -101,15 +101,15 @@ class ArchiveWriter:
         """Add all attachments; return the ids of those that were deleted while being read."""
         incomplete = []
         async for page in self._read_pages("files"):
-            for row, record in page.items():
+            for row_id, record in page.items():
                 file = msgspec.convert(record, File)
-                if await self._add_file(StoredFile(row, file)) != file.bytes:
+                if await self._add_file(StoredFile(row_id, file)) != file.bytes:
                     incomplete.append(file.id)
         return incomplete
 
     async def _add_file(self, stored: StoredFile) -> int:
         size = chunk_number = 0
-        extension = PurePath(stored.file.name).suffix  # the full name may be invalid in a path
+        extension = PurePath(stored.file.name).suffix  # the full name may not be a valid path
         with self._open(f"files/{stored.file.id}{extension}") as member:
             while chunk := await self._read(files.read_chunk, stored, chunk_number):
                 await self._append(member, chunk)

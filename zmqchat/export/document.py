@@ -20,7 +20,7 @@ from zmqchat.protocol.client_events import File, Message
 from zmqchat.store.transcripts import Transcript
 
 # Control characters and direction overrides, which could disguise who wrote a line.
-_CONTROLS = re.compile(r"[\x00-\x08\x0a-\x1f\x7f-\x9f\u2028-\u202e]")
+_CONTROL_CHARS = re.compile(r"[\x00-\x08\x0a-\x1f\x7f-\x9f\u2028-\u202e]")
 _templates = Loader(str(Path(__file__).parent))
 
 
@@ -29,7 +29,7 @@ class _DeskTranslator(Translator):
 
 
 class Passage(NamedTuple):
-    """Part of an item: a generated ``remark``, a ``text`` that a user wrote, or both."""
+    """A paragraph with a generated ``remark`` (such as "edited"), a user's ``text``, or both."""
 
     remark: str = ""
     text: str = ""
@@ -71,14 +71,14 @@ class TranscriptDocument:
             for remark, text in item.passages:
                 lines += [remark] if remark else []
                 lines += [f"> {line}" for line in text.splitlines()]
-        return "".join(_CONTROLS.sub("\ufffd", line) + "\n" for line in lines).encode()
+        return "".join(_CONTROL_CHARS.sub("\ufffd", line) + "\n" for line in lines).encode()
 
     def to_html(self, contents: Mapping[str, bytes]) -> bytes:
         """Render HTML. ``contents`` maps the ids of the files to embed to their data."""
         return _templates.load("document.html").generate(
             t=self._t,
             title=self._title,
-            facts=self._summary_lines(),
+            summary_lines=self._summary_lines(),
             items=self._items(),
             contents={key: base64.b64encode(content) for key, content in contents.items()},
         )
@@ -100,9 +100,12 @@ class TranscriptDocument:
 
     def _items(self) -> Iterator[DocumentItem]:
         messages = (
-            (item.create_time, self._message_item(item)) for item in self._transcript.messages
+            (message.create_time, self._message_item(message))
+            for message in self._transcript.messages
         )
-        entries = ((item.create_time, self._entry_item(item)) for item in self._transcript.entries)
+        entries = (
+            (entry.create_time, self._entry_item(entry)) for entry in self._transcript.entries
+        )
         return (item for _, item in heapq.merge(messages, entries, key=lambda pair: pair[0]))
 
     def _message_item(self, message: Message) -> DocumentItem:
@@ -156,13 +159,13 @@ class TranscriptDocument:
         return self._transcript.display_names.get(account, account)
 
     def _format_time(self, iso_time: str) -> str:
-        """Format a time so that it is unambiguous in every country, even when clocks change."""
+        """Format a time so that it is unambiguous in any locale, even around DST changes."""
         local = datetime.datetime.fromisoformat(iso_time).astimezone(self._zone)
         return local.isoformat(" ", "seconds")
 
 
 def entry_phrase(entry: Entry) -> str:
-    """Select the text that the desk shows for an entry; see ``entryText`` in entries.js."""
+    """Return the suffix of an entry's translation key, as ``entryText`` in entries.js does."""
     if entry.reason in tuple(AssignmentReason):
         if not entry.to:
             return "auto_released"

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 class Translator:
-    """Returns texts for customers, unescaped, in the first available language of ``tags``.
+    """Returns unescaped texts for customers, in the first supported language among ``tags``.
 
     >>> t = Translator("tlh", "en-NZ")
     >>> t.language, t("answer_mail.subject", name="Tent Shop")
@@ -32,7 +32,11 @@ class Translator:
         }
 
     def __call__(self, key: str, /, **values: object) -> str:
-        """Format a text. ``count`` selects the plural form; for 1, ``KEY_one`` takes precedence."""
+        """Return the text for ``key``, with its placeholders filled in from ``values``.
+
+        ``count`` selects the plural form. If it is 1 and the key ``{key}_one`` exists, that text is
+        used instead.
+        """
         phrase, count = self._phrases[key], values.get("count")
         if count == 1:
             phrase = self._phrases.get(f"{key}_one", phrase)
@@ -61,5 +65,6 @@ class StaffTranslator(Translator):
 def _locale(language: str) -> Locale:
     from babel import Locale  # noqa: PLC0415 - slow to import
 
-    # English is also the fallback, and the US date order would confuse most readers elsewhere.
+    # Use British dates: English is also the fallback language, and the US date order would confuse
+    # most readers in other countries.
     return Locale.parse("en-GB" if language == "en" else languages()[language].locale, sep="-")
