@@ -15,9 +15,7 @@ class DeliveryTime(TypedDict, total=False):
 
     delay: float  # seconds from now
     deliver_at: datetime.datetime
-    level: (
-        int  # a preset delay, 1 to 18: 1 s, 5 s, 10 s, 30 s, 1 to 10 min, 20 min, 30 min, 1 h, 2 h
-    )
+    level: int  # preset delay 1 to 18: 1 s, 5 s, 10 s, 30 s, 1 to 10 min, 20 min, 30 min, 1 h, 2 h
 
 
 def schedule_fields(when: DeliveryTime) -> ScheduleFields | None:

@@ -86,7 +86,8 @@ class KeySpec(NamedTuple):
 
 def key_spec(hint: Any, default: Any = msgspec.NODEFAULT) -> KeySpec:
     kind, *extras = get_args(hint) if get_origin(hint) is Annotated else (hint,)
-    if get_origin(kind) is Union:  # msgspec accepts a range only inside ``Annotated[…] | None``
+    # An optional key with a range must be written as ``Annotated[…] | None`` for msgspec.
+    if get_origin(kind) is Union:
         inner, *constraints = get_args(get_args(kind)[0])
         kind, extras = inner | None, [*extras, *constraints]
     value_format = next((extra for extra in extras if isinstance(extra, ValueFormat)), None)

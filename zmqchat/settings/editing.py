@@ -99,9 +99,7 @@ def change_all(
             if logo is not None and pictures.find(transactions.database, logo) is None:
                 skipped.append(f"{card_id}: {_LOGO_PATH}: the picture is not in this database")
                 del values[_LOGO_PATH]
-            edit.change(
-                card, {path: values[path] for path in values if path not in card.locked_paths}
-            )
+            edit.change(card, {path: values[path] for path in values if path not in card.locked})
     return skipped
 
 
@@ -311,7 +309,7 @@ class _Edit:
 
 
 def _lock_problems(card: Card, values: Values) -> Iterator[SettingProblem]:
-    for path in card.locked_paths:
+    for path in card.locked:
         if path in values and values[path] != card.values[path]:
             yield make_problem(card.id, path, "locked", _LOCKED_MESSAGE)
 

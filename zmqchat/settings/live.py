@@ -71,7 +71,7 @@ class LiveSettings:
     def is_locked(self, section: str, item_id: str, path: str) -> bool:
         """Whether nodes.yaml sets this value."""
         card = self.merged.cards.get(CardId(section, item_id))
-        return card is not None and path in card.locked_paths
+        return card is not None and path in card.locked
 
     def on_change(self, callback: Callable[[], object]) -> None:
         """Call a function after each change, in the event loop."""

@@ -120,7 +120,7 @@ class Card:
     config: Any  # its section of the configuration, such as a `Site`
     row: CardRow = dataclasses.field(default_factory=CardRow)
     stored: Values = dataclasses.field(default_factory=dict)  # the valid values of the row
-    locked_paths: list[str] = dataclasses.field(default_factory=list)  # set in nodes.yaml
+    locked: list[str] = dataclasses.field(default_factory=list)  # paths set in nodes.yaml
     in_file: bool = False  # whether nodes.yaml defines the card or any of its values
     secret: bytes | None = None
     secret_state: SecretState = SecretState.NONE
@@ -227,7 +227,7 @@ class MergedSettings:
             self.cards.get(card_id) or self._pop_file_webhook(card_id, stored) or new_card(card_id)
         )
         card.id, card.row, card.stored = card_id, row, stored
-        unlocked = {path: value for path, value in stored.items() if path not in card.locked_paths}
+        unlocked = {path: value for path, value in stored.items() if path not in card.locked}
         card.config = with_values(card.config, unlocked)
         self.cards[card_id] = card
         return card
@@ -309,7 +309,7 @@ def _cards_in_file(sources: SettingsSources) -> Iterator[Card]:
         yield Card(
             card_id,
             config,
-            locked_paths=locked,
+            locked=locked,
             in_file=bool(locked) or card_id.section not in SINGLETON_SECTIONS,
             secret=secret,
             secret_state=SecretState.NONE if secret is None else SecretState.FILE,

@@ -98,7 +98,7 @@ def shortened_retention(cards: dict[CardId, Values], settings: MergedSettings) -
     shortened = {
         path: days
         for path, days in parse_changes(card.id, cards.get(card.id, {})).items()
-        if days and path not in card.locked_paths and days < (card.values[path] or math.inf)
+        if days and path not in card.locked and days < (card.values[path] or math.inf)
     }
     return Retention(**shortened)
 
