@@ -43,7 +43,8 @@ def read(database: Database) -> StoredSettings:
 
 def save(database: Database, card: CardId, row: CardRow) -> None:
     if not ShopSettingTable.update(row._asdict()).where(_matches(card)).execute(database):
-        ShopSettingTable.insert(card._asdict() | row._asdict()).execute(database)
+        key = {"section": card.section, "item": card.item}
+        ShopSettingTable.insert(key | row._asdict()).execute(database)
 
 
 def delete(database: Database, card: CardId) -> None:
