@@ -1,4 +1,7 @@
-"""Access-check queries, and sign-in revocation."""
+"""Queries that check whether a user still has access, and the revocation of sign-ins.
+
+``sign_in`` is the id of a login session, which its cookies and tokens carry.
+"""
 
 from __future__ import annotations
 
@@ -20,11 +23,11 @@ _COLUMNS = ", ".join(field.column_name for field in ACCOUNT_ROW)
 _PADDING = ", NULL" * (len(ACCOUNT_ROW) - 1)
 _ACCOUNT, _ERASURE, _SIGN_OUT = range(3)
 _STATUS_SQL = (
-    f"SELECT {_ACCOUNT}, {_COLUMNS} FROM user WHERE name IN ({{each}})"  # nosec B608 # noqa: S608
+    f"SELECT {_ACCOUNT}, {_COLUMNS} FROM user WHERE name IN ({{params}})"  # nosec B608 # noqa: S608
     # The second condition keeps MariaDB from scanning a covering index.
     f" UNION ALL SELECT {_ERASURE}, name_hash{_PADDING} FROM erasure"
-    " WHERE name_hash IN ({each}) AND erased_at > 0"
-    f" UNION ALL SELECT {_SIGN_OUT}, sign_in{_PADDING} FROM sign_out WHERE sign_in = {{one}}"
+    " WHERE name_hash IN ({params}) AND erased_at > 0"
+    f" UNION ALL SELECT {_SIGN_OUT}, sign_in{_PADDING} FROM sign_out WHERE sign_in = {{param}}"
 )
 
 
@@ -44,7 +47,7 @@ def read_user_access(database: Database, names: Mapping[str, str]) -> dict[str, 
 def _read_statuses(
     database: Database, names: Sequence[str], hashes: Sequence[str], sign_in: str = ""
 ) -> dict[str, TokenStatus]:
-    sql = _STATUS_SQL.format(each=", ".join([database.param] * len(names)), one=database.param)
+    sql = _STATUS_SQL.format(params=", ".join([database.param] * len(names)), param=database.param)
     accounts: dict[str, AccountRecord] = {}
     matches: set[tuple[int, str]] = set()
     for row in database.execute_sql(sql, [*names, *hashes, sign_in]).fetchall():
@@ -71,8 +74,8 @@ def _to_access(status: TokenStatus) -> Access:
 def revoke(database: Database, now_ms: int, sign_in: str, *, until_ms: int = 0) -> None:
     """Revoke a sign-in, inside a transaction.
 
-    ``until_ms`` is the expiry of a long-lived cookie. The row is dated to that time so that it
-    outlives the cookie, because nodes of all releases delete rows after `SIGN_OUT_RETENTION_MS`.
+    ``until_ms`` is the expiry of a long-lived cookie. Nodes of all releases delete revocations
+    after `SIGN_OUT_RETENTION_MS`, so the row gets that time as its timestamp to outlive the cookie.
     """
     table = SignOutTable
     table.insert(sign_in=sign_in, at=now_ms).on_conflict_ignore().execute(database)

@@ -29,6 +29,7 @@ from zmqchat.store.transactions import OPERATOR, Transactions
 LINK_BYTES = 24
 LINK_MINUTES = 15
 INVITATION_MINUTES = 24 * 60  # invitations are often not read right away
+# Column values that clear the one-time link and the single sign-on identity.
 NO_LINK = {"link_hash": None, "link_expires_at": None}
 NO_SSO = {"sso_issuer": None, "sso_subject": None}
 
@@ -63,7 +64,7 @@ def set_password(transactions: Transactions, name: str, password: str) -> Accoun
     """Change an account's password, and revoke all of its sign-ins."""
     hashed = hash_password(validate_new_password(password, name))
     with audited(transactions, "password_set", name) as now_ms:
-        version = _get_person(transactions.database, name).password_version + 1
+        version = _get_human_account(transactions.database, name).password_version + 1
         return change(
             transactions.database,
             now_ms,
@@ -130,7 +131,7 @@ def set_role(
 ) -> AccountRecord:
     detail = f"role {role_name(role, auditor=auditor)}"
     with audited(transactions, "role_set", name, detail, by=by, exclusive=True) as now_ms:
-        account = _get_person(transactions.database, name)
+        account = _get_human_account(transactions.database, name)
         if role is not Role.ADMIN:
             _check_no_lockout(transactions.database, name, by)
         values = role_columns(transactions.database, account, role, auditor=auditor)
@@ -151,7 +152,7 @@ def invite(transactions: Transactions, name: str, *, by: str) -> str:
     """
     with audited(transactions, "link_made", name, by=by, exclusive=True) as now_ms:
         database = transactions.database
-        account = _get_person(database, name)
+        account = _get_human_account(database, name)
         if account.password_hash is not None or account.sso_issuer:
             _check_no_lockout(database, name, by)
             version = account.password_version + 1
@@ -160,7 +161,7 @@ def invite(transactions: Transactions, name: str, *, by: str) -> str:
 
 
 def _store_new_link(database: Database, now_ms: int, name: str, minutes: int) -> str:
-    if _get_person(database, name).disabled:
+    if _get_human_account(database, name).disabled:
         raise Refused(ErrorCode.DISABLED, repr(name))
     link = secrets.token_urlsafe(LINK_BYTES)
     values = {"link_hash": link_hash(link), "link_expires_at": now_ms + minutes * 60_000}
@@ -168,7 +169,7 @@ def _store_new_link(database: Database, now_ms: int, name: str, minutes: int) ->
     return link
 
 
-def _get_person(database: Database, name: str) -> AccountRecord:
+def _get_human_account(database: Database, name: str) -> AccountRecord:
     """Return a person's account. Raises `Refused` if the name is unknown or belongs to a bot."""
     account = get(database, name)
     if account.role is Role.BOT:
@@ -252,7 +253,7 @@ def find_for_sign_in(database: Database, name: str) -> AccountRecord | None:
 
 
 def check_name_available(database: Database, name: str) -> None:
-    """Raise `Refused` if the account exists, or if an agent's name has the same `name_key`."""
+    """Raise `Refused` if the name is taken, or an agent's name differs only in case or width."""
     existing = find(database, name) or next(iter(_find_similar_staff(database, name)), None)
     if existing is not None:
         raise Refused(ErrorCode.NAME_IN_USE, f"account {existing.name!r} already exists")
@@ -289,10 +290,10 @@ def get_or_create(
 
     Raises `Refused` if the name is invalid or was erased.
     """
-    database, names = transactions.database, transactions.erased_names
+    database, erased_names = transactions.database, transactions.erased_names
     check_name(name)
     check_name(display_name, "display name")
-    if names.is_erased(database, name):
+    if erased_names.is_erased(database, name):
         raise Refused(ErrorCode.ERASED, repr(name))
     values = {"name": name, "role": role, "display_name": display_name}
     times = {"changed_at": now_ms, "created_at": now_ms}
@@ -301,6 +302,7 @@ def get_or_create(
 
 
 def change(database: Database, now_ms: int, name: str, **values: Any) -> AccountRecord:
+    """Update an account's columns inside a transaction, and return the updated account."""
     changed_at = max(now_ms, get(database, name).changed_at_ms + 1)
     UserTable.update(values | {"changed_at": changed_at}).where(UserTable.name == name).execute(
         database
@@ -331,7 +333,7 @@ def save_customer(transactions: Transactions, name: str, display_name: str) -> A
 
 
 def ensure_desk_account(transactions: Transactions, name: str, display_name: str) -> AccountRecord:
-    """Return the desk's own admin account; create it if it does not exist."""
+    """Return the shared account that agents send messages as; create it if it does not exist."""
     with transactions.write() as now_ms:
         account = get_or_create(transactions, now_ms, name, Role.ADMIN, display_name)
         if account.role is Role.ADMIN:
@@ -353,7 +355,7 @@ def redeem_link(transactions: Transactions, link: str) -> AccountRecord | None:
         )
         if not accounts:
             return None
-        # Two requests may have read the link: only one of them deletes it.
+        # Two requests may have read the link, but only the one that clears it succeeds.
         consume = UserTable.update(link_hash=None, link_expires_at=None).where(
             UserTable.link_hash == hashed
         )

@@ -43,7 +43,7 @@ class LastAlert(NamedTuple):
 
 
 class AlertDecision(NamedTuple):
-    """The steps and notifications that are due."""
+    """The escalation steps and notifications that are due."""
 
     at_ms: int  # increases strictly from one decision to the next
     steps: Sequence[tuple[UnattendedCase, EscalationStep]]
@@ -73,7 +73,7 @@ def commit(
     database = transactions.database
     settings.set_default(database, _LAST_DECISION_KEY, "0")
     with transactions.write() as now_ms:
-        if _involves_erased(transactions, decision):
+        if _refers_to_erased_user(transactions, decision):
             return
         if not settings.swap(database, _LAST_DECISION_KEY, str(previous_ms), str(decision.at_ms)):
             return
@@ -89,16 +89,16 @@ def commit(
         _delete_expired(database, now_ms)
 
 
-def _involves_erased(transactions: Transactions, decision: AlertDecision) -> bool:
+def _refers_to_erased_user(transactions: Transactions, decision: AlertDecision) -> bool:
     database, planned = transactions.database, decision.notifications.values()
     conversation_ids = {case.row for case, _ in decision.steps} | {
-        item.conversation for item in planned
+        notification.conversation for notification in planned
     }
     existing_count = sum(
         ConversationTable.select().where(ConversationTable.id.in_(batch)).bind(database).count()
         for batch in batched(conversation_ids)
     )
-    agents = {item.agent for item in planned if item.agent}
+    agents = {notification.agent for notification in planned if notification.agent}
     return existing_count < len(conversation_ids) or any(
         transactions.erased_names.is_erased(database, agent) for agent in agents
     )
@@ -106,7 +106,8 @@ def _involves_erased(transactions: Transactions, decision: AlertDecision) -> boo
 
 def _add_steps(database: Database, decision: AlertDecision) -> None:
     table = AlertStepTable
-    # The foreign key locks each conversation, so use name order, as the writer does.
+    # The foreign key locks each conversation. Sort by name, like the message writer, to avoid
+    # deadlocks.
     for batch in batched(sorted(decision.steps, key=lambda pair: pair[0].customer)):
         rows = [(case.row, case.since_ms, step.value, decision.at_ms) for case, step in batch]
         columns = [table.conversation, table.waiting_since, table.step, table.at]
@@ -117,8 +118,8 @@ def _set_last_alert(
     database: Database, destination: Destination, notification: Notification, at_ms: int
 ) -> None:
     table, (medium, agent, target) = AlertThrottleTable, destination
-    is_single = notification.kind is NotificationKind.WAITING
-    values = {"at": at_ms, "conversation": notification.conversation if is_single else None}
+    is_about_one_case = notification.kind is NotificationKind.WAITING
+    values = {"at": at_ms, "conversation": notification.conversation if is_about_one_case else None}
     is_destination = (
         (table.medium == medium.value) & (table.agent == agent) & (table.target == target)
     )

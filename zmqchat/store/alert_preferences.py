@@ -82,13 +82,13 @@ def update(transactions: Transactions, /, user: str, **changes: Any) -> AlertPre
     if changes.get("quiet_hours") is not None:
         changes["quiet_hours"] = msgspec.json.encode(changes["quiet_hours"]).decode()
     with transactions.write():
-        owner = UserTable.select(UserTable.id).where(UserTable.name == user).scalar(database)
-        if owner is None:
+        user_id = UserTable.select(UserTable.id).where(UserTable.name == user).scalar(database)
+        if user_id is None:
             raise Refused(ErrorCode.NOT_FOUND, f"there is no account {user!r}")
         if changes:
-            if not table.select().where(table.owner == owner).exists(database):
-                table.insert(owner=owner).on_conflict_ignore().execute(database)
-            table.update(**changes).where(table.owner == owner).execute(database)
+            if not table.select().where(table.owner == user_id).exists(database):
+                table.insert(owner=user_id).on_conflict_ignore().execute(database)
+            table.update(**changes).where(table.owner == user_id).execute(database)
         return get(database, user)
 
 

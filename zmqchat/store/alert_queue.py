@@ -1,4 +1,4 @@
-"""Alert deliveries in the event queue. Unlike other events, they are grouped by their target."""
+"""Alert deliveries in the event queue. They are ordered per target, not per conversation."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ WARN_AFTER_TRIES = 2  # a single failure is not worth a warning
 class QueuedAlert(NamedTuple):
     """The delivery of one notification to one target."""
 
-    row: int
+    row: int  # the id in the event table
     notification: int
-    target: str
+    target: str  # the id of a device, team or channel, if any
     at_ms: int
     due_at_ms: int
     tries: int  # failed attempts

@@ -48,9 +48,9 @@ class Alert(NamedTuple):
     id: int
     kind: NotificationKind
     at_ms: int
-    agent: str | None  # None for the team
+    agent: str | None  # the recipient; None if the alert is for a whole team
     customers: Sequence[WaitingCustomer]  # 1 to `MAX_LISTED`, longest wait first
-    total: int
+    total: int  # the number of waiting customers, including unlisted ones
     email: str = ""  # the agent's address
     language: str = ""  # the agent's language, if known
     item: bell.BellItem | None = None  # a desk notification instead of ``customers``; push only
@@ -95,11 +95,11 @@ def load(
 def _list_still_waiting(
     database: Database, notification: Any, viewer: Viewer
 ) -> list[UnattendedCase]:
-    if notification.kind == NotificationKind.WAITING:
+    if notification.kind == NotificationKind.WAITING:  # ``about`` holds the alert's start time
         where = visible(viewer) & (ConversationTable.id == notification.conversation_id)
         cases = unattended.read(database, notification.at, where)
         return [case for case in cases if case.since_ms == notification.about]
-    teams = json.loads(notification.text)
+    teams = json.loads(notification.text)  # a summary's text lists the teams that it covers
     cases = unattended.read(database, notification.at, visible(viewer))
     return [case for case in cases if case.steps and case.team in teams]
 

@@ -14,7 +14,8 @@ from zmqchat.store.records import AuditEntry
 from zmqchat.store.transactions import OPERATOR, Transactions
 
 MAX_BYTES = 2000
-TRACKED_IDS = 50  # how many recent ids to track, since transactions may commit out of order
+# Nodes remember this many recent ids, not just the highest, since ids may commit out of order.
+TRACKED_IDS = 50
 
 
 def add(transactions: Transactions, text: str, to: To, *, by: str | None = None) -> Announcement:

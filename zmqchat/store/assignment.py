@@ -36,7 +36,7 @@ class WaitingCase(NamedTuple):
     assignee: str | None
     version: int  # also the time of the last change to the case, in milliseconds
     known_agent: str | None = None  # the last person who answered this customer
-    tried: Sequence[str] = ()  # agents who had the case since the customer began waiting
+    tried: Sequence[str] = ()  # agents assigned to the case during the current wait
 
 
 class Assignment(NamedTuple):
@@ -76,11 +76,11 @@ def waiting_cases(database: Database) -> list[WaitingCase]:
     )
     columns = (table.customer, table.team, table.assignee, table.case_version, known_agent)
     rows = _read_queue(database, *columns)
-    tried = _tried_agents(database) if rows else {}
+    tried = _read_earlier_assignees(database) if rows else {}
     return [WaitingCase._make((*row, tried.get(row[0], ()))) for row in rows]
 
 
-def _tried_agents(database: Database) -> dict[str, list[str]]:
+def _read_earlier_assignees(database: Database) -> dict[str, list[str]]:
     entry, table = CaseEntryTable, ConversationTable
     in_this_wait = (entry.conversation == table.id) & (entry.create_time >= table.waiting_since)
     # The outer join makes the database start with the few waiting cases.
@@ -90,9 +90,9 @@ def _tried_agents(database: Database) -> dict[str, list[str]]:
         .where(_IS_WAITING)
     )
     tried: dict[str, list[str]] = collections.defaultdict(list)
-    for customer, kind, given_to, author in fetch_rows(database, query):
+    for customer, kind, assignee, author in fetch_rows(database, query):
         if kind in cases.ASSIGNMENT_ACTIONS:
-            tried[customer] += filter(None, (given_to, author))
+            tried[customer] += filter(None, (assignee, author))
     return tried
 
 
@@ -125,8 +125,8 @@ def assign(
         # Lock this row, so that the counts stay valid even if two nodes assign cases at once.
         settings.swap(database, _LOCK_KEY, "", "")
         counts = count_open_cases(database, {agent for _, agent, _ in assignments if agent})
-        # Lock conversations in name order, as the writer does.
-        for case, agent, reason in sorted(assignments, key=lambda item: item.case.conversation):
+        # Lock conversations in name order, like the message writer, to avoid deadlocks.
+        for case, agent, reason in sorted(assignments, key=lambda change: change.case.conversation):
             if agent is not None and max_open is not None and counts[agent] >= max_open:
                 continue
             name = case.conversation

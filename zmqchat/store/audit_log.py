@@ -45,8 +45,8 @@ def _decode(text: str | None) -> dict[str, Any] | None:
 
 
 def _name_or_pseudonym(transactions: Transactions, name: str) -> str:
-    names = transactions.erased_names
-    return names.pseudonym(name) if names.is_erased(transactions.database, name) else name
+    erased = transactions.erased_names
+    return erased.pseudonym(name) if erased.is_erased(transactions.database, name) else name
 
 
 def _truncate(text: str | None, length: int) -> str | None:

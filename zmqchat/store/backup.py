@@ -6,8 +6,8 @@ Data that nodes can rebuild, such as the search index, is not copied to or from 
 
 A restore works on a copy of the backup. The copy is migrated to this version and given a new
 *epoch*, the id that identifies the database. Erasures made since the backup are reapplied. The copy
-then replaces the database in one transaction. Nothing is sent or purged until an admin confirms the
-restore; see `restore_hold`.
+then replaces the database in one transaction. No notifications are sent, and nothing is purged,
+until an admin confirms the restore; see `restore_hold`.
 """
 
 from __future__ import annotations
@@ -104,7 +104,7 @@ def save(url: str, file: Path, report: ProgressCallback = ignore_progress) -> Ma
             raise StartError(f"{temp_file}: {cause}") from error
         finally:
             temp_file.unlink(missing_ok=True)
-            _lock_path(temp_file).unlink(missing_ok=True)
+            _migration_lock_path(temp_file).unlink(missing_ok=True)
         entry = AuditEntry("backup", OPERATOR, detail=manifest.origin)
         audit_log.record(transactions, entry)
     return manifest
@@ -127,8 +127,8 @@ def _add_manifest(file: Path, made_at: str, report: ProgressCallback) -> Manifes
     """Add the manifest to a backup, and disable its write-ahead log to leave a single file."""
     with contextlib.closing(sqlite3.connect(file, isolation_level=None)) as connection:
         names = [str(model._meta.table_name) for model in tables()]  # noqa: SLF001 - public in peewee
-        sums = {name: _checksum(connection, name, report) for name in names}
-        manifest = Manifest(__version__, made_at, sums)
+        checksums = {name: _checksum(connection, name, report) for name in names}
+        manifest = Manifest(__version__, made_at, checksums)
         connection.execute("PRAGMA journal_mode = DELETE")
         connection.execute("CREATE TABLE backup (contents TEXT NOT NULL)")
         text = msgspec.json.encode(manifest).decode()
@@ -150,7 +150,7 @@ def _checksum(
 
 # -- verify -------------------------------------------------------------------------------------
 
-# A purge deletes only the oldest messages, so the remaining seqs must be contiguous.
+# A purge deletes only the oldest messages, so the remaining sequence numbers must have no gaps.
 _GAPS_SQL = """
 SELECT c.customer, COUNT(*), MIN(m.seq), MAX(m.seq), c.last_seq
 FROM message m JOIN conversation c ON c.id = m.conversation_id GROUP BY c.id
@@ -173,9 +173,9 @@ def verify(file: Path, report: ProgressCallback = ignore_progress) -> tuple[Mani
         with _open_read_only(file) as connection, ThreadPoolExecutor(1) as pool:
             manifest = _read_manifest(connection)
             # Run SQLite's integrity check in parallel; it takes about as long as the checksums.
-            structure = pool.submit(_structure_problems, file)
+            structure_check = pool.submit(_structure_problems, file)
             problems = list(_table_problems(connection, manifest, report))
-            return manifest, structure.result() + problems
+            return manifest, structure_check.result() + problems
     except (sqlite3.Error, msgspec.DecodeError) as error:
         with file.open("rb") as content:
             is_gzip = content.read(2) == b"\x1f\x8b"
@@ -185,8 +185,8 @@ def verify(file: Path, report: ProgressCallback = ignore_progress) -> tuple[Mani
 
 def _open_read_only(file: Path) -> contextlib.closing[sqlite3.Connection]:
     # In immutable mode, SQLite creates no extra files, so the directory may be read-only.
-    address = f"{file.resolve().as_uri()}?immutable=1"
-    return contextlib.closing(sqlite3.connect(address, uri=True))
+    uri = f"{file.resolve().as_uri()}?immutable=1"
+    return contextlib.closing(sqlite3.connect(uri, uri=True))
 
 
 def _read_manifest(connection: sqlite3.Connection) -> Manifest:
@@ -227,16 +227,17 @@ def _table_problems(
 class _Revocations(msgspec.Struct):
     """Erasures and revoked sign-ins of the replaced database, which must remain effective."""
 
-    names: ErasedNames
+    names: ErasedNames  # hashes names with the replaced database's key
     erased: dict[str, int]  # name hash -> erasure time
-    signed_out: list[tuple[str, int]]
+    signed_out: list[tuple[str, int]]  # (sign-in id, revocation time)
 
 
 def restore(url: str, file: Path, *, desk: str, report: ProgressCallback = ignore_progress) -> int:
     """Replace a database with a verified backup. Blocking.
 
-    Returns the number of reapplied erasures. Raises `StartError` if the database is in use. Apart
-    from migrations, the database is left unchanged until the last step.
+    ``desk`` is the name of the shared account that agents send messages as. Returns the number of
+    reapplied erasures. Raises `StartError` if the database is in use. Apart from migrations, the
+    database is left unchanged until the last step.
     """
     dialect = dialect_from_url(url)
     migrate(dialect)
@@ -297,7 +298,7 @@ def _renew_epoch(transactions: Transactions) -> Manifest:
         with database.atomic():
             epoch = SettingTable.update(value=secrets.token_hex(8))
             epoch.where(SettingTable.key == settings.DATABASE_EPOCH).execute(database)
-            NodeTable.update(http="").execute(database)
+            NodeTable.update(http="").execute(database)  # a node without an address is stopped
             database.execute_sql("DROP TABLE backup")
     return manifest
 
@@ -339,5 +340,5 @@ def _collect_names(database: Database) -> set[str]:
     return names
 
 
-def _lock_path(file: Path) -> Path:
+def _migration_lock_path(file: Path) -> Path:
     return file.with_name(f"{file.name}.migrate")

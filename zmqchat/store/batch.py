@@ -1,9 +1,12 @@
 """Executes a batch of writes in one transaction and collects each job's result.
 
 A *job* is a new message (a *draft*), a read mark or a login. A *login* is a page's claim to be its
-user's only session. The caller handles threading, timing and retries. It passes in a cursor with an
-open transaction, commits it, and creates a new `Batch` for every attempt. Results are in job order,
-and are only valid after the commit.
+user's only session. A *head* is a conversation's row, with its newest sequence number and its
+*case* (status, wait and assignee). The *desk* is the agents' side of a conversation.
+
+The caller handles threading, timing and retries. It passes in a cursor with an open transaction,
+commits it, and creates a new `Batch` for every attempt. Results are in job order, and are only
+valid after the commit.
 """
 
 from __future__ import annotations
@@ -73,17 +76,17 @@ class Batch:
         self._renumber = renumber
         self._router = router
         self._handle_thanks = handle_thanks
-        # Each job is stored with its index.
+        # Each job is paired with its index in ``results``.
         self._pending: list[tuple[int, Append]] = []
         # Drafts with the same key as an earlier draft in this batch.
         self._batch_duplicates: list[tuple[int, Append, MessageKey]] = []
         self._marks: list[tuple[int, Mark]] = []
         self._logins: list[tuple[int, LogIn]] = []
-        self._first_index: dict[MessageKey, int] = {}
+        self._first_index: dict[MessageKey, int] = {}  # key -> index of the first job with that key
         self._existing: dict[MessageKey, Message] = {}  # messages already stored under these keys
         self._files: dict[int, FileRow] = {}  # job index -> attached file
         # Conversation -> [number of new messages, how many of them are from the desk].
-        self._added: dict[str, list[int]] = {}
+        self._message_counts: dict[str, list[int]] = {}
         for index, job in enumerate(jobs):
             if isinstance(job, Append):
                 self._pending.append((index, job))
@@ -95,19 +98,21 @@ class Batch:
     def write(self, cursor: Cursor, statements: Statements, now_ms: int, *, is_retry: bool) -> None:
         """Store the new data and set every job's result; database errors propagate."""
         if is_retry:
-            self._find_committed(cursor, statements)
+            self._resolve_committed(cursor, statements)
         if self._pending or self._logins:
             statements.lock_names_shared(cursor)
             self._refuse_disabled(cursor, statements)
-        self._log_in(cursor, statements)
+        self._process_logins(cursor, statements)
         self._split_duplicates()
         if self._first_index:
-            self._find_existing(cursor, statements)
+            self._resolve_existing(cursor, statements)
         if any(job.draft.file for _, job in self._pending):
-            self._find_files(cursor, statements)
+            self._claim_files(cursor, statements)
         thanks_only = self._check_cases(cursor, statements, now_ms)
-        updates = plan_head_updates(self._pending, self._added, thanks_only, now_ms)
-        customers = sorted({mark.conversation for _, mark in self._marks} | self._added.keys())
+        updates = plan_head_updates(self._pending, self._message_counts, thanks_only, now_ms)
+        customers = sorted(
+            {mark.conversation for _, mark in self._marks} | self._message_counts.keys()
+        )
         if self._marks:
             statements.lock_conversations(cursor, customers)
         heads_before: dict[str, HeadRow] = {}
@@ -128,7 +133,7 @@ class Batch:
             self._events.add_messages(cursor, jobs, heads_before, heads, now_ms)
         self._attach_cases(heads, now_ms)
         if self._marks:
-            seqs = advance_marks(cursor, statements, self._marks, heads, self._added)
+            seqs = advance_marks(cursor, statements, self._marks, heads, self._message_counts)
             for index, seq in seqs.items():
                 self.results[index] = seq
         for index, job, key in self._batch_duplicates:
@@ -136,9 +141,9 @@ class Batch:
             if isinstance(first, Refused) and key not in self._existing:
                 self._refuse(index, job.draft, first.code, first.detail)
             else:
-                self._resolve_duplicate(index, job.draft, self._message_for(key))
+                self._resolve_duplicate(index, job.draft, self._stored_message(key))
 
-    def _find_committed(self, cursor: Cursor, statements: Statements) -> None:
+    def _resolve_committed(self, cursor: Cursor, statements: Statements) -> None:
         """Find messages stored by an earlier attempt whose commit only appeared to fail.
 
         A matching id is not enough: another instance of this node may have used the same one.
@@ -188,7 +193,11 @@ class Batch:
 
     def _new_conversations(self, heads: dict[str, HeadRow]) -> set[str]:
         """Return the conversations that this batch creates."""
-        return {name for name, (count, _) in self._added.items() if heads[name].last_seq == count}
+        return {
+            name
+            for name, (count, _) in self._message_counts.items()
+            if heads[name].last_seq == count
+        }
 
     def _assign_teams(
         self, cursor: Cursor, statements: Statements, heads: dict[str, HeadRow]
@@ -213,7 +222,7 @@ class Batch:
             cursor, [heads.pop(customer).id for customer in erased]
         )
         for customer in erased:
-            del self._added[customer]
+            del self._message_counts[customer]
         for index, job in self._pending:
             customer = job.draft.conversation
             if customer in erased:
@@ -224,23 +233,23 @@ class Batch:
         self.results[index] = Refused(code, text, draft.client_id)
         self.refused += 1
 
-    def _log_in(self, cursor: Cursor, statements: Statements) -> None:
+    def _process_logins(self, cursor: Cursor, statements: Statements) -> None:
         """Refuse messages from superseded logins, then store the new logins."""
-        with_epoch = [
+        epoch_drafts = [
             (index, job.draft) for index, job in self._pending if job.draft.login_epoch is not None
         ]
-        if not (with_epoch or self._logins):
+        if not (epoch_drafts or self._logins):
             return
-        users = [draft.author for _, draft in with_epoch]
+        users = [draft.author for _, draft in epoch_drafts]
         users += [login.user for _, login in self._logins]
-        newest = lock_latest(cursor, statements, users)
-        for index, draft in with_epoch:
-            login = newest.get(draft.author)
+        latest = lock_latest(cursor, statements, users)
+        for index, draft in epoch_drafts:
+            login = latest.get(draft.author)
             if login is not None and login.epoch > (draft.login_epoch or 0):
                 self._refuse(index, draft, ErrorCode.SUPERSEDED, repr(draft.author))
         self._drop_resolved()
         if self._logins:
-            logins = assign_epochs(cursor, statements, [job for _, job in self._logins], newest)
+            logins = assign_epochs(cursor, statements, [job for _, job in self._logins], latest)
             for (index, _), login in zip(self._logins, logins, strict=True):
                 self.results[index] = login
 
@@ -256,7 +265,7 @@ class Batch:
                     continue
             self._pending.append((index, job))
 
-    def _find_existing(self, cursor: Cursor, statements: Statements) -> None:
+    def _resolve_existing(self, cursor: Cursor, statements: Statements) -> None:
         rows = statements.messages_by_key(cursor, list(self._first_index))
         if not rows:
             return
@@ -269,7 +278,7 @@ class Batch:
                 self._resolve_duplicate(index, draft, message)
         self._drop_resolved()
 
-    def _find_files(self, cursor: Cursor, statements: Statements) -> None:
+    def _claim_files(self, cursor: Cursor, statements: Statements) -> None:
         keys = sorted({job.draft.file for _, job in self._pending if job.draft.file is not None})
         files_by_key = {row.key: row for row in statements.lock_files(cursor, keys)}
         for index, job in self._pending:
@@ -291,7 +300,7 @@ class Batch:
         self._logins = [(index, job) for index, job in self._logins if results[index] is None]
 
     def _check_cases(self, cursor: Cursor, statements: Statements, now_ms: int) -> set[str]:
-        """Refuse invalid drafts, and return the cases that stay done despite a new message."""
+        """Refuse invalid drafts; return the conversations whose customers only say thanks."""
         names = {job.draft.conversation for _, job in self._pending if depends_on_case(job.draft)}
         if not names:
             return names
@@ -316,8 +325,8 @@ class Batch:
         if not self._pending:
             return
         seqs = {
-            customer: itertools.count(heads[customer].last_seq - messages + 1)
-            for customer, (messages, _) in self._added.items()
+            customer: itertools.count(heads[customer].last_seq - count + 1)
+            for customer, (count, _) in self._message_counts.items()
         }
         create_time = iso_time(now_ms)
         rows: list[NewMessageRow] = []
@@ -340,8 +349,8 @@ class Batch:
         """Store the wait times of customers whose wait ends with this batch."""
         ended = {
             name
-            for name, (_, by_desk) in self._added.items()
-            if by_desk and heads[name].waited_since
+            for name, (_, desk_count) in self._message_counts.items()
+            if desk_count and heads[name].waited_since
         }
         if not ended:
             return
@@ -357,7 +366,7 @@ class Batch:
 
     def _attach_cases(self, heads: dict[str, HeadRow], now_ms: int) -> None:
         """Attach each changed case to the result of its conversation's last message."""
-        changed = {name for name in self._added if heads[name].case_version >= now_ms}
+        changed = {name for name in self._message_counts if heads[name].case_version >= now_ms}
         for index, job in reversed(self._pending):
             if not changed:
                 return
@@ -367,7 +376,7 @@ class Batch:
                 stored = cast("Stored", self.results[index])
                 self.results[index] = Stored(stored.message, False, heads[customer].to_case())
 
-    def _message_for(self, key: MessageKey) -> Message:
+    def _stored_message(self, key: MessageKey) -> Message:
         if key in self._existing:
             return self._existing[key]
         # It was not in the database before, so this batch has stored it.

@@ -1,8 +1,9 @@
-"""The notifications under an agent's bell: assignments, mentions, notes, bad ratings, reminders.
+"""In-app notifications (the bell): assignments, mentions, notes, bad ratings, reminders.
 
-A notification refers to a *case entry* (an action, a note or a rating). The entry's text is not
-copied, so deleting the entry also removes the notification. Access is checked when reading. Clients
-identify a notification by its entry, because gaps in row ids would reveal other teams' activity.
+A notification refers to a *case entry* (an action, a note or a rating), whose id is in the column
+``about``. The entry's text is not copied, so deleting the entry also removes the notification.
+Access is checked when reading. Clients identify a notification by its entry, because gaps in row
+ids would reveal other teams' activity.
 """
 
 from __future__ import annotations
@@ -71,31 +72,43 @@ class BellItem(msgspec.Struct, rename="camel"):
 
 
 def on_entry(
-    database: Database, now_ms: int, row: int, entry: Entry, mentioned: Mentioned | None = None
+    database: Database,
+    now_ms: int,
+    conversation_id: int,
+    entry: Entry,
+    mentioned: Mentioned | None = None,
 ) -> None:
-    """Notify the agents concerned by a new entry of conversation ``row``, in its transaction."""
+    """Notify the agents affected by a new case entry, in the transaction that adds it."""
 
     def notify(agent: str | None, kind: NotificationKind, team: str = "") -> None:
-        if agent is not None and agent != entry.author and _has_bell(database, agent):
-            # Automatic assignments need no push: the agent is available and gets an alert.
+        if agent is not None and agent != entry.author and _receives_notifications(database, agent):
+            # Automatic assignments need no push, since the usual waiting alert reaches the agent.
             is_automatic = kind is NotificationKind.ASSIGNED and not entry.author
             targets = [] if is_automatic else _push_targets(database, now_ms, agent)
-            notification = Notification(agent, kind, row, entry.id, text=team)
+            notification = Notification(agent, kind, conversation_id, entry.id, text=team)
             notifications.add(database, now_ms, notification, targets)
 
-    is_unread_task = _has_kind(row, NotificationKind.ASSIGNED, NotificationKind.SNOOZE) & _IS_UNREAD
+    # A task is a notification that asks the agent to act: an assignment or a snooze reminder.
+    is_unread_task = (
+        _matches_kinds(conversation_id, NotificationKind.ASSIGNED, NotificationKind.SNOOZE)
+        & _IS_UNREAD
+    )
     if entry.kind in CLOSING_ACTIONS:
         _set_read(database, now_ms, is_unread_task)
     elif entry.kind in _ASSIGNMENTS:
         _delete(database, is_unread_task)  # the new assignment supersedes them
         notify(entry.to, NotificationKind.ASSIGNED)
-    elif entry.kind == Act.WAIT:  # `to` is set only when a snooze ends
+    elif entry.kind == Act.WAIT:  # for this kind, ``entry.to`` is set only when a snooze ends
         notify(entry.to, NotificationKind.SNOOZE)
-    elif entry.kind == NOTE and not entry.reason and _has_bell(database, entry.author):
-        if (assignee := _find_assignee_if_open(database, row)) not in (mentioned or {}):
+    elif (
+        entry.kind == NOTE and not entry.reason and _receives_notifications(database, entry.author)
+    ):
+        if (assignee := _find_assignee_if_open(database, conversation_id)) not in (mentioned or {}):
             notify(assignee, NotificationKind.NOTE)
-    elif entry.kind == Rating.BAD and not _renew_rating(database, now_ms, row, entry):
-        notify(entry.to or _find_closing_agent(database, row), NotificationKind.RATING)
+    elif entry.kind == Rating.BAD and not _mark_rating_unread(
+        database, now_ms, conversation_id, entry
+    ):
+        notify(entry.to or _find_closing_agent(database, conversation_id), NotificationKind.RATING)
     for agent, team in sorted((mentioned or {}).items()):
         if agent != entry.to:
             notify(agent, NotificationKind.MENTION, team)
@@ -106,7 +119,7 @@ def on_rating_changed(database: Database, now_ms: int, entry: Entry) -> None:
     on_entry(database, now_ms, query.scalar(database), entry)
 
 
-def _has_bell(database: Database, agent: str) -> bool:
+def _receives_notifications(database: Database, agent: str) -> bool:
     account = accounts.find(database, agent)
     if account is None or account.disabled or account.auditor:
         return False
@@ -121,30 +134,37 @@ def _push_targets(database: Database, now_ms: int, agent: str) -> list[tuple[Med
     return [] if alert_preferences.get(database, agent).pause_end(now_ms) else targets
 
 
-def _has_kind(row: int, *kinds: NotificationKind) -> Any:
+def _matches_kinds(conversation_id: int, *kinds: NotificationKind) -> Any:
     values = [kind.value for kind in kinds]
-    return (NotificationTable.conversation == row) & NotificationTable.kind.in_(values)
+    return (NotificationTable.conversation == conversation_id) & NotificationTable.kind.in_(values)
 
 
-def _renew_rating(database: Database, now_ms: int, row: int, rating: Entry) -> bool:
+def _mark_rating_unread(
+    database: Database, now_ms: int, conversation_id: int, rating: Entry
+) -> bool:
     """Mark a changed rating's notification as unread, without a push. False if there is none."""
     table = NotificationTable
-    ids = _find_ids(database, _has_kind(row, NotificationKind.RATING) & (table.about == rating.id))
+    ids = _find_ids(
+        database,
+        _matches_kinds(conversation_id, NotificationKind.RATING) & (table.about == rating.id),
+    )
     if ids:
         table.update(at=now_ms, read_at=None).where(table.id.in_(ids)).execute(database)
     return bool(ids)
 
 
-def _find_assignee_if_open(database: Database, row: int) -> str | None:
+def _find_assignee_if_open(database: Database, conversation_id: int) -> str | None:
     table = ConversationTable
-    query = table.select(table.assignee).where(table.id == row, ~table.is_done)
+    query = table.select(table.assignee).where(table.id == conversation_id, ~table.is_done)
     assignee: str | None = query.scalar(database)
     return assignee
 
 
-def _find_closing_agent(database: Database, row: int) -> str | None:
+def _find_closing_agent(database: Database, conversation_id: int) -> str | None:
     table = CaseEntryTable
-    query = table.select(table.author).where(table.conversation == row, table.kind == str(Act.DONE))
+    query = table.select(table.author).where(
+        table.conversation == conversation_id, table.kind == str(Act.DONE)
+    )
     author: str | None = query.order_by(table.id.desc()).limit(1).scalar(database)
     return author
 
@@ -182,7 +202,7 @@ def _select(*columns: Any) -> Any:
         .join(ConversationTable)
         .join(entry, on=(entry.id == table.about) & (entry.conversation == table.conversation))
         .where(table.kind.in_([kind.value for kind in KINDS]))
-        .where(entry.kind != str(Rating.GOOD))  # a customer can change a bad rating
+        .where(entry.kind != str(Rating.GOOD))  # hides bad ratings that were changed to good
     )
 
 
@@ -215,39 +235,41 @@ def find_unread(database: Database, viewer: Viewer, notification: int) -> BellIt
 def _quoted_text() -> Any:
     """Select the entry's text; for an assignment without a note, the customer's last message."""
     message, entry = MessageTable, CaseEntryTable
-    question = message.select(message.msg).where(
+    customer_messages = message.select(message.msg).where(
         entry.kind == str(Act.GIVE),
         message.conversation == entry.conversation,
         message.author == ConversationTable.customer,
         message.create_time <= entry.create_time,
     )
-    text = fn.COALESCE(fn.NULLIF(entry.msg, ""), question.order_by(message.seq.desc()).limit(1), "")
+    text = fn.COALESCE(
+        fn.NULLIF(entry.msg, ""), customer_messages.order_by(message.seq.desc()).limit(1), ""
+    )
     return fn.SUBSTR(text, 1, MAX_QUOTED_CHARS)
 
 
 def _list_matching(database: Database, viewer: Viewer, where: Any, limit: int) -> list[BellItem]:
     table, entry = NotificationTable, CaseEntryTable
-    subject = (ConversationTable.customer, entry.id, table.kind, table.text, _quoted_text())
+    columns = (ConversationTable.customer, entry.id, table.kind, table.text, _quoted_text())
     query = (
-        _select(*subject, entry.author, entry.agent, UserTable.picture, table.at, table.read_at)
+        _select(*columns, entry.author, entry.agent, UserTable.picture, table.at, table.read_at)
         .join(UserTable, JOIN.LEFT_OUTER, on=UserTable.name == entry.author)
         .where(table.agent == viewer.user, visible(viewer), where)
     )
     rows = fetch_rows(database, query.order_by(table.id.desc()).limit(limit))
-    names = accounts.display_names(database, {row[0] for row in rows})
+    customer_names = accounts.display_names(database, {row[0] for row in rows})
     return [
         BellItem(
-            entry=about,
+            entry=entry_id,
             kind=kind,
             conversation=customer,
-            customer_name=names.get(customer, customer),
+            customer_name=customer_names.get(customer, customer),
             author=author,
-            author_name=author_name,
+            author_name=display_name,
             picture=picture and PICTURE_PATH + picture,
             team=team,
             text=text,
-            time=iso_time(at_ms),
+            time=iso_time(at),
             read=read_at is not None,
         )
-        for customer, about, kind, team, text, author, author_name, picture, at_ms, read_at in rows
+        for customer, entry_id, kind, team, text, author, display_name, picture, at, read_at in rows
     ]

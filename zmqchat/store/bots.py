@@ -21,7 +21,6 @@ def renew(transactions: Transactions, name: str, display_name: str | None) -> Ac
     """
     if display_name is not None:
         display_name = parse_name(display_name, "display name")
-    # "token_made" is the audit action for issuing a token.
     with accounts.audited(transactions, "token_made", name) as now_ms:
         database = transactions.database
         existing = accounts.find(database, name)

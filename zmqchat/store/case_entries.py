@@ -38,7 +38,7 @@ _ENTRY_ROW = (
 )
 
 SYSTEM_AUTHOR = ("", "zmqchat")  # account and display name in automatic entries
-MAX_ENTRIES = 500  # per case; the newest are returned
+MAX_ENTRIES = 500  # a query returns at most this many entries, the newest ones
 
 
 def lock_case(database: Database, conversation: str) -> None:
@@ -102,7 +102,7 @@ def list_addressed_to(
 def update_case(
     database: Database, now_ms: int, where: Any, values: dict[Any, Any], *, new_entries: int = 1
 ) -> int:
-    """Update a case, incrementing its entry count and version."""
+    """Update the matching cases, advancing their entry count and version; return how many."""
     version = ConversationTable.case_version
     next_version = peewee.Case(None, [(version >= now_ms, version + 1)], now_ms)
     updated_at = ConversationTable.updated_at
@@ -128,6 +128,7 @@ def add_entry(
     reason: str | None = None,
     mentioned: bell.Mentioned | None = None,
 ) -> tuple[Case, Entry]:
+    """Insert an entry after `update_case`. ``agent`` is the author's account and display name."""
     row = ConversationTable.select().where(ConversationTable.customer == conversation).get(database)
     values = {
         "conversation": row.id,

@@ -31,7 +31,7 @@ from zmqchat.store.visibility import UNRESTRICTED, Viewer
 from zmqchat.store.waits import find_last_wait, find_thanks_time, is_answered
 
 ASSIGNMENT_ACTIONS = {Act.TAKE, Act.GIVE, Act.GIVE_BACK}
-# After these actions the customer waits for an answer.
+# These actions can put the customer back in the queue.
 _WAIT_ACTIONS = {Act.GIVE, Act.REOPEN, Act.WAIT, Act.URGENT}
 _WAIT_UNLESS_ANSWERED = {Act.GIVE, Act.REOPEN}
 _CLOSING_ACTIONS = {Act.DONE, Act.BLOCK}
@@ -60,12 +60,13 @@ def act(
 ) -> tuple[Case, Entry]:
     """Apply an agent's action to a case. ``agent`` is an (account, display name) pair.
 
-    The assignee changes only if the current one matches ``seen``: if two agents take a case at the
-    same time, the second is refused with ``taken``. Closing a case is refused with ``unread`` if
-    the customer is waiting and has written after ``seq``, the newest message that the agent has
-    seen. ``give`` also moves the case to ``team``, if set; "" leaves the case without a team.
-    For ``give``, ``msg`` is a note for the recipient. If ``requires`` is set, the action is refused
-    unless the case is still at that revision.
+    - ``seen`` is the assignee that the agent last saw. If the assignee has changed since, an
+      assignment is refused with ``taken``, so two agents cannot both take a case.
+    - ``seq`` is the newest message that the agent has seen. Closing the case is refused with
+      ``unread`` if the customer is waiting and has written since.
+    - ``to``, ``team`` and ``msg`` apply only to a handover: the new assignee, the new team ("" for
+      no team, None to keep the current one), and a note for the recipient.
+    - ``requires`` is the revision that the case must still be at, if any.
     """
     if act is not Act.GIVE:
         to, team, msg = None, None, ""
@@ -73,7 +74,7 @@ def act(
     with transactions.exclusive() if act is Act.BLOCK else transactions.write() as now_ms:
         database, events = transactions.database, transactions.events
         check_access(database, viewer, conversation)
-        state_before = events.lock_heads(database.cursor(), [conversation])
+        heads_before = events.lock_heads(database.cursor(), [conversation])
         if act in _BLOCK_ACTIONS:
             is_block = act is Act.BLOCK
             accounts.set_blocked(transactions, now_ms, conversation, agent[0], blocked=is_block)
@@ -86,9 +87,8 @@ def act(
         if act in ASSIGNMENT_ACTIONS:
             values |= _handover_values(database, to, team) if act is Act.GIVE else {}
             assignee = agent[0] if act is Act.TAKE else to
-            where &= _is_assigned_to(seen) | _is_assigned_to(
-                assignee
-            )  # already set if this is a retry
+            # On a retry, the case already has its new assignee.
+            where &= _is_assigned_to(seen) | _is_assigned_to(assignee)
             values[ConversationTable.assignee] = assignee
         if not update_case(database, now_ms, where, values):
             raise _explain_failed_update(database, conversation, act)
@@ -106,7 +106,7 @@ def act(
             reason=stored_reason,
             mentioned=mentioned,
         )
-        events.add_change(database.cursor(), state_before, conversation, case, now_ms)
+        events.add_change(database.cursor(), heads_before, conversation, case, now_ms)
         return case, entry
 
 
@@ -149,13 +149,13 @@ def _plan_wait(
     if act not in _WAIT_ACTIONS:
         return None, None
     snooze.record_answer(database, conversation)
-    last = find_last_wait(database, conversation)
-    if act in _WAIT_UNLESS_ANSWERED and is_answered(database, last, act):
+    last_wait = find_last_wait(database, conversation)
+    if act in _WAIT_UNLESS_ANSWERED and is_answered(database, last_wait, act):
         # Start a new wait, so that the earlier answer stays in the statistics.
         return now_ms if to_queue else None, None
-    if (since := find_thanks_time(database, conversation)) or last is None:
+    if (since := find_thanks_time(database, conversation)) or last_wait is None:
         return since or now_ms, None
-    return last.since, None if last.is_waiting_again else last.id
+    return last_wait.since, None if last_wait.is_waiting_again else last_wait.id
 
 
 def mark_waiting(transactions: Transactions) -> int:
@@ -228,7 +228,7 @@ def add_note(
 
 
 def rate(transactions: Transactions, customer: str, rating: Rating, msg: str) -> tuple[Case, Entry]:
-    """Store or replace the rating for the latest closure. Raises `Refused` if the case is open."""
+    """Store or replace the rating of a closed case. Raises `Refused` if the case is open."""
     with transactions.write() as now_ms:
         database = transactions.database
         is_customer = ConversationTable.customer == customer
@@ -260,11 +260,12 @@ def rate(transactions: Transactions, customer: str, rating: Rating, msg: str) ->
 def find_rating(database: Database, customer: str) -> Entry | None:
     """Return the rating given after the case was last closed, if there is one."""
     kinds = [*Rating, Act.DONE]
-    is_correction = fn.COALESCE(CaseEntryTable.reason, "") == str(ClosingReason.THANKS)
+    # Closing a case again after a thank-you message does not start a new rating.
+    is_thanks_closure = fn.COALESCE(CaseEntryTable.reason, "") == str(ClosingReason.THANKS)
     latest = read_entries(
         database,
         customer,
-        CaseEntryTable.kind.in_([str(kind) for kind in kinds]) & ~is_correction,
+        CaseEntryTable.kind.in_([str(kind) for kind in kinds]) & ~is_thanks_closure,
         1,
     )
     return latest[0] if latest and latest[0].kind != Act.DONE else None

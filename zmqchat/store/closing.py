@@ -23,7 +23,7 @@ ThanksHandler = Callable[[Sequence[Draft], Mapping[str, HeadRow], int], set[str]
 
 
 class InactiveCase(NamedTuple):
-    """An open case in which the desk wrote last."""
+    """An open case whose last message is a reply to the customer."""
 
     conversation: str
     revision: Revision
@@ -60,12 +60,12 @@ def handle_thanks(
 
 
 def _is_closed_or_snoozed(head: HeadRow) -> bool:
-    """Whether a case is closed or has a timed snooze. Any message must end an open-ended snooze."""
+    """Whether a case is closed or snoozed until a set time. Other snoozes end on any message."""
     return bool(head.is_done or (head.snoozed_until and head.to_case().snoozed))
 
 
 def _may_have_open_question(database: Database, head: HeadRow) -> bool:
-    """Whether an agent may have asked a question, so that "OK, thanks" could mean yes."""
+    """Whether an agent may have asked a question, to which "OK, thanks" could be the answer."""
     entry, message = CaseEntryTable, MessageTable
     answers = message.select(message.msg).where(
         message.conversation == head.id,
@@ -73,7 +73,7 @@ def _may_have_open_question(database: Database, head: HeadRow) -> bool:
         message.author != head.customer,
     )
     if not head.is_done:
-        return _has_question(database, answers.order_by(message.seq.desc()).limit(1))
+        return _has_question_mark(database, answers.order_by(message.seq.desc()).limit(1))
     closings = entry.select(entry.reason, entry.seq).where(
         entry.conversation == head.id, entry.kind == str(Act.DONE)
     )
@@ -81,15 +81,15 @@ def _may_have_open_question(database: Database, head: HeadRow) -> bool:
     reason, seq = latest[0] if latest else (None, None)
     if reason == ClosingReason.INACTIVE:
         return True
-    return _has_question(database, answers.where(message.seq > (seq or 0)))
+    return _has_question_mark(database, answers.where(message.seq > (seq or 0)))
 
 
-def _has_question(database: Database, texts: Any) -> bool:
+def _has_question_mark(database: Database, texts: Any) -> bool:
     return any(not _QUESTION_MARKS.isdisjoint(msg) for (msg,) in fetch_rows(database, texts))
 
 
 def _find_last_agents(database: Database, customers: Collection[str]) -> dict[str, str | None]:
-    """Map each customer to the display name on the latest answer."""
+    """Map each customer to the display name of the agent who last replied."""
     table, message = ConversationTable, MessageTable
     recent = (message.conversation == table.id) & (message.seq > table.last_seq - _RECENT_MESSAGES)
     answers = message.select(message.agent).where(recent & message.agent.is_null(False))
@@ -102,7 +102,8 @@ def find_inactive(
 ) -> list[InactiveCase]:
     """List cases that wait for the customer, and whose last activity was between these times.
 
-    Messages and case changes count as activity; reading does not.
+    Messages and case changes count as activity; reading does not. ``is_reminded`` selects whether
+    the last message is the automatic reminder or an ordinary reply.
     """
     table, message = ConversationTable, MessageTable
     is_last = (message.conversation == table.id) & (message.seq == table.last_seq)

@@ -185,7 +185,7 @@ def list_heads(
     label: int | None = None,
     viewer: Viewer = UNRESTRICTED,
 ) -> list[ConversationHead]:
-    """List conversations, most recent first; ``before`` is the cursor of a row.
+    """List conversations, most recent first; ``before`` is a pagination cursor.
 
     ``assignee`` restricts the list to that agent's open conversations.
     """
@@ -236,9 +236,9 @@ def _heads_query(viewer: Viewer, label: int | None) -> Any:
 
 
 def _read_heads(
-    database: Database, query: Any, ordered_by: Any, viewer: Viewer
+    database: Database, query: Any, sort_column: Any, viewer: Viewer
 ) -> list[ConversationHead]:
-    sort_index = 1 + [column.name for column in _STATE_ROW].index(ordered_by.name)
+    sort_index = 1 + [column.name for column in _STATE_ROW].index(sort_column.name)
     return [_head_from_row(row, row[sort_index], viewer) for row in fetch_rows(database, query)]
 
 
@@ -264,14 +264,14 @@ def _cursor_key(conversation: str) -> int:
 
 
 def _resolve_cursor(
-    database: Database, cursor: str, ordered_by: Any, viewer: Viewer
+    database: Database, cursor: str, sort_column: Any, viewer: Viewer
 ) -> tuple[int, int | None]:
     """Return a cursor's time and row id; the id is None if the row has moved or become hidden."""
     time_ms, key = _parse_cursor(cursor)
     if not viewer.restricted:
         return time_ms, key
     query = ConversationTable.select(ConversationTable.customer, ConversationTable.id)
-    rows = fetch_rows(database, query.where(ordered_by == time_ms, visible(viewer)))
+    rows = fetch_rows(database, query.where(sort_column == time_ms, visible(viewer)))
     return time_ms, next((row_id for name, row_id in rows if _cursor_key(name) == key), None)
 
 

@@ -1,4 +1,7 @@
-"""Customer details, one row per customer; see `zmqchat.protocol.customer_profile`."""
+"""Customer details, one row per customer; see `zmqchat.protocol.customer_profile`.
+
+The details are stored as JSON in the column ``told``.
+"""
 
 from __future__ import annotations
 

@@ -49,21 +49,22 @@ def extract_words(text: str) -> set[str]:
     >>> sorted(extract_words("Zoë t.meier@a.com"))
     ['a.com', 'com', 'meier@a.com', 't.meier@a.com', 'zoe']
     """
-    parts = fold(text).split()
-    words = [part[start:][:MAX_WORD_CHARS] for part in parts for start in _word_starts(part)]
+    chunks = fold(text).split()
+    words = [chunk[start:][:MAX_WORD_CHARS] for chunk in chunks for start in _word_starts(chunk)]
     return set(words[:MAX_WORDS])
 
 
-def _word_starts(part: str) -> Iterator[int]:
+def _word_starts(chunk: str) -> Iterator[int]:
     in_word = False
-    for start, char in enumerate(part):
+    for start, char in enumerate(chunk):
+        # "Lo" is the Unicode category of letters without case, such as Chinese characters.
         if unicodedata.category(char) == "Lo" or (is_searchable(char) and not in_word):
             yield start
         in_word = is_searchable(char)
 
 
 def find(database: Database, q: str, viewer: Viewer = UNRESTRICTED) -> list[FoundCustomer]:
-    """Find matching customers who have a conversation, most recently updated first."""
+    """Find customers who match the query ``q`` and have a conversation, most recent first."""
     prefixes = sorted(set(map(_strip_separators, fold(q).split())) - {""}, key=len, reverse=True)
     if not prefixes or (len(prefixes[0]) < 2 and prefixes[0].isascii()):
         return []  # would match nearly every customer
@@ -80,9 +81,9 @@ def find(database: Database, q: str, viewer: Viewer = UNRESTRICTED) -> list[Foun
     return [FoundCustomer(name, _decode(details or "{}").preferred_email) for name, details in rows]
 
 
-def _strip_separators(part: str) -> str:
-    """Strip separators from both ends."""
-    return part.strip("".join(char for char in part if not is_searchable(char)))[:MAX_WORD_CHARS]
+def _strip_separators(chunk: str) -> str:
+    """Strip punctuation and other unsearchable characters from both ends."""
+    return chunk.strip("".join(char for char in chunk if not is_searchable(char)))[:MAX_WORD_CHARS]
 
 
 def _by_account_name(database: Database, q: str, viewer: Viewer) -> list[tuple[str]]:
@@ -121,6 +122,7 @@ def _user_words(role: str, display_name: str) -> set[str]:
 
 
 def _details_words(encoded: str) -> set[str]:
+    """Return the words of all addresses: typed, signed by the site, and sent by the page."""
     details = _decode(encoded)
     return extract_words(f"{details.email} {details.proven.email} {details.said.email}")
 

@@ -43,7 +43,7 @@ from zmqchat.store.writer import Writer
 
 MAX_QUEUED_JOBS = 20_000
 MAX_QUEUED_BYTES = 32 * 1024 * 1024
-CLOSE_DEADLINE_S = 4.0  # supervisors kill a process after ten seconds
+CLOSE_DEADLINE_S = 4.0  # well within the ten seconds after which supervisors kill a process
 WRITE_TIMEOUT_S = 5.0  # how long a caller waits for the result of a write
 
 _Args = ParamSpec("_Args")
@@ -55,7 +55,7 @@ class Store:
 
     ``clock`` returns milliseconds since 1970 and overrides the database clock. Each conversation's
     files may total ``file_quota`` bytes, and uploads must leave ``reserved`` bytes of disk space
-    free. Events are queued for the ``receivers``.
+    free. Events are queued for the ``receivers`` (webhooks and the mailer).
     """
 
     def __init__(
@@ -92,7 +92,7 @@ class Store:
             max_bytes=max_queued_bytes,
         )
         self.counts = self._writer.counts
-        self._names = names
+        self._erased_names = names
         self._transactions = Transactions(
             self._writer.database, dialect.statements, self._clock, names, self._database, events
         )
@@ -127,7 +127,7 @@ class Store:
         """Run a function that reads; its first argument is the database.
 
         Raise `StoreUnavailable` if the database does not respond. The function is called again
-        after a lost connection, so don't pass iterators.
+        after a lost connection, so its arguments must not be iterators.
         """
         return await self._threads.run(lambda: function(self._database, *args, **kwargs))
 
@@ -164,6 +164,7 @@ class Store:
         self._writer.router = Router(teams, routing) if teams or routing.auto_assign else None
 
     def set_keep_done_on_thanks(self, *, enabled: bool) -> None:
+        """Set whether a closed or snoozed case stays so when the customer only says thanks."""
         writer = self._writer
         writer.handle_thanks = (
             functools.partial(handle_thanks, writer.database) if enabled else None
@@ -220,7 +221,7 @@ class Store:
     async def log_in(
         self, user: str, session: str, *, continues: bool, node: int, incarnation: int
     ) -> Login:
-        """Log in with the user's next login epoch, and return the user's newest login.
+        """Record a login under the user's next epoch (login number); return the newest login.
 
         A *login* is a page's claim to be its user's only session. ``continues`` is set when the
         same ``session`` reconnects. If another session has logged in since, no epoch is assigned,
@@ -246,7 +247,7 @@ class Store:
             raise login
         return login
 
-    # Operations that need more than a transaction.
+    # Operations that need the store's own state, such as its locks or the search index.
 
     async def search(
         self, q: str, before: str | None, limit: int, viewer: Viewer = UNRESTRICTED
@@ -297,7 +298,7 @@ class Store:
 
     def name_hash(self, name: str) -> str:
         """Return the hash that identifies an erased name; does not use the database."""
-        return self._names.hash_name(name)
+        return self._erased_names.hash_name(name)
 
     async def is_erased(self, name: str) -> bool:
-        return await self.read(self._names.is_erased, name)
+        return await self.read(self._erased_names.is_erased, name)

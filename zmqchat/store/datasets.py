@@ -19,19 +19,20 @@ from zmqchat.store.models import ConversationTable, Table, fetch_rows
 from zmqchat.store.person_export import Record
 
 # A column name, optionally with a function that converts values other than null.
-Source = str | tuple[str, Callable[[Any], object]]
+ColumnSpec = str | tuple[str, Callable[[Any], object]]
 
 
 class Dataset(NamedTuple):
-    """The exported fields of a table. A reference to a conversation becomes its name."""
+    """The exported fields of a table. Conversation ids are exported as the customer's name."""
 
     table: Any
-    fields: dict[str, Source]
+    fields: dict[str, ColumnSpec]
     where: Any = True
     page_rows: int = 500
 
 
-def _same_names(*columns: str) -> dict[str, Source]:
+def _same_names(*columns: str) -> dict[str, ColumnSpec]:
+    """Export these columns unchanged, under their own names."""
     return {column: column for column in columns}
 
 
@@ -169,7 +170,7 @@ def read_page(
 ) -> dict[int, Record]:
     """Return the next records by row id, up to and including ``max_id``."""
     table, fields = dataset.table, dataset.fields
-    query = table.select(table.id, *(_column(table, source) for source in fields.values()))
+    query = table.select(table.id, *(_column(table, spec) for spec in fields.values()))
     query = query.where(table.id > after_id, table.id <= max_id, dataset.where).order_by(table.id)
     return {
         row_id: dict(zip(fields, map(_convert, fields.values(), values), strict=True))
@@ -177,8 +178,8 @@ def read_page(
     }
 
 
-def _column(table: type[Table], source: Source) -> Any:
-    column = getattr(table, source if isinstance(source, str) else source[0])
+def _column(table: type[Table], spec: ColumnSpec) -> Any:
+    column = getattr(table, spec if isinstance(spec, str) else spec[0])
     if getattr(column, "rel_model", None) is not ConversationTable:
         return column
     return ConversationTable.select(ConversationTable.customer).where(
@@ -186,5 +187,5 @@ def _column(table: type[Table], source: Source) -> Any:
     )
 
 
-def _convert(source: Source, value: object) -> object:
-    return value if value is None or isinstance(source, str) else source[1](value)
+def _convert(spec: ColumnSpec, value: object) -> object:
+    return value if value is None or isinstance(spec, str) else spec[1](value)

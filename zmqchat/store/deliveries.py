@@ -1,5 +1,6 @@
 """The latest delivery attempts of each webhook, and the cleanup after a webhook is deleted.
 
+A *receiver name* is the key under which a webhook's events are queued and its attempts are logged.
 The log contains no customer data, so it is not part of exports and erasures.
 """
 
@@ -33,7 +34,7 @@ class WebhookDelivery(msgspec.Struct, frozen=True, rename="camel"):
     at: int  # milliseconds since 1970
     kind: str  # the event kind, or "test"
     ok: bool
-    status: int | None  # None without a response
+    status: int | None  # the HTTP status; None if there was no response
     response: str
     duration_ms: int
 
@@ -47,12 +48,12 @@ def file_receiver(url: str) -> str:
     return f"webhook-{_digest(url)}"
 
 
-def stored_receiver(item: str) -> str:
+def stored_receiver(webhook_id: str) -> str:
     """Return the receiver name of a webhook in the database.
 
     The name does not depend on the URL, so queued events survive a URL change.
     """
-    return f"{_STORED_PREFIX}{_digest(item)}"
+    return f"{_STORED_PREFIX}{_digest(webhook_id)}"
 
 
 def _digest(text: str) -> str:
@@ -92,10 +93,12 @@ def delete_orphans(transactions: Transactions) -> None:
     table, reader = WebhookDeliveryTable, transactions.reader
     names = event_queue.list_receivers(reader)
     names |= {name for (name,) in fetch_rows(reader, table.select(table.receiver).distinct())}
-    # Read last, so that a webhook that was just added is not mistaken for an orphan.
-    cards = ShopSettingTable.select(ShopSettingTable.item)
-    cards = cards.where(ShopSettingTable.section == "webhook")
-    for name in names - {stored_receiver(item) for (item,) in fetch_rows(reader, cards)}:
+    # Read the webhooks last, so that a webhook that was just added is not mistaken for an orphan.
+    webhooks = ShopSettingTable.select(ShopSettingTable.item)
+    webhooks = webhooks.where(ShopSettingTable.section == "webhook")
+    for name in names - {
+        stored_receiver(webhook_id) for (webhook_id,) in fetch_rows(reader, webhooks)
+    }:
         if name.startswith(_STORED_PREFIX):
             event_queue.delete_receiver(transactions, name)
             with transactions.write():

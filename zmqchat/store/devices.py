@@ -1,7 +1,8 @@
 """Team members' devices: one per sign-in, each with an optional push subscription.
 
-Nodes of the previous release revoke sign-ins without deleting their devices. Every read therefore
-checks that the sign-in is still valid, and `remove_invalid` runs periodically.
+A *sign-in* is a login session in one browser, and ``sign_in`` is its id. Nodes of the previous
+release revoke sign-ins without deleting their devices. Every read therefore checks that the sign-in
+is still valid, and `remove_invalid` runs periodically.
 """
 
 from __future__ import annotations
@@ -22,8 +23,8 @@ from zmqchat.store.transactions import Transactions
 # How long a sign-in lasts after its last use.
 SHORT_TTL_MS = 12 * 3600 * 1000
 LONG_TTL_MS = 30 * 24 * 3600 * 1000  # for installed apps and devices with push notifications
-USE_UPDATE_INTERVAL_MS = 5 * 60_000
-CHECKPOINT_INTERVAL_MS = 3600 * 1000
+USE_UPDATE_INTERVAL_MS = 5 * 60_000  # the time of last use is written at most this often
+CHECKPOINT_INTERVAL_MS = 3600 * 1000  # how often `clean_up` records that it checked all devices
 _CHECKPOINT_KEY = "sign_outs_checked_at"
 _NO_SUBSCRIPTION = {"endpoint": None, "p256dh": None, "auth": None}
 
@@ -58,7 +59,8 @@ class DeviceUpdate(NamedTuple):
     """Device properties taken from a request. The defaults leave the stored values unchanged."""
 
     label: str = ""
-    installed: bool = False  # False is ignored: browser tabs can share the installed app's cookie
+    # False never clears the stored flag, because browser tabs can share the installed app's cookie.
+    installed: bool = False
     language: str = ""
     subscription: PushSubscription | None = None
 
@@ -128,7 +130,7 @@ def _to_columns(device: Device, now_ms: int) -> dict[str, Any]:
         "language": device.language,
         "is_installed": device.is_installed,
         "used_at": now_ms,
-        "expires_at": max(device.expires_at_ms, now_ms + ttl_ms),  # outlasts all cookies
+        "expires_at": max(device.expires_at_ms, now_ms + ttl_ms),  # never shortens the lifetime
         **(subscription._asdict() if subscription else {}),
     }
 
@@ -170,7 +172,7 @@ def clean_up(transactions: Transactions) -> None:
 
 
 def _list_unchecked(database: Database, checked_ms: int, since_ms: int) -> list[Device]:
-    """List the long-lived devices that were last known to be signed in before ``since_ms``."""
+    """List the long-lived devices that have been neither used nor checked since ``since_ms``."""
     unused = _read(database, DeviceTable.used_at < since_ms) if checked_ms < since_ms else []
     return [device for device in unused if device.is_long_lived]
 
@@ -194,8 +196,8 @@ def remove_invalid(database: Database, now_ms: int) -> None:
     _remove(database, now_ms, _list_invalid(database, now_ms))
 
 
-def _remove(database: Database, now_ms: int, removed: list[Device]) -> None:
-    for device in removed:
+def _remove(database: Database, now_ms: int, devices: list[Device]) -> None:
+    for device in devices:
         if device.is_long_lived:
             access_checks.revoke(database, now_ms, device.sign_in, until_ms=device.expires_at_ms)
         DeviceTable.delete().where(DeviceTable.key == device.id).execute(database)

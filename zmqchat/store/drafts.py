@@ -1,7 +1,7 @@
 """Converts drafts (messages not yet stored) to rows, and compares them with stored data.
 
 A *head* is a conversation's row, with its newest sequence number and its read marks. A *side* is
-either the customer or the desk.
+either the customer or the desk (all agents together).
 """
 
 from __future__ import annotations
@@ -23,9 +23,9 @@ from zmqchat.store.thanks import may_be_thanks
 def build_message(job: Append, seq: int, create_time: str, file: FileRow | None) -> Message:
     """Build the client-facing message from a draft."""
     draft = job.draft
-    msg, kind, sent_file = draft.msg, KIND_TEXT, None
+    msg, kind, attachment = draft.msg, KIND_TEXT, None
     if file is not None:
-        kind, sent_file = KIND_FILE, file.to_file()
+        kind, attachment = KIND_FILE, file.to_file()
         msg = msg or file.name  # shown by clients that don't support files
     return Message(
         format_id(job.id),
@@ -38,7 +38,7 @@ def build_message(job: Append, seq: int, create_time: str, file: FileRow | None)
         create_time,
         draft.client_id,
         kind,
-        sent_file,
+        attachment,
         reply_to=draft.reply_to,
     )
 
@@ -65,30 +65,31 @@ def build_row(job: Append, message: Message, conversation: int, now_ms: int) -> 
 def plan_head_updates(
     jobs: Sequence[tuple[int, Append]],
     message_counts: dict[str, list[int]],
-    staying_closed: set[str],
+    thanks_only: set[str],
     now_ms: int,
 ) -> list[HeadUpdate]:
     """Build a head update for each run of consecutive messages from the same side.
 
     The result is sorted by conversation, so that all nodes lock the rows in the same order.
     Fills ``message_counts`` with each conversation's [total, from the desk] message counts.
+    Customers in ``thanks_only`` only said thanks, so they don't start waiting.
     """
     drafts: dict[str, list[Draft]] = {}
     for _, job in jobs:
         drafts.setdefault(job.draft.conversation, []).append(job.draft)
     updates: list[HeadUpdate] = []
     for customer in sorted(drafts):
-        customer_drafts, since = drafts[customer], None if customer in staying_closed else now_ms
+        customer_drafts, since = drafts[customer], None if customer in thanks_only else now_ms
         count, answers = len(customer_drafts), [draft for draft in customer_drafts if draft.by_desk]
         message_counts[customer] = [count, len(answers)]
         if answers:
-            updates += _plan_runs(customer, customer_drafts, since, now_ms)
+            updates += _plan_updates_by_side(customer, customer_drafts, since, now_ms)
         else:  # the usual case
             updates.append(_customer_update(customer, count, since, now_ms))
     return updates
 
 
-def _plan_runs(
+def _plan_updates_by_side(
     customer: str, drafts: Sequence[Draft], waiting_since: int | None, now_ms: int
 ) -> list[HeadUpdate]:
     updates: list[HeadUpdate] = []
@@ -99,7 +100,7 @@ def _plan_runs(
             updates.append(_customer_update(customer, count, waiting_since, now_ms))
             continue
         agent = next((draft.author for draft in run if draft.assigns_case), None)
-        # Sides alternate, so at most one update precedes the desk's first answer.
+        # The value 0 marks the desk's first run. Sides alternate, so at most one run precedes it.
         waited_since = 0 if len(updates) < 2 else None
         updates.append(
             HeadUpdate(customer, count, 0, count, now_ms, None, agent, now_ms, waited_since)
@@ -125,8 +126,8 @@ def is_outdated(draft: Draft, batch: Sequence[Draft], heads: Mapping[str, HeadRo
     if draft.requires is None:
         return False
     head = heads.get(draft.conversation)
-    is_alone = sum(other.conversation == draft.conversation for other in batch) == 1
-    return head is None or not is_alone or draft.requires != (head.last_seq, head.case_version)
+    is_only_draft = sum(other.conversation == draft.conversation for other in batch) == 1
+    return head is None or not is_only_draft or draft.requires != (head.last_seq, head.case_version)
 
 
 def reply_problem(draft: Draft, last_seq: int) -> str | None:

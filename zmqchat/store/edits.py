@@ -61,7 +61,8 @@ def change(
         _check_editable(old, new, now_ms)
         new = new._replace(version=old.version + 1, edit_time=now_ms)
         _replace(database, old, new)
-        # An edit may contain a new question, even if the original was answered or only said thanks.
+        # A conversation is named after its customer. A customer's edit may add a new question,
+        # even if the original was answered or only said thanks.
         needs_answer = author == conversation and text is not None and not is_thanks(text)
         case_change = _start_wait(transactions, now_ms, conversation) if needs_answer else None
         transactions.events.add_edit(database.cursor(), new, now_ms)
@@ -93,7 +94,7 @@ def _with_text(row: MessageRow, text: str | None) -> MessageRow:
         return row._replace(msg=text)
     if row.file is None:
         raise Refused(ErrorCode.EMPTY_MESSAGE)
-    return row._replace(msg=decode_file(row.file).name)
+    return row._replace(msg=decode_file(row.file).name)  # a file without a caption shows its name
 
 
 def _replace(database: Database, old: MessageRow, new: MessageRow) -> None:

@@ -38,7 +38,7 @@ MAX_AGE_MS = 24 * 3600 * 1000
 MAX_BACKOFF_MS = 10 * 60 * 1000
 BATCH_EVENTS = 20  # events read per conversation; kept small, since messages may be long
 _PAUSE_PREFIX = "paused_"
-_DELETE_ROWS = 500  # per transaction
+_DELETE_BATCH_ROWS = 500  # per transaction
 _CONVERSATION_COLUMNS = (ConversationTable.customer, *CASE_ROW)
 _MESSAGE_KINDS = (EventKind.MESSAGE, EventKind.EDITED, EventKind.ANSWER)
 
@@ -46,7 +46,7 @@ _MESSAGE_KINDS = (EventKind.MESSAGE, EventKind.EDITED, EventKind.ANSWER)
 class QueuedEvent(NamedTuple):
     """An event awaiting delivery."""
 
-    row: int
+    row: int  # the id in the event table
     at_ms: int
     tries: int  # failed attempts
     event: webhooks.Event | None  # None if its message or rating was deleted since
@@ -56,14 +56,14 @@ class DeliveryFailure(NamedTuple):
     """A failed delivery of an event."""
 
     conversation: int
-    row: int
+    row: int  # the id of the failed event
     tries: int  # failed attempts, including this one
 
 
 def due_conversations(
     database: Database, receiver: str, now_ms: int, in_flight: Collection[int], limit: int
 ) -> list[int]:
-    """List conversations with events that are due, by row id.
+    """Return the row ids of conversations with events that are due.
 
     Conversations that are ``in_flight``, or backing off after a failure, are omitted.
     """
@@ -101,6 +101,7 @@ def read_oldest(database: Database, receiver: str, conversation: int) -> list[Qu
     query = query.join(ConversationTable).join(UserTable, peewee.JOIN.LEFT_OUTER, on=customer)
     query = query.where(EventTable.conversation == conversation, EventTable.receiver == receiver)
     results = fetch_rows(database, query.order_by(EventTable.id).limit(BATCH_EVENTS))
+    # Column 3 is the kind. Column 4, ``about``, is the id of the event's message or rating.
     messages = _read_messages(database, [row[4] for row in results if row[3] in _MESSAGE_KINDS])
     ratings = _read_ratings(database, [row[4] for row in results if row[3] == EventKind.RATED])
     queued = []
@@ -188,8 +189,8 @@ def discard_expired(transactions: Transactions, receiver: str, display_name: str
     if int(settings.get(transactions.reader, _PAUSE_PREFIX + receiver) or cutoff_ms) > cutoff_ms:
         return 0
     # Every event gets at least one attempt, unless it is older than twice `MAX_AGE_MS`.
-    expired = (EventTable.tries > 0) | (EventTable.at < cutoff_ms - MAX_AGE_MS)
-    where = (EventTable.receiver == receiver) & (EventTable.at < cutoff_ms) & expired
+    may_discard = (EventTable.tries > 0) | (EventTable.at < cutoff_ms - MAX_AGE_MS)
+    where = (EventTable.receiver == receiver) & (EventTable.at < cutoff_ms) & may_discard
     if not EventTable.select().where(where).bind(transactions.reader).exists():
         return 0
     with transactions.write() as now_ms:
@@ -214,7 +215,7 @@ def list_receivers(database: Database) -> set[str]:
 def delete_receiver(transactions: Transactions, receiver: str) -> None:
     """Delete the events and the lease of a receiver, in short transactions."""
     query = EventTable.select(EventTable.id).where(EventTable.receiver == receiver)
-    while rows := fetch_rows(transactions.reader, query.limit(_DELETE_ROWS)):
+    while rows := fetch_rows(transactions.reader, query.limit(_DELETE_BATCH_ROWS)):
         record_results(transactions, receiver, [row for (row,) in rows], [])
     keys = [RECEIVER_PREFIX + receiver, _PAUSE_PREFIX + receiver]
     with transactions.write():
@@ -236,8 +237,6 @@ def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]
 
 
 def delete_for_person(database: Database, name: str) -> int:
-    results = ConversationTable.select(ConversationTable.id).where(
-        ConversationTable.customer == name
-    )
-    rows = [row_id for (row_id,) in fetch_rows(database, results)]
-    return int(EventTable.delete().where(EventTable.conversation.in_(rows)).execute(database))
+    query = ConversationTable.select(ConversationTable.id).where(ConversationTable.customer == name)
+    ids = [row_id for (row_id,) in fetch_rows(database, query)]
+    return int(EventTable.delete().where(EventTable.conversation.in_(ids)).execute(database))

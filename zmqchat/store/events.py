@@ -2,6 +2,8 @@
 
 An event is queued if and only if its change is committed. Each event has one row per receiver
 until it is delivered (see `event_queue`). If there are no receivers, no SQL is run.
+
+A *head* is a conversation's row, and its *case* is its status, wait, assignee and team.
 """
 
 from __future__ import annotations
@@ -29,9 +31,10 @@ class Receiver(NamedTuple):
     def covers(self, team: str | None) -> bool:
         return not self.teams or team in self.teams
 
-    def event(
+    def make_event(
         self, kind: EventKind, conversation: int, now_ms: int, about: int | None = None
     ) -> NewEvent:
+        """Build an event row; ``about`` is the id of its message or rating, if any."""
         return NewEvent(self.name, conversation, kind, about, now_ms, now_ms + self.delay_ms)
 
 
@@ -117,17 +120,17 @@ class Events:
             if not receiver.covers(after.team):
                 continue
             # A conversation that was transferred from another team is new to this receiver.
-            is_known = before is not None and receiver.covers(before.team)
-            for kind in case_change_events(before if is_known else None, after):
+            was_covered = before is not None and receiver.covers(before.team)
+            for kind in case_change_events(before if was_covered else None, after):
                 if kind in receiver.kinds:
-                    yield receiver.event(kind, conversation, now_ms)
+                    yield receiver.make_event(kind, conversation, now_ms)
 
     def _event_rows(
         self, kind: EventKind, head: HeadRow, now_ms: int, about: int | None
     ) -> Iterator[NewEvent]:
         for receiver in self._receivers[kind]:
             if receiver.covers(head.team):
-                yield receiver.event(kind, head.id, now_ms, about)
+                yield receiver.make_event(kind, head.id, now_ms, about)
 
 
 def case_change_events(before: Case | None, after: Case) -> Iterator[EventKind]:
@@ -136,6 +139,6 @@ def case_change_events(before: Case | None, after: Case) -> Iterator[EventKind]:
     is_open = after.status is Status.OPEN
     if was_open != is_open:
         yield EventKind.OPENED if is_open else EventKind.DONE
-    waited_since = None if before is None else before.waiting_since
-    if after.waiting_since is not None and after.waiting_since != waited_since:
+    old_waiting_since = None if before is None else before.waiting_since
+    if after.waiting_since is not None and after.waiting_since != old_waiting_since:
         yield EventKind.WAITING

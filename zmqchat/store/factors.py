@@ -21,9 +21,9 @@ from zmqchat.store.transactions import Transactions
 
 MAX_FACTORS = 20
 RECOVERY_CODES = 10
-MAX_ATTEMPTS = 5  # wrong codes before the first delay; each further one doubles it
+MAX_ATTEMPTS = 5  # this many wrong codes cause a delay; each further wrong code doubles the delay
 INITIAL_DELAY_MS = 30_000
-MAX_DOUBLINGS = 7  # about an hour
+MAX_DOUBLINGS = 7  # limits the delay to about an hour
 _ALPHABET = "abcdefghjkmnpqrstuvwxyz23456789"  # without characters that look alike
 
 
@@ -80,8 +80,8 @@ def enrolled_users(database: Database) -> set[str]:
 def add(transactions: Transactions, factor: Factor, challenge: str, sign_in: str) -> list[str]:
     """Store a factor; a new authenticator app replaces the previous app.
 
-    ``sign_in`` is empty if the user is enrolling while signing in. Adding the first factor signs
-    out all other devices, and returns new recovery codes.
+    ``sign_in`` is the id of the user's login session; it is empty if the user is enrolling while
+    signing in. Adding the first factor signs out all other devices, and returns new recovery codes.
     """
     database, user = transactions.database, factor.user
     with accounts.audited(

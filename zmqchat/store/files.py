@@ -32,7 +32,7 @@ log = logging.getLogger(__name__)
 CHUNK_BYTES = 256 * 1024
 UNSENT_RETENTION_MS = 3600 * 1000  # how long an unattached upload is kept
 BATCH_ROWS = 20  # kept small, since files may be large
-MIN_BYTES = 4096  # smaller files count as this size, which limits their number
+MIN_BYTES = 4096  # the minimum size that a file counts towards the quota, to limit the file count
 
 
 class FileLimits(NamedTuple):
@@ -64,8 +64,8 @@ def begin_upload(transactions: Transactions, conversation: str, uploader: str) -
         if account is not None and account.disabled:
             raise Refused(ErrorCode.DISABLED, repr(uploader))
         row = {"key": key, "conversation": conversation, "uploader": uploader}
-        empty = {"name": "", "type": "", "created_at": now_ms}
-        return Upload(FileTable.insert(row | empty).execute(database), key)
+        defaults = {"name": "", "type": "", "created_at": now_ms}
+        return Upload(FileTable.insert(row | defaults).execute(database), key)
 
 
 def add_chunk(
@@ -79,10 +79,12 @@ def add_chunk(
     """
     database = transactions.database
     with bulk_mode(database), transactions.write():
-        query = FileTable.select(FileTable.conversation).where(_in_progress(upload)).bind(database)
+        query = (
+            FileTable.select(FileTable.conversation).where(_is_in_progress(upload)).bind(database)
+        )
         conversation: str | None = query.scalar()
         if conversation is None:
-            raise _upload_deleted()
+            raise _upload_deleted_error()
         limits.check(database, conversation, len(data))
         FileChunkTable.insert(file=upload.row, number=number, data=data).execute(database)
 
@@ -93,13 +95,13 @@ def finish_upload(transactions: Transactions, upload: Upload, file: client_event
     Raises `Refused` if the upload was deleted.
     """
     with transactions.write():
-        complete = FileTable.update(name=file.name, type=file.type, bytes=file.bytes)
-        if not complete.where(_in_progress(upload)).execute(transactions.database):
-            raise _upload_deleted()
+        update = FileTable.update(name=file.name, type=file.type, bytes=file.bytes)
+        if not update.where(_is_in_progress(upload)).execute(transactions.database):
+            raise _upload_deleted_error()
 
 
 def abort_upload(transactions: Transactions, upload: Upload) -> None:
-    _delete_gradually(transactions, upload.id, _in_progress(upload))
+    _delete_gradually(transactions, upload.id, _is_in_progress(upload))
 
 
 def check_unsent(database: Database, key: str, conversation: str, uploader: str) -> None:
@@ -153,7 +155,7 @@ def _delete_gradually(transactions: Transactions, key: str, where: Any) -> bool:
             started = time.monotonic()
             with transactions.write():
                 if not _delete_chunk(database, hidden_key):
-                    return bool(_delete(database, FileTable.key == hidden_key))
+                    return bool(_delete_batch(database, FileTable.key == hidden_key))
             time.sleep(time.monotonic() - started)
 
 
@@ -221,7 +223,8 @@ def _used_bytes(database: Database, conversation: str) -> int:
     return int(complete.bind(database).scalar() or 0) + pending_bytes
 
 
-def _in_progress(upload: Upload) -> Any:
+def _is_in_progress(upload: Upload) -> Any:
+    """Match an unfinished upload. ``upload.id`` is the file's public id, the column ``key``."""
     return _matches(upload.row, upload.id) & FileTable.bytes.is_null()
 
 
@@ -232,12 +235,12 @@ def _matches(row: int, key: str) -> Any:
 
 def _delete_all(database: Database, where: Any) -> int:
     rows = 0
-    while deleted := _delete(database, where):
+    while deleted := _delete_batch(database, where):
         rows += deleted
     return rows
 
 
-def _delete(database: Database, where: Any) -> int:
+def _delete_batch(database: Database, where: Any) -> int:
     """Delete one batch of matching files and their chunks."""
     rows = fetch_rows(database, FileTable.select(FileTable.key).where(where).limit(BATCH_ROWS))
     # Use the same lock order and index as write batches do, to prevent deadlocks.
@@ -261,7 +264,7 @@ def _lock(database: Database, key: str, where: Any) -> int | None:
     return file_id
 
 
-def _upload_deleted() -> Refused:
+def _upload_deleted_error() -> Refused:
     return Refused(ErrorCode.NO_FILE, "the upload was deleted")
 
 

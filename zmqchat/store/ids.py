@@ -5,9 +5,9 @@ millisecond. If a millisecond's ticks run out or the clock is set back, ticks ar
 following milliseconds. Node numbers are unique, so ids from different nodes never collide. An id is
 an integer in the database and 16 hex digits everywhere else.
 
-Two instances of a node may overlap for a few seconds until the older one stops. Each therefore
-starts its counter at a different offset, and the writer replaces any ids that still collide. Offset
-0 is reserved for older releases, which always use it.
+Two *incarnations* (runs) of a node may overlap for a few seconds until the older one stops. Each
+therefore starts its counter at a different offset, and the writer replaces any ids that still
+collide. Offset 0 is reserved for older releases, which always use it.
 """
 
 from __future__ import annotations

@@ -25,7 +25,7 @@ class IndexWriter:
         self._connection: contextlib.ExitStack | None = None  # SQLite only; used by the worker
         # Threads inherit their creator's priority, so start the worker thread now.
         self._thread = ThreadPoolExecutor(1, "index")
-        self._thread.submit(int).result()
+        self._thread.submit(int).result()  # int() is a no-op task
 
     def close(self) -> None:
         """Wait for the current transaction to finish."""
@@ -47,7 +47,7 @@ class IndexWriter:
                 finally:
                     self.lock_time_s += time.monotonic() - started
         except Exception:
-            self._disconnect()  # a file that was opened read-only may be writable next time
+            self._disconnect()  # a file that was opened read-only may be writable when reopened
             raise
 
     def _connect(self) -> None:

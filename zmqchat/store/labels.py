@@ -1,4 +1,7 @@
-"""Manages the labels that all agents share, and applies them to a conversation's current topic."""
+"""Manages the labels that all agents share, and applies them to a conversation's current topic.
+
+A *topic* starts with a customer's question and ends when the conversation is marked as done.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +20,7 @@ from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer
 
 COLOURS = 6
-MAX_LABELS = 200  # pages load all of them
+MAX_LABELS = 200  # kept small, because the browser loads all labels
 MAX_PER_TOPIC = 10
 MAX_CHARS = 32
 
@@ -65,7 +68,7 @@ def update(
 
 
 def delete(transactions: Transactions, label_id: int) -> None:
-    """Delete a label and remove it from all topics. Cases may keep its id, which is not reused."""
+    """Remove a label everywhere. Conversation rows may still list its id, which is never reused."""
     with transactions.exclusive():
         LabelTable.delete().where(LabelTable.id == label_id).execute(transactions.database)
 

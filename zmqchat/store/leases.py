@@ -1,4 +1,7 @@
-"""Leases, which assign a task to one node at a time; stored as ``HOLDER EXPIRY_MS``."""
+"""Leases, which assign a task to one node at a time.
+
+A lease is a row in the settings table, with the value ``HOLDER EXPIRY_MS``.
+"""
 
 from __future__ import annotations
 
@@ -11,8 +14,8 @@ from zmqchat.store.transactions import Transactions
 
 LEASE_MS = 10_000
 RENEW_AFTER_S = LEASE_MS / 1000 / 3
-FREE = "- 0"
-RECEIVER_PREFIX = "delivers_"  # followed by the event receiver's name
+FREE = "- 0"  # the value of a lease without a holder
+RECEIVER_PREFIX = "delivers_"  # key prefix of the lease for delivering to a webhook or the mailer
 
 
 class Lease:

@@ -23,17 +23,17 @@ def lock_latest(cursor: Cursor, statements: Statements, users: Iterable[str]) ->
 
 
 def assign_epochs(
-    cursor: Cursor, statements: Statements, jobs: Sequence[LogIn], newest: Mapping[str, Login]
+    cursor: Cursor, statements: Statements, jobs: Sequence[LogIn], previous: Mapping[str, Login]
 ) -> list[Login]:
     """Process logins in order, and return the result of `Store.log_in` for each.
 
-    ``newest`` holds the latest earlier logins, and must cover every user who is reconnecting.
+    ``previous`` holds the latest earlier logins, and must cover every user who is reconnecting.
     """
-    sessions = {user: login.session for user, login in newest.items()}
+    sessions = {user: login.session for user, login in previous.items()}
     granted = []
     for job in jobs:
         if job.continues and sessions.get(job.user, job.session) != job.session:
-            continue
+            continue  # a reconnecting session must not displace a newer one
         sessions[job.user] = job.session
         granted.append(job)
     rows = [NewLogin(job.user, job.session, job.node, job.incarnation) for job in granted]
@@ -57,9 +57,9 @@ def read_latest(database: Database, users: Collection[str]) -> list[Login]:
     """Return the newest logins of these users; only single-session logins are stored."""
     logins: list[Login] = []
     for batch in batched(users):
-        query = LoginTable.select(*_LOGIN).where(LoginTable.user.in_(batch))
+        query = LoginTable.select(*_LOGIN_COLUMNS).where(LoginTable.user.in_(batch))
         logins += [Login(*row) for row in fetch_rows(database, query)]
     return logins
 
 
-_LOGIN = (LoginTable.user, LoginTable.login_epoch, LoginTable.session, LoginTable.node)
+_LOGIN_COLUMNS = (LoginTable.user, LoginTable.login_epoch, LoginTable.session, LoginTable.node)

@@ -1,4 +1,7 @@
-"""The agents who are viewing the desk page. Rows expire unless their node renews them."""
+"""Records which agents are *looking*: their desk page is visible and has had recent input.
+
+These agents need no alerts. Rows expire unless their node renews them.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""The database dialect interface: connections, locks, errors and batch SQL."""
+"""The database dialect interface: connections, locks, errors and batch SQL.
+
+A *head* is a conversation's row, with its newest sequence number (*seq*), its read marks and its
+*case* (status, wait and assignee). The *desk* is the agents' side of a conversation.
+"""
 
 from __future__ import annotations
 
@@ -49,7 +53,7 @@ MessageKey = tuple[str, str, str]
 NewMessageRow = tuple[
     int, int, int, str, str | None, str, str, str | None, str, int, str, str | None, int | None
 ]
-_NEW_ROW = (
+_NEW_MESSAGE_COLUMNS = (
     "id, conversation_id, seq, author, client_id, sender, receiver, agent, msg, create_time, kind,"
     " file, reply_to"
 )
@@ -57,8 +61,8 @@ _NEW_ROW = (
 
 def message_insert_sql(placeholder: str) -> str:
     """Build the message INSERT template for `expand_rows`, using the driver's ``placeholder``."""
-    values = ",".join([placeholder] * len(_NEW_ROW.split(",")))
-    return f"INTO message ({_NEW_ROW}, audience) VALUES [({values},{Audience.ALL:d})]"
+    values = ",".join([placeholder] * len(_NEW_MESSAGE_COLUMNS.split(",")))
+    return f"INTO message ({_NEW_MESSAGE_COLUMNS}, audience) VALUES [({values},{Audience.ALL:d})]"
 
 
 def expand_rows(sql: str, rows: int, separator: str = ",") -> str:
@@ -73,6 +77,7 @@ def expand_rows(sql: str, rows: int, separator: str = ",") -> str:
 
 
 def one_column(values: Iterable[Any]) -> list[tuple[Any]]:
+    """Turn values into rows of one column."""
     return [(value,) for value in values]
 
 
@@ -86,14 +91,14 @@ class FileAttachment(NamedTuple):
 class HeadUpdate(NamedTuple):
     """A batch's update to a conversation head. Creates the conversation if necessary.
 
-    A read mark that is at the newest message advances by ``customer_read`` or ``desk_read``, so
-    that an up-to-date reader's own messages don't count as unread.
+    A read mark that is at the newest message advances by ``customer_read_delta`` or
+    ``desk_read_delta``, so that an up-to-date reader's own messages don't count as unread.
     """
 
     customer: str
-    messages: int  # number of new messages, all from the same side (customer or desk)
-    customer_read: int
-    desk_read: int
+    message_count: int  # the new messages are all from the same side (customer or desk)
+    customer_read_delta: int
+    desk_read_delta: int
     now_ms: int
     waiting_since: int | None  # None if the messages are from the desk, or need no answer
     assignee: str | None
@@ -113,7 +118,7 @@ class HeadRow(NamedTuple):
     waiting_since: int | None
     assignee: str | None
     case_version: int
-    entries: int
+    entries: int  # the number of case entries
     is_urgent: int
     team: str | None
     labels: str | None
@@ -154,7 +159,7 @@ class NewEvent(NamedTuple):
     receiver: str
     conversation_id: int
     kind: str
-    about: int | None
+    about: int | None  # the id of the message or rating, if any
     at: int
     due_at: int
 
@@ -262,7 +267,7 @@ class SearchStatements(Protocol):
     duty_cycle: float  # the fraction of time that a node may spend indexing
     # The cost of one index match, relative to the cost of scanning one message.
     lookup_cost: float
-    max_lookup_share: float  # an n-gram in more than this share of messages is not looked up
+    max_lookup_share: float  # n-grams that occur in a larger share of messages are not looked up
 
     def lookup(self, grams: Sequence[Gram], condition: str) -> tuple[str, str]:
         """Build the query for the ids of messages with all ``grams``, and its search expression.
@@ -292,8 +297,8 @@ class Dialect(Protocol):
 
         By default, long queries are cancelled, and the connection is considered lost if the server
         does not respond within seconds. ``no_timeout`` lifts these limits, for example to alter
-        a large table, as long as the server still responds on other connections. ``begin`` requires
-        ``for_writing``, and waits briefly for the write lock.
+        a large table, as long as the server still responds on other connections. Transactions need
+        ``for_writing``, and wait briefly for the write lock.
         """
 
     def prepare(self) -> None:

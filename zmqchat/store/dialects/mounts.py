@@ -21,7 +21,7 @@ def network_file_system(path: Path, mounts: str) -> str | None:
 
     ``mounts`` has the format of /proc/self/mountinfo. Later mounts hide earlier ones.
     """
-    max_depth, kind = -1, ""
+    max_depth, fs_type = -1, ""
     for line in mounts.splitlines():
         mount, separator, source = line.partition(" - ")
         fields = mount.split(" ")
@@ -29,8 +29,8 @@ def network_file_system(path: Path, mounts: str) -> str | None:
             continue
         mount_point = Path(_unescape(fields[4]))
         if path.is_relative_to(mount_point) and len(mount_point.parts) >= max_depth:
-            max_depth, kind = len(mount_point.parts), source.split(" ")[0]
-    return kind if _NETWORK_FS_TYPES.fullmatch(kind) else None
+            max_depth, fs_type = len(mount_point.parts), source.split(" ")[0]
+    return fs_type if _NETWORK_FS_TYPES.fullmatch(fs_type) else None
 
 
 def _unescape(mount_point: str) -> str:

@@ -34,7 +34,7 @@ log = logging.getLogger(__name__)
 
 CONNECT_TIMEOUT_S = 5
 RESPONSE_TIMEOUT_S = 5  # the connection is considered lost after this long without a response
-QUERY_TIMEOUT_S = 3  # for reads; expires before a page gives up and tries another node
+QUERY_TIMEOUT_S = 3  # for reads; shorter than the time after which a browser tries another node
 MIGRATION_LOCK_TIMEOUT_S = 60
 DISCONNECT_TIMEOUT_S = 10  # how long to wait for closed connections to leave the process list
 MIN_VERSIONS = {"MariaDB": (10, 4), "MySQL": (8, 0)}
@@ -99,7 +99,7 @@ _TRANSIENT_CODES = (
         3572,  # rows locked by another transaction
     }
 )
-_DUPLICATE_KEY = frozenset({1062, 1586})
+_DUPLICATE_KEY_CODES = frozenset({1062, 1586})
 _ACCESS_DENIED = 1045
 _ERRORS: tuple[type[Exception], ...] = (peewee.PeeweeException, pymysql.Error)
 
@@ -200,8 +200,8 @@ class MysqlDialect:
         (own_id,) = database.execute_sql("SELECT CONNECTION_ID()").fetchone()
         others = {
             f"{user} from {host.partition(':')[0]}"
-            for number, user, host, name, *_ in database.execute_sql("SHOW PROCESSLIST")
-            if name == self._url.name and number != own_id
+            for connection_id, user, host, name, *_ in database.execute_sql("SHOW PROCESSLIST")
+            if name == self._url.name and connection_id != own_id
         }
         return sorted(others)
 
@@ -248,7 +248,7 @@ class MysqlDialect:
 
     def error_kind(self, error: Exception) -> ErrorKind:
         code = _error_code(error)
-        if code in _DUPLICATE_KEY:
+        if code in _DUPLICATE_KEY_CODES:
             return ErrorKind.DUPLICATE_KEY
         return ErrorKind.TRANSIENT if code in _TRANSIENT_CODES else ErrorKind.PERMANENT
 

@@ -14,7 +14,7 @@ from pymysql.constants import CR
 
 LOCK_TIMEOUT_S = 2  # how long to wait for locked rows; the writer retries afterwards
 PROBE_INTERVAL_S = 5.0
-# Consecutive failures; a single probe may fail just because the server is busy.
+# Require consecutive failures, since a single probe may fail just because the server is busy.
 MAX_FAILED_PROBES = 2
 
 _SETTINGS = (
@@ -91,7 +91,7 @@ class ConnectionWatchdog:
 
     def __init__(self, connection: Any, connect: Callable[[], Any]) -> None:
         with connection.cursor() as cursor:
-            # A proxy's handshake may report a different id.
+            # Query the id, because the id in a proxy's handshake may not be the server's.
             cursor.execute("SELECT CONNECTION_ID()")
             (self._connection_id,) = cursor.fetchone()
         # PyMySQL has no public way to change timeouts, or to interrupt a reading thread.
@@ -99,7 +99,7 @@ class ConnectionWatchdog:
         self._socket: socket.socket = connection._sock  # noqa: SLF001
         self._connect = connect
         self._stopped = threading.Event()
-        threading.Thread(target=self._run, name="database watch", daemon=True).start()
+        threading.Thread(target=self._run, name="database watchdog", daemon=True).start()
 
     def stop(self) -> None:
         self._stopped.set()
@@ -120,5 +120,5 @@ class ConnectionWatchdog:
                 return any(row[0] == self._connection_id for row in cursor.fetchall())
         except pymysql.Error as error:
             # An error such as "too many connections" still shows that the server is alive.
-            code = error.args[0] if error.args else None
+            code = error.args[0] if error.args else None  # CR_* codes are client-side errors
             return isinstance(code, int) and not CR.CR_ERROR_FIRST <= code <= CR.CR_ERROR_LAST

@@ -1,4 +1,4 @@
-# ruff: noqa: S608 - only placeholders are interpolated; this also covers each B608
+# ruff: noqa: S608 - only placeholders are interpolated, which is also why B608 is suppressed
 """Batch and search SQL for MySQL and MariaDB.
 
 Each statement handles all rows at once. Every table has an index hint: for a small table, or with
@@ -47,7 +47,7 @@ class MysqlStatements:
         return int(cursor.fetchone()[0])
 
     def lock_names_shared(self, cursor: Cursor) -> None:
-        """Take a shared lock on the `ERASE_KEY` setting row, which serves as the name lock."""
+        """Take a shared lock on the `ERASE_KEY` setting row, which erasures lock exclusively."""
         cursor.execute(f"{_SELECT_NAME_LOCK} LOCK IN SHARE MODE", (ERASE_KEY,))
 
     def lock_names(self, cursor: Cursor) -> None:
@@ -66,10 +66,10 @@ class MysqlStatements:
             " WHERE name_hash IN ([%s]) AND erased_at > 0"
         )
         queries = ((disabled, names), (erased, hashes))
-        parts = [expand_rows(sql, len(texts)) for sql, texts in queries if texts]
-        if not parts:
+        selects = [expand_rows(sql, len(values)) for sql, values in queries if values]
+        if not selects:
             return set()
-        cursor.execute(" UNION ALL ".join(parts), (*names, *hashes))
+        cursor.execute(" UNION ALL ".join(selects), (*names, *hashes))
         return {text for (text,) in cursor.fetchall()}
 
     def messages_by_id(self, cursor: Cursor, ids: Sequence[int]) -> list[MessageRow]:
@@ -83,15 +83,15 @@ class MysqlStatements:
     def messages_by_key(self, cursor: Cursor, keys: Sequence[MessageKey]) -> list[MessageRow]:
         """Return the messages with these keys.
 
-        This takes two steps, because the index needs all parts of a key in one table.
+        The conversation ids are read first, because the index is on ids, not on customer names.
         """
-        customers = {
+        conversation_ids = {
             head.customer: head.id for head in self.read_heads(cursor, [k[0] for k in keys])
         }
         index_keys = [
-            (client_id, customers[customer], author)
+            (client_id, conversation_ids[customer], author)
             for customer, author, client_id in keys
-            if customer in customers
+            if customer in conversation_ids
         ]
         sql = (
             f"SELECT {MESSAGE_COLUMNS}"  # nosec B608
@@ -160,9 +160,9 @@ class MysqlStatements:
 
     def attach_files(self, cursor: Cursor, attachments: Sequence[FileAttachment]) -> None:
         sql = (
-            "UPDATE ([SELECT %s AS message, %s AS id]) marks"
-            " STRAIGHT_JOIN file f FORCE INDEX (PRIMARY) ON f.id = marks.id"
-            " SET f.message = marks.message"
+            "UPDATE ([SELECT %s AS message, %s AS id]) sent"
+            " STRAIGHT_JOIN file f FORCE INDEX (PRIMARY) ON f.id = sent.id"
+            " SET f.message = sent.message"
         )
         _execute(cursor, sql, attachments, " UNION ALL ")
 

@@ -64,7 +64,7 @@ _TRANSIENT_CODES = frozenset(
         sqlite3.SQLITE_READONLY,
     }
 )
-_DUPLICATE_KEY = frozenset(
+_DUPLICATE_KEY_CODES = frozenset(
     {
         sqlite3.SQLITE_CONSTRAINT_UNIQUE,
         sqlite3.SQLITE_CONSTRAINT_PRIMARYKEY,
@@ -74,7 +74,7 @@ _DUPLICATE_KEY = frozenset(
 
 
 # Peewee prefers the package pysqlite3, if that is installed. Two copies of SQLite in one process
-# break each other's locks, and the errors of pysqlite3 have no codes to classify them by.
+# break each other's locks, and pysqlite3's errors lack the codes that `error_kind` needs.
 peewee.sqlite3 = sqlite3  # type: ignore[attr-defined]
 
 
@@ -166,7 +166,7 @@ class SqliteDialect:
         database = FairDatabase(str(self.path), no_timeout=True, pragmas=_PRAGMAS)
         with as_start_error(self), database.connection_context():
             database.pragma("journal_mode", "WAL")
-            with database.atomic():
+            with database.atomic():  # an empty transaction tests the write lock
                 pass
 
     @contextlib.contextmanager
@@ -199,12 +199,12 @@ class SqliteDialect:
             yield
 
     def _check_local_file_system(self) -> None:
-        kind = network_file_system(self.path.resolve(), read_mounts())
-        if kind is not None:
-            verb = "may be" if kind.startswith("fuse") else "is"
+        fs_type = network_file_system(self.path.resolve(), read_mounts())
+        if fs_type is not None:
+            verb = "may be" if fs_type.startswith("fuse") else "is"
             raise StartError(
-                f"database {self.where} {verb} on a network file system ({kind}), where SQLite"
-                " can lose data; use a local disk or a mysql: database"
+                f"database {self.where} {verb} on a network file system ({fs_type}), where"
+                " SQLite can lose data; use a local disk or a mysql: database"
             )
 
     def check(self, database: Database) -> None:
@@ -241,9 +241,9 @@ class SqliteDialect:
     def _access_problem(self) -> str:
         """Describe the first file that SQLite needs but cannot write, or return ""."""
         database = self.path.resolve()
-        log, index = (database.with_name(database.name + end) for end in ("-wal", "-shm"))
+        wal, shm = (database.with_name(database.name + suffix) for suffix in ("-wal", "-shm"))
         # If there is no write-ahead log yet, SQLite needs to create one in the directory.
-        needed = [database, log, index] if os.path.exists(log) else [database.parent, database]  # noqa: PTH110
+        needed = [database, wal, shm] if os.path.exists(wal) else [database.parent, database]  # noqa: PTH110
         problems = (write_problem(path) for path in needed if os.path.lexists(path))
         return next(filter(None, problems), "")
 
@@ -274,7 +274,7 @@ class SqliteDialect:
 
     def error_kind(self, error: Exception) -> ErrorKind:
         code = _error_code(error)
-        if code in _DUPLICATE_KEY:
+        if code in _DUPLICATE_KEY_CODES:
             return ErrorKind.DUPLICATE_KEY
         if code is not None and code & 0xFF in _TRANSIENT_CODES:
             return ErrorKind.TRANSIENT

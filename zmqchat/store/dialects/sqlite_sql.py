@@ -1,8 +1,8 @@
-# ruff: noqa: S608 - only placeholders are interpolated; this also covers each B608
+# ruff: noqa: S608 - only placeholders are interpolated, which is also why B608 is suppressed
 """Batch and search SQL for SQLite.
 
 Python releases the GIL at every step of a statement, and then competes with the event loop to get
-it back. On a busy node, a batch of 200 takes a second if it is written or fetched row by row. Rows
+it back. On a busy node, writing or fetching a batch of 200 rows one by one takes a second. Rows
 are therefore inserted with multi-row statements, and conversation rows are fetched as one JSON
 value. Statements have 1, 2, 4 … 256 rows, so that all variants fit in the statement cache.
 
@@ -42,7 +42,7 @@ from zmqchat.store.ngrams import Gram
 from zmqchat.store.records import Login
 from zmqchat.store.rows import FILE_COLUMNS, MESSAGE_COLUMNS, FileRow, MessageRow
 
-_MAX_ROWS = 256  # rows per statement: 3,328 of the 32,766 values that SQLite allows
+_MAX_ROWS = 256  # per statement; uses up to 3,328 of the 32,766 parameters that SQLite allows
 
 _cached_sql = functools.cache(expand_rows)
 _encode = msgspec.json.Encoder().encode
@@ -190,7 +190,7 @@ class SqliteStatements:
 
 
 def _execute(cursor: Cursor, sql: str, rows: Sequence[Iterable[Any]]) -> list[tuple[Any, ...]]:
-    """Run a statement over all rows, in parts whose size is a power of two."""
+    """Run a statement over all rows, in chunks whose size is a power of two."""
     results: list[tuple[Any, ...]] = []
     start = 0
     while start < len(rows):
