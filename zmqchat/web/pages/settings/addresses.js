@@ -1,5 +1,5 @@
 /**
- * Edits a site's addresses, and shows when each address last loaded the widget.
+ * Edits a site's web addresses (origins), and shows when the widget was last loaded on each.
  *
  * @typedef {{origin: string, seenAt: string}} LastSeen
  */
@@ -13,7 +13,7 @@ import { formatTimeAgo } from "./formats.js";
 /**
  * @param {HTMLElement} line
  * @param {LastSeen | undefined} lastSeen
- * @param {string} fallback
+ * @param {string} fallback the text to show if the widget has not been seen
  */
 export function showLastSeen(line, lastSeen, fallback) {
   line.dataset["tone"] = lastSeen ? "good" : "";
@@ -21,8 +21,8 @@ export function showLastSeen(line, lastSeen, fallback) {
 }
 
 /**
- * @param {string[]} addresses raw input, which may have commas instead of dots, or several
- *   addresses in one field
+ * Fix common typing mistakes: commas instead of dots, and several addresses in one field.
+ * @param {string[]} addresses
  */
 export function correctAddresses(addresses) {
   return addresses.flatMap((text) => text.split(/,\s+/)).map((text) => text.replaceAll(",", "."));

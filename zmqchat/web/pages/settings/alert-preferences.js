@@ -20,7 +20,7 @@ import { attempt, enqueue, repeatWhileVisible, request, RETRY_MS } from "./api.j
 import { formatSeconds, formatUpcoming } from "./formats.js";
 
 const PATH = "/api/me/alerts";
-const PAUSES_S = [0.5, 1, 2, 4, 8, 24, 72, 168, 336].map((hours) => hours * 3600);
+const PAUSE_DURATIONS_S = [0.5, 1, 2, 4, 8, 24, 72, 168, 336].map((hours) => hours * 3600);
 const DEFAULT_QUIET_HOURS = Object.freeze({
   start: "22:00",
   end: "07:00",
@@ -63,7 +63,7 @@ export class PreferencesCard {
   /** @param {Preferences} stored */
   #makePauseField({ pausedUntil }) {
     const statusOption = Object.assign(new Option(), { disabled: true, hidden: true });
-    const choices = PAUSES_S.map((seconds) => {
+    const choices = PAUSE_DURATIONS_S.map((seconds) => {
       return new Option(t("my_alerts.pause_for", { time: formatSeconds(seconds) }), `${seconds}`);
     });
     const menu = make(
@@ -95,14 +95,14 @@ export class PreferencesCard {
     const hours = quietHours ?? DEFAULT_QUIET_HOURS;
     let { timeZone } = hours;
     const [start, end] = [hours.start, hours.end].map((value) => input({ type: "time", value }));
-    const [toggle, zone] = [switchControl(), hint()];
+    const [toggle, zoneHint] = [switchControl(), hint()];
     const field = new Field(t("my_alerts.quiet"), toggle.element);
     const times = [new Field(t("my_alerts.from"), start), new Field(t("my_alerts.until"), end)];
-    const details = make("div", "", row(...times.map(({ element }) => element)), zone);
+    const details = make("div", "", row(...times.map(({ element }) => element)), zoneHint);
     const show = () => {
       details.hidden = !toggle.get();
       if (details.hidden) timeZone = DEFAULT_QUIET_HOURS.timeZone;
-      setText(zone, t("my_alerts.zone", { zone: timeZone.replaceAll("_", " ") }));
+      setText(zoneHint, t("my_alerts.zone", { zone: timeZone.replaceAll("_", " ") }));
     };
     field.element.append(details);
     field.element.addEventListener("change", () => {

@@ -39,7 +39,7 @@ function makeDelayField(alerts, step, recipients) {
   const menu = menuControl(DELAYS_S, (seconds) =>
     seconds ? t("alerts.after", { time: formatSeconds(seconds, "short") }) : t("alerts.at_once"),
   );
-  return makeCompactField(alerts, `${step}.after_s`, t("alerts.delay", { recipients }), menu);
+  return makeHiddenLabelField(alerts, `${step}.after_s`, t("alerts.delay", { recipients }), menu);
 }
 
 /**
@@ -48,9 +48,11 @@ function makeDelayField(alerts, step, recipients) {
  * @param {string} recipients
  */
 function makeAgentStep(alerts, step, recipients) {
+  const push = chipControl("phone", t("alerts.push"));
+  const email = chipControl("mail", t("pages.mail"));
   const chips = [
-    makeCompactField(alerts, `${step}.push`, recipients, chipControl("phone", t("alerts.push"))),
-    makeCompactField(alerts, `${step}.email`, recipients, chipControl("mail", t("pages.mail"))),
+    makeHiddenLabelField(alerts, `${step}.push`, recipients, push),
+    makeHiddenLabelField(alerts, `${step}.email`, recipients, email),
   ];
   const help = step === "on_duty" ? hint(t("alerts.on_duty_hint")) : "";
   return make("div", "", make("h3", "", recipients), help, make("div", "chips", ...chips));
@@ -72,7 +74,7 @@ function makeTeamStep(alerts, recipients) {
  * Create a field whose label is only for screen readers.
  * @param {Parameters<typeof settingField>} parameters
  */
-function makeCompactField(...parameters) {
+function makeHiddenLabelField(...parameters) {
   const field = settingField(...parameters);
   field.querySelector(".field-label")?.classList.add("unseen");
   return field;

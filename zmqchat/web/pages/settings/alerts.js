@@ -18,10 +18,10 @@ import { hasHours } from "./week.js";
 
 export function makeAlertsPage() {
   const alerts = getCard("alerts");
-  const { element: duty, reload } = makeDutyCard(alerts);
+  const { element: dutyCard, reload } = makeDutyCard(alerts);
   const personalCards = [new DevicesCard(reload).element, new PreferencesCard(reload).element];
   return {
-    cards: [duty, makeStepsCard(alerts), makeAfterHoursCard(alerts), makeDetailsCard(alerts)],
+    cards: [dutyCard, makeStepsCard(alerts), makeAfterHoursCard(alerts), makeDetailsCard(alerts)],
     aside: make("div", "form-stack", makeSampleCard(alerts), ...personalCards),
   };
 }

@@ -15,16 +15,16 @@ let cards = [];
 
 export class Card {
   section = "";
-  item = "";
-  version = 0;
+  item = ""; // the id of a list item, such as a site
+  version = 0; // 0 until the card is stored in the database
   /** @type {Values} */
   values = {};
   /** @type {Values} unsaved input, for the preview */
   unsavedValues = {};
   /** @type {string[]} paths that are set in nodes.yaml */
   locked = [];
-  inFile = false;
-  /** @type {"none" | "stored" | "file" | "unreadable"} */
+  inFile = false; // whether the item is defined in nodes.yaml
+  /** @type {"none" | "stored" | "file" | "unreadable"} the state of the secret, not its value */
   secret = "none";
   isDeleted = false;
   /** @type {(() => void)[]} */

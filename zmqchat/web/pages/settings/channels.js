@@ -1,4 +1,4 @@
-/** Alert channels: an on/off chip for each, and a dialog to add, edit and test a channel. */
+/** Channels (group chats that receive alerts): a toggle for each, and the dialog that edits one. */
 
 import { checklistControl, input, NO_AUTOCORRECT, textControl } from "../forms/controls.js";
 import { Field } from "../forms/field.js";
@@ -22,7 +22,7 @@ export function makeChannelChips() {
     const values = { name: null, teams: [] };
     const card = new Card({ section: "channel", item: Date.now().toString(36), values });
     await new ChannelDialog(card).show();
-    if (card.version === 0 || card.isDeleted) return;
+    if (card.version === 0 || card.isDeleted) return; // version 0 means that it was never saved
     addButton.before(makeChannelChip(card, errorLabel, addButton));
     addCard(card);
   }
@@ -33,7 +33,10 @@ function channelName(card) {
   return card.values["name"] ?? (card.inFile ? card.item : t("channels.unnamed"));
 }
 
-/** @param {Card} card */
+/**
+ * A channel's URL is stored as the card's secret, because the URL alone allows posting.
+ * @param {Card} card
+ */
 function hasUrl(card) {
   return ["stored", "file"].includes(card.secret);
 }

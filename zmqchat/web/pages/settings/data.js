@@ -47,8 +47,8 @@ export function makeDataPage() {
     settingField(getCard("files"), "types", t("data.types"), types, { help: t("data.types_hint") }),
   );
   const download = Object.assign(link(t("data.export_link"), "/api/export"), { download: "" });
-  const archive = formCard(t("data.export"), hint(t("data.export_hint")), row(download));
-  return { cards: [retention, collection, archive] };
+  const exportCard = formCard(t("data.export"), hint(t("data.export_hint")), row(download));
+  return { cards: [retention, collection, exportCard] };
 }
 
 /**

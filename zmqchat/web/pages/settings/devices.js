@@ -30,7 +30,7 @@ import { formatTimeAgo } from "./formats.js";
 
 const DEVICES_PATH = "/api/me/devices";
 /** @type {Record<string, import("../i18n.js").Key | undefined>} why push is unavailable */
-const BLOCKER_TEXTS = {
+const UNAVAILABLE_TEXTS = {
   insecure: "devices.needs_https",
   needs_install: "devices.needs_install",
   unsupported: "devices.unsupported",
@@ -39,7 +39,7 @@ const BLOCKER_TEXTS = {
 
 export class DevicesCard {
   #list = make("ul", "devices");
-  #blockerHint = liveRegion("form-hint");
+  #unavailableHint = liveRegion("form-hint");
   #result = liveRegion();
   #errorLabel = liveRegion("problem", "alert");
   #pushState = "";
@@ -58,11 +58,11 @@ export class DevicesCard {
     });
     this.#reload = poll(DEVICES_PATH, async (devices) => {
       this.#pushState = await getPushState();
-      const blockerKey = BLOCKER_TEXTS[this.#pushState];
-      setText(this.#blockerHint, blockerKey ? t(blockerKey) : "");
+      const reasonKey = UNAVAILABLE_TEXTS[this.#pushState];
+      setText(this.#unavailableHint, reasonKey ? t(reasonKey) : "");
       rows.show(devices);
     });
-    const help = account.auditor ? [] : [this.#blockerHint, makePhoneHint()];
+    const help = account.auditor ? [] : [this.#unavailableHint, makePhoneHint()];
     this.element = formCard(
       t("devices.title"),
       this.#list,
@@ -81,13 +81,13 @@ export class DevicesCard {
       "quiet",
     );
     const actionButton = device.current
-      ? button("", () => this.#run(() => (testButton.hidden ? this.#enable() : disable())))
+      ? button("", () => this.#run(() => (testButton.hidden ? this.#enablePush() : disable())))
       : iconButton("remove", t("devices.remove"), () => this.#run(() => this.#remove(device)));
     for (const action of [testButton, actionButton]) {
       action.setAttribute("aria-describedby", ensureId(name));
     }
-    const kind = /iPhone|iPad|Android/.test(device.label) ? "phone" : "computer";
-    return make("li", "form-row", icon(kind), name, row(testButton, actionButton));
+    const iconName = /iPhone|iPad|Android/.test(device.label) ? "phone" : "computer";
+    return make("li", "form-row", icon(iconName), name, row(testButton, actionButton));
   }
 
   /**
@@ -99,17 +99,17 @@ export class DevicesCard {
       element.querySelectorAll("p"),
       element.querySelectorAll("button"),
     ];
-    const isOn = push && (!current || this.#pushState === "on");
+    const isPushOn = push && (!current || this.#pushState === "on");
     const labels = [
       current ? t("devices.current") : t("devices.used", { time: formatTimeAgo(usedAt) }),
       ...(installed ? [t("devices.installed")] : []),
-      t(isOn ? "devices.on" : "devices.off"),
+      t(isPushOn ? "devices.on" : "devices.off"),
     ];
     setText(details, labels.join(" · "));
-    testButton.hidden = !isOn;
+    testButton.hidden = !isPushOn;
     if (!current) return;
-    setText(actionButton, t(isOn ? "devices.turn_off" : "devices.turn_on"));
-    actionButton.hidden = account.auditor || this.#pushState in BLOCKER_TEXTS;
+    setText(actionButton, t(isPushOn ? "devices.turn_off" : "devices.turn_on"));
+    actionButton.hidden = account.auditor || this.#pushState in UNAVAILABLE_TEXTS;
   }
 
   /** @param {() => Promise<unknown>} action */
@@ -117,11 +117,11 @@ export class DevicesCard {
     setText(this.#result, "");
     await attempt(this.#errorLabel, action);
     await this.#reload();
-    if (document.activeElement === document.body) this.#list.focus(); // the button is gone
+    if (document.activeElement === document.body) this.#list.focus(); // the button was removed
     this.#onChange?.();
   }
 
-  async #enable() {
+  async #enablePush() {
     const outcome = await enable();
     if (outcome === "failed") setText(this.#result, t("devices.subscribe_failed"));
     if (outcome === "off") setText(this.#result, t("devices.needs_permission"));

@@ -1,5 +1,5 @@
 /**
- * Shows who is on duty, and warns if alerts cannot reach them.
+ * Shows which agents are on duty, and warns if alerts cannot reach them.
  *
  * @typedef {import("./cards.js").Card} Card
  *
@@ -10,7 +10,10 @@
  * @property {boolean} hasPush
  * @property {boolean} hasEmail
  *
- * @typedef {{open: boolean, agents: AgentDuty[], failing: string[]}} Duty
+ * @typedef {object} Duty
+ * @property {boolean} open whether it is within opening hours
+ * @property {AgentDuty[]} agents
+ * @property {string[]} failing the delivery methods that keep failing
  */
 
 import { liveRegion } from "../forms/parts.js";

@@ -39,12 +39,12 @@ export class FactorsCard {
 
   async #load() {
     const { factors, recoveryCodesLeft: remaining, required } = await request(FACTORS_PATH);
-    const isOn = factors.length > 0;
+    const hasFactors = factors.length > 0;
     const offText = t(required ? "factor.required" : "factor.off");
     this.#factors = factors;
     this.#list.replaceChildren(...this.#factors.map((factor) => this.#makeRow(factor)));
-    this.#list.hidden = this.#renewButton.hidden = !isOn;
-    setText(this.#status, isOn ? t("factor.on", { remaining }) : offText);
+    this.#list.hidden = this.#renewButton.hidden = !hasFactors;
+    setText(this.#status, hasFactors ? t("factor.on", { remaining }) : offText);
   }
 
   /** @param {Factor} factor */
@@ -64,7 +64,7 @@ export class FactorsCard {
   /** @param {() => Promise<unknown>} action */
   async #run(action) {
     await attempt(this.#errorLabel, () => action().then(() => this.#load()));
-    if (document.activeElement === document.body) this.#addButton.focus(); // the button is gone
+    if (document.activeElement === document.body) this.#addButton.focus(); // a button was removed
   }
 
   async #addFactor() {

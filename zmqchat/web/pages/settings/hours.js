@@ -23,9 +23,9 @@ import {
   hasHours,
   inheritedHours,
   initialZone,
-  WEEKDAYS_KEY,
+  TIME_ZONE_PATH,
+  WEEKDAYS_PATH,
   WORKDAYS,
-  ZONE_KEY,
 } from "./week.js";
 
 const MAX_UPCOMING = 3;
@@ -35,8 +35,8 @@ const formatDayAndTime = dateFormatter({ weekday: "long", hour: "numeric", minut
 export function makeHoursPage() {
   const [defaults, sites] = [getCard("support"), getCards("site")];
   const choices = sites.length > 1 || sites.some(hasHours) ? [defaults, ...sites] : [defaults];
-  const effectiveCard = (sites.every(hasHours) && sites[0]) || defaults;
-  const card = choices.find(({ item }) => item === requestedSite()) ?? effectiveCard;
+  const initialCard = (sites.every(hasHours) && sites[0]) || defaults;
+  const card = choices.find(({ item }) => item === requestedSite()) ?? initialCard;
   const { summary, schedule } = makeStatusCards(card);
   const daysOff = settingField(card, "hours.closed", t("days_off.label"), daysOffControl());
   const cards = [summary, makeWeekCard(card), formCard(t("days_off.title"), daysOff)];
@@ -45,15 +45,16 @@ export function makeHoursPage() {
 
 /** @param {Card} card */
 function makeStatusCards(card) {
-  const line = liveRegion("state-line");
+  const statusLine = liveRegion("state-line");
   const list = make("ul", "entries");
   const reload = poll(`/api/sites/${card.item}/status`, (/** @type {Status} */ status) => {
     const { openings: openPeriods, agentAvailable } = status;
     const isOpen = openPeriods.some(([start, end]) => start <= Date.now() && Date.now() < end);
     const text = agentAvailable ? t("here.now") : describeNextOpening(openPeriods);
-    const isSet = hasHours(card) || hasHours(getCard("support"));
-    line.dataset["tone"] = isOpen ? "good" : "";
-    setText(line, t(isSet ? getSummaryKey(isOpen, agentAvailable) : "hours.unset", { text }));
+    const areHoursSet = hasHours(card) || hasHours(getCard("support"));
+    statusLine.dataset["tone"] = isOpen ? "good" : "";
+    const summaryKey = areHoursSet ? getSummaryKey(isOpen, agentAvailable) : "hours.unset";
+    setText(statusLine, t(summaryKey, { text }));
     const upcoming = openPeriods.slice(0, MAX_UPCOMING).map(([, end]) => {
       const when = t("hours.starting", { time: formatDayAndTime(new Date(end)) });
       return makeScheduleEntry(when, describeNextOpening(openPeriods, end));
@@ -65,10 +66,10 @@ function makeStatusCards(card) {
     if (version !== card.version) reload();
     version = card.version;
   });
-  const notes = hint(t("hours.rule"), " ", link(t("hours.wording"), "/settings/texts"));
+  const footnote = hint(t("hours.rule"), " ", link(t("hours.wording"), "/settings/texts"));
   return {
-    summary: make("div", "form-card", line),
-    schedule: formCard(t("hours.forecast"), list, notes),
+    summary: make("div", "form-card", statusLine),
+    schedule: formCard(t("hours.forecast"), list, footnote),
   };
 }
 
@@ -93,7 +94,8 @@ function makeScheduleEntry(when, text) {
 function makeWeekCard(card) {
   const days = DAYS.map((day, index) => {
     const control = dayControl(dayName(index), inheritedHours(card, day));
-    return new Setting(card, day, dayName(index), control, { implied: () => initialZone(card) });
+    const relatedChanges = () => initialZone(card);
+    return new Setting(card, day, dayName(index), control, { relatedChanges });
   });
   const [monday, ...others] = days.slice(0, WORKDAYS.length);
   const editable = others.filter((day) => !day.isLocked);
@@ -122,7 +124,7 @@ function makeTimeZoneField(card) {
     const zone = name.replaceAll("_", " ");
     return name === BROWSER_ZONE ? t("hours.own_zone", { zone }) : zone;
   });
-  const field = settingField(card, ZONE_KEY, t("hours.zone"), menu);
+  const field = settingField(card, TIME_ZONE_PATH, t("hours.zone"), menu);
   card.watch(() => (field.hidden = !hasHours(card))); // saving hours sets the time zone
   return field;
 }
@@ -130,7 +132,7 @@ function makeTimeZoneField(card) {
 /** @param {Card} site */
 function makeDefaultHoursNote(site) {
   const errorLabel = liveRegion("problem", "alert");
-  const changes = Object.fromEntries([WEEKDAYS_KEY, ...DAYS].map((path) => [path, null]));
+  const changes = Object.fromEntries([WEEKDAYS_PATH, ...DAYS].map((path) => [path, null]));
   const reset = button(t("hours.use_common"), async () => {
     if (await attempt(errorLabel, () => enqueue(() => site.save(changes)))) location.reload();
   });

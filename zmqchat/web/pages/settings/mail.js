@@ -63,14 +63,14 @@ function makeServerCard(card) {
     ["none", t("email.unencrypted")],
   ]);
   /** @param {string | null} address */
-  const implied = (address) => {
-    const portDefault = SECURITY_BY_PORT[address?.match(/:(\d+)$/)?.[1] ?? DEFAULT_PORT];
-    return portDefault && !card.locked.includes("security") ? { security: portDefault } : {};
+  const relatedChanges = (address) => {
+    const usualMode = SECURITY_BY_PORT[address?.match(/:(\d+)$/)?.[1] ?? DEFAULT_PORT];
+    return usualMode && !card.locked.includes("security") ? { security: usualMode } : {};
   };
   const help = t("email.server_hint");
   return formCard(
     t("email.server_title"),
-    settingField(card, "server", t("email.server"), server, { help, implied }),
+    settingField(card, "server", t("email.server"), server, { help, relatedChanges }),
     settingField(card, "security", t("email.security"), security, {
       help: t("email.security_hint"),
     }),
@@ -88,7 +88,7 @@ function makeSenderCard(card) {
   });
   const delay = menuControl(DELAYS_S, formatSeconds);
   const url = textControl({ ...NO_AUTOCORRECT, inputMode: "url" });
-  const fallback = { help: t("email.fallback_hint") };
+  const fallbackHelp = { help: t("email.fallback_hint") };
   return formCard(
     t("email.sender_title"),
     settingField(card, "sender", t("email.sender"), sender, {
@@ -97,8 +97,8 @@ function makeSenderCard(card) {
     settingField(card, "after_s", t("email.delay"), delay),
     disclosure(
       t("email.more"),
-      settingField(card, "name", t("email.name"), textControl(), fallback),
-      settingField(card, "colour", t("website.colour"), colourControl(), fallback),
+      settingField(card, "name", t("email.name"), textControl(), fallbackHelp),
+      settingField(card, "colour", t("website.colour"), colourControl(), fallbackHelp),
       settingField(card, "url", t("email.url"), url, { help: t("email.url_hint") }),
     ),
   );

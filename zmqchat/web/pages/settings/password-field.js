@@ -12,11 +12,11 @@ import { saveAll } from "./setting.js";
 /**
  * Unlike other input, the password is never written to the browser's storage.
  * @param {import("./cards.js").Card} card
- * @param {string} serverKey the setting that names the server
+ * @param {string} serverPath the setting that names the server
  * @param {string} label
  * @param {string} help
  */
-export function makePasswordField(card, serverKey, label, help) {
+export function makePasswordField(card, serverPath, label, help) {
   const passwordInput = input({ type: "password", autocomplete: "new-password" });
   const field = new Field(label, passwordInput, help);
   if (card.secret === "file") field.lock(t("form.locked"));
@@ -27,7 +27,7 @@ export function makePasswordField(card, serverKey, label, help) {
   passwordInput.addEventListener("change", () => save(passwordInput.value));
   let pendingPassword = ""; // a password that was rejected because there is no server yet
   card.watch(() => {
-    if (!pendingPassword || !card.values[serverKey]) return;
+    if (!pendingPassword || !card.values[serverPath]) return;
     save(pendingPassword);
     pendingPassword = "";
   });
@@ -42,7 +42,7 @@ export function makePasswordField(card, serverKey, label, help) {
         if (password === passwordInput.value) passwordInput.value = "";
         field.showSaved();
       } catch (error) {
-        if (!card.values[serverKey]) pendingPassword = password;
+        if (!card.values[serverPath]) pendingPassword = password;
         if (!(error instanceof Unreachable)) return field.showError(describeProblem(error));
         field.showPending(t("form.offline"));
         // Save the server address first, because changing the address deletes the password.

@@ -32,13 +32,13 @@ export class Preview {
 
   /** Return the preview column, and a button that toggles the column on narrow screens. */
   asColumn() {
-    const state = segmentedControl([
+    const stateControl = segmentedControl([
       [true, t("preview.open")],
       [false, t("preview.closed")],
     ]);
-    state.set(true);
-    state.element.addEventListener("change", () => this.show({ open: state.get() }));
-    const header = row(make("h2", "", t("preview.title")), state.element);
+    stateControl.set(true);
+    stateControl.element.addEventListener("change", () => this.show({ open: stateControl.get() }));
+    const header = row(make("h2", "", t("preview.title")), stateControl.element);
     const aside = setAriaLabel(make("section", "preview", header, this.frame), t("preview.title"));
     const switchView = () => {
       const isShown = aside.parentElement?.classList.toggle("shows-preview");

@@ -1,4 +1,4 @@
-/** Explains rejected values, conflicts and test results. */
+/** Describes rejected values, conflicting edits by two admins, and delivery test results. */
 
 import { codeBlock, panel, row } from "../forms/parts.js";
 import { describeError } from "../net/failures.js";
@@ -24,15 +24,15 @@ export function describeProblem(error) {
  * @param {{changedBy: string | null, changedAt: number | null}} change
  * @param {string} originalValue
  * @param {string} currentValue
- * @param {Node[]} choices
+ * @param {Node[]} buttons
  */
-export function makeConflictPanel({ changedBy, changedAt }, originalValue, currentValue, choices) {
+export function makeConflictPanel({ changedBy, changedAt }, originalValue, currentValue, buttons) {
   const name = changedBy || t("conflict.another_admin");
   const values = make("dl");
   values.append(make("dt", "", t("conflict.before")), make("dd", "", originalValue));
   values.append(make("dt", "", t("conflict.theirs")), make("dd", "", currentValue));
   const title = t("conflict.title", { name, time: formatTimeAgo(changedAt ?? Date.now()) });
-  return panel(title, values, row(...choices));
+  return panel(title, values, row(...buttons));
 }
 
 /**

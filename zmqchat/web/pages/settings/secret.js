@@ -15,18 +15,18 @@ const STATE_KEYS = /** @type {const} */ ({
 
 /** @param {import("./cards.js").Card} card */
 export function makeSecretSection(card) {
-  const state = hint();
+  const stateHint = hint();
   const output = make("div");
   const errorLabel = liveRegion("problem", "alert");
   const createButton = button("", create);
   let isPending = false;
   card.watch(() => {
-    setText(state, t(STATE_KEYS[card.secret]));
+    setText(stateHint, t(STATE_KEYS[card.secret]));
     setText(createButton, t(card.secret === "none" ? "secret.create" : "secret.replace"));
     createButton.hidden = card.secret === "file";
   });
   return {
-    element: make("div", "form-stack", output, row(createButton, state), errorLabel),
+    element: make("div", "form-stack", output, row(createButton, stateHint), errorLabel),
     create,
   };
 

@@ -9,8 +9,8 @@
  * @typedef {object} Options
  * @property {string | Node} [help]
  * @property {boolean} [isManual] save only when `save` is called
- * @property {(value: any) => Promise<boolean>} [confirm] false discards the change
- * @property {(value: any) => Values} [implied] other changes to save with this one
+ * @property {(value: any) => Promise<boolean>} [confirm] runs before a save; false cancels it
+ * @property {(value: any) => Values} [relatedChanges] other changes to save with this one
  * @property {(value: any) => any} [suggest] returns a correction of a rejected value
  */
 
@@ -172,19 +172,20 @@ export class Setting {
   }
 
   async #send() {
-    const { confirm, implied } = this.#options;
+    const { confirm, relatedChanges } = this.#options;
     const [path, value] = [this.#path, this.#control.get()];
     if (confirm && !(await confirm(value))) return this.revert();
     const isOutdated = () => !isEqual(value, this.#control.get());
     try {
-      await this.#card.save({ ...implied?.(value), [path]: value }, { [path]: this.#baseValue });
+      const changes = { ...relatedChanges?.(value), [path]: value };
+      await this.#card.save(changes, { [path]: this.#baseValue });
     } catch (error) {
       if (error instanceof Refused && isOutdated()) return; // the newer input is saved separately
       throw error;
     }
     this.#baseValue = this.#card.values[path];
     if (unsaved.has(this) && isOutdated()) return this.#onInput();
-    this.revert();
+    this.revert(); // replace the input with the value that the server stored
     this.#field.showSaved();
   }
 

@@ -1,8 +1,9 @@
 /**
  * Parses informal opening times, such as "2-6" for 14:00 to 18:00.
  *
- * Ambiguous times are resolved only in this form, where the user sees the result. The server
- * receives 24-hour times. Times in nodes.yaml, imports and API requests are taken literally.
+ * A time is ambiguous if it could be AM or PM. Such times are resolved only here in the browser,
+ * where the user sees the result. The server receives 24-hour times. Times in nodes.yaml, imports
+ * and API requests are taken literally.
  *
  * @typedef {[start: number, end: number]} Period Minutes since midnight; may end the next day.
  * @typedef {{minutes: number, isAmbiguous: boolean, is24Hour: boolean}} Time
@@ -26,8 +27,8 @@ export function parseDay(text) {
   /** @type {Period[]} */
   const breaks = [];
   let isMerged = false;
-  for (const part of text.split(/[,;&]|\band\b/)) {
-    const period = parsePeriod(part, periods[0]);
+  for (const periodText of text.split(/[,;&]|\band\b/)) {
+    const period = parsePeriod(periodText, periods[0]);
     if (period === null) return { hours: text, breaks: [], isMerged: false, isOvernight: false };
     const [start, end] = period;
     const overlapping = periods.filter(([from, to]) => from < end && start < to);
@@ -66,7 +67,7 @@ export function formatTime(minutes) {
  */
 export function toDisplayTimes(text) {
   const texts = text.trim().split(RANGE_SEPARATOR);
-  const times = texts.flatMap((part) => parseTime(part) ?? []);
+  const times = texts.flatMap((timeText) => parseTime(timeText) ?? []);
   return times.length === 2 ? times.map(({ minutes }) => formatTime(minutes)) : texts;
 }
 
@@ -91,6 +92,7 @@ function parsePeriod(text, earliest) {
 }
 
 /**
+ * Guess whether an ambiguous start time is PM. The comments below show inputs where it is.
  * @param {Time} from
  * @param {Time} to
  * @param {Period} [earliest]

@@ -44,14 +44,16 @@ function makeProviderCard(card) {
     makePasswordField(card, "issuer", t("sso.secret"), t("sso.secret_hint")),
     settingField(card, "enabled", t("sso.enabled"), switchControl(), {
       help: link(t("sso.enabled_hint"), "/profile"),
-      confirm: confirmSwitchingOff(t("sso.disable_question")),
+      confirm: makeDisableConfirmation(t("sso.disable_question")),
     }),
     settingField(card, "create_accounts", t("sso.create"), switchControl(), {
       help: t("sso.create_hint"),
     }),
     settingField(card, "passwords", t("sso.passwords"), switchControl(), {
       help: t("sso.passwords_hint"),
-      confirm: confirmSwitchingOff(`${t("sso.passwords_question")} ${t("sign_in.sessions_end")}`),
+      confirm: makeDisableConfirmation(
+        `${t("sso.passwords_question")} ${t("sign_in.sessions_end")}`,
+      ),
     }),
     disclosure(
       t("email.more"),
@@ -65,7 +67,7 @@ function makeProviderCard(card) {
  * @param {string} question
  * @returns {(isOn: boolean) => Promise<boolean>}
  */
-function confirmSwitchingOff(question) {
+function makeDisableConfirmation(question) {
   const answers = { yes: t("sso.switch_off"), no: t("form.cancel") };
   return async (isOn) => isOn || confirmDialog(question, answers);
 }
@@ -125,14 +127,14 @@ function makeFactorCard() {
 }
 
 function makeUrlsCard() {
-  const redirect = codeBlock(`${location.origin}/sign-in`);
-  const logout = codeBlock(`${location.origin}/api/sso/logout`);
+  const redirectUrl = codeBlock(`${location.origin}/sign-in`);
+  const logoutUrl = codeBlock(`${location.origin}/api/sso/logout`);
   return formCard(
     t("sso.addresses"),
-    redirect,
-    row(copyButton(t("sso.copy_redirect"), redirect)),
-    logout,
-    row(copyButton(t("sso.copy_logout"), logout)),
+    redirectUrl,
+    row(copyButton(t("sso.copy_redirect"), redirectUrl)),
+    logoutUrl,
+    row(copyButton(t("sso.copy_logout"), logoutUrl)),
   );
 }
 

@@ -72,7 +72,8 @@ function makeNewTeamField() {
   nameInput.addEventListener("keydown", ({ key, isComposing }) => {
     if (key === "Enter" && !isComposing) add.click();
   });
-  // A reused ID would inherit the conversations and webhook filters of a deleted team.
+  // The suffix makes the ID unique: with a reused ID, a new team would inherit the conversations
+  // and webhook filters of a deleted one.
   const makeSuffix = () => Date.now().toString(36).slice(-5);
   let suffix = makeSuffix();
   return field.element;
@@ -97,14 +98,16 @@ function makeNewTeamField() {
 function makeRoutingCard(teams) {
   const routing = getCard("routing");
   const ids = teams.map(({ item }) => item);
-  const fallback = menuControl([null, ...ids], (id) => (id ? teamName(id) : t("routing.no_team")));
+  const describeTeam = (/** @type {string | null} */ id) =>
+    id ? teamName(id) : t("routing.no_team");
+  const defaultTeamMenu = menuControl([null, ...ids], describeTeam);
   return formCard(
     t("routing.title"),
     hint(t("routing.order")),
     settingField(routing, "ask_customer", t("routing.ask"), switchControl(), {
       help: t("routing.ask_hint"),
     }),
-    settingField(routing, "default_team", t("routing.default"), fallback),
+    settingField(routing, "default_team", t("routing.default"), defaultTeamMenu),
   );
 }
 
@@ -117,6 +120,7 @@ function makeVisibilityCard() {
   const field = settingField(routing, "visibility", t("access.label"), choice);
   const exceptions = hint(t("access.exceptions"));
   routing.watch(() => (exceptions.hidden = routing.values["visibility"] === "all"));
-  const others = hint(t("access.others"), " ", link(t("access.webhooks"), "/settings/webhooks"));
-  return formCard(t("access.title"), field, exceptions, others);
+  const webhooksLink = link(t("access.webhooks"), "/settings/webhooks");
+  const webhooksHint = hint(t("access.others"), " ", webhooksLink);
+  return formCard(t("access.title"), field, exceptions, webhooksHint);
 }

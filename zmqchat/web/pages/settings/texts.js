@@ -21,7 +21,7 @@ import { currentSite, makeSiteMenu } from "./sites.js";
 import { translationsControl } from "./translations.js";
 
 const GREETING_PATH = "look.greeting";
-const SUGGESTIONS_PATH = "questions";
+const SUGGESTIONS_PATH = "questions"; // suggested questions that a customer can click
 const AWAY_PATH = "away_message";
 const CONTACT_PROMPT_PATH = "contact.question";
 
@@ -58,11 +58,11 @@ export function makeTextsPage() {
   /**
    * @param {string} path
    * @param {string} label
-   * @param {string} builtIn
+   * @param {string} defaultText
    */
-  function makeTextField(path, label, builtIn, help = "") {
+  function makeTextField(path, label, defaultText, help = "") {
     const rows = path === SUGGESTIONS_PATH ? 3 : 2;
-    const control = translationsControl(label, usedLanguages(site), builtIn, rows);
+    const control = translationsControl(label, usedLanguages(site), defaultText, rows);
     if (!site.locked.includes(path)) editableControls.push(control);
     control.element.addEventListener("focusin", ({ target }) => {
       const language = /** @type {HTMLElement} */ (target).lang;
@@ -76,9 +76,9 @@ export function makeTextsPage() {
  * @param {Card} site
  * @returns {string[]} the main language first; may contain duplicates
  */
-export function usedLanguages({ values, unsavedValues: typed }) {
+export function usedLanguages({ values, unsavedValues }) {
   const paths = [GREETING_PATH, SUGGESTIONS_PATH, AWAY_PATH, CONTACT_PROMPT_PATH];
-  const texts = paths.map((path) => typed[path] ?? values[path]);
+  const texts = paths.map((path) => unsavedValues[path] ?? values[path]);
   return [values["language"], ...texts.flatMap(Object.keys)];
 }
 
@@ -122,9 +122,9 @@ function makeChatLanguageField(site) {
 
 /**
  * @param {Card} site
- * @param {HTMLElement} question
+ * @param {HTMLElement} promptField
  */
-function makeContactCard(site, question) {
+function makeContactCard(site, promptField) {
   const modeControl = segmentedControl([
     ["off", t("form.off")],
     ["optional", t("texts.optional")],
@@ -136,8 +136,9 @@ function makeContactCard(site, question) {
   ]);
   const askField = settingField(site, "contact.ask", t("texts.ask"), modeControl);
   const whenField = settingField(site, "contact.when", t("texts.when"), timingControl);
-  site.watch(() => (whenField.hidden = question.hidden = modeControl.get() === "off"));
-  return formCard(t("texts.contact"), askField, whenField, question, hint(t("texts.privacy_note")));
+  site.watch(() => (whenField.hidden = promptField.hidden = modeControl.get() === "off"));
+  const privacyNote = hint(t("texts.privacy_note"));
+  return formCard(t("texts.contact"), askField, whenField, promptField, privacyNote);
 }
 
 /** @param {Card} site */

@@ -22,7 +22,7 @@ import { saveAll, settingField } from "./setting.js";
 import { teamOptions } from "./teams.js";
 
 /** @type {Record<string, import("../i18n.js").Key>} */
-const EVENTS = {
+const EVENT_LABELS = {
   message: "webhooks.message",
   opened: "webhooks.opened",
   waiting: "webhooks.waiting",
@@ -30,14 +30,14 @@ const EVENTS = {
   rated: "webhooks.rated",
   edited: "webhooks.edited",
 };
-const URL_INPUT = {
+const URL_INPUT_OPTIONS = {
   ...NO_AUTOCORRECT,
   inputMode: "url",
   placeholder: "https://shop.example/events",
 };
 
 export function makeWebhooksPage() {
-  const url = input(URL_INPUT);
+  const url = input(URL_INPUT_OPTIONS);
   const field = new Field(t("webhooks.new_url"), url);
   const add = button(t("webhooks.add"), create, "");
   const intro = make("p", "", t("webhooks.hint"));
@@ -69,7 +69,9 @@ export function makeWebhooksPage() {
  * @param {HTMLElement} nextFocus receives the focus when the webhook is deleted
  */
 function makeWebhookCard(card, nextFocus) {
-  const events = checklistControl(Object.entries(EVENTS).map(([kind, key]) => [kind, t(key)]));
+  const events = checklistControl(
+    Object.entries(EVENT_LABELS).map(([kind, key]) => [kind, t(key)]),
+  );
   const secret = makeSecretSection(card);
   const deliveries = makeDeliveryList(card);
   const [title, result] = [make("h2"), liveRegion()];
@@ -81,7 +83,7 @@ function makeWebhookCard(card, nextFocus) {
   }
   const element = make("section", "form-card", title, inactiveWarning);
   element.append(
-    settingField(card, "url", t("website.address"), textControl(URL_INPUT)),
+    settingField(card, "url", t("website.address"), textControl(URL_INPUT_OPTIONS)),
     settingField(card, "events", t("webhooks.events"), events),
     makeTeamFilter(card),
     settingField(card, "paused", t("webhooks.pause"), switchControl(), {
@@ -136,7 +138,7 @@ function makeDeliveryList(card) {
     const deliveries = await request(`/api/webhooks/${card.item}/deliveries`);
     const entries = deliveries.map((delivery) => {
       const outcome = t(delivery.ok ? "webhooks.delivered" : "webhooks.failed");
-      const kind = t(EVENTS[delivery.kind] ?? "webhooks.test_event");
+      const kind = t(EVENT_LABELS[delivery.kind] ?? "webhooks.test_event");
       return makeDeliveryResult(
         delivery,
         [outcome, kind, formatFullTime(new Date(delivery.at))].join(" · "),

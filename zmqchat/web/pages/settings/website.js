@@ -64,11 +64,11 @@ function makeAddressCard(site) {
     suggest: correctAddresses,
   });
   /** @type {import("./addresses.js").LastSeen[] | undefined} */
-  let sightings;
-  const show = () => sightings && control.showStatuses(site.values["origins"], sightings);
+  let lastSeenList;
+  const show = () => lastSeenList && control.showStatuses(site.values["origins"], lastSeenList);
   site.watch(show);
   poll(`/api/sites/${site.item}/status`, (status) => {
-    sightings = status.sightings;
+    lastSeenList = status.sightings;
     show();
   });
   return formCard(t("website.title"), field);
@@ -111,7 +111,7 @@ function makeIdentityCard(site) {
   const details = make(
     "div",
     "form-stack",
-    makeServerSamples(site),
+    makeTokenSamples(site),
     settingField(auth, "identity", t("identity.who"), mode, { help: t("identity.who_hint") }),
   );
   // Without a secret, requiring a sign-in would lock every customer out.
@@ -122,7 +122,7 @@ function makeIdentityCard(site) {
 }
 
 /** @param {Card} site */
-function makeServerSamples(site) {
+function makeTokenSamples(site) {
   const samples = buildTokenSamples(site.item);
   const language = segmentedControl(Object.keys(samples).map((name) => [name, name]));
   const code = codeBlock(samples["PHP"]);

@@ -10,17 +10,18 @@ import { make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { formatTime, parseDay, RANGE_SEPARATOR, toDisplayTimes } from "./shop-times.js";
 
+/** The setting path of each day's hours. */
 export const DAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"].map((day) => `hours.${day}`);
 export const WORKDAYS = DAYS.slice(0, 5);
-export const WEEKDAYS_KEY = "hours.weekdays";
-export const ZONE_KEY = "hours.time_zone";
+export const WEEKDAYS_PATH = "hours.weekdays"; // the default for Monday to Friday
+export const TIME_ZONE_PATH = "hours.time_zone";
 export const CLOSED = "closed";
 export const DEFAULT_SHIFT = "9:00-17:00";
 export const BROWSER_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** @param {Card} card */
 export function hasHours({ values }) {
-  return [WEEKDAYS_KEY, ...DAYS].some((path) => values[path]);
+  return [WEEKDAYS_PATH, ...DAYS].some((path) => values[path]);
 }
 
 /**
@@ -29,18 +30,20 @@ export function hasHours({ values }) {
  * @returns {string} the default hours for a day
  */
 export function inheritedHours({ values }, day) {
-  return (WORKDAYS.includes(day) && values[WEEKDAYS_KEY]) || CLOSED;
+  return (WORKDAYS.includes(day) && values[WEEKDAYS_PATH]) || CLOSED;
 }
 
 /**
  * @param {Card} card
- * @returns {Record<string, string>} the browser's time zone, to be saved with the first hours
+ * @returns {Record<string, string>} a change that sets the browser's time zone, if no hours or
+ *   time zone are stored yet
  */
 export function initialZone(card) {
-  return hasHours(card) || card.values[ZONE_KEY] !== "UTC" ? {} : { [ZONE_KEY]: BROWSER_ZONE };
+  const isConfigured = hasHours(card) || card.values[TIME_ZONE_PATH] !== "UTC";
+  return isConfigured ? {} : { [TIME_ZONE_PATH]: BROWSER_ZONE };
 }
 
-/** Create the two fields of a shift. A whole range can also be typed into either. */
+/** Create the start and end fields of a shift (an open period). Either accepts a whole range. */
 export function shiftControl() {
   const inputs = [t("hours.from"), t("hours.to")].map(
     (label) => setAriaLabel(input(NO_AUTOCORRECT), label),
