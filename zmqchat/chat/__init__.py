@@ -1,1 +1,1 @@
-"""Messages: from a session to the store, and from there to every session in the cluster."""
+"""Stores chat messages, and delivers them to WebSocket sessions throughout the cluster."""

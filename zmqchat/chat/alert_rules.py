@@ -1,9 +1,9 @@
 """Decides which steps of an alert are due, and who is notified; see docs/alerts.md.
 
-A *step* is one stage of escalation. Steps are decided per case. Notifications are decided per
-destination, from the steps taken since that destination's last notification. A notification that is
-delayed by a throttle or a pause therefore needs no queue: a later run recomputes the notification,
-unless the alert has ended by then.
+A *case* here is a conversation whose customer is waiting, and a *step* is one stage of escalation.
+Steps are decided per case. Notifications are decided per destination, from the steps taken since
+that destination's last notification. A notification that is delayed by a throttle or a pause
+therefore needs no queue: a later run recomputes it, unless the alert has ended by then.
 """
 
 from __future__ import annotations
@@ -21,7 +21,8 @@ from zmqchat.store.alert_decisions import AlertDecision, Destination, LastAlert
 from zmqchat.store.notifications import Medium, Notification, NotificationKind
 from zmqchat.store.unattended import EscalationStep, UnattendedCase
 
-FLOOD_WINDOW_MS = 65_000  # one minute, plus the delay in detecting a waiting customer
+# Minimum time between notifications: one minute, plus the delay in detecting a waiting customer.
+FLOOD_WINDOW_MS = 65_000
 MAIL_INTERVAL_MS = 15 * 60_000
 REPLACE_INTERVAL_MS = 5000  # between push notifications about the same customer
 SUMMARY_COOLDOWN_MS = 5 * 60_000  # after a summary, new messages cause no push for this long
@@ -32,20 +33,20 @@ class Roster(NamedTuple):
     """Who can be alerted, and how."""
 
     agents: Set[str]  # enabled, and neither bots nor auditors; empty in "open" mode
-    paused: Set[str]
-    looking: Set[str]
+    paused: Set[str]  # agents who have paused their alerts
+    looking: Set[str]  # agents who are viewing the desk page, and so need no alert
     reachable: Set[Destination]
     members: Mapping[str | None, Set[str]]  # by team
     has_bots: bool = False
 
-    def on_duty(self, team: str | None) -> Set[str]:
+    def agents_on_duty(self, team: str | None) -> Set[str]:
         return (self.members.get(team) or self.agents) - self.paused
 
     def is_on_duty(self, agent: str | None) -> bool:
         return agent in self.agents and agent not in self.paused
 
-    def is_watching(self, case: UnattendedCase) -> bool:
-        """Whether an agent who is responsible for a case is looking at the desk."""
+    def is_watched(self, case: UnattendedCase) -> bool:
+        """Whether an agent who is responsible for a case is viewing the desk page."""
         if case.assignee in self.looking:
             return True
         if self.is_on_duty(case.assignee):
@@ -65,7 +66,7 @@ def decide(
     is_open_now = functools.cache(lambda site: is_open(config, site, now_ms))
     due: list[tuple[UnattendedCase, EscalationStep]] = []
     # Per destination: its cases, each with only the steps addressed to that destination.
-    addressed: dict[Destination, list[UnattendedCase]] = collections.defaultdict(list)
+    cases_by_destination: dict[Destination, list[UnattendedCase]] = collections.defaultdict(list)
     for case in cases:
         if not is_open_now(get_customer_site(case.customer)):
             continue
@@ -77,15 +78,15 @@ def decide(
         for step, at_ms in steps.items():
             for destination in audience(step, case.team, case.assignee):
                 steps_by_destination[destination][step] = at_ms
-        for destination, own_steps in steps_by_destination.items():
-            addressed[destination].append(case._replace(steps=own_steps))
+        for destination, destination_steps in steps_by_destination.items():
+            cases_by_destination[destination].append(case._replace(steps=destination_steps))
     notifications = {}
-    for destination, own_cases in addressed.items():
+    for destination, destination_cases in cases_by_destination.items():
         decide_notification = (
             _decide_mail if destination.medium is Medium.MAIL else _decide_push_or_channel
         )
         last = last_alerts.get(destination, LastAlert())
-        if notification := decide_notification(destination, own_cases, last, now_ms):
+        if notification := decide_notification(destination, destination_cases, last, now_ms):
             notifications[destination] = notification
     return AlertDecision(now_ms, due, notifications)
 
@@ -120,7 +121,7 @@ def _reached_steps(
     if alerts.morning_email and wrote_while_closed(case, config):
         yield EscalationStep.MORNING
     if EscalationStep.ASSIGNEE not in case.steps:
-        if roster.is_watching(case) or (roster.has_bots and now_ms < case.since_ms + BOT_GRACE_MS):
+        if roster.is_watched(case) or (roster.has_bots and now_ms < case.since_ms + BOT_GRACE_MS):
             return
         yield EscalationStep.ASSIGNEE
     elapsed_s = (now_ms - case.steps.get(EscalationStep.ASSIGNEE, now_ms)) / 1000
@@ -134,8 +135,8 @@ def _audience(
     roster: Roster, config: Config, step: EscalationStep, team: str | None, assignee: str | None
 ) -> Iterator[Destination]:
     assigned = {assignee} if assignee and roster.is_on_duty(assignee) else set()
-    agents = roster.on_duty(team) | assigned
-    mail_target = next((item.id for item in config.teams if item.id == team and item.email), "")
+    agents = roster.agents_on_duty(team) | assigned
+    mail_target = next((entry.id for entry in config.teams if entry.id == team and entry.email), "")
     if step is EscalationStep.TEAM:
         yield Destination(Medium.MAIL, target=mail_target)
         channels = (channel for channel in config.channels if channel.receives(team))
@@ -187,7 +188,7 @@ def _decide_push_or_channel(
     interval_ms = REPLACE_INTERVAL_MS if is_replacement else FLOOD_WINDOW_MS
     if (is_outstanding or not is_single) and now_ms < last.at_ms + interval_ms:
         return None
-    # An agent who has missed a customer during a pause gets the list of all waiting customers.
+    # If an agent's alerts were paused when this customer arrived, list all waiting customers.
     is_late = now_ms > min(to_report[0].steps.values()) + FLOOD_WINDOW_MS
     if not is_single or (is_late and to_report[0].row not in reported and len(cases) > 1):
         return _summary_notification(destination, cases)

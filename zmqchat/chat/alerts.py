@@ -43,7 +43,7 @@ class AgentContact(NamedTuple):
 
 class _AlertPlan(NamedTuple):
     decision: AlertDecision
-    previous_ms: int
+    previous_ms: int  # the time of the previous decision
     devices: dict[str, list[str]]
 
 
@@ -52,22 +52,22 @@ def list_contacts(database: Database, config: Config, now_ms: int) -> list[Agent
     if config.auth.mode == "open":
         return []
     preferences = alert_preferences.read_all(database)
-    subscribed = devices.list_subscribed(database, now_ms)
+    push_devices = devices.list_subscribed(database, now_ms)
     contacts = []
     for account in accounts.list_agents(database):
         user = account.name
-        ids = [device.id for device in subscribed if device.user == user]
-        is_in_use = account.password_hash or account.email or ids
+        device_ids = [device.id for device in push_devices if device.user == user]
+        is_in_use = account.password_hash or account.email or device_ids
         if account.role is Role.BOT or (user == config.support.account and not is_in_use):
             continue
-        own_preferences = preferences.get(user, alert_preferences.AlertPreferences())
+        agent_preferences = preferences.get(user, alert_preferences.AlertPreferences())
         has_email = bool(
             config.mail.server
-            and own_preferences.email
+            and agent_preferences.email
             and sso_sessions.alert_address(database, account)
         )
-        pause_end = own_preferences.pause_end(now_ms)
-        contacts.append(AgentContact(user, account.display_name, pause_end, ids, has_email))
+        pause_end = agent_preferences.pause_end(now_ms)
+        contacts.append(AgentContact(user, account.display_name, pause_end, device_ids, has_email))
     return contacts
 
 
@@ -108,8 +108,8 @@ class Alerter:
         self._store = store
         self._now_ms = now_ms
         self._wake_senders = wake_senders
-        self._planned: _AlertPlan | None = None
-        self._pause_period_ms = range(0)  # a range, so that setting the clock back ends it
+        self._pending_plan: _AlertPlan | None = None
+        self._pause_period_ms = range(0)  # a range, so that a backward clock jump ends the pause
         # The last input for which nothing was due, and the period in which that remains true.
         self._idle_input: object = None
         self._idle_period_ms = range(0)
@@ -117,12 +117,12 @@ class Alerter:
     async def _is_due(self) -> bool:
         if self._now_ms() in self._pause_period_ms:
             return False
-        self._planned = await self._store.read(self._plan)
-        return self._planned is not None
+        self._pending_plan = await self._store.read(self._plan)
+        return self._pending_plan is not None
 
     async def _commit(self) -> None:
-        if self._planned is not None:
-            await self._store.write(alert_decisions.commit, *self._planned)
+        if self._pending_plan is not None:
+            await self._store.write(alert_decisions.commit, *self._pending_plan)
             self._wake_senders()
 
     def _plan(self, database: Database) -> _AlertPlan | None:
@@ -139,19 +139,20 @@ class Alerter:
         current_input = (previous_ms, unattended.fingerprint(database, now_ms), roster, config)
         if now_ms in self._idle_period_ms and current_input == self._idle_input:
             return None
-        cases, last = unattended.read(database, now_ms), alert_decisions.last_alerts(database)
+        cases = unattended.read(database, now_ms)
+        last_alerts = alert_decisions.last_alerts(database)
         self._pause_period_ms = range(
             now_ms, now_ms + min(MAX_PAUSE_MS, PAUSE_PER_CASE_MS * len(cases))
         )
         # The decision's timestamp must not be earlier than any message that it covers.
         at_ms = max(now_ms, previous_ms + 1, *(case.wrote_at_ms for case in cases))
-        decision = decide(cases, roster, last, config, at_ms)
+        decision = decide(cases, roster, last_alerts, config, at_ms)
         if decision.steps or decision.notifications:
             return _AlertPlan(
                 decision, previous_ms, {agent.user: agent.devices for agent in contacts}
             )
         self._idle_input = current_input
-        self._idle_period_ms = range(now_ms, next_deadline_ms(cases, last, config, at_ms))
+        self._idle_period_ms = range(now_ms, next_deadline_ms(cases, last_alerts, config, at_ms))
         return None
 
     def _build_roster(

@@ -23,9 +23,14 @@ POLL_INTERVAL_S = 5.0
 
 
 class Announcements:
-    """Sends announcements to local sessions. Legacy clients get a ``desk`` message instead."""
+    """Sends announcements to local sessions.
 
-    def __init__(self, store: Store, hub: Hub, bus: Bus, desk: str, rng: random.Random) -> None:
+    Legacy clients get an ordinary message from ``desk_account``, the agents' shared account.
+    """
+
+    def __init__(
+        self, store: Store, hub: Hub, bus: Bus, desk_account: str, rng: random.Random
+    ) -> None:
         self.recheck = PeriodicTask(
             "check for announcements",
             self._send_new,
@@ -34,16 +39,16 @@ class Announcements:
         self._store = store
         self._hub = hub
         self._bus = bus
-        self._desk = desk
+        self._desk_account = desk_account
         self._seen_ids: list[int] = []  # recent ids that were already sent or predate this process
 
     async def start(self) -> None:
         """Mark existing announcements as seen, so that they are not sent again."""
         self._seen_ids = await self._store.read(announcements.recent_ids)
 
-    async def send(self, text: str, to: To, by: str) -> Announcement:
+    async def send(self, text: str, audience: To, by: str) -> Announcement:
         """Send an announcement on all nodes; raise `Refused` if it is empty or too long."""
-        announcement = await self._store.write(announcements.add, text, to, by=by)
+        announcement = await self._store.write(announcements.add, text, audience, by=by)
         self.recheck.run_soon()
         self._bus.publish_control(Announced())
         return announcement
@@ -55,25 +60,25 @@ class Announcements:
             self._seen_ids = sorted(seen_ids, reverse=True)[: announcements.TRACKED_IDS]
             await self._broadcast(announcement, audience)
 
-    async def _broadcast(self, announcement: Announcement, to: To) -> None:
+    async def _broadcast(self, announcement: Announcement, audience: To) -> None:
         event = announcement_frame(announcement)
 
         def push(user: str) -> None:
             for session in self._hub.sessions_by_user(user):
-                if to is To.ALL or session.agent == (to is To.AGENTS):
+                if audience is To.ALL or session.agent == (audience is To.AGENTS):
                     session.push(event if session.v1 else self._as_message(announcement, session))
 
         await run_in_batches(self._hub.users, push)
 
     def _as_message(self, announcement: Announcement, session: Session) -> bytes:
-        """Encode an announcement as a desk message, for clients without ``zmqchat.v1``."""
+        """Encode an announcement as a chat message, for clients without ``zmqchat.v1``."""
         user = session.user
         return message_frame(
             Message(
                 id=f"{announcement.id:016x}",
                 seq=0,  # not part of any conversation
                 conversation=user,
-                sender=self._desk,
+                sender=self._desk_account,
                 receiver=user,
                 agent=None,
                 msg=announcement.msg,

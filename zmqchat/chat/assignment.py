@@ -1,4 +1,7 @@
-"""Applies the decisions of `assignment_rules`, as a timed job or at a team lead's request."""
+"""Applies the decisions of `assignment_rules`, as a timed job or at a team lead's request.
+
+A *case* is a conversation's state, which includes its team and its assignee.
+"""
 
 from __future__ import annotations
 
@@ -31,21 +34,21 @@ class Assigner:
         self._store = store
         self._cases = cases
         self._availability = availability
-        self._planned: list[Assignment] = []
+        self._pending_assignments: list[Assignment] = []
         self._disconnected_at_ms: dict[str, int] = {}  # only for assignees of waiting cases
         self._assigned_at_ms: dict[str, int] = {}  # for round-robin among equally busy agents
         settings.on_change(self._update_routing)
         self._update_routing()
 
     async def share_out(
-        self, lead: Identity, assignee: str | None, *, dry_run: bool
+        self, team_lead: Identity, assignee: str | None, *, dry_run: bool
     ) -> list[str | None]:
         """Distribute the waiting cases of ``assignee``; None selects the unassigned cases.
 
-        Returns a recipient for each case that moves, and None for each that does not.
+        Returns the new assignee of each case, or None for a case that is not reassigned.
         """
         teams, store = self._settings.teams, self._store
-        viewer, author = teams.viewer(lead), (lead.user, lead.display_name)
+        viewer, author = teams.viewer(team_lead), (team_lead.user, team_lead.display_name)
         waiting = await store.read(assignment.waiting_cases)
         queue = [
             case
@@ -55,30 +58,30 @@ class Assigner:
         staffing = Staffing(await self._count_open_cases(), teams.members, set(), {})
         plan = list(share_out(queue, staffing, Counter(case.assignee for case in waiting)))
         if dry_run:
-            moved = {step.case.conversation: step.agent for step in plan}
+            new_assignees = {decision.case.conversation: decision.agent for decision in plan}
         else:
-            moved = await self._reassign(plan, author)
-        return [moved.get(case.conversation) for case in queue]
+            new_assignees = await self._reassign(plan, author)
+        return [new_assignees.get(case.conversation) for case in queue]
 
     async def _reassign(
         self, plan: Sequence[Assignment], author: tuple[str, str]
     ) -> dict[str, str | None]:
         """Apply a plan in short transactions, and return the new assignees by conversation."""
-        moved = {}
+        new_assignees = {}
         for start in range(0, len(plan), MAX_ASSIGNMENTS_PER_STEP):
             batch = plan[start : start + MAX_ASSIGNMENTS_PER_STEP]
             changes = await self._store.write(assignment.assign, batch, None, author)
             for conversation, (case, entry) in changes.items():
                 self._cases.publish(conversation, case, entry)
-                moved[conversation] = case.assignee
-        return moved
+                new_assignees[conversation] = case.assignee
+        return new_assignees
 
     def _update_routing(self) -> None:
         config = self._settings.config
         self._store.set_routing(config.teams, config.routing)
 
     async def _plan(self) -> bool:
-        """Plan the next step, and return whether there is anything to do."""
+        """Plan the next batch of assignments, and return whether there is anything to do."""
         routing = self._settings.config.routing
         queue = await self._store.read(assignment.waiting_cases) if routing.auto_assign else []
         if not queue:
@@ -86,8 +89,8 @@ class Assigner:
             return False
         now_ms = await self._store.time_ms()
         decisions = decide(queue, await self._read_staffing(queue, now_ms), routing, now_ms)
-        self._planned = list(itertools.islice(decisions, MAX_ASSIGNMENTS_PER_STEP))
-        return bool(self._planned)
+        self._pending_assignments = list(itertools.islice(decisions, MAX_ASSIGNMENTS_PER_STEP))
+        return bool(self._pending_assignments)
 
     async def _read_staffing(self, queue: Sequence[WaitingCase], now_ms: int) -> Staffing:
         teams, get_presence = self._settings.teams, self._availability.get_presence
@@ -114,8 +117,8 @@ class Assigner:
 
     async def _apply(self) -> None:
         max_open = self._settings.config.routing.max_open
-        changes = await self._store.write(assignment.assign, self._planned, max_open)
+        changes = await self._store.write(assignment.assign, self._pending_assignments, max_open)
         for conversation, (case, entry) in changes.items():
             self._cases.publish(conversation, case, entry)
             if case.assignee is not None:
-                self._assigned_at_ms[case.assignee] = case.version
+                self._assigned_at_ms[case.assignee] = case.version  # the version is a timestamp

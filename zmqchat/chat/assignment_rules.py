@@ -1,5 +1,7 @@
 """Decides which agent gets each waiting case; no I/O, and the time is an argument.
 
+A *case* is a conversation's state. Its ``version`` is the time of its last change.
+
 - An unassigned case goes to the available team member with the fewest open cases, or to the
   customer's previous agent.
 - A case is reassigned if its assignee has left or has not responded in time. If no other agent has
@@ -25,7 +27,8 @@ class Staffing(NamedTuple):
 
     # Open cases per available agent. Ties go to the agent listed first.
     open_counts: Mapping[str, int]
-    members: Callable[[str | None], Set[str]]  # empty if any agent may get the team's cases
+    # Returns a team's members, or an empty set if any agent may get the team's cases.
+    members: Callable[[str | None], Set[str]]
     away: Set[str]
     disconnected_at_ms: Mapping[str, int]
 
@@ -34,15 +37,16 @@ def decide(
     queue: Iterable[WaitingCase], staffing: Staffing, routing: Routing, now_ms: int
 ) -> Iterator[Assignment]:
     """Yield the assignments that are due; they can be applied in any order."""
-    counts, reaction_ms = dict(staffing.open_counts), routing.reaction_s * 1000
+    counts = dict(staffing.open_counts)
+    timeout_ms = routing.reaction_s * 1000  # how long an assignee has to respond
     with_capacity = [agent for agent in counts if counts[agent] < routing.max_open]
     for case in queue:
-        reason = _reason_to_assign(case, staffing, reaction_ms, now_ms)
+        reason = _reason_to_assign(case, staffing, timeout_ms, now_ms)
         if reason is None:
             continue
         eligible = _eligible_agents(case, with_capacity, staffing)
         candidates = [agent for agent in eligible if agent not in case.tried]
-        if not candidates and now_ms - case.version >= _retry_after_ms(case, reason, reaction_ms):
+        if not candidates and now_ms - case.version >= _retry_after_ms(case, reason, timeout_ms):
             candidates = eligible
         chosen = min(sorted(candidates, key=counts.__getitem__), key=case.tried.count, default=None)
         if routing.prefer_known_agent and not case.tried and case.known_agent in candidates:
@@ -59,16 +63,16 @@ def decide(
 def share_out(
     queue: Iterable[WaitingCase], staffing: Staffing, waiting_counts: Mapping[str | None, int]
 ) -> Iterator[Assignment]:
-    """Give each case to the team member with the fewest waiting cases, then the fewest open."""
+    """Assign each case to the member with the fewest waiting cases; open cases break ties."""
     open_counts = staffing.open_counts
     least_busy_first = sorted(open_counts, key=open_counts.__getitem__)
-    shares = {agent: waiting_counts.get(agent, 0) for agent in least_busy_first}
-    choices = [(case, _eligible_agents(case, shares, staffing)) for case in queue]
+    loads = {agent: waiting_counts.get(agent, 0) for agent in least_busy_first}
+    choices = [(case, _eligible_agents(case, loads, staffing)) for case in queue]
     # Cases that few agents can take come first, so that the remaining cases can balance the load.
     for case, agents in sorted(choices, key=lambda choice: len(choice[1])):
         if agents:
-            chosen = min(agents, key=shares.__getitem__)
-            shares[chosen] += 1
+            chosen = min(agents, key=loads.__getitem__)
+            loads[chosen] += 1
             yield Assignment(case, chosen)
 
 
@@ -78,21 +82,21 @@ def _eligible_agents(case: WaitingCase, agents: Iterable[str], staffing: Staffin
 
 
 def _reason_to_assign(
-    case: WaitingCase, staffing: Staffing, reaction_ms: int, now_ms: int
+    case: WaitingCase, staffing: Staffing, response_timeout_ms: int, now_ms: int
 ) -> AssignmentReason | None:
     if case.assignee is None:
         return AssignmentReason.AVAILABLE
     if (disconnected_at := staffing.disconnected_at_ms.get(case.assignee)) is not None:
-        deadline = min(disconnected_at + RECONNECT_GRACE_MS, case.version + reaction_ms)
+        deadline = min(disconnected_at + RECONNECT_GRACE_MS, case.version + response_timeout_ms)
         return AssignmentReason.AGENT_LEFT if now_ms >= deadline else None
-    if now_ms < case.version + reaction_ms:
+    if now_ms < case.version + response_timeout_ms:
         return None
     is_away = case.assignee in staffing.away
     return AssignmentReason.AGENT_LEFT if is_away else AssignmentReason.NO_RESPONSE
 
 
-def _retry_after_ms(case: WaitingCase, reason: AssignmentReason, reaction_ms: int) -> int:
+def _retry_after_ms(case: WaitingCase, reason: AssignmentReason, response_timeout_ms: int) -> int:
     """Return how long a case must be unchanged before an agent gets it a second time."""
     if reason is AssignmentReason.NO_RESPONSE:
-        return reaction_ms << max(map(case.tried.count, case.tried), default=0)
-    return reaction_ms if case.assignee is None else 0
+        return response_timeout_ms << max(map(case.tried.count, case.tried), default=0)
+    return response_timeout_ms if case.assignee is None else 0

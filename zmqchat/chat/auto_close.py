@@ -25,8 +25,9 @@ from zmqchat.store.records import Draft
 from zmqchat.store.timed_worker import TimedJob
 
 MAX_CHECK_INTERVAL_S = 60
-CHECKS_PER_DELAY = 10
-# Steps that are overdue by more than this are skipped, so that an old backlog gets no mass mailing.
+CHECKS_PER_DELAY = 10  # number of checks within the shorter of the two configured delays
+# Steps that are overdue by more than this are skipped, so that a backlog of old conversations does
+# not cause a flood of reminders.
 MAX_REMINDER_LAG_MS = 3_600_000
 MAX_CLOSING_LAG_MS = cases.WEEK_MS
 
@@ -93,13 +94,13 @@ class AutoCloser:
         config = self._settings.config
         visit = (await self._store.read(customer_profile.find, customer)).visit
         site = get_customer_site(customer) or visit.site
-        tags = [visit.used_language.lower(), *config.site_languages(site)]
+        language_tags = [visit.used_language.lower(), *config.site_languages(site)]
         texts = {tag.lower(): text.strip() for tag, text in config.desk.auto_close.reminder.items()}
-        for tag in tags:
+        for tag in language_tags:
             for candidate in (tag, find_language(tag) or tag, tag.partition("-")[0]):
                 if text := texts.get(candidate):
                     return text
-        return Translator(*tags, custom=config.phrases)("chat.reminder")
+        return Translator(*language_tags, custom=config.phrases)("chat.reminder")
 
     async def _close(self, case: InactiveCase) -> None:
         name, reason = case.conversation, ClosingReason.INACTIVE

@@ -1,10 +1,10 @@
 """Agent availability: which agents remain assigned to cases, and whether the desk is staffed.
 
-- An agent with an open session is **here** unless marked as away, either manually or after a period
-  of inactivity. The away flag is stored in the account, and nodes poll it.
+- An agent with an open session is *present* unless marked as away, either manually or after a
+  period of inactivity. The away flag is stored in the account, and nodes poll it.
 - Agents who left less than `GRACE_S` ago keep their cases, since they may return soon.
 - Connected bots also keep their cases, but do not count as staffing the desk.
-- Auditors never count as here, since they cannot answer.
+- Auditors never count as present, since they cannot answer.
 - Customers are notified when the first agent arrives and when the last one leaves. Notifications
   are sent in batches, so that they do not delay messages.
 """
@@ -41,10 +41,10 @@ class AgentAvailability:
         self._teams = teams
         self._loop = asyncio.get_running_loop()
         self._connected: frozenset[str] = frozenset()
-        self._status_loaded: frozenset[str] = frozenset()  # their away status is known
+        self._status_loaded: frozenset[str] = frozenset()  # agents whose away flag was read
         self._away: Set[str] = frozenset()
         self._bots: frozenset[str] = frozenset()
-        self._available: frozenset[str] = frozenset()  # agents who are here, and bots
+        self._available: frozenset[str] = frozenset()  # present agents, and bots
         self.here: frozenset[str] = frozenset()  # `_available` without the bots
         self._grace_deadlines: dict[str, float] = {}  # agent who left -> end of grace period
         self._last_team_frame = b""
@@ -55,12 +55,12 @@ class AgentAvailability:
         teams.on_change(self._update)
 
     def get_presence(self, user: str) -> str:
-        """Return an agent's presence: ``here``, ``away`` (but connected) or ``gone``."""
+        """Return an agent's presence: "here" (present), "away" (connected) or "gone" (offline)."""
         if user in self._status_loaded:
             return "here" if user in self._available else "away"
         return "gone"
 
-    def greet(self, session: Session) -> None:
+    def send_team_presence(self, session: Session) -> None:
         session.push(self._team_frame())
 
     def on_agents(self, connected: Sequence[str]) -> None:
@@ -81,15 +81,16 @@ class AgentAvailability:
         await self._tasks.cancel()
 
     async def _load_away_status(self) -> None:
-        online = self._connected
+        connected_before = self._connected
         absent = await self._store.read(absence.list_absent)
-        self._status_loaded = online & self._connected
+        self._status_loaded = connected_before & self._connected
         self._bots = frozenset(user for user, is_bot in absent.items() if is_bot)
         self._away = absent.keys() - self._bots
         self._update()
 
     def _update(self) -> None:
-        now, previously_here, previously_available = self._loop.time(), self.here, self._available
+        now = self._loop.time()
+        previously_present, previously_available = self.here, self._available
         self._available = self._status_loaded - self._away - self._teams.auditors
         self.here = self._available - self._bots
         deadlines = self._grace_deadlines | dict.fromkeys(
@@ -105,7 +106,7 @@ class AgentAvailability:
             self._last_team_frame = event
             for session in [agent for agent in self._hub.agents if agent.v1]:
                 session.push(event)
-        if bool(previously_here) != bool(self.here):
+        if bool(previously_present) != bool(self.here):
             if self._notify_task is not None:
                 self._notify_task.cancel()
             self._notify_task = self._tasks.spawn(self._notify_customers())

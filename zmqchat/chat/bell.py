@@ -1,4 +1,4 @@
-"""Sends NOTIFICATION to agents whose unread notifications have changed.
+"""Sends a NOTIFICATION event to agents whose unread notifications have changed.
 
 A node with connected agents reads their unread notifications from the database every few seconds,
 and immediately after an ``Announced`` frame. A lost frame therefore only causes a delay.
@@ -51,14 +51,14 @@ class Bell:
         self._sent_states.pop(session, None)
 
     def on_entry(self, entry: Entry) -> None:
-        """Deliver the notifications for a case entry that this node has committed."""
+        """Deliver the notifications for an agent's action or note that this node has committed."""
         if self._is_enabled and entry.kind in bell.TRIGGER_KINDS:
-            self._announce()
+            self._trigger_rechecks()
             self.wake_senders()
 
     async def mark_read(self, agent: str, entries: Collection[int]) -> None:
         await self._store.write(bell.mark_read, agent, entries)
-        self._announce()
+        self._trigger_rechecks()
 
     async def find_mentions(self, author: str, note: str) -> Mentions:
         if not (self._is_enabled and has_mentions(note)):
@@ -75,14 +75,14 @@ class Bell:
         return parse_mentions(note, people, teams)
 
     def report(self, mentions: Mentions, case: Case) -> MentionReport | None:
-        """Report which mentioned agents can see the case; return None if there are no mentions."""
+        """Report which mentioned agents can see the conversation, or None without mentions."""
         report = MentionReport([], [], mentions.unresolved)
         for user in sorted(mentions.recipients):
             has_access = may_see(self._teams.viewer_for(user), case.team, case.assignee)
             (report.notified if has_access else report.no_access).append(user)
         return report if mentions.recipients or mentions.unresolved else None
 
-    def _announce(self) -> None:
+    def _trigger_rechecks(self) -> None:
         self.recheck.run_soon()
         self._bus.publish_control(Announced())
 

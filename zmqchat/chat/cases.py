@@ -1,7 +1,9 @@
 """Stores case changes and sends them to the agents who may see them, on all nodes.
 
-A *case* is a conversation's state: whether it is done, who is waiting, and its assignee. If a mesh
-frame is lost, `recovery` finds the newer version in the database and sends the case again.
+A *case* is a conversation's state: whether it is done, who is waiting, and its assignee. Its
+*entries* record actions, notes and ratings. If a mesh frame is lost, `recovery` finds the newer
+version in the database and sends the case again.
+
 Customers never receive the case. They only learn whether they can rate their conversation, which is
 possible once the case is done.
 """
@@ -77,7 +79,8 @@ class Cases:
     ) -> tuple[Case, Entry]:
         """Apply an action to a case.
 
-        Raises `Refused` if another agent changed the case first.
+        ``to`` is the new assignee, and ``seen`` is the assignee that the agent last saw. Raises
+        `Refused` if another agent changed the case first.
         """
         author, viewer = (agent.user, agent.display_name), self._hub.get_viewer(agent)
         change = await self._store.write(
@@ -132,16 +135,16 @@ class Cases:
     def publish(self, conversation: str, case: Case, entry: Entry | None = None) -> None:
         """Notify agents of a committed change."""
         body = encode_case(conversation, case, entry)
-        chat = ChatFrame(ChatKind.CASE, Audience.DESK, conversation, case.version, body)
-        self._bus.publish_chat(chat)
-        self.on_chat(chat)
+        frame = ChatFrame(ChatKind.CASE, Audience.DESK, conversation, case.version, body)
+        self._bus.publish_chat(frame)
+        self.on_chat(frame)
         if entry is not None:
             self._on_entry(entry)
 
-    def on_chat(self, chat: ChatFrame) -> None:
-        self._notify_agents(chat.conversation, chat.seq, chat.body)
-        if any(not session.agent for session in self._hub.sessions_by_user(chat.conversation)):
-            self._notify_customer(chat)
+    def on_chat(self, frame: ChatFrame) -> None:
+        self._notify_agents(frame.conversation, frame.seq, frame.body)
+        if any(not session.agent for session in self._hub.sessions_by_user(frame.conversation)):
+            self._notify_customer(frame)
 
     def compare(self, states: Iterable[ConversationState]) -> None:
         """Send cases to local agents if the database has a newer version."""
@@ -184,12 +187,12 @@ class Cases:
         rating, msg = (None, "") if entry is None else (entry.kind, entry.msg)
         session.push(rate_frame(may_rate=True, rating=rating, msg=msg))
 
-    def rate(self, session: Session, rate: Rate) -> None:
+    def rate(self, session: Session, event: Rate) -> None:
         """Store a customer's rating of their conversation, or raise `Refused`."""
         if session.agent:
             raise Refused(ErrorCode.FORBIDDEN, "only customers can rate a conversation")
         is_storing = session.user in self._pending_ratings
-        self._pending_ratings[session.user] = session, rate
+        self._pending_ratings[session.user] = session, event
         if not is_storing:
             self._tasks.spawn(self._store_ratings(session.user))
 
@@ -201,10 +204,10 @@ class Cases:
         finally:
             del self._pending_ratings[user]
 
-    async def _store_rating(self, session: Session, rate: Rate) -> None:
+    async def _store_rating(self, session: Session, event: Rate) -> None:
         user = session.user
         try:
-            change = await self._store.write(cases.rate, user, rate.rating, rate.msg)
+            change = await self._store.write(cases.rate, user, event.rating, event.msg)
         except Refused:  # the case was reopened
             session.push(rate_frame(may_rate=False, rating=None, msg=""))
         except StoreUnavailable:
@@ -212,15 +215,15 @@ class Cases:
         else:
             self.publish(user, *change)
 
-    def _notify_customer(self, chat: ChatFrame) -> None:
+    def _notify_customer(self, frame: ChatFrame) -> None:
         try:
-            data = _decode(chat.body).data
+            data = _decode(frame.body).data
         except msgspec.DecodeError:  # sent by a node running a newer release
             return
         entry = data.entry
         if data.case.status is Status.DONE and (not entry or entry.reason == ClosingReason.THANKS):
-            # The page hid the rating form when the customer said thanks.
-            for session in self._hub.sessions_by_user(chat.conversation):
+            # The page hid the rating form when the customer said thanks, so offer it again.
+            for session in self._hub.sessions_by_user(frame.conversation):
                 if session.v1 and not session.agent:
                     self.offer_rating(session)
             return
@@ -232,7 +235,7 @@ class Cases:
             rating=entry.kind if is_rating else None,
             msg=entry.msg if is_rating else "",
         )
-        self._hub.broadcast_ephemeral(chat.conversation, event, Audience.CUSTOMER)
+        self._hub.broadcast_ephemeral(frame.conversation, event, Audience.CUSTOMER)
 
     async def stop(self) -> None:
         await self._tasks.finish()

@@ -19,7 +19,7 @@ from zmqchat.chat.event_filter import EventFilter
 from zmqchat.chat.feeds import Feeds
 from zmqchat.chat.heads import with_open_timeout
 from zmqchat.chat.hub import Hub, Session
-from zmqchat.chat.looking import LookingSessions
+from zmqchat.chat.looking import DeskViewers
 from zmqchat.chat.permissions import check_may_type, check_may_write
 from zmqchat.chat.queue_position import QueuePositions
 from zmqchat.chat.recovery import Recovery
@@ -96,9 +96,9 @@ class Chat:
         self.resumes = ResumeService(settings, store, self.trace)
         self.typing = TypingRelay(self.hub, bus, cluster, settings.teams)
         self.presence = DeskPresence(store, self.hub, cluster)
-        self.filter = EventFilter(store, self.hub, self.presence.restricted.on_moved)
+        self.filter = EventFilter(store, self.hub, self.presence.restricted.on_owner_changed)
         self.availability = AgentAvailability(store, self.hub, settings.teams, rng)
-        self.looking = LookingSessions(store, cluster.peers.own.number)
+        self.looking = DeskViewers(store, cluster.peers.own.number)
         self.assigner = Assigner(settings, store, self.cases, self.availability)
         self.queue_positions = QueuePositions(settings, store, self.hub)
         self.announcements = Announcements(store, self.hub, bus, config.support.account, rng)
@@ -176,18 +176,19 @@ class Chat:
     ) -> str | None:
         """Subscribe a session, check its account, and log it in.
 
-        Return the proof that lets the page continue its login after reconnecting. Send WELCOME
-        afterwards, so that no message is missing between the history that the client then loads and
-        the live messages. Raise `StoreUnavailable`, or `Refused` if the account is disabled or
-        erased, or this identity is no longer valid. After a successful call, the caller must
-        eventually `close` the session.
+        Return the proof that lets the page continue its login after reconnecting. Raise
+        `StoreUnavailable` on a database error, and `Refused` if the account is disabled or erased
+        or its credentials have changed.
+
+        The caller must send WELCOME only after this call, so that no message falls between the
+        history that the client then loads and the live messages. It must also `close` the session.
 
         A login closes the user's other sessions, so the login is skipped if ``has_ended()`` is
         true: a page that gave up waiting has already connected again.
         """
-        if session.agent:  # the node that issued the ticket may have newer access rights
+        if session.agent:  # another node may have just changed the agent's access rights
             await with_open_timeout(self._settings.reload())
-        # A customer's account is read together with the start of the feed, in one batch.
+        # This also checks a customer's account, which is read in one batch with the conversation.
         await self.feeds.open(session, self.revocation.check)
         try:
             if session.agent:
@@ -205,7 +206,7 @@ class Chat:
             self.bell.open(session)
             await self.presence.send_current(session)
             if session.v1:
-                self.availability.greet(session)
+                self.availability.send_team_presence(session)
         elif session.v1 and self.feeds.has_messages(session.user):
             self.cases.offer_rating(session)
 
@@ -283,20 +284,20 @@ class Chat:
 
     # From the bus.
 
-    def on_chat(self, header: Header, chat: ChatFrame) -> None:
-        if chat.kind is _TYPING:  # typing frames are never recovered
-            self.typing.on_chat(header, chat)
+    def on_chat(self, header: Header, frame: ChatFrame) -> None:
+        if frame.kind is _TYPING:  # typing frames are never recovered
+            self.typing.on_chat(header, frame)
             return
         self.recovery.on_frame(header.node, header.incarnation, header.oseq)
-        if chat.kind is ChatKind.CASE:
-            self.cases.on_chat(chat)
+        if frame.kind is ChatKind.CASE:
+            self.cases.on_chat(frame)
             return
-        if chat.kind is _MESSAGE:
-            seq = chat.seq
+        if frame.kind is _MESSAGE:
+            seq = frame.seq
             self.trace.record(
-                (self._now(), RECEIVED_FROM_NODE, chat.conversation, seq, seq, header.node)
+                (self._now(), RECEIVED_FROM_NODE, frame.conversation, seq, seq, header.node)
             )
-        self.delivery.on_chat_frame(chat)
+        self.delivery.on_chat_frame(frame)
 
     def on_control(self, header: Header, control: Control) -> None:
         if isinstance(control, Takeover):
@@ -318,21 +319,21 @@ class Chat:
 
     def on_link(self, node: int, *, up: bool, refused: bool = False) -> None:
         self.cluster.on_link(node, up=up, refused=refused)
-        self._recheck()
+        self._recheck_database()
 
     def on_connected(self) -> None:
         self.cluster.peers.refresh_task.run_soon()
 
     def on_forwarders(self, *, up: bool) -> None:
         self.cluster.on_forwarders(up=up)
-        self._recheck()
+        self._recheck_database()
 
     def _on_member_event(self, transition: Transition, node: int) -> None:
-        self._recheck()
+        self._recheck_database()
         if transition in (Transition.LEFT, Transition.FORGOTTEN):
             self.recovery.forget(node)
 
-    def _recheck(self) -> None:
+    def _recheck_database(self) -> None:
         """Check the database for messages and logins that the mesh may have lost."""
         self.recovery.recheck.run_soon()
         self.single_session.recheck.run_soon()

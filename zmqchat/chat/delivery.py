@@ -29,7 +29,7 @@ from zmqchat.store.database import WRITE_TIMEOUT_S, Store
 from zmqchat.store.records import Draft, Outcome, Side, Stored
 from zmqchat.store.visibility import Viewer
 
-SAMPLE_EVERY = 16  # time only one delivery in this many: timing adds 10% to its cost
+SAMPLE_EVERY = 16  # measure one in this many deliveries, since measuring adds 10% to the cost
 MAX_SAMPLE_AGE_S = 0.1  # always take a sample if the previous one is older than this
 LATENCY_BUCKETS = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0)
 
@@ -40,6 +40,7 @@ _MESSAGE, _ALL, _BOT = ChatKind.MESSAGE, Audience.ALL, Role.BOT
 class Delivery:
     """Stores messages and read marks, and delivers them to local sessions, whatever their origin.
 
+    A *read mark* records up to which sequence number (seq) one side has read a conversation.
     ``refresh_on_error`` maps error codes to callbacks that refresh this node's outdated state.
     """
 
@@ -76,10 +77,12 @@ class Delivery:
         If the store rejects the message later, the session gets an ERROR event.
         """
         draft = make_draft(event, session.identity, session.login_epoch)
-        if not self._store.append(draft, functools.partial(self._on_sent, session, self._now())):
+        if not self._store.append(
+            draft, functools.partial(self._respond_to_sender, session, self._now())
+        ):
             raise _busy_error(draft.client_id)
 
-    def _on_sent(self, session: Session, received_at: float, outcome: Outcome) -> None:
+    def _respond_to_sender(self, session: Session, received_at: float, outcome: Outcome) -> None:
         self._on_outcome(received_at, outcome)
         if isinstance(outcome, Refused):
             session.push(error_frame(outcome))
@@ -165,7 +168,7 @@ class Delivery:
 
 
 def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -> Draft:
-    """Create the draft of a message; raise `Refused` if the sender is not allowed to send it."""
+    """Prepare a message for storing; raise `Refused` if the sender is not allowed to send it."""
     conversation = check_may_write(send, identity)
     is_agent = identity.role.is_agent
     return Draft(

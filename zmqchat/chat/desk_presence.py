@@ -32,7 +32,8 @@ NAMES_TIMEOUT_S = 0.5  # on timeout, changes are sent without display names
 class DeskPresence:
     """Sends OPEN and CLOSE events to agents: deltas to ``zmqchat.v1`` clients, lists to others.
 
-    The full lists include users whose status is unknown.
+    The full lists include users whose status is unknown. A *viewer* describes an agent's access;
+    *restricted* viewers may see only some conversations, and have their own lists.
     """
 
     def __init__(self, store: Store, hub: Hub, cluster: Cluster) -> None:
@@ -95,7 +96,10 @@ class DeskPresence:
             await self._send_lists(legacy_sessions, UNRESTRICTED, key)
 
     async def send_current(self, session: Session) -> None:
-        """Send a new session the online list. V1 clients get its version, and load it by REST."""
+        """Send the online list to a new session.
+
+        ``zmqchat.v1`` clients get only the list's version number, and fetch the list over REST.
+        """
         online = self._list_for(session.viewer)
         if session.v1:
             no_change = PresenceChange(Key.OPEN, [], [], [], len(online.users), online.version)

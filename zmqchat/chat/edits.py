@@ -36,7 +36,7 @@ class MessageEdits:
 
     def __init__(self, store: Store, hub: Hub, bus: Bus, cases: Cases, rng: random.Random) -> None:
         self.recheck = PeriodicTask(
-            "check for edits", self._check, lambda: POLL_INTERVAL_S * rng.uniform(0.8, 1.2)
+            "check for edits", self._poll, lambda: POLL_INTERVAL_S * rng.uniform(0.8, 1.2)
         )
         self._store = store
         self._hub = hub
@@ -58,26 +58,28 @@ class MessageEdits:
             self._cases.publish(conversation, *result.case_change)
         return result.message
 
-    async def _check(self) -> None:
+    async def _poll(self) -> None:
         started = time.monotonic()
-        if len(self._hub):
+        if len(self._hub):  # this node has open sessions
             now_ms = await self._store.time_ms()
             unchecked_ms = round((time.monotonic() - self._checked_at) * 1000)
             await self._send_new(now_ms - unchecked_ms - LOOK_BACK_MS)
         self._checked_at = started
 
     async def _send_new(self, since_ms: int) -> None:
-        recent = await self._store.read(earlier_texts.edited_since, since_ms)
-        versions = self._versions = {e.message: self._versions.get(e.message, 0) for e in recent}
-        unsent = set()
-        for edit in recent:
+        recent_edits = await self._store.read(earlier_texts.edited_since, since_ms)
+        versions = self._versions = {
+            e.message: self._versions.get(e.message, 0) for e in recent_edits
+        }
+        unsent_ids = set()
+        for edit in recent_edits:
             if edit.version <= versions[edit.message]:
                 continue
             if self._hub.follows(edit.conversation):
-                unsent.add(edit.message)
+                unsent_ids.add(edit.message)
             else:
                 versions[edit.message] = edit.version
-        for ids in split_for_reading(unsent):
+        for ids in split_for_reading(unsent_ids):
             for message in await self._store.read(earlier_texts.read_messages, ids, UNRESTRICTED):
                 versions[int(message.id, 16)] = message.version
                 self._broadcast(message)

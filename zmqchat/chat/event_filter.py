@@ -1,9 +1,9 @@
 """Filters the events that are sent to and by agents who may see only some conversations.
 
 Each such event waits in a queue until its conversation's team and assignee have been read from the
-database. A cache would be faster, but a lost or late CASE frame would then leak messages to the
-previous team. One query covers all queued events, which keep their order. Nothing is queued
-or read unless a restricted agent is connected to this node.
+database. A cache would be faster, but if the mesh lost or delayed a change of team, messages would
+leak to the previous team. One query covers all queued events, which keep their order. Nothing is
+queued or read unless such a *restricted* agent is connected to this node.
 
 A conversation's *owner* is its team and assignee. The last known owners are only used to decide who
 gets HIDDEN and ERASED events.
@@ -19,7 +19,7 @@ from collections.abc import Callable, Collection
 from typing import NamedTuple
 
 from zmqchat.chat.heads import read_with_retry
-from zmqchat.chat.hub import Hub, Push, Session
+from zmqchat.chat.hub import Hub, PushCallback, Session
 from zmqchat.errors import CloseCode, ErrorCode, Refused
 from zmqchat.protocol.client_frames import error_frame, hidden_frame
 from zmqchat.store import owners
@@ -31,14 +31,15 @@ from zmqchat.tasks import Tasks
 log = logging.getLogger(__name__)
 
 MAX_QUEUED = 4000  # events from agents may fill only half of the queue
-MAX_KNOWN_OWNERS = 10_000  # LRU limit; an evicted conversation's transfer sends no HIDDEN event
+# Size of an LRU cache. No HIDDEN event is sent when an evicted conversation changes owner.
+MAX_KNOWN_OWNERS = 10_000
 # A query costs as much as delivering dozens of events. A large batch indicates heavy load, so the
 # filter then waits `COLLECT_S` to collect more events for the next query.
 LARGE_BATCH = 16
 COLLECT_S = 0.025
 
 
-class _Request(NamedTuple):
+class _IncomingEvent(NamedTuple):
     """An event from an agent; ``handle`` gets the result of the access check."""
 
     session: Session
@@ -52,7 +53,7 @@ class _Request(NamedTuple):
             self.session.push(error_frame(refused))
 
 
-_QueueEntry = tuple[str, Push | _Request]  # a conversation and one of its events
+_QueueEntry = tuple[str, PushCallback | _IncomingEvent]  # a conversation and one of its events
 
 
 async def may_access(store: Store, viewer: Viewer, conversation: str) -> bool:
@@ -64,12 +65,12 @@ async def may_access(store: Store, viewer: Viewer, conversation: str) -> bool:
 
 
 class EventFilter:
-    """Checks queued events; calls ``on_moved`` for conversations whose owner may have changed."""
+    """Checks queued events; calls ``on_owner_changed`` if a conversation may have a new owner."""
 
-    def __init__(self, store: Store, hub: Hub, on_moved: Callable[[str], None]) -> None:
+    def __init__(self, store: Store, hub: Hub, on_owner_changed: Callable[[str], None]) -> None:
         self._store = store
         self._hub = hub
-        self._on_moved = on_moved
+        self._on_owner_changed = on_owner_changed
         self._queue: list[_QueueEntry] = []
         self._known_owners: collections.OrderedDict[str, Owner] = collections.OrderedDict()
         self._is_tracking = False  # whether `_known_owners` has been loaded and kept up to date
@@ -91,7 +92,7 @@ class EventFilter:
     def on_agents_changed(self) -> None:
         """Start or stop tracking owners, depending on whether a restricted agent is connected."""
         if self._hub.restricted:
-            self._start()
+            self._start_worker()
         else:
             self._is_tracking = False
             self._known_owners.clear()
@@ -109,16 +110,16 @@ class EventFilter:
         """
         if len(self._queue) * 2 >= MAX_QUEUED:
             raise Refused(ErrorCode.BUSY, "too many pending access checks", client_id)
-        self._queue.append((conversation, _Request(session, handle)))
-        self._start()
+        self._queue.append((conversation, _IncomingEvent(session, handle)))
+        self._start_worker()
 
     async def stop(self) -> None:
         await self._tasks.cancel()
 
-    def _filter_outgoing(self, conversation: str, push: Push) -> None:
+    def _filter_outgoing(self, conversation: str, push: PushCallback) -> None:
         if len(self._queue) < MAX_QUEUED:
             self._queue.append((conversation, push))
-            self._start()
+            self._start_worker()
             return
         log.warning("too many pending access checks, restricted agents must reconnect and resume")
         self._queue.clear()
@@ -128,7 +129,7 @@ class EventFilter:
     def _allowed_sessions(self, owner: Owner | None) -> list[Session]:
         return [session for session in self._hub.restricted if is_visible(session.viewer, owner)]
 
-    def _start(self) -> None:
+    def _start_worker(self) -> None:
         if not self.busy:
             self.busy = True
             self._tasks.spawn(self._run())
@@ -146,7 +147,7 @@ class EventFilter:
             self.busy = False
 
     async def _load_recent(self) -> None:
-        """Load the owners of recent conversations, so that their transfers can be detected."""
+        """Load the owners of recent conversations, so that owner changes can be detected."""
         self._is_tracking = True
         read = functools.partial(self._store.read, owners.read_recent, MAX_KNOWN_OWNERS)
         self._known_owners = collections.OrderedDict(await read_with_retry(read))
@@ -156,7 +157,7 @@ class EventFilter:
         names = {conversation for conversation, _ in batch}
         current_owners = await read_with_retry(lambda: self._store.read(owners.read, names))
         for conversation, owner in current_owners.items():
-            self._track(conversation, owner)
+            self._update_owner(conversation, owner)
         self._dispatch(batch, current_owners)
         if len(batch) >= LARGE_BATCH:
             await asyncio.sleep(COLLECT_S)
@@ -164,19 +165,19 @@ class EventFilter:
     def _dispatch(self, batch: list[_QueueEntry], current_owners: dict[str, Owner]) -> None:
         hub = self._hub
         agents = hub.restricted
-        allowed: dict[Owner | None, list[Session]] = {}
+        sessions_by_owner: dict[Owner | None, list[Session]] = {}
         for conversation, entry in batch:
             owner = current_owners.get(conversation)
-            if isinstance(entry, _Request):
+            if isinstance(entry, _IncomingEvent):
                 entry.resolve(owner)
                 continue
             if hub.restricted is not agents:  # the previous entry has closed a session
-                agents, allowed = hub.restricted, {}
-            if (sessions := allowed.get(owner)) is None:
-                sessions = allowed[owner] = self._allowed_sessions(owner)
+                agents, sessions_by_owner = hub.restricted, {}
+            if (sessions := sessions_by_owner.get(owner)) is None:
+                sessions = sessions_by_owner[owner] = self._allowed_sessions(owner)
             entry(sessions)
 
-    def _track(self, conversation: str, owner: Owner) -> None:
+    def _update_owner(self, conversation: str, owner: Owner) -> None:
         previous = self._known_owners.get(conversation)
         if previous is not None:
             self._known_owners.move_to_end(conversation)
@@ -188,4 +189,4 @@ class EventFilter:
         for session in self._allowed_sessions(previous):
             if session.v1 and not is_visible(session.viewer, owner):
                 session.push(hidden_frame(conversation))
-        self._on_moved(conversation)
+        self._on_owner_changed(conversation)

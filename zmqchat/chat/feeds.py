@@ -1,6 +1,9 @@
-"""Message feeds of the conversations that this node follows, in order and without duplicates.
+"""Delivers each conversation's messages to local sessions, in order and without duplicates.
 
-- A conversation is followed while its customer, or any agent, has a session on this node.
+A *feed* is this node's subscription to one conversation, and a *seq* is a message's sequence
+number in that conversation.
+
+- This node *follows* a conversation while its customer, or any agent, has a session on this node.
 - A customer's feed starts after the newest message (the head) at the time the session opens, so
   that there is no gap between history and live messages. The agents' feed starts with the first
   message stored after the first agent connected to this node.
@@ -57,9 +60,9 @@ class Feeds:
         self._timer_due = 0.0
         self._tasks = Tasks()
         self.heads = HeadReader(store)
-        # Pending lookups of feed start positions.
+        # The tasks that look up the seq at which a new feed starts.
         self._start_tasks: dict[str, asyncio.Task[None]] = {}
-        self._lowest_received: dict[str, int] = {}  # the lowest new seq received during the lookup
+        self._lowest_received_seq: dict[str, int] = {}  # of messages that arrive during a lookup
 
     @property
     def gap_reads(self) -> int:
@@ -67,6 +70,7 @@ class Feeds:
 
     @property
     def is_idle(self) -> bool:
+        """Whether this node has no open sessions."""
         return not len(self._hub)
 
     def delivery_start_ms(self, now_ms: int) -> int:
@@ -92,7 +96,7 @@ class Feeds:
         if session.agent:
             return
         try:
-            await with_open_timeout(self._admit(session, check_access))
+            await with_open_timeout(self._open_customer_feed(session, check_access))
         except BaseException:
             self.close(session)
             raise
@@ -102,7 +106,7 @@ class Feeds:
         _, access = await with_open_timeout(read_with_retry(lambda: self.heads.read(customer)))
         return access
 
-    async def _admit(
+    async def _open_customer_feed(
         self, session: Session, check_access: Callable[[Session, Access], None]
     ) -> None:
         user = session.user
@@ -157,10 +161,10 @@ class Feeds:
         buffers, conversation = self._buffers, frame.conversation
         if not buffers.has_started(conversation) and not self._start_feed(frame):
             return
-        ready = buffers.offer(conversation, frame.seq, event, self._now())
-        if ready:
-            self._deliver(conversation, frame.seq, frame.seq + len(ready) - 1, ready)
-        if len(ready) != 1:
+        deliverable = buffers.offer(conversation, frame.seq, event, self._now())
+        if deliverable:
+            self._deliver(conversation, frame.seq, frame.seq + len(deliverable) - 1, deliverable)
+        if len(deliverable) != 1:
             self._arm_timer()
 
     def compare(self, states: Iterable[ConversationState]) -> None:
@@ -177,30 +181,31 @@ class Feeds:
         self._arm_timer()
 
     def _deliver(
-        self, conversation: str, first_seq: int, last: int, events: Sequence[bytes]
+        self, conversation: str, first_seq: int, last_seq: int, events: Sequence[bytes]
     ) -> None:
-        """Deliver the available messages from ``first_seq`` to ``last``."""
+        """Deliver the available messages from ``first_seq`` to ``last_seq``."""
         if events:
             sessions = self._hub.session_numbers(conversation)
-            self._trace((self._now(), DELIVERED, conversation, first_seq, last, sessions))
+            self._trace((self._now(), DELIVERED, conversation, first_seq, last_seq, sessions))
             if self._hub.restricted:
-                record = functools.partial(self._trace_filtered, conversation, first_seq, last)
+                record = functools.partial(self._trace_filtered, conversation, first_seq, last_seq)
                 self._hub.push_filtered(conversation, record)
         for event in events:
             self._hub.deliver(conversation, event)
 
     def _trace_filtered(
-        self, conversation: str, first_seq: int, last: int, sessions: Sequence[Session]
+        self, conversation: str, first_seq: int, last_seq: int, sessions: Sequence[Session]
     ) -> None:
         if numbers := tuple(map(_get_number, sessions)):
-            self._trace((self._now(), DELIVERED, conversation, first_seq, last, (numbers,)))
+            self._trace((self._now(), DELIVERED, conversation, first_seq, last_seq, (numbers,)))
 
     # Starting a feed.
 
     def _start_feed(self, frame: ChatFrame) -> bool:
         """Start a feed with a message; return False if the message must be ignored.
 
-        A republished message may be old, so it does not determine the start of the feed.
+        A message that is published again after a client's retry may be old, so it does not
+        determine the start of the feed.
         """
         conversation = frame.conversation
         if conversation not in self._buffers:
@@ -211,8 +216,8 @@ class Feeds:
                 return True
         self._follow(conversation)
         if not frame.republished:
-            lowest = self._lowest_received.get(conversation, frame.seq)
-            self._lowest_received[conversation] = min(lowest, frame.seq)
+            lowest = self._lowest_received_seq.get(conversation, frame.seq)
+            self._lowest_received_seq[conversation] = min(lowest, frame.seq)
         return True
 
     def _follow(self, conversation: str) -> asyncio.Task[None]:
@@ -224,21 +229,21 @@ class Feeds:
         return task
 
     async def _find_start(self, conversation: str) -> None:
-        # Decide this before the read: an agent who connects meanwhile will load the history later.
+        # Check for agents before the read: one who connects meanwhile loads the history instead.
         before_ms = self._agents_since_ms if self._hub.agents else None
         try:
             head = await read_with_retry(lambda: self._read_head(conversation, before_ms))
         finally:
             del self._start_tasks[conversation]
-            lowest = self._lowest_received.pop(conversation, None)
+            lowest = self._lowest_received_seq.pop(conversation, None)
         if conversation not in self._buffers:
             return
         if before_ms is not None and lowest is not None:
             # A message may be timestamped before the first agent connected but committed
             # afterwards.
             head = min(head, lowest - 1)
-        ready = self._buffers.start(conversation, head, self._now())
-        self._deliver(conversation, head + 1, head + len(ready), ready)
+        deliverable = self._buffers.start(conversation, head, self._now())
+        self._deliver(conversation, head + 1, head + len(deliverable), deliverable)
         self._arm_timer()
 
     async def _read_head(self, conversation: str, before_ms: int | None) -> int:
@@ -270,18 +275,20 @@ class Feeds:
 
     async def _fill_gap(self, gap: Gap) -> None:
         try:
-            events, head, last = await self._gap_reader.read(gap)
+            events, head, last_seq = await self._gap_reader.read(gap)
         except StoreUnavailable as error:
             log.warning("cannot read missed messages, will retry: %s: %s", gap, error)
             self._buffers.retry(gap, self._now() + RETRY_READ_S)
         else:
-            ready = self._buffers.fill(gap, events.items(), self._now(), head=head, last=last)
+            deliverable = self._buffers.fill(
+                gap, events.items(), self._now(), head=head, last=last_seq
+            )
             if events:
                 self.recovered += len(events)
                 self.on_recovered()
                 self._trace(
                     (self._now(), Step.READ, gap.conversation, min(events), max(events), ())
                 )
-            last = self._buffers.next_seq(gap.conversation) - 1
-            self._deliver(gap.conversation, gap.first, last, ready)
+            last_seq = self._buffers.next_seq(gap.conversation) - 1
+            self._deliver(gap.conversation, gap.first, last_seq, deliverable)
         self._arm_timer()

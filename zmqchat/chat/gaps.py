@@ -1,4 +1,4 @@
-"""Reads a feed's missing messages from the store, with throttling.
+"""Reads a conversation's missing messages from the store, with throttling.
 
 A *gap* is a range of sequence numbers (seqs) whose messages have not arrived over the mesh.
 """
@@ -21,7 +21,7 @@ MAX_READ_JITTER_S = 0.5
 
 
 class GapPage(NamedTuple):
-    """As many of a gap's messages as fit in one outbox page."""
+    """The first messages of a gap, limited to what may be queued for a client at once."""
 
     events: dict[int, bytes]  # encoded messages by seq
     head: int | None  # the latest stored seq, if it is below the end of the gap

@@ -49,7 +49,7 @@ class HeadReader:
         self._requested.add(conversation)
         if self._next_batch is None:
             self._next_batch = asyncio.create_task(self._read_after(self._current_batch))
-            # All callers may have been cancelled.
+            # If all callers are cancelled, nothing else retrieves the task's exception.
             self._next_batch.add_done_callback(retrieve_exception)
         states, accesses = await asyncio.shield(self._next_batch)
         return states.get(conversation), accesses[conversation]

@@ -111,12 +111,12 @@ class Session:
     user: str = dataclasses.field(init=False)
     agent: bool = dataclasses.field(init=False)
     outbox: Outbox = dataclasses.field(default_factory=Outbox)
-    viewer: Viewer = UNRESTRICTED  # an agent's current access, set by the hub
-    login_epoch: int | None = None  # set only for users limited to a single session
+    viewer: Viewer = UNRESTRICTED  # which conversations an agent may see; set by the hub
+    login_epoch: int | None = None  # orders the logins of a user who may have only one session
     since_ms: int = 0  # when the session opened (Unix time)
     final_event: bytes = b""  # sent just before closing, even if the session never opened
     in_flight_bytes: int = 0  # bytes taken from the outbox but not yet written
-    # Conversation being resumed -> whether a live message has arrived in the meantime.
+    # Conversation whose missed messages are being sent -> whether a live message arrived meanwhile.
     resuming: dict[str, bool] = dataclasses.field(default_factory=dict)
 
     def __post_init__(self) -> None:
@@ -138,7 +138,7 @@ class Session:
             self.wake()
 
 
-Push = Callable[[Sequence[Session]], None]  # sends one event to the given sessions
+PushCallback = Callable[[Sequence[Session]], None]  # sends one event to the given sessions
 
 
 class Hub:
@@ -150,13 +150,13 @@ class Hub:
 
     def __init__(self, get_viewer: Callable[[Identity], Viewer] = lambda _: UNRESTRICTED) -> None:
         self.get_viewer = get_viewer
-        self.push_filtered: Callable[[str, Push], None] = lambda _conversation, _push: None
+        self.push_filtered: Callable[[str, PushCallback], None] = lambda _conversation, _push: None
         # The agents' sessions, split by access. Both are replaced, never changed in place.
         self.restricted: Sequence[Session] = ()
         self.unrestricted: Sequence[Session] = ()
         self._customers: dict[str, list[Session]] = {}
         self._agents: list[Session] = []
-        self._numbers: dict[str, tuple[int, ...]] = {}  # session number cache; agents use key ""
+        self._session_numbers: dict[str, tuple[int, ...]] = {}  # cache; agents use the key ""
         self._count = 0
         self.delivered = 0  # events handed to sessions
 
@@ -192,7 +192,7 @@ class Hub:
         if session.agent:
             session.viewer = self.get_viewer(session.identity)
             self._split_agents()
-        self._numbers.pop(session.user, None)
+        self._session_numbers.pop(session.user, None)
 
     def remove(self, session: Session) -> None:
         self._list_for(session).remove(session)
@@ -201,7 +201,7 @@ class Hub:
             self._split_agents()
         elif not self._customers[session.user]:
             del self._customers[session.user]
-        self._numbers.pop(session.user, None)
+        self._session_numbers.pop(session.user, None)
 
     def update_viewers(self) -> list[Session]:
         """Look up each agent's access again; return the sessions whose access has changed."""
@@ -216,14 +216,15 @@ class Hub:
     def _split_agents(self) -> None:
         self.restricted = [agent for agent in self._agents if agent.viewer.restricted]
         self.unrestricted = [agent for agent in self._agents if not agent.viewer.restricted]
-        self._numbers.pop("", None)
+        self._session_numbers.pop("", None)
 
     def follows(self, conversation: str) -> bool:
+        """Whether the conversation's customer, or any agent, has a session on this node."""
         return bool(self._agents) or conversation in self._customers
 
     def session_numbers(self, conversation: str) -> tuple[tuple[int, ...], tuple[int, ...]]:
         """Return the session numbers of the unrestricted agents, and of the customer."""
-        cache = self._numbers  # entries are invalidated when sessions change
+        cache = self._session_numbers  # entries are invalidated when sessions change
         agents = cache.get("")
         if agents is None:
             agents = cache[""] = tuple(session.number for session in self.unrestricted)
@@ -236,26 +237,26 @@ class Hub:
     def deliver(self, conversation: str, event: bytes) -> None:
         """Push a message, but not to sessions that are still getting missed messages."""
         # `send` is inlined for speed, since this method runs for every message.
-        receivers = [*self.unrestricted, *self._customers.get(conversation, ())]
-        self._deliver(conversation, event, receivers)
+        recipients = [*self.unrestricted, *self._customers.get(conversation, ())]
+        self._deliver(conversation, event, recipients)
         if self.restricted:
             self.push_filtered(conversation, functools.partial(self._deliver, conversation, event))
 
-    def _deliver(self, conversation: str, event: bytes, receivers: Sequence[Session]) -> None:
-        for session in receivers:
+    def _deliver(self, conversation: str, event: bytes, recipients: Sequence[Session]) -> None:
+        for session in recipients:
             if session.resuming and conversation in session.resuming:
                 session.resuming[conversation] = True  # the resume will read it from the store
             else:
                 session.push(event)
-        self.delivered += len(receivers)
+        self.delivered += len(recipients)
 
     def broadcast(self, conversation: str, event: bytes, audience: Audience = Audience.ALL) -> None:
         """Push a non-message event, which needs no ordering."""
 
-        def push(receivers: Sequence[Session]) -> None:
-            for session in receivers:
+        def push(recipients: Sequence[Session]) -> None:
+            for session in recipients:
                 session.push(event)
-            self.delivered += len(receivers)
+            self.delivered += len(recipients)
 
         self.send(conversation, audience, push)
 
@@ -272,14 +273,14 @@ class Hub:
         Slow clients are skipped, to leave room for messages.
         """
 
-        def push(receivers: Sequence[Session]) -> None:
-            for session in receivers:
+        def push(recipients: Sequence[Session]) -> None:
+            for session in recipients:
                 if session.v1 and session is not by and session.outbox.has_room():
                     session.push(event)
 
         self.send(conversation, audience, push)
 
-    def send(self, conversation: str, audience: Audience, push: Push) -> None:
+    def send(self, conversation: str, audience: Audience, push: PushCallback) -> None:
         """Call ``push`` with the sessions in ``audience``.
 
         Restricted agents are passed in a second call, after their access has been checked.

@@ -1,4 +1,7 @@
-"""Stores which agents are viewing a desk page on this node, so that they get no alerts."""
+"""Stores which of this node's agents are viewing the desk page, so that they get no alerts.
+
+The desk page, where agents answer customers, reports this in LOOKING events.
+"""
 
 from __future__ import annotations
 
@@ -9,15 +12,15 @@ from zmqchat.store import looking
 from zmqchat.store.database import Store
 from zmqchat.tasks import PeriodicTask
 
-RENEW_S = looking.TTL_MS / 1000 / 3
+RENEW_INTERVAL_S = looking.TTL_MS / 1000 / 3
 
 
-class LookingSessions:
+class DeskViewers:
     """Stores the set of viewing agents whenever it changes, and renews the rows periodically."""
 
     def __init__(self, store: Store, node: int) -> None:
         self.recheck = PeriodicTask(
-            "store which agents are viewing the desk", self._save, lambda: RENEW_S
+            "store which agents are viewing the desk", self._save, lambda: RENEW_INTERVAL_S
         )
         self._store = store
         self._node = node

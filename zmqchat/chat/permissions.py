@@ -4,8 +4,9 @@
     customer   the customer            the desk             the customer
     agent      the agent or the desk   any customer         the receiver
 
-Agents' messages are stored with the desk as sender. Customers may read, mark as read and type only
-in their own conversation; agents may do so in any conversation.
+The *desk* is the account that all agents share, and their messages are stored with it as sender. A
+conversation is named after its customer. Customers may read, mark as read and type only in their
+own conversation; agents may do so in any conversation.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ class Identity(NamedTuple):
     desk: str  # the account that customers write to
     display_name: str
     password_version: int = 0  # version of the password used to sign in; 0 if none
-    sign_in: str = ""  # sign-in id, or "" if not signed in
+    sign_in: str = ""  # id of the browser's sign-in, or "" if the user has not signed in
     has_password: bool = False
     picture: str | None = None  # avatar URL; not set for WebSocket sessions
     # Set for REST requests only. These can change while a WebSocket is open, so sessions look them

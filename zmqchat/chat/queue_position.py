@@ -26,26 +26,26 @@ class QueuePositions:
         self._settings = settings
         self._store = store
         self._hub = hub
-        self._sent: dict[Session, int] = {}
+        self._sent_positions: dict[Session, int] = {}
 
     async def refresh(self) -> None:
         is_needed = self._settings.config.routing.show_queue_position and len(self._hub) > 0
         positions = await self._read_positions() if is_needed else {}
-        previous, self._sent = self._sent, positions
+        previous, self._sent_positions = self._sent_positions, positions
         changed = {session for session, _ in previous.items() ^ positions.items()}
         await run_in_batches(changed, self._push)
 
     async def _read_positions(self) -> dict[Session, int]:
-        lengths: collections.Counter[str | None] = collections.Counter()
+        queue_lengths: collections.Counter[str | None] = collections.Counter()
         positions = {}
         for customer, team in await self._store.read(assignment.list_unassigned):
             queue_key = team if self._settings.teams.members(team) else None
             for session in self._hub.sessions_by_user(customer):
                 if session.v1 and not session.agent:
-                    positions[session] = lengths[queue_key]
-            lengths[queue_key] += 1
+                    positions[session] = queue_lengths[queue_key]
+            queue_lengths[queue_key] += 1
         return positions
 
     def _push(self, session: Session) -> None:
         if session in self._hub.sessions_by_user(session.user):  # it may have closed
-            session.push(queue_frame(self._sent.get(session)))
+            session.push(queue_frame(self._sent_positions.get(session)))

@@ -11,7 +11,7 @@ previous recheck. It runs:
   publish;
 - every `QUICK_RECHECK_S` while a node is unreachable, or while rechecks find missing messages.
 
-`feeds` then reads the messages that do not arrive within the reorder window.
+`feeds` then waits briefly for the missing messages, and reads those that do not arrive.
 """
 
 from __future__ import annotations
@@ -33,8 +33,8 @@ from zmqchat.tasks import PeriodicTask
 RECHECK_S = 5.0
 QUICK_RECHECK_S = 0.5
 BATCH_ROWS = 1000
-# Each recheck also compares this many followed conversations with the database. They are taken in
-# rotation, regardless of their timestamps.
+# Each recheck also compares this many of the conversations that local sessions follow. They are
+# taken in rotation, regardless of their timestamps.
 CONVERSATIONS_PER_RECHECK = 500
 
 # Frames may be overtaken by heartbeats, or by other frames when there are two forwarders. A frame
@@ -44,7 +44,9 @@ WINDOW_S = 0.1
 
 @dataclasses.dataclass(slots=True)
 class _Origin:
-    incarnation: int
+    """The frames received from one node."""
+
+    incarnation: int  # identifies the node's current run
     highest: int  # the highest known frame number
     expected: int  # the next number; all lower ones have arrived or were reported as missed
     out_of_order: set[int] = dataclasses.field(default_factory=set)  # received ahead of `expected`
@@ -56,7 +58,7 @@ class FrameTracker:
 
     def __init__(self) -> None:
         self.next_due = math.inf  # when to call `missed` again
-        self._new_nodes_deadline = math.inf
+        self._new_node_recheck_at = math.inf
         self._origins: dict[int, _Origin] = {}
 
     def on_frame(self, node: int, incarnation: int, origin_seq: int, now: float) -> None:
@@ -86,10 +88,10 @@ class FrameTracker:
         """Return whether any frames may have been missed. Each gap is reported once."""
         if now < self.next_due:
             return False
-        any_missed = now >= self._new_nodes_deadline
+        any_missed = now >= self._new_node_recheck_at
         if any_missed:
-            self._new_nodes_deadline = math.inf
-        self.next_due = self._new_nodes_deadline
+            self._new_node_recheck_at = math.inf
+        self.next_due = self._new_node_recheck_at
         for origin in self._origins.values():
             if origin.deadline <= now:
                 any_missed = True
@@ -105,8 +107,8 @@ class FrameTracker:
             return
         self._origins[node] = _Origin(incarnation, highest=origin_seq, expected=origin_seq + 1)
         # The peer may have published frames before this node was connected.
-        self._new_nodes_deadline = min(self._new_nodes_deadline, now + WINDOW_S)
-        self.next_due = min(self.next_due, self._new_nodes_deadline)
+        self._new_node_recheck_at = min(self._new_node_recheck_at, now + WINDOW_S)
+        self.next_due = min(self.next_due, self._new_node_recheck_at)
 
     def _open_gap(self, origin: _Origin, origin_seq: int, now: float) -> None:
         origin.highest = max(origin.highest, origin_seq)
@@ -123,7 +125,7 @@ class FrameTracker:
 
 
 class Recovery:
-    """Compares feeds and cases with the database."""
+    """Compares the messages and case versions that this node has seen with the database."""
 
     def __init__(
         self, store: Store, feeds: Feeds, cases: Cases, cluster: Cluster, rng: random.Random
@@ -138,7 +140,7 @@ class Recovery:
         self._rng = rng
         self._now = asyncio.get_running_loop().time
         self._checked_ms: int | None = None  # database time up to which changes have been checked
-        self._cursor = 0  # position in the rotation through the subscribed conversations
+        self._cursor = 0  # position in the rotation through the followed conversations
         self._timer: asyncio.TimerHandle | None = None
         self._follow_up_timer: asyncio.TimerHandle | None = None
         feeds.on_recovered = self._on_recovered
@@ -156,9 +158,9 @@ class Recovery:
 
     def _arm_timer(self) -> None:
         if self._timer is None and self.tracker.next_due != math.inf:
-            self._timer = asyncio.get_running_loop().call_at(self.tracker.next_due, self._check)
+            self._timer = asyncio.get_running_loop().call_at(self.tracker.next_due, self._on_timer)
 
-    def _check(self) -> None:
+    def _on_timer(self) -> None:
         self._timer = None
         if self.tracker.missed(self._now()):
             self.recheck.run_soon()
@@ -200,10 +202,10 @@ class Recovery:
             since_ms = states[-1].updated_at_ms
 
     async def _recheck_next_batch(self) -> None:
-        subscribed = self._feeds.conversations()
-        if self._cursor >= len(subscribed):
+        followed = self._feeds.conversations()
+        if self._cursor >= len(followed):
             self._cursor = 0
-        batch = subscribed[self._cursor : self._cursor + CONVERSATIONS_PER_RECHECK]
+        batch = followed[self._cursor : self._cursor + CONVERSATIONS_PER_RECHECK]
         self._cursor += CONVERSATIONS_PER_RECHECK
         self._compare(await self._store.read(conversations.get_states, batch))
 

@@ -1,7 +1,7 @@
 """Reorder buffers: put messages in order, and find missing ones.
 
 - A conversation is tracked from `expect` or `start` until `forget`. Between `expect` and `start`,
-  its items are buffered. After the start, items are returned at most once, ordered by sequence
+  its messages are buffered. After the start, each is returned at most once, ordered by sequence
   number (seq). A seq is skipped only if it is not in the store.
 - Nodes publish to one conversation over different links, so frames may arrive out of order: a gap
   is read from the store only when it is older than the reorder window.
@@ -16,7 +16,7 @@ from typing import Generic, NamedTuple, TypeVar
 T = TypeVar("T")
 
 REORDER_WINDOW_S = 0.030
-HOLD_LIMIT = 256  # maximum buffered items per conversation; the rest are read from the store
+MAX_BUFFERED = 256  # messages per conversation; the rest are read from the store
 READ_LIMIT = 100  # maximum number of messages per gap read
 
 
@@ -36,17 +36,17 @@ class _Buffer(Generic[T]):  # not a dataclass: mypyc cannot compile generic ones
         self.buffered: dict[int, T] = {}
         self.highest = 0  # the highest known seq, buffered or not
         self.pending_read: Gap | None = None
-        self.highest_at_read = 0  # `highest` when the last read began
+        self.highest_at_read = 0  # the value of `highest` when the last read began
 
 
 class ReorderBuffers(Generic[T]):
     """One reorder buffer per conversation."""
 
-    def __init__(self, window_s: float = REORDER_WINDOW_S, hold_limit: int = HOLD_LIMIT) -> None:
+    def __init__(self, window_s: float = REORDER_WINDOW_S, hold_limit: int = MAX_BUFFERED) -> None:
         self._window_s = window_s
         self._hold_limit = hold_limit
         self._buffers: dict[str, _Buffer[T]] = {}
-        self._due: dict[str, float] = {}  # when a conversation's gap must be read
+        self._read_due_at: dict[str, float] = {}  # when a conversation's gap must be read
 
     def __contains__(self, conversation: str) -> bool:
         return conversation in self._buffers
@@ -69,7 +69,7 @@ class ReorderBuffers(Generic[T]):
         self._buffers.setdefault(conversation, _Buffer())
 
     def start(self, conversation: str, after_seq: int, now: float) -> Sequence[T]:
-        """Start delivery after seq ``after_seq``; return the buffered items that are now ready.
+        """Start delivery after ``after_seq``; return the buffered messages that are now ready.
 
         Has no effect on a conversation that has already started.
         """
@@ -79,48 +79,52 @@ class ReorderBuffers(Generic[T]):
         buffer.next = after_seq + 1
         for seq in [seq for seq in buffer.buffered if seq <= after_seq]:
             del buffer.buffered[seq]
-        return self._release(conversation, buffer, now)
+        return self._pop_ready(conversation, buffer, now)
 
     def forget(self, conversation: str) -> None:
         self._buffers.pop(conversation, None)
-        self._due.pop(conversation, None)
+        self._read_due_at.pop(conversation, None)
 
-    def offer(self, conversation: str, seq: int, item: T, now: float) -> Sequence[T]:
-        """Add an item of a tracked conversation; return the items that can be delivered."""
+    def offer(self, conversation: str, seq: int, message: T, now: float) -> Sequence[T]:
+        """Add a message of a tracked conversation; return the messages that can be delivered."""
         buffer = self._buffers[conversation]
         if seq == buffer.next:
             buffer.next += 1
             if not buffer.buffered and not buffer.highest > seq:
-                return (item,)
+                return (message,)
             buffer.buffered.pop(seq, None)
-            return (item, *self._release(conversation, buffer, now))
+            return (message, *self._pop_ready(conversation, buffer, now))
         if seq < buffer.next:
             return ()
         buffer.highest = max(buffer.highest, seq)
         if len(buffer.buffered) < self._hold_limit:
-            buffer.buffered.setdefault(seq, item)
+            buffer.buffered.setdefault(seq, message)
         if buffer.next:
-            self._due.setdefault(conversation, now + self._window_s)
+            self._read_due_at.setdefault(conversation, now + self._window_s)
         return ()
 
     def on_head(self, conversation: str, seq: int, now: float) -> None:
-        """Record that a tracked conversation has a seq whose item has not arrived."""
+        """Record a conversation's latest stored seq, whose message may not have arrived."""
         buffer = self._buffers[conversation]
         buffer.highest = max(buffer.highest, seq)
         if buffer.next and buffer.highest >= buffer.next:
-            self._due.setdefault(conversation, now + self._window_s)
+            self._read_due_at.setdefault(conversation, now + self._window_s)
 
     def next_due(self) -> float | None:
         """When to call `gaps`; None if nothing is missing."""
         return min(
-            (due for name, due in self._due.items() if not self._buffers[name].pending_read),
+            (
+                due
+                for name, due in self._read_due_at.items()
+                if not self._buffers[name].pending_read
+            ),
             default=None,
         )
 
     def gaps(self, now: float) -> list[Gap]:
         """Return gaps older than the reorder window, except those awaiting `fill` or `retry`."""
         due_gaps = []
-        for conversation, due in self._due.items():
+        for conversation, due in self._read_due_at.items():
             buffer = self._buffers[conversation]
             if due <= now and not buffer.pending_read:
                 last = min(self._end_of_gap(buffer), buffer.next + READ_LIMIT - 1)
@@ -132,13 +136,13 @@ class ReorderBuffers(Generic[T]):
     def fill(
         self,
         gap: Gap,
-        stored_items: Iterable[tuple[int, T]],
+        stored_messages: Iterable[tuple[int, T]],
         now: float,
         *,
         head: int | None = None,
         last: int | None = None,
     ) -> Sequence[T]:
-        """Fill a gap with items from the store; return the items that can be delivered.
+        """Fill a gap with messages from the store; return the messages that can be delivered.
 
         ``head`` is the conversation's highest stored seq, if it was read. It overrides any higher
         seq that was reported before the read. If ``last`` is set, the gap is filled only up to that
@@ -148,7 +152,7 @@ class ReorderBuffers(Generic[T]):
         if buffer is None or buffer.pending_read != gap:
             return ()
         buffer.pending_read = None
-        self._due.pop(gap.conversation, None)
+        self._read_due_at.pop(gap.conversation, None)
         if head is not None:
             if buffer.highest <= buffer.highest_at_read:
                 buffer.highest = min(buffer.highest, head)
@@ -156,12 +160,14 @@ class ReorderBuffers(Generic[T]):
                 del buffer.buffered[seq]
         last = min(seq for seq in (gap.last, head, last) if seq is not None)
         ready = [
-            item for seq, item in sorted(stored_items, key=itemgetter(0)) if seq >= buffer.next
+            message
+            for seq, message in sorted(stored_messages, key=itemgetter(0))
+            if seq >= buffer.next
         ]
         buffer.next = max(buffer.next, last + 1)
         for seq in [seq for seq in buffer.buffered if seq < buffer.next]:
             del buffer.buffered[seq]
-        ready.extend(self._release(gap.conversation, buffer, now))
+        ready.extend(self._pop_ready(gap.conversation, buffer, now))
         return ready
 
     def retry(self, gap: Gap, retry_at: float) -> None:
@@ -171,15 +177,15 @@ class ReorderBuffers(Generic[T]):
             return
         buffer.pending_read = None
         if buffer.highest >= buffer.next:
-            self._due[gap.conversation] = retry_at
-        else:  # the missing items have arrived
-            del self._due[gap.conversation]
+            self._read_due_at[gap.conversation] = retry_at
+        else:  # the missing messages have arrived
+            del self._read_due_at[gap.conversation]
 
     def _end_of_gap(self, buffer: _Buffer[T]) -> int:
         return min(buffer.buffered, default=buffer.highest + 1) - 1
 
-    def _release(self, conversation: str, buffer: _Buffer[T], now: float) -> list[T]:
-        """Pop the next items, and set or clear the time of the next read."""
+    def _pop_ready(self, conversation: str, buffer: _Buffer[T], now: float) -> list[T]:
+        """Pop the next messages, and set or clear the time of the next read."""
         ready = []
         while buffer.next in buffer.buffered:
             ready.append(buffer.buffered.pop(buffer.next))
@@ -187,8 +193,8 @@ class ReorderBuffers(Generic[T]):
         if buffer.pending_read:
             return ready  # `fill` or `retry` handles the rest
         if buffer.highest >= buffer.next:
-            # A new gap gets a new window, since its items may still arrive.
-            self._due[conversation] = now + self._window_s
+            # A new gap gets a new window, since its messages may still arrive.
+            self._read_due_at[conversation] = now + self._window_s
         else:
-            self._due.pop(conversation, None)
+            self._read_due_at.pop(conversation, None)
         return ready

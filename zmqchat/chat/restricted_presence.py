@@ -3,6 +3,8 @@
 Each of these agents has a separate online list, with its own count and version, since the shared
 count and version would reveal the activity of other teams. Customers without a conversation are not
 listed.
+
+A *viewer* describes an agent's access. A conversation's *owner* is its team and assignee.
 """
 
 from __future__ import annotations
@@ -70,7 +72,7 @@ class RestrictedPresence:
         self._hub = hub
         self._cluster = cluster
         self._send = send
-        self._lists: dict[Viewer, OnlineList] = {}  # a change of access starts a new list
+        self._lists: dict[Viewer, OnlineList] = {}  # an agent whose access changes gets a new list
         self._pending: dict[str, None] = {}  # customers to check, in order of arrival
         self._read_lock = asyncio.Lock()  # an older read must not replace a newer one
         self._tasks = Tasks()
@@ -95,7 +97,7 @@ class RestrictedPresence:
         if viewers - previous_lists.keys():
             self.recheck(self._cluster.online.users)
 
-    def on_moved(self, conversation: str) -> None:
+    def on_owner_changed(self, conversation: str) -> None:
         if conversation in self._cluster.online.users:
             self.recheck([conversation])
 

@@ -31,8 +31,8 @@ log = logging.getLogger(__name__)
 
 MAX_MISSED = 500  # a client that missed more messages than this reloads the history instead
 MAX_HEADS = 1000
-# A `ResumeHeads` response includes only recent edits, because they bypass the log of who has read
-# which conversation. To get older edits, a client must open the conversation.
+# Edits in a `ResumeHeads` response are not recorded in the access log (`read_log`), so only recent
+# ones are sent. To get older edits, a client must open the conversation.
 MAX_EDIT_AGE_MS = 24 * 3600 * 1000
 MAX_QUEUED = 100  # maximum pending resume requests per session
 MAX_CONCURRENT_READS = 2  # leaves the remaining database threads free for other requests
@@ -47,7 +47,6 @@ class ResumeService:
     """Answers RESUME events of this node's sessions."""
 
     def __init__(self, settings: LiveSettings, store: Store, trace: Trace) -> None:
-        # Responses by outcome.
         self.response_counts: collections.Counter[str] = collections.Counter()
         self._settings = settings
         self._store = store
@@ -191,21 +190,22 @@ class CatchUp:
 
         This suspends live delivery. Afterwards the caller must remove the conversation from
         ``session.resuming`` before its next ``await``. May raise `StoreUnavailable`.
-        With ``log_access``, a read log entry is stored before any message is sent.
+        With ``log_access``, an access log entry is stored before any message is sent.
         """
         resuming = self._session.resuming
         resuming[self._conversation] = True
         edited_ids = await self._find_edited()
         while resuming[self._conversation]:
-            # Clear the flag first: a live message that arrives during the read forces another pass.
+            # Clear the flag before reading the head. A live message that arrives later sets the
+            # flag again, which forces another pass.
             resuming[self._conversation] = False
             async with self._read_slots:
                 head = await self._store.read(conversations.last_seq, self._conversation)
                 # Check access after reading the head, to cover every message up to the head.
                 if not await may_access(self._store, self._session.viewer, self._conversation):
-                    head = 0  # the same as for a missing conversation
+                    head = 0  # treat it like a conversation that does not exist
             if not 0 <= head - self.sent_seq <= MAX_MISSED:
-                return False  # too many, or the client's seq is from another database
+                return False  # too many were missed, or the client's seq is from another database
             if log_access and (edited_ids or self.sent_seq < head):
                 log_access = False
                 user, kind = self._session.user, read_log.ReadKind.OPENED

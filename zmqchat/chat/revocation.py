@@ -4,11 +4,11 @@ Every user's account is also checked when the user connects.
 
 CLI commands change only the database, and a sign-out reaches only one node. Every node therefore
 polls for changed accounts every `ACCOUNT_RECHECK_S`, and also when the store rejects a write by a
-disabled or erased account. The query covers the last `LOOK_BACK_MS`, which exceeds the ticket
-lifetime, to catch sessions opened just before the change.
+disabled or erased account. The query covers the last `LOOK_BACK_MS`, which exceeds the lifetime of
+connection tickets, to catch sessions that were authorized just before the change.
 
 The database stores only a hash of an erased user's name. The hash is matched against the names
-known to this node. If no name matches, agents' pages are notified without a name.
+known to this node. If no name matches, agents get an ERASED event without a name, and reload.
 """
 
 from __future__ import annotations
@@ -80,16 +80,16 @@ class Revocation:
         # Skip sessions that open during the reads, since an account that is read as disabled may
         # have been re-enabled before they opened. Those sessions are checked when they open.
         sessions_before = set(self._hub.sessions)
-        changed = await self._store.read(accounts.changed_since, since_ms)
-        erased = await self._store.read(erased_names.erased_since, since_ms)
+        changed_accounts = await self._store.read(accounts.changed_since, since_ms)
+        erasures = await self._store.read(erased_names.erased_since, since_ms)
         signed_out = await self._store.read(access_checks.signed_out_since, since_ms)
-        for account in changed:
+        for account in changed_accounts:
             sessions = self._hub.sessions_by_user(account.name)
             self._check_account(
                 account, [session for session in sessions if session in sessions_before]
             )
         self._close_signed_out(signed_out)
-        await self._on_erased({row.name_hash for row in erased})
+        await self._on_erased({row.name_hash for row in erasures})
         self._checked_ms = now_ms
 
     # Accounts and sign-ins.
@@ -202,7 +202,7 @@ class Revocation:
         sessions = self._hub.sessions_by_user(name)
         for session in (*self._hub.agents, *sessions):
             if name in session.resuming:
-                session.resuming[name] = True  # a running resume reads again, and finds nothing
+                session.resuming[name] = True  # a running resume rereads the now empty history
         event = erased_frame(name)
         for session in sessions:
             if session.v1 and not session.agent:

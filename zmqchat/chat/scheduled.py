@@ -62,19 +62,19 @@ class MessageScheduler:
         self._limits = limits
         self._node = node
         self._next_due_in_s = math.inf  # time until the next message is due, as of the last check
-        # Processed messages whose rows have not been deleted yet.
+        # Delivered or discarded messages whose rows have not been deleted yet.
         self._processed: list[DueMessage] = []
 
     async def send(
-        self, send: Send, identity: Identity, due_at: int | None = None, *, is_held: bool = False
+        self, request: Send, identity: Identity, due_at: int | None = None, *, is_held: bool = False
     ) -> Receipt:
         """Deliver a message now, or schedule it for ``due_at``.
 
         If ``is_held`` is set, the message waits to be released and expires at ``due_at``. If the
         client id was used before, return that message's current state. May raise `Refused`.
         """
-        client_id = send.client_id or _new_client_id()
-        draft = make_draft(msgspec.structs.replace(send, client_id=client_id), identity)
+        client_id = request.client_id or _new_client_id()
+        draft = make_draft(msgspec.structs.replace(request, client_id=client_id), identity)
         await self._check_access(identity, draft)
         pending = None
         if due_at is not None:
@@ -84,7 +84,7 @@ class MessageScheduler:
                 scheduled.add, draft, due_at, is_held=is_held, node=self._node, max_scheduled=limit
             )
             self.recheck.run_soon()
-        elif send.client_id is not None:
+        elif request.client_id is not None:
             pending = await self._store.read(scheduled.find, draft)
         return pending or _make_receipt(await self._delivery.store(draft))
 
@@ -98,7 +98,7 @@ class MessageScheduler:
         except Refused:
             self._mark_processed(released)
             raise
-        # A manually released message counts as the answer to all questions so far.
+        # A manually released message counts as the answer to all of the customer's messages so far.
         return _make_receipt(await self._deliver(released._replace(after_seq=None)))
 
     async def cancel(self, identity: Identity, client_id: str) -> Receipt:
@@ -165,6 +165,7 @@ class MessageScheduler:
         return stored
 
     async def _requeue_if_unanswered(self, answer: Message, after_seq: int | None) -> None:
+        """Mark the customer as waiting again if they wrote after the answer was scheduled."""
         if after_seq is None or answer.seq <= after_seq + 1:
             return
         if case := await self._store.write(scheduled.requeue_if_unanswered, answer, after_seq):

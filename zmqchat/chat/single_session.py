@@ -66,7 +66,7 @@ class ExclusiveSessions:
 
 
 def _close_code(older: Login, newest: Login) -> CloseCode:
-    is_reconnect = older.session == newest.session  # the same page, which needs no notification
+    is_reconnect = older.session == newest.session  # the same page reconnected; it needs no notice
     return CloseCode.NORMAL if is_reconnect else CloseCode.LOGGED_IN_ELSEWHERE
 
 
@@ -85,7 +85,7 @@ class SingleSession:
         self._store = store
         self._bus = bus
         self._peers = cluster.peers
-        self._roles = frozenset(filter(config.has_single_session, Role))
+        self._single_session_roles = frozenset(filter(config.has_single_session, Role))
         self._proofs = Proofs(secret)
         self._sessions = ExclusiveSessions()
         self._tasks = Tasks()
@@ -97,26 +97,26 @@ class SingleSession:
         has been superseded, close the session and return None. Raise `Refused` if the account is
         disabled or erased, and `StoreUnavailable` on a database error.
         """
-        if session.identity.role not in self._roles:
+        if session.identity.role not in self._single_session_roles:
             return None
         continued_login = None if proof is None else self._proofs.check(session.user, proof)
-        own = self._peers.own
-        name = continued_login or own.session_name(session.number)
+        this_node = self._peers.own
+        login_name = continued_login or this_node.session_name(session.number)
         login = await self._store.log_in(
             session.user,
-            name,
+            login_name,
             continues=continued_login is not None,
-            node=own.number,
-            incarnation=own.incarnation,
+            node=this_node.number,
+            incarnation=this_node.incarnation,
         )
-        if login.session != name:
+        if login.session != login_name:
             self._close_sessions([(session, CloseCode.LOGGED_IN_ELSEWHERE)], login)
             return None
         session.login_epoch = login.epoch
         self._close_sessions(self._sessions.add(session, login), login)
         if login.epoch > 1:
             self._tasks.spawn(self._publish(login))
-        return self._proofs.make(session.user, name)
+        return self._proofs.make(session.user, login_name)
 
     def close(self, session: Session) -> None:
         self._sessions.remove(session)

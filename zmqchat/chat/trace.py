@@ -15,7 +15,7 @@ MAX_STEPS = 20_000  # about 5 MB
 
 
 class Step(enum.StrEnum):
-    """A step in the delivery of a message."""
+    """A step in the delivery of a message. The values are part of the REST API."""
 
     RECEIVED_FROM_SENDER = "taken"
     STORED = "stored"  # committed, acknowledged, and sent to other nodes
@@ -32,10 +32,11 @@ RECEIVED_FROM_NODE = Step.RECEIVED_FROM_NODE
 
 SessionGroups = tuple[Sequence[int], ...]  # as returned by `Hub.session_numbers`
 
-# Fields: event-loop time, step, conversation, first seq, last seq, detail. The detail is:
+# Fields: event-loop time, step, conversation, first seq, last seq, detail. A seq is a message's
+# sequence number in its conversation. The detail is:
 # - for STORED and REPEATED, the time at which the message was received;
 # - for RECEIVED_FROM_NODE, the number of the node that sent the frame;
-# - for DELIVERED and RESUMED, the sessions.
+# - for DELIVERED and RESUMED, the numbers of the receiving sessions.
 TraceEntry = tuple[float, Step, str, int, int, float | int | SessionGroups]
 
 

@@ -3,8 +3,8 @@
 Changes to customer details are announced the same way. A client that misses such a notification
 gets the new details when it next loads the conversation.
 
-- Customers see that the desk is typing, with the agent's public profile if there is one, but never
-  who is viewing. Agents see their colleague's account name.
+- Customers see that an agent is typing, and that agent's public profile if there is one. They never
+  see who is viewing. Agents see their colleague's account name.
 - Senders repeat a status while it lasts, and receivers discard it unless it is repeated. Lost
   frames and failed nodes therefore need no handling.
 - Each node numbers its frames, so that receivers can drop duplicate and out-of-order ones.
@@ -117,9 +117,9 @@ class TypingRelay:
             self._forward(session, update)
 
     def on_chat(self, header: Header, frame: ChatFrame) -> None:
-        number = header.incarnation, frame.seq
-        if number > self._last_seen.get(header.node, (-1, 0)):
-            self._last_seen[header.node] = number
+        position = header.incarnation, frame.seq
+        if position > self._last_seen.get(header.node, (-1, 0)):
+            self._last_seen[header.node] = position
             self._hub.broadcast_ephemeral(
                 frame.conversation, text_frame(frame.body), frame.audience
             )

@@ -40,8 +40,9 @@ _LOG_LINES: dict[Transition, tuple[int, str]] = {
 class Cluster:
     """Publishes this node's sessions and state, and tracks those of its peers.
 
-    ``own`` is this node's record, whose number and incarnation must match the bus's codec.
-    ``configured_names`` lists the nodes in nodes.yaml.
+    ``own`` is this node's database record. Its node number and incarnation (which identifies this
+    run) must be the ones that the bus puts in its frames. ``configured_names`` lists the nodes in
+    nodes.yaml.
     """
 
     def __init__(
@@ -75,8 +76,8 @@ class Cluster:
         self._handshake = JoinHandshake(
             bus, own.incarnation, self.peers.expected, is_in_sync=self._engine.sync.is_in_sync
         )
-        self._on_change: Callable[[OnlineChange], None] = lambda _: None
-        self._on_agents: Callable[[Sequence[str]], None] = lambda _: None
+        self._on_customers_change: Callable[[OnlineChange], None] = lambda _: None
+        self._on_agents_change: Callable[[Sequence[str]], None] = lambda _: None
         self._on_member_event: Callable[[Transition, int], None] = lambda _transition, _node: None
         self._timer: asyncio.TimerHandle | None = None
         self._wake_at = 0.0
@@ -84,12 +85,12 @@ class Cluster:
 
     def listen(
         self,
-        on_change: Callable[[OnlineChange], None],
-        on_agents: Callable[[Sequence[str]], None],
+        on_customers_change: Callable[[OnlineChange], None],
+        on_agents_change: Callable[[Sequence[str]], None],
         on_member_event: Callable[[Transition, int], None],
     ) -> None:
         """Set the callbacks for changes in online customers, connected agents and node health."""
-        self._on_change, self._on_agents = on_change, on_agents
+        self._on_customers_change, self._on_agents_change = on_customers_change, on_agents_change
         self._on_member_event = on_member_event
 
     @property
@@ -129,10 +130,10 @@ class Cluster:
         if self.state is State.UP:
             return None
         if self.state is State.JOINING:
-            return f"starting; no answer yet from {self._missing_names() or 'any node'}"
+            return f"starting; no answer yet from {self._unresponsive_node_names() or 'any node'}"
         return "stopping"
 
-    def _missing_names(self) -> str:
+    def _unresponsive_node_names(self) -> str:
         return ", ".join(sorted(map(self.peers.node_name, self._handshake.missing())))
 
     # Starting and stopping.
@@ -143,7 +144,7 @@ class Cluster:
 
     async def join(self) -> None:
         if await self._handshake.finish():
-            log.warning("no answer from %s, starting without it", self._missing_names())
+            log.warning("no answer from %s, starting without it", self._unresponsive_node_names())
         self._apply(self._engine.change_state(State.UP, self._loop.time()))
 
     def drain(self) -> None:
@@ -163,7 +164,7 @@ class Cluster:
         self._apply(self._engine.open(entry, self._loop.time()))
 
     def close(self, session: int) -> None:
-        """Close a session by its number, if it was opened."""
+        """Remove a session by its number; do nothing if `open` was never called for it."""
         if session in self._engine.own_log:
             self._apply(self._engine.close(session, self._loop.time()))
 
@@ -201,15 +202,15 @@ class Cluster:
                 case Publish(control, to_node):
                     self._bus.publish_control(control, to_node)
                 case MemberEvent(transition, node):
-                    level, line = _LOG_LINES[transition]
-                    self.peers.resolve_name(node, partial(log.log, level, line))
+                    level, template = _LOG_LINES[transition]
+                    self.peers.resolve_name(node, partial(log.log, level, template))
                     if transition in (Transition.APPEARED, Transition.LEFT):
                         self.peers.refresh_task.run_soon()
                     self._on_member_event(transition, node)
                 case OnlineChange():
-                    self._on_change(effect)
+                    self._on_customers_change(effect)
                 case AgentsChange(connected):
-                    self._on_agents(connected)
+                    self._on_agents_change(connected)
         self._arm_timer()
 
     def _arm_timer(self) -> None:

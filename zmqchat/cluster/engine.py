@@ -5,8 +5,8 @@ The inputs are frames, link changes and the monotonic time in seconds; the outpu
 
 1. Each node keeps a replicated log of its local sessions. It publishes changes as deltas. Every
    heartbeat carries the log's version and hash.
-2. A node that is missing part of another node's log requests it from the owner. Only the owner can
-   change a log.
+2. A node that is missing part of another node's log requests it from that node, the log's
+   owner. Only the owner can change a log.
 3. Heartbeats, links and other nodes' suspicions decide whether a node is alive, suspect or down.
 4. Users connected to a suspect node have the status "unknown". Sessions on a node that is down are
    ignored, but its log is kept until the node is forgotten, so one heartbeat restores the sessions.
@@ -49,7 +49,8 @@ from zmqchat.protocol.mesh_frames import (
     SyncRequest,
 )
 
-STARTUP_S = 3.0  # during startup, the rapid initial heartbeats are enough to announce this node
+# For this long after startup, new peers get no direct heartbeat: the initial ones are frequent.
+STARTUP_S = 3.0
 LEAVING_BEATS = 3  # the final heartbeat is repeated in case one is lost
 PUBLISH_AFTER_S = 0.1  # how long changes are batched before they are sent to peers
 NOTIFY_AFTER_S = 0.2  # how long changes are batched before they are sent to agents
@@ -60,7 +61,7 @@ RECONNECTS_PER_S = 100  # expected rate at which a failed node's customers recon
 # On average, only this many nodes report a suspect node. This avoids a flood in large clusters.
 TARGET_REPORTERS = 16
 
-_CERTAINTY = {
+_CERTAINTY_BY_HEALTH = {
     Health.ALIVE: Certainty.CONFIRMED,
     Health.SUSPECT: Certainty.SUSPECT,
     Health.DOWN: None,
@@ -70,7 +71,7 @@ _HEALTH_AFTER = {
     Transition.SUSPECT: Health.SUSPECT,
     Transition.DOWN: Health.DOWN,
 }
-_LEAVING = frozenset({State.DRAINING, State.LEAVING})
+_STOPPING_STATES = frozenset({State.DRAINING, State.LEAVING})
 
 
 class Publish(NamedTuple):
@@ -92,12 +93,12 @@ Effect = Publish | OnlineChange | AgentsChange | MemberEvent
 class Engine:
     """Applies the rules above for one node.
 
-    ``incarnation`` identifies this run of the node. ``chat_oseq`` returns the sequence number of
-    the last chat frame that the node published.
+    ``incarnation`` identifies this run of the node. ``chat_oseq`` returns the origin sequence
+    number (oseq) of the last chat frame that the node published.
 
     The last three arguments exist for simulations. ``initial_cluster_size`` starts this node as a
-    member of a running cluster. ``relays`` and ``detect_pauses`` can be turned off to measure
-    their effect.
+    member of a running cluster. ``relays`` is the number of other nodes' heartbeats that each
+    heartbeat repeats. Both it and ``detect_pauses`` can be turned off to measure their effect.
     """
 
     def __init__(
@@ -183,7 +184,7 @@ class Engine:
         """Apply a part of a peer's log, and update the users whose sessions opened or closed."""
         changes = self.sync.on_log(header, frame, now)
         member = self.members.get(header.node)
-        if member is None or (certainty := _CERTAINTY[member.health]) is None:
+        if member is None or (certainty := _CERTAINTY_BY_HEALTH[member.health]) is None:
             return
         self._presence.move(changes.opened, now, None, certainty)
         linger_s = _linger_s(member.beat.state)
@@ -232,7 +233,7 @@ class Engine:
     def leave(self, now: float) -> Sequence[Effect]:
         """Notify other nodes that this one is stopping. This must be the last call."""
         self.state = State.LEAVING
-        self._publish()
+        self._publish_deltas()
         for _ in range(LEAVING_BEATS):
             self._broadcast_beat(now)
         return self._collect_effects(now)
@@ -242,7 +243,7 @@ class Engine:
     def on_tick(self, now: float) -> Sequence[Effect]:
         self._guard_against_pause(now)
         if now >= self._publish_at:
-            self._publish()
+            self._publish_deltas()
         if now >= self._beats.next:
             self._broadcast_beat(now)
         if now >= self._next_health_check():
@@ -252,16 +253,16 @@ class Engine:
         self._presence.expire(now)
         self._handle_member_events(now)
         if now >= self._notify_at:
-            self._notify()
+            self._notify_agents()
         return self._collect_effects(now)
 
     def flush_online(self, now: float) -> Sequence[Effect]:
         """Flush the presence changes that are waiting to be sent to agents."""
         self._handle_member_events(now)
-        self._notify()
+        self._notify_agents()
         return self._collect_effects(now)
 
-    def _notify(self) -> None:
+    def _notify_agents(self) -> None:
         self._notify_at = math.inf
         if (change := self.online.take()) is not None:
             self._effects.append(change)
@@ -276,7 +277,7 @@ class Engine:
         self.members.pause(paused_s, grace_until, now)
         self._presence.hold_until(grace_until)
 
-    def _publish(self) -> None:
+    def _publish_deltas(self) -> None:
         self._publish_at = math.inf
         self._effects += [Publish(delta) for delta in self.own_log.take_deltas()]
 
@@ -342,23 +343,23 @@ class Engine:
 
     def _on_member_event(self, event: MemberEvent, now: float) -> None:
         transition, node, previous_health = event
-        previous = _CERTAINTY[previous_health] if previous_health is not None else None
+        previous = _CERTAINTY_BY_HEALTH[previous_health] if previous_health is not None else None
         if transition in _HEALTH_AFTER:
             sessions = list(self.peer_logs.sessions(node))
             linger_s = min(LONG_LINGER_S, LINGER_S + len(sessions) / RECONNECTS_PER_S)
             self._presence.move(
-                sessions, now, previous, _CERTAINTY[_HEALTH_AFTER[transition]], linger_s
+                sessions, now, previous, _CERTAINTY_BY_HEALTH[_HEALTH_AFTER[transition]], linger_s
             )
         else:  # this incarnation has ended, so its log is dropped
             linger_s = LONG_LINGER_S if transition is Transition.LEFT else LINGER_S
             self._presence.move(self.peer_logs.drop(node), now, previous, None, linger_s)
         if transition in (Transition.DOWN, Transition.LEFT, Transition.APPEARED):
             self.sync.requester.close(node, now)
-        is_established = now > self._started_at + STARTUP_S and self.state not in _LEAVING
+        is_established = now > self._started_at + STARTUP_S and self.state not in _STOPPING_STATES
         if transition is Transition.APPEARED and is_established:
-            self._send_beat(node, now)  # so that the new node does not have to wait for one
+            self._send_beat(node, now)  # the new node need not wait for the next one
         self._effects.append(event)
 
 
 def _linger_s(state: State) -> float:
-    return LONG_LINGER_S if state in _LEAVING else LINGER_S
+    return LONG_LINGER_S if state in _STOPPING_STATES else LINGER_S

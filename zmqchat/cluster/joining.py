@@ -32,7 +32,7 @@ MAX_DELAY_S = 0.2
 
 
 class JoinReply(enum.Enum):
-    """The frames that are required from each node, besides its session log."""
+    """The replies that each node must send, in addition to its list of sessions (session log)."""
 
     BEAT = "beat"
     CONTROL_ACK = "control ack"
@@ -40,7 +40,7 @@ class JoinReply(enum.Enum):
 
 
 class JoinState:
-    """Tracks which nodes have not answered yet. ``number`` matches replies to probes."""
+    """Tracks which nodes have not answered yet. Replies must echo the probe's ``number``."""
 
     def __init__(self, number: int, now: float) -> None:
         self.next = now  # when to probe again
@@ -100,7 +100,7 @@ class JoinState:
         ]
 
     def _replies_from(self, header: Header) -> set[JoinReply]:
-        """Return the frames seen from a node's newest incarnation; older ones do not count."""
+        """Return the replies received from a node's newest incarnation; older ones do not count."""
         newest = self._incarnations.setdefault(header.node, header.incarnation)
         if header.incarnation < newest:
             return set()
@@ -113,21 +113,21 @@ class JoinState:
 class JoinHandshake:
     """Probes the expected nodes until they have all answered.
 
-    ``expected`` is called each round to list the nodes. ``is_in_sync`` returns whether a node's
-    session log is complete.
+    ``get_expected`` lists the nodes, and is called in each round. ``is_in_sync`` returns whether a
+    node's session log is complete.
     """
 
     def __init__(
         self,
         bus: Bus,
         incarnation: int,
-        expected: Callable[[], Iterable[int]],
+        get_expected: Callable[[], Iterable[int]],
         is_in_sync: Callable[[int], bool],
     ) -> None:
         self._loop = asyncio.get_running_loop()
         self._state = JoinState(incarnation, self._loop.time())
         self._bus = bus
-        self._expected = expected
+        self._get_expected = get_expected
         self._is_in_sync = is_in_sync
         self._progress = asyncio.Event()
         self._is_finished = False
@@ -145,7 +145,7 @@ class JoinHandshake:
         """Probe until all nodes have answered or `TIMEOUT_S` elapses; return the missing ones."""
         self._state.deadline = self._loop.time() + TIMEOUT_S
         while True:
-            expected = list(self._expected())
+            expected = list(self._get_expected())
             self._state.expect(expected, (node for node in expected if not self._is_in_sync(node)))
             now = self._loop.time()
             if self._state.is_done(now):

@@ -1,7 +1,7 @@
 """Failure detection based on heartbeats, link state and other nodes' suspicions.
 
 - Each start of a node is a new *incarnation*, and only the newest counts. An incarnation is
-  discovered only through its own frames, but relayed heartbeats can keep it alive.
+  discovered only through its own frames, but heartbeats that others relay can keep it alive.
 - The timeout D is 3.5 heartbeat intervals, and at least 5 s. A node becomes suspect after 0.6 D
   without a heartbeat, or when its link is lost. It is down after D (sooner if enough other nodes
   have lost their links too), and is forgotten after 10 minutes. Any new heartbeat revives it.
@@ -27,7 +27,7 @@ FORGET_AFTER_S = 600.0
 PROBES = 3  # number of probes sent to a suspect
 PROBE_INTERVAL_S = 0.5
 REPORTERS = 3  # number of other nodes needed to confirm a suspicion
-CONFIRM_AFTER_S = 1.0  # timeout for a confirmed suspect whose link is broken
+CONFIRM_AFTER_S = 1.0  # a confirmed suspect with a broken link is down after this time
 REFUSED_TIMEOUT_S = 2.0  # timeout for the last remaining peer if its port is closed
 ISOLATION_MIN_NODES = 8  # minimum cluster size for detecting that this node is isolated
 ISOLATION_FRACTION = 0.3  # fraction of peers under unconfirmed suspicion that indicates isolation
@@ -62,7 +62,7 @@ class MemberEvent(NamedTuple):
 
     transition: Transition
     node: int
-    before: Health | None
+    previous_health: Health | None
 
 
 class _Tombstone(NamedTuple):
@@ -115,8 +115,8 @@ class Members:
         self._deadlines: Deadlines[int] = Deadlines()
         self._is_disconnected = False
         self._grace_until = -math.inf  # no node is marked as down before this
-        self._isolation_ends = math.inf
-        self._deferred_until: float | None = None  # computed once per tick
+        self._isolation_ends_at = math.inf
+        self._deferred_until: float | None = None  # caches `_defer_if_isolated` for one tick
 
     def get(self, node: int) -> Member | None:
         return self._members.get(node)
@@ -157,18 +157,15 @@ class Members:
         return True
 
     def on_beat(self, node: int, incarnation: int, beat: Heartbeat, now: float) -> bool:
-        """Handle a heartbeat and its relayed heartbeats.
-
-        Returns False if the sender's incarnation has ended.
-        """
+        """Handle a heartbeat and those it relays; return False if its incarnation has ended."""
         member = self._members.get(node)
         if member is None or member.incarnation != incarnation:
             member = self._find_or_add(node, incarnation, beat.number, now)
             if member is None:
                 return False
-        newest = self._last_beat_numbers
-        if beat.number > newest[node]:
-            newest[node] = beat.number
+        numbers = self._last_beat_numbers
+        if beat.number > numbers[node]:
+            numbers[node] = beat.number
             member.last_seen_at = now
             if member.suspicion is not None:
                 self._mark_seen(node, member, now, now)
@@ -178,7 +175,7 @@ class Members:
             if beat.state is not previous.state or beat.interval_ms != previous.interval_ms:
                 self._apply_state(node, member)
         for other, incarnation, number, age_ms in beat.relays:
-            if number > newest[other]:
+            if number > numbers[other]:
                 self._on_relay(other, incarnation, number, now - age_ms / 1000, now)
         return True
 
@@ -243,7 +240,7 @@ class Members:
 
     def relays(self, now: float, sample: Callable[[list[int], int], list[int]]) -> list[Relay]:
         """Choose the heartbeats to relay: those of suspected nodes, and a random selection."""
-        members, newest = self._members, self._last_beat_numbers
+        members, numbers = self._members, self._last_beat_numbers
         if not self._relays:
             return []
         others, urgent = list(members), list(self._urgent_relays)
@@ -252,9 +249,9 @@ class Members:
         chosen = sample(urgent, min(URGENT_RELAYS, len(urgent)))
         chosen += sample(others, min(self._relays, len(others)))
         return [
-            (node, member.incarnation, newest[node], int((now - member.last_seen_at) * 1000))
+            (node, member.incarnation, numbers[node], int((now - member.last_seen_at) * 1000))
             for node in dict.fromkeys(chosen)
-            if (member := members[node]).health is Health.ALIVE and newest[node]
+            if (member := members[node]).health is Health.ALIVE and numbers[node]
         ]
 
     # Suspicions.
@@ -360,11 +357,11 @@ class Members:
         )
         nodes = len(self.alive) + 1
         if nodes < ISOLATION_MIN_NODES or unconfirmed <= ISOLATION_FRACTION * (nodes - 1):
-            self._isolation_ends = math.inf
+            self._isolation_ends_at = math.inf
             return now
-        if self._isolation_ends == math.inf:
-            self._isolation_ends = now + ISOLATION_GRACE_S
-        return max(now, self._isolation_ends)
+        if self._isolation_ends_at == math.inf:
+            self._isolation_ends_at = now + ISOLATION_GRACE_S
+        return max(now, self._isolation_ends_at)
 
     # Handling this node's own pauses and outages.
 

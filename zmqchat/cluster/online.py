@@ -3,8 +3,8 @@
 - A user with a session on a healthy node is online. If all their sessions are on suspect nodes,
   their status is unknown. A user without sessions goes offline after a grace period (linger), so
   that reloading a page causes no change.
-- While presence is on hold, no user goes offline. A user whose grace period ends has the status
-  unknown until `release` is called.
+- While this node's view may be outdated, the caller puts presence *on hold*, and no user goes
+  offline. A user whose grace period ends has the status unknown until `release` is called.
 - Applying a change to the previous list gives the current list. A change omits users who both
   connected and left since the previous change.
 """
@@ -55,7 +55,7 @@ class OnlineUsers:
         self.version = 0
         self._status: dict[str, OnlineStatus] = {}
         self._counts: dict[str, list[int]] = {}  # user -> session counts, indexed by `Certainty`
-        self._linger_deadlines: dict[str, float] = {}  # user without a session -> end of the linger
+        self._linger_deadlines: dict[str, float] = {}  # user -> end of the grace period
         self._deadlines: Deadlines[str] = Deadlines()
         self._held: dict[str, None] = {}  # users whose grace period ended during a hold
         self._previous: dict[str, OnlineStatus] = {}  # statuses at the last `take`, if changed
@@ -82,7 +82,10 @@ class OnlineUsers:
         new: Certainty | None,
         linger_s: float = LINGER_S,
     ) -> None:
-        """Change the certainty of one session per user. None means a closed session."""
+        """Change the certainty of one session per user from ``old`` to ``new``.
+
+        ``old`` is None for a session that has just opened, and ``new`` for one that has closed.
+        """
         for user in users:
             counts = self._counts.setdefault(user, [0, 0])
             if old is not None:

@@ -2,7 +2,8 @@
 
 Other nodes discover a new node within `REFRESH_S`, or sooner if it connects to them. A node
 unregisters itself when it stops. A node that has sent nothing for `FORGET_AFTER_S` is unregistered
-by its peers, and registers again if it is still running.
+by its peers, and registers again if it is still running. Unregistering clears the row's ``http``
+address.
 
 A node's row also reveals duplicate instances. Each start writes a new incarnation number to the
 row. An instance that finds a newer number there has been replaced and must stop. This happens when
@@ -156,7 +157,7 @@ class Peers:
         return f"node {number}" if record is None else record.name
 
     def health_by_name(self) -> dict[str, str]:
-        """Return each registered peer's health: alive, suspect, down, or unheard (never seen)."""
+        """Return each registered peer's health: alive, suspect, down, or "unheard" (never seen)."""
         peers = ((r.name, self._members.get(r.number)) for r in self._records.values() if r.http)
         return {name: "unheard" if peer is None else peer.health.value for name, peer in peers}
 
@@ -181,7 +182,7 @@ class Peers:
     def live_urls(self) -> list[str]:
         """URLs of the nodes that accept sessions, this one first.
 
-        The others are shuffled, because every client that loses this node tries the next URL first.
+        The others are shuffled, so that clients that lose this node do not all try the same URL.
         """
         others = [record.url for record, _ in self._live_loads()]
         return [self.own.url, *self._rng.sample(others, len(others))]

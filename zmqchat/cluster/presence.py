@@ -49,7 +49,7 @@ class ClusterPresence:
         new: Certainty | None,
         linger_s: float = LINGER_S,
     ) -> None:
-        """Record whether sessions are on a live or a suspect node; None means closed."""
+        """Change the certainty that sessions are open; None means that they are not open."""
         customers: list[str] = []
         agents: list[str] = []
         for session in sessions:
@@ -75,9 +75,9 @@ class ClusterPresence:
         self.agents.expire(now, hold=self._is_on_hold)
 
     def _hold_deadline(self) -> float:
-        """Return when the hold ends. After a long outage, allow time for the logs to sync.
+        """Return when the hold ends. After a long outage, allow time for session logs to sync.
 
-        Once the logs are in sync, a user who appears in no log is known to be offline.
+        Once every node's log is in sync, a user who appears in no log is known to be offline.
         """
         if not self.had_long_outage or self._sync.is_all_in_sync():
             return self._grace_until

@@ -40,33 +40,33 @@ class SessionLog:
     def __init__(self) -> None:
         self.version = 0  # the last version published to peers
         self.hash = 0  # log hash at `version`
-        self._open: dict[int, SessionEntry] = {}
-        self._published: dict[int, SessionEntry] = {}  # sessions open at `version`
+        self._open_sessions: dict[int, SessionEntry] = {}
+        self._published_sessions: dict[int, SessionEntry] = {}  # sessions open at `version`
         self._pending: list[_Change] = []  # changes not yet published
-        self._newest_hash = 0
+        self._pending_hash = 0  # log hash including the pending changes
         self._recent: deque[_Change] = deque()  # the most recent published changes
         self._recent_start = 0, 0  # version and hash before the first change in `_recent`
         self._chunks: list[Snapshot] = []  # cached snapshot of `version`, built on demand
 
     def __len__(self) -> int:
-        return len(self._open)
+        return len(self._open_sessions)
 
     def __contains__(self, session: int) -> bool:
-        return session in self._open
+        return session in self._open_sessions
 
     def open(self, entry: SessionEntry) -> None:
         """Add a session; its number must be new."""
-        self._open[entry.session] = entry
+        self._open_sessions[entry.session] = entry
         self._append(entry.session, entry, session_hash(entry))
 
     def close(self, session: int) -> SessionEntry:
-        entry = self._open.pop(session)
+        entry = self._open_sessions.pop(session)
         self._append(session, None, session_hash(entry))
         return entry
 
     def _append(self, session: int, opened: SessionEntry | None, changed_hash: int) -> None:
-        self._newest_hash ^= changed_hash
-        self._pending.append(_Change(session, opened, self._newest_hash))
+        self._pending_hash ^= changed_hash
+        self._pending.append(_Change(session, opened, self._pending_hash))
 
     def take_deltas(self) -> list[Delta]:
         """Return the changes since the last call, in the order in which to publish them."""
@@ -74,11 +74,11 @@ class SessionLog:
         deltas = _make_deltas(self.version, pending)
         for change in pending:
             if change.opened is not None:
-                self._published[change.session] = change.opened
+                self._published_sessions[change.session] = change.opened
             else:
-                del self._published[change.session]
+                del self._published_sessions[change.session]
         self.version += len(pending)
-        self.hash = self._newest_hash
+        self.hash = self._pending_hash
         self._add_to_recent(pending)
         return deltas
 
@@ -108,7 +108,7 @@ class SessionLog:
 
     def snapshot(self) -> Sequence[Snapshot]:
         if not self._chunks:
-            published = list(self._published.values())
+            published = list(self._published_sessions.values())
             starts = range(0, max(len(published), 1), ENTRIES_PER_FRAME)
             self._chunks = [
                 Snapshot(
@@ -155,15 +155,23 @@ NO_CHANGES = SessionChanges([], [])
 class _Log:
     """A copy of the session log of one incarnation (one run of a node)."""
 
-    __slots__ = ("agents", "chunks", "hash", "incarnation", "incoming", "sessions", "version")
+    __slots__ = (
+        "agent_count",
+        "chunks",
+        "hash",
+        "incarnation",
+        "incoming_snapshot",
+        "sessions",
+        "version",
+    )
 
     def __init__(self, incarnation: int) -> None:
         self.incarnation = incarnation
         self.version = 0
         self.hash = 0
         self.sessions: dict[int, SessionEntry] = {}
-        self.agents = 0  # number of agent sessions
-        self.incoming = 0, 0  # version and hash of the incoming snapshot
+        self.agent_count = 0  # number of agent sessions
+        self.incoming_snapshot = 0, 0  # its version and hash
         self.chunks: dict[int, Snapshot] = {}
 
 
@@ -174,7 +182,7 @@ class PeerLogs:
         self._logs: dict[int, _Log] = {}
 
     def has_agents(self) -> bool:
-        return any(log.agents for log in self._logs.values())
+        return any(log.agent_count for log in self._logs.values())
 
     def sessions(self, node: int) -> Collection[SessionEntry]:
         log = self._logs.get(node)
@@ -201,7 +209,7 @@ class PeerLogs:
         log.sessions.update((entry.session, entry) for entry in opened)
         for entry in (*opened, *closed):
             log.hash ^= session_hash(entry)
-        log.agents += _count_agents(opened) - _count_agents(closed)
+        log.agent_count += _count_agents(opened) - _count_agents(closed)
         log.version = delta.to_version
         return SessionChanges(opened, closed)
 
@@ -209,12 +217,12 @@ class PeerLogs:
         """Store a snapshot chunk, and replace the log once all chunks have arrived."""
         log = self._get_or_create_log(node, incarnation)
         published = snapshot.version, snapshot.hash
-        if snapshot.version < log.incoming[0] or snapshot.chunk >= snapshot.chunks:
+        if snapshot.version < log.incoming_snapshot[0] or snapshot.chunk >= snapshot.chunks:
             return NO_CHANGES
         if self.is_up_to_date(node, incarnation, *published):
             return NO_CHANGES
-        if published != log.incoming:
-            log.incoming, log.chunks = published, {}
+        if published != log.incoming_snapshot:
+            log.incoming_snapshot, log.chunks = published, {}
         log.chunks[snapshot.chunk] = snapshot
         if len(log.chunks) < snapshot.chunks:
             return NO_CHANGES
@@ -223,7 +231,7 @@ class PeerLogs:
             entry.session: entry for chunk in log.chunks.values() for entry in chunk.sessions
         }
         log.sessions, log.version, log.chunks = new_sessions, snapshot.version, {}
-        log.agents = _count_agents(new_sessions.values())
+        log.agent_count = _count_agents(new_sessions.values())
         # Recompute the hash, so that the next heartbeat reveals any mismatch with the owner.
         log.hash = 0
         for entry in new_sessions.values():

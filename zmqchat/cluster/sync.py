@@ -50,7 +50,7 @@ class SyncRequester:
     """Schedules requests for missing log entries; ``uniform`` returns a random delay."""
 
     def __init__(self, uniform: Callable[[float, float], float]) -> None:
-        self._uniform = uniform
+        self._random_delay = uniform
         self._gaps: dict[int, _Gap] = {}
         self._deadlines: Deadlines[int] = Deadlines()
         self._waiting: deque[int] = deque()  # nodes waiting for a free request slot
@@ -73,7 +73,7 @@ class SyncRequester:
         """Request the missing entries up to ``target``, replacing any older target."""
         gap = self._gaps.get(node)
         if gap is None:
-            request_at = now + self._uniform(*WAIT_S)
+            request_at = now + self._random_delay(*WAIT_S)
             self._gaps[node] = _Gap(target, request_at)
             self._deadlines.add(node, request_at)
         elif target[0] >= gap.target[0]:
@@ -97,11 +97,11 @@ class SyncRequester:
         gap = self._gaps.get(node)
         if gap is not None:
             gap.backoff_s = REQUEST_TIMEOUT_S
-            gap.request_at = gap.timeout_at = now + self._uniform(*WAIT_S)
+            gap.request_at = gap.timeout_at = now + self._random_delay(*WAIT_S)
             self._deadlines.add(node, gap.request_at)
 
-    def due(self, now: float, max_s: Callable[[int], float]) -> list[int]:
-        """Return the nodes to ask now; ``max_s`` returns a node's maximum retry delay."""
+    def due(self, now: float, max_backoff_s: Callable[[int], float]) -> list[int]:
+        """Return the nodes to ask now; ``max_backoff_s`` returns a node's retry delay limit."""
         due_nodes: list[int] = []
         for node in self._deadlines.due(now):
             gap = self._gaps[node]
@@ -117,16 +117,16 @@ class SyncRequester:
             elif self._in_flight >= MAX_IN_FLIGHT:
                 self._waiting.append(node)
             else:
-                self._start_request(node, gap, now, max_s(node))
+                self._start_request(node, gap, now, max_backoff_s(node))
                 due_nodes.append(node)
         return due_nodes
 
-    def _start_request(self, node: int, gap: _Gap, now: float, max_s: float) -> None:
+    def _start_request(self, node: int, gap: _Gap, now: float, max_backoff_s: float) -> None:
         self._in_flight += 1
         gap.is_in_flight = True
         gap.timeout_at = now + REQUEST_TIMEOUT_S
         gap.request_at = now + gap.backoff_s
-        gap.backoff_s = min(2 * gap.backoff_s, MAX_RETRY_S, max(REQUEST_TIMEOUT_S, max_s))
+        gap.backoff_s = min(2 * gap.backoff_s, MAX_RETRY_S, max(REQUEST_TIMEOUT_S, max_backoff_s))
         self._deadlines.add(node, gap.timeout_at)
 
     def _free_slot(self, now: float) -> bool:
@@ -162,8 +162,8 @@ class SyncResponder:
         """Return the frames that may be sent now, each with its target node."""
         if now < self.next:
             return []
-        filled = self._budget_bytes + (now - self._refilled_at) * RATE_BYTES_S
-        self._budget_bytes, self._refilled_at = min(filled, BURST_BYTES), now
+        refilled_bytes = self._budget_bytes + (now - self._refilled_at) * RATE_BYTES_S
+        self._budget_bytes, self._refilled_at = min(refilled_bytes, BURST_BYTES), now
         ready: list[tuple[int, SyncResponse]] = []
         while self._budget_bytes > 0 and self._has_frame():
             node, frame = self._frames.popleft()

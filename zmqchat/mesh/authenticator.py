@@ -18,7 +18,7 @@ from __future__ import annotations
 
 import logging
 import signal
-import socket as sockets
+import socket as os_socket
 import threading
 from collections.abc import Callable
 
@@ -166,7 +166,7 @@ def _peer_address(descriptor: int, endpoint: str) -> str | None:
     The descriptor may have been reused, so the local port is checked against the endpoint.
     """
     try:
-        connection = sockets.socket(fileno=descriptor)
+        connection = os_socket.socket(fileno=descriptor)
     except OSError:
         return None
     try:

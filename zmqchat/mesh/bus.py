@@ -1,6 +1,7 @@
 """The interface of the bus, which carries frames between nodes.
 
-A node's *sink* is the object that receives its incoming frames.
+A *frame* is one message between nodes, and its *origin* is the sending node. A node's *sink* is the
+object that receives its incoming frames. A *forwarder* is a process that relays frames.
 
 Guarantees, which the contract tests check for every implementation:
 
@@ -100,7 +101,7 @@ class Bus(Protocol):
 
     @property
     def chat_oseq(self) -> int:
-        """The number of the last published chat frame, for heartbeats."""
+        """The origin sequence number (oseq) of the last published chat frame, for heartbeats."""
 
     @property
     def forwarders_up(self) -> Sequence[bool]:

@@ -25,7 +25,8 @@ log = logging.getLogger(__name__)
 RETRY_S = 2.0
 REFRESH_S = 60.0
 
-LookUp = Callable[[str], Sequence[str]]  # returns the addresses of a host, or raises OSError
+# Returns the addresses of a host, or raises OSError.
+LookupFunction = Callable[[str], Sequence[str]]
 
 
 def look_up(host: str) -> list[str]:
@@ -47,7 +48,7 @@ class _Host:
         self.connected: dict[str, bool] = {}  # endpoint -> whether its link is up
         self.down_since = now
         self.is_resolving = False
-        self.problem = ""  # why the last lookup failed
+        self.error_text = ""  # why the last lookup failed
         self.timer: asyncio.TimerHandle | None = None
 
 
@@ -58,7 +59,7 @@ class HostResolver:
     address of a host has changed.
     """
 
-    def __init__(self, look_up: LookUp = look_up) -> None:
+    def __init__(self, look_up: LookupFunction = look_up) -> None:
         self._look_up = look_up
         self._hosts: dict[str, _Host] = {}
         self._callbacks: list[Callable[[], None]] = []
@@ -140,32 +141,32 @@ class HostResolver:
 
     def _run_lookup(self, loop: asyncio.AbstractEventLoop, name: str, host: _Host) -> None:
         addresses: Sequence[str] = ()
-        problem = "no address found"
+        error_text = "no address found"
         try:
             addresses = self._look_up(name)
         except (OSError, UnicodeError) as error:  # an overlong DNS label raises UnicodeError
-            problem = getattr(error, "strerror", None) or str(error)
+            error_text = getattr(error, "strerror", None) or str(error)
         with contextlib.suppress(RuntimeError):  # the loop is closed
-            loop.call_soon_threadsafe(self._on_result, name, host, addresses, problem)
+            loop.call_soon_threadsafe(self._on_result, name, host, addresses, error_text)
 
-    def _on_result(self, name: str, host: _Host, addresses: Sequence[str], problem: str) -> None:
+    def _on_result(self, name: str, host: _Host, addresses: Sequence[str], error_text: str) -> None:
         if self._loop is None or self._hosts.get(name) is not host:
             return
         host.is_resolving = False
         is_up = all(host.connected.values())
         previous = host.address
         if addresses:
-            if host.problem:
+            if host.error_text:
                 log.info("DNS lookup for %s recovered", name)
-            host.problem = ""
+            host.error_text = ""
             host.address = self._choose_address(host, addresses, is_up=is_up)
-        elif not host.problem:
-            host.problem = problem
+        elif not host.error_text:
+            host.error_text = error_text
             fallback_note = f"using its last address {previous}, and " if previous else ""
             log.warning(
                 "cannot resolve %s: %s; %sretrying every %g s",
                 name,
-                problem,
+                error_text,
                 fallback_note,
                 RETRY_S,
             )

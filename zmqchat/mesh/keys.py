@@ -54,11 +54,11 @@ class Keys:
         # Without this a socket whose authenticator is gone would accept any key.
         socket.setsockopt(zmq.ZAP_ENFORCE_DOMAIN, 1)
 
-    def configure_client(self, socket: zmq.SyncSocket, expected: int) -> None:
-        """Configure the next connect(): present the current key, and expect pair ``expected``."""
+    def configure_client(self, socket: zmq.SyncSocket, server_key_index: int) -> None:
+        """Configure the next connect(): present the current key, and expect this server key."""
         socket.setsockopt(zmq.CURVE_PUBLICKEY, self._pairs[0].public)
         socket.setsockopt(zmq.CURVE_SECRETKEY, self._pairs[0].secret)
-        socket.setsockopt(zmq.CURVE_SERVERKEY, self._pairs[expected].public)
+        socket.setsockopt(zmq.CURVE_SERVERKEY, self._pairs[server_key_index].public)
 
 
 NO_KEYS = Keys()

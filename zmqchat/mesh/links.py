@@ -5,7 +5,7 @@ closes the connection permanently, and ignores further connect() calls for the s
 monitor emits these events (observed with 4.3.5):
 
 ====================================  ==========================================================
-port closed                           CONNECT_DELAYED, CLOSED, CONNECT_RETRIED, and again
+port closed                           CONNECT_DELAYED, CLOSED, CONNECT_RETRIED, repeatedly
 connected                             CONNECT_DELAYED, CONNECTED, HANDSHAKE_SUCCEEDED
 peer gone, or heartbeat timeout       DISCONNECTED, CONNECT_RETRIED
 peer accepts and sends nothing,       HANDSHAKE_FAILED_NO_DETAIL, DISCONNECTED, CONNECT_RETRIED
@@ -83,7 +83,7 @@ _TRANSITIONS: dict[Link | None, frozenset[Link]] = {
 class Links:
     """Connects one socket to endpoints and keeps it connected.
 
-    ``on_socket_call`` is called after every call on the socket, to schedule another read.
+    ``on_socket_call`` is called after every operation on the socket, to schedule another read.
     ``on_change`` is called with the unresolved endpoint when its link first comes up, and on every
     later state change.
     """
@@ -111,7 +111,7 @@ class Links:
         self._states: dict[str, Link] = {}  # omits links that have never been up
         self._watchdogs: dict[str, asyncio.TimerHandle] = {}
         self._broken: set[str] = set()  # links abandoned by libzmq and not yet reconnected
-        self._last_lost: str | None = None
+        self._last_lost: str | None = None  # set if the previous event was a DISCONNECTED
 
     def start(self) -> None:
         self._event_monitor.start()
@@ -199,11 +199,11 @@ class Links:
             self._counts.repaired_links += 1
         self._set_state(endpoint, Link.UP, self._resolved[endpoint])
 
-    def _set_state(self, endpoint: str, link: Link, requested: str) -> None:
-        if link in _TRANSITIONS[self._states.get(endpoint)]:
-            self._states[endpoint] = link
-            self._resolver.on_link(requested, connected=link is Link.UP)
-            self._on_change(requested, link)
+    def _set_state(self, endpoint: str, state: Link, requested: str) -> None:
+        if state in _TRANSITIONS[self._states.get(endpoint)]:
+            self._states[endpoint] = state
+            self._resolver.on_link(requested, connected=state is Link.UP)
+            self._on_change(requested, state)
 
     def _start_watchdog(self, endpoint: str) -> None:
         self._cancel_watchdog(endpoint)

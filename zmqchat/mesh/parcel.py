@@ -14,9 +14,10 @@ import zmq
 
 from zmqchat.protocol.mesh_codec import TOPIC_CHAT
 
-# Queue limits count messages, not bytes, so this bounds the memory used for a frozen peer.
+# A parcel is sent once it reaches this size. ZeroMQ's queue limits count messages, not bytes, so
+# this size bounds the memory used for a peer that has stopped reading.
 PARCEL_BYTES = 4096
-# Parcel prefix; a plain frame has a non-zero version byte instead.
+# A zero byte after the ZeroMQ topic marks a parcel; a single frame has its version number there.
 _PARCEL_PREFIX = TOPIC_CHAT + b"\0"
 _LENGTH_BYTES = 4  # size of the length prefix in bytes
 
@@ -31,8 +32,8 @@ def pack(frames: Sequence[bytes]) -> bytes:
     return b"".join(pieces)
 
 
-def is_parcel(part: bytes) -> bool:
-    return part.startswith(_PARCEL_PREFIX)
+def is_parcel(message: bytes) -> bool:
+    return message.startswith(_PARCEL_PREFIX)
 
 
 def unpack(parcel: bytes) -> Iterator[bytes]:
@@ -53,8 +54,8 @@ class Unpacker:
 
     def __call__(self) -> bytes:
         while not self._frames:
-            part = self._receive()
-            if not is_parcel(part):
-                return part
-            self._frames.extend(unpack(part))
+            message = self._receive()
+            if not is_parcel(message):
+                return message
+            self._frames.extend(unpack(message))
         return self._frames.popleft()

@@ -93,12 +93,12 @@ class SocketReader(Generic[T]):
 
 
 def chat_topics(node: int) -> tuple[bytes, ...]:
-    """Return the topics for chat frames and for probes that test this node's chat link."""
+    """Return the ZeroMQ topics for chat frames and for probes that test this node's chat link."""
     return (TOPIC_CHAT, node_topic(node, with_chat=True))
 
 
 def control_topics(node: int) -> tuple[bytes, ...]:
-    """Return the topics for control frames, including frames addressed to this node."""
+    """Return the ZeroMQ topics for control frames, including frames addressed to this node."""
     return (TOPIC_BEAT, TOPIC_PRESENCE, TOPIC_TAKEOVER, node_topic(node))
 
 

@@ -38,7 +38,7 @@ _NO_LIMIT = 0
 # Stay below Linux's ephemeral port range, which starts at 32768. A SUB that keeps retrying a closed
 # local port in that range would eventually be assigned the same port, connect to itself, and
 # prevent the publisher from binding.
-_FREE_PORTS = range(20_000, 32_768)
+_RANDOM_PORTS = range(20_000, 32_768)
 _BIND_ATTEMPTS = 100
 
 _COMMON_OPTIONS = {
@@ -82,12 +82,12 @@ def bind(socket: zmq.SyncSocket, endpoint: str) -> str:
 
     Raise `StartError` if the endpoint cannot be bound.
     """
-    code = _bind(socket, endpoint, ipv6=is_ipv6(endpoint))
-    if code == errno.ENODEV:  # the host name may resolve only to an IPv6 address
-        code = _bind(socket, endpoint, ipv6=True)
-    if code is None:
+    error_number = _bind(socket, endpoint, ipv6=is_ipv6(endpoint))
+    if error_number == errno.ENODEV:  # the host name may resolve only to an IPv6 address
+        error_number = _bind(socket, endpoint, ipv6=True)
+    if error_number is None:
         return socket.getsockopt_string(zmq.LAST_ENDPOINT)
-    reason = _ERROR_TEXTS.get(code, zmq.strerror(code))
+    reason = _ERROR_TEXTS.get(error_number, zmq.strerror(error_number))
     raise StartError(f"cannot listen on {endpoint}: {reason}")
 
 
@@ -95,21 +95,21 @@ def _bind(socket: zmq.SyncSocket, endpoint: str, *, ipv6: bool) -> int | None:
     """Return None on success, or the last errno. An IPv6 wildcard also accepts IPv4."""
     host, _, port = endpoint.rpartition(":")
     socket.setsockopt(zmq.IPV6, ipv6)
-    code = None
+    error_number = None
     for attempt in [endpoint] if port != "0" else _random_endpoints(host):
         try:
             socket.bind(attempt)
         except zmq.ZMQError as error:
-            code = error.errno or 0
-            if code != errno.EADDRINUSE:
+            error_number = error.errno or 0
+            if error_number != errno.EADDRINUSE:
                 break
         else:
             return None
-    return code
+    return error_number
 
 
 def _random_endpoints(host: str) -> list[str]:
     return [
-        f"{host}:{_FREE_PORTS.start + secrets.randbelow(len(_FREE_PORTS))}"
+        f"{host}:{_RANDOM_PORTS.start + secrets.randbelow(len(_RANDOM_PORTS))}"
         for _ in range(_BIND_ATTEMPTS)
     ]

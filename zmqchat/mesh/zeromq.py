@@ -5,6 +5,8 @@ and thus separate connections and queues, so a burst of chat cannot drop or dela
 full mesh one sending socket is enough, because it has a queue for each incoming connection. With
 forwarders the node opens the connections itself, so it needs two sending sockets.
 
+Chat frames are sent in batches, called *parcels*.
+
 A PUB is never read. It processes new subscriptions at its next send, before the frame is sent.
 """
 
@@ -21,7 +23,7 @@ import zmq
 from zmqchat.errors import StartError
 from zmqchat.mesh.authenticator import Authenticator
 from zmqchat.mesh.bus import BusCounts, Peer, Sink
-from zmqchat.mesh.host_names import HostResolver, LookUp, look_up
+from zmqchat.mesh.host_names import HostResolver, LookupFunction, look_up
 from zmqchat.mesh.keys import NO_KEYS, Keys
 from zmqchat.mesh.links import Link, Links, Monitor
 from zmqchat.mesh.parcel import PARCEL_BYTES, Unpacker, pack
@@ -39,7 +41,7 @@ from zmqchat.protocol.mesh_frames import (
 _NODE_BY_TOPIC = {node_topic(node): node for node in range(1, MAX_NODE + 1)}
 
 
-def _ignore_link(_endpoint: str, _link: Link) -> None:
+def _ignore_link(_endpoint: str, _state: Link) -> None:
     """Ignore chat links: only control links show whether a node is alive."""
 
 
@@ -53,7 +55,7 @@ class _Subscriber(NamedTuple):
 class _ZeroMqBus:
     """Base class for both topologies. Subclasses provide the sockets for publishing."""
 
-    def __init__(self, codec: Codec, keys: Keys, look_up: LookUp) -> None:
+    def __init__(self, codec: Codec, keys: Keys, look_up: LookupFunction) -> None:
         self.counts = BusCounts()
         self._codec = codec
         self._keys = keys
@@ -109,7 +111,7 @@ class _ZeroMqBus:
     def close(self) -> None:
         if not self._context.closed:
             self._send_parcel()
-            self._release()
+            self._close_sockets()
 
     def _send_parcel(self) -> None:
         if self._parcel and not self._context.closed:
@@ -118,7 +120,7 @@ class _ZeroMqBus:
             self._parcel.clear()
             self._parcel_bytes = 0
 
-    def _release(self, linger_ms: int | None = None) -> None:
+    def _close_sockets(self, linger_ms: int | None = None) -> None:
         for reader in self._readers:
             reader.stop()
         self._resolver.close()
@@ -130,7 +132,7 @@ class _ZeroMqBus:
         self._send_control = control.send
         self._send_chat = chat.send
 
-    def _on_control_link(self, endpoint: str, link: Link) -> None:
+    def _on_control_link(self, endpoint: str, state: Link) -> None:
         raise NotImplementedError
 
     def _subscribe(
@@ -161,7 +163,7 @@ class DirectBus(_ZeroMqBus):
     """
 
     def __init__(
-        self, codec: Codec, mesh: str, keys: Keys = NO_KEYS, look_up: LookUp = look_up
+        self, codec: Codec, mesh: str, keys: Keys = NO_KEYS, look_up: LookupFunction = look_up
     ) -> None:
         super().__init__(codec, keys, look_up)
         self._peers: tuple[Peer, ...] = ()
@@ -196,12 +198,12 @@ class DirectBus(_ZeroMqBus):
         for subscriber in self._subscribers:
             subscriber.links.follow(endpoints)
 
-    def _release(self, linger_ms: int | None = None) -> None:
+    def _close_sockets(self, linger_ms: int | None = None) -> None:
         if self._authenticator is not None:
             self._authenticator.close()
         if self._peer_monitor is not None:
             self._peer_monitor.close()
-        super()._release(linger_ms)
+        super()._close_sockets(linger_ms)
 
     def _on_authenticated(self) -> None:
         if self._loop is not None:
@@ -212,11 +214,11 @@ class DirectBus(_ZeroMqBus):
         if self._sink is not None:
             self._sink.on_connected()
 
-    def _on_control_link(self, endpoint: str, link: Link) -> None:
+    def _on_control_link(self, endpoint: str, state: Link) -> None:
         self._control.reader.run()  # first deliver frames that arrived before the link was lost
         for peer in self._peers:
             if peer.mesh == endpoint and self._sink is not None:
-                self._sink.on_link(peer.node, up=link is Link.UP, refused=link is Link.REFUSED)
+                self._sink.on_link(peer.node, up=state is Link.UP, refused=state is Link.REFUSED)
 
 
 class ForwardedBus(_ZeroMqBus):
@@ -234,7 +236,7 @@ class ForwardedBus(_ZeroMqBus):
         codec: Codec,
         forwarders: Sequence[tuple[str, str]],
         keys: Keys = NO_KEYS,
-        look_up: LookUp = look_up,
+        look_up: LookupFunction = look_up,
     ) -> None:
         super().__init__(codec, keys, look_up)
         self._forwarders = tuple(forwarders)
@@ -277,10 +279,10 @@ class ForwardedBus(_ZeroMqBus):
         if not self._context.closed:
             self._send_parcel()
             self._await_echoes()
-            self._release(linger_ms=0)
+            self._close_sockets(linger_ms=0)
 
-    def _on_control_link(self, endpoint: str, link: Link) -> None:
-        if link is Link.UP:
+    def _on_control_link(self, endpoint: str, state: Link) -> None:
+        if state is Link.UP:
             self._up_endpoints.add(endpoint)
         else:
             self._up_endpoints.discard(endpoint)

@@ -20,8 +20,10 @@
     unsnooze                   open     as before, if not answered     unchanged
     a snooze ends              open     now                            unchanged
 
-To "give" a case is to assign it, and to "give back" is to unassign it. "Only thanks" is a customer
-message that says nothing but thanks. If a customer is already waiting, the wait time is not reset.
+To "take" a case is to assign it to oneself, to "give" it is to assign it to a colleague or a team,
+and to "give back" is to unassign it. "Only thanks" is a customer message that says nothing but
+thanks. If a customer is already waiting, the wait time is not reset.
+
 Agent actions, internal notes and the customer's rating are recorded as case entries. Customers do
 not see these entries. A customer is asked for a rating when the case is done.
 
@@ -47,12 +49,12 @@ class Status(enum.StrEnum):
 class Act(enum.StrEnum):
     """An agent's action on a case. Also used as `Entry.kind`."""
 
-    TAKE = "take"
-    GIVE = "give"
-    GIVE_BACK = "give_back"
+    TAKE = "take"  # assign to oneself
+    GIVE = "give"  # assign to a colleague or a team
+    GIVE_BACK = "give_back"  # unassign
     DONE = "done"
     REOPEN = "reopen"
-    WAIT = "wait"
+    WAIT = "wait"  # mark as unanswered
     BLOCK = "block"  # the customer's account is disabled
     UNBLOCK = "unblock"
     URGENT = "urgent"  # cleared when the case is marked as done
@@ -80,9 +82,9 @@ class AssignmentReason(enum.StrEnum):
 class SnoozeReason(enum.StrEnum):
     """`Entry.reason` for snoozing. Old pages reject unknown entry kinds, so none is added."""
 
-    SNOOZED = "snoozed"  # a note with the reminder
-    UNSNOOZED = "unsnoozed"  # an empty note
-    SNOOZE_ENDED = "snooze_ended"  # a ``wait`` with the reminder, for the agent in `Entry.to`
+    SNOOZED = "snoozed"  # on a note that holds the reminder text
+    UNSNOOZED = "unsnoozed"  # on an empty note
+    SNOOZE_ENDED = "snooze_ended"  # on a ``wait`` entry that reminds the agent in `Entry.to`
 
 
 class ClosingReason(enum.StrEnum):
@@ -115,7 +117,8 @@ class Case(msgspec.Struct, frozen=True, rename="camel", gc=False):
     entries: int  # number of entries
     urgent: bool = False  # urgent cases are listed first
     team: str | None = None  # the team's id
-    labels: tuple[int, ...] = ()  # ids of the current topic's labels; some may have been deleted
+    # Label ids of the current topic (the customer's latest question); some may have been deleted.
+    labels: tuple[int, ...] = ()
     snoozed: bool = False
     snoozed_until: str | None = None  # ISO 8601; None if snoozed until the customer writes
     reminder: str | None = None  # the reason for snoozing; remains until the case is handled

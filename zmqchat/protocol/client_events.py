@@ -22,7 +22,7 @@ from zmqchat.protocol.cases import Rating, Route
 from zmqchat.protocol.names import check_name, is_blank
 
 PROTOCOL_V1 = "zmqchat.v1"  # WebSocket subprotocol that enables events beyond the ATP protocol
-PROOF_PREFIX = "c."  # prefix of the subprotocol value that carries a proof; see `tokens`
+PROOF_PREFIX = "c."  # marks the subprotocol value that carries a login proof; see `tokens`
 MAX_MESSAGE_BYTES = 64 * 1024  # maximum message text size in UTF-8; can be configured lower
 MAX_RATING_BYTES = 1000  # maximum size of a rating's comment
 MAX_NUMBER = 2**63 - 1  # largest seq or timestamp that the database can store
@@ -39,10 +39,10 @@ class Key(enum.IntEnum):
     """The ``key`` of an event."""
 
     WELCOME = 0
-    OPEN = 1
-    CLOSE = 2
+    OPEN = 1  # customers came online
+    CLOSE = 2  # customers went offline
     MESSAGE = 3
-    RE_OPEN = 4
+    RE_OPEN = 4  # a newer login has replaced this session
     ACK = 5
     ERROR = 6
     TYPING = 7
@@ -59,7 +59,7 @@ class Key(enum.IntEnum):
     CUSTOMER = 19
     HIDDEN = 20
     QUEUE = 21
-    LOOKING = 22
+    LOOKING = 22  # whether an agent is viewing the desk page
     NOTIFICATION = 23
     EDIT = 24
 
@@ -165,7 +165,7 @@ class Resume(msgspec.Struct, frozen=True, gc=False):
 
 
 class ResumeHeads(msgspec.Struct, frozen=True, gc=False):
-    """Request the conversations that have changed since a timestamp. Agents only."""
+    """Request the latest seq (head) of each conversation changed since a time. Agents only."""
 
     since: int  # milliseconds since 1970, by the database's clock
 
@@ -182,7 +182,7 @@ class Ping(msgspec.Struct, frozen=True, gc=False):
 
 
 class Looking(msgspec.Struct, frozen=True, gc=False):
-    """Set whether the agent is looking at this desk page."""
+    """Set whether the agent is viewing the desk page, and therefore needs no alerts."""
 
     looking: bool
 
@@ -220,10 +220,10 @@ _decode_typing = msgspec.json.Decoder(Typing).decode
 _decode_resume = msgspec.json.Decoder(_ResumeFields).decode
 
 
-def decode_event(text: bytes | str, message_bytes: int = MAX_MESSAGE_BYTES) -> ClientEvent:
+def decode_event(text: bytes | str, max_message_bytes: int = MAX_MESSAGE_BYTES) -> ClientEvent:
     """Decode and validate an event from a client; raise `Refused` with the reason.
 
-    ``message_bytes`` is the maximum length of a message's text, in UTF-8.
+    ``max_message_bytes`` is the maximum length of a message's text, in UTF-8.
 
     >>> decode_event('{"msg":"hi","sender":"u1","receiver":"super_admin"}').msg
     'hi'
@@ -231,9 +231,9 @@ def decode_event(text: bytes | str, message_bytes: int = MAX_MESSAGE_BYTES) -> C
     try:
         event = _decode_incoming(text)
         if event.key is msgspec.UNSET:
-            return validate_send(_parse_legacy_send(event), message_bytes)
+            return validate_send(_parse_legacy_send(event), max_message_bytes)
         if event.key == Key.MESSAGE:
-            return validate_send(_decode_send(_require_data(event)), message_bytes)
+            return validate_send(_decode_send(_require_data(event)), max_message_bytes)
         if event.key == Key.READ:
             read = _decode_read(_require_data(event))
             check_name(read.conversation, "conversation")
@@ -294,19 +294,19 @@ def extract_client_id(text: bytes | str) -> str | None:
         return None
 
 
-def validate_send(send: Send, message_bytes: int) -> Send:
+def validate_send(send: Send, max_message_bytes: int) -> Send:
     """Validate and normalize a message, or raise `Refused`."""
     client_id = send.client_id
     if client_id is not None:
         check_name(client_id, "clientId")
     text = send.msg
     # A character has at most four bytes in UTF-8, so most texts need not be encoded here.
-    if len(text) * 4 > message_bytes:
+    if len(text) * 4 > max_message_bytes:
         size = len(text.encode())
-        if size > message_bytes:
+        if size > max_message_bytes:
             raise Refused(
                 ErrorCode.MESSAGE_TOO_LARGE,
-                f"{size} bytes; the limit is {message_bytes}",
+                f"{size} bytes; the limit is {max_message_bytes}",
                 client_id,
             )
     if is_blank(text):

@@ -44,8 +44,8 @@ class Head(msgspec.Struct, frozen=True, rename="camel", gc=False):
 
     conversation: str
     seq: int  # seq of the newest message
-    customer_read: int
-    desk_read: int
+    customer_read: int  # seq up to which the customer has read
+    desk_read: int  # seq up to which the agents have read
     updated_at: str  # when the conversation last changed, ISO 8601
     case: Case
 
@@ -56,7 +56,7 @@ class Welcome(msgspec.Struct, rename="camel"):
     node: str
     nodes: list[str]  # URLs of live nodes, this one first
     session: str
-    # Proves to any node that a reconnect continues this login; null if many sessions are allowed.
+    # Proves to nodes that a reconnect continues this login; null if several sessions are allowed.
     continue_: str | None = msgspec.field(name="continue")
     user: str
     display_name: str
@@ -248,13 +248,16 @@ def error_frame(error: Refused) -> bytes:
 
 
 def resumed_frame(conversation: str, up_to: int, *, complete: bool) -> bytes:
-    """RESUME (key 9): sent up to ``up_to``. If not ``complete``, the client loads the history."""
+    """RESUME (key 9): the missed messages up to seq ``up_to`` have been sent.
+
+    If ``complete`` is false, some are still missing, and the client must reload the history.
+    """
     data = {"conversation": conversation, "upTo": up_to, "complete": complete}
     return _frame(Key.RESUME, data)
 
 
 def resumed_heads_frame(heads: Sequence[Head], time: int, *, complete: bool) -> bytes:
-    """RESUME (key 9) for agents: changed conversations; ``time`` is for the next request."""
+    """RESUME (key 9) for agents: changed conversations; ``time`` is the next ``since``."""
     return _frame(Key.RESUME, {"heads": heads, "time": time, "complete": complete})
 
 

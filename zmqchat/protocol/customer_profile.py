@@ -1,7 +1,7 @@
 """Validates e-mail addresses and the details supplied by customers, browsers and sites.
 
-A page can send arbitrary values. These are stored separately from the values that the site's server
-has signed.
+A page can send arbitrary values. These unverified values (``said``) are stored separately from the
+verified ones that the site's server has signed (``proven``).
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ class Visit(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
     site: ShortText = ""
     language: ShortText = ""  # such as de-CH
     browser: ShortText = ""
-    system: ShortText = ""
+    system: ShortText = ""  # operating system
     time_zone: ShortText = ""  # such as Europe/Zurich
     chat_language: ShortText = ""  # set if it differs from the browser's
 
@@ -78,7 +78,7 @@ class Details(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def preferred_email(self) -> str:
-        """The preferred e-mail address, or "" if there is none."""
+        """The address that the customer entered, or else one from the site; "" if there is none."""
         return self.email or self.proven.email or self.said.email
 
 

@@ -51,8 +51,8 @@ class FileType(NamedTuple):
 
 
 FILE_TYPES: dict[str, FileType] = {
-    supported.mime: supported
-    for supported in (
+    file_type.mime: file_type
+    for file_type in (
         FileType("image/png", FileFormat.PNG, (".png",), is_picture=True),
         FileType("image/jpeg", FileFormat.JPEG, (".jpg", ".jpeg", ".jfif"), is_picture=True),
         FileType("image/gif", FileFormat.GIF, (".gif",), is_picture=True),
@@ -89,7 +89,7 @@ _MIME_ALIASES = {
     "audio/mp3": "audio/mpeg",
 }
 # Unsupported file types use these formats too: a JAR is a ZIP archive, and HTML is text.
-_AMBIGUOUS = frozenset({FileFormat.ZIP, FileFormat.TEXT})
+_AMBIGUOUS_FORMATS = frozenset({FileFormat.ZIP, FileFormat.TEXT})
 _SIGNATURES = (
     (b"\x89PNG\r\n\x1a\n", FileFormat.PNG),
     (b"\xff\xd8\xff", FileFormat.JPEG),
@@ -143,20 +143,22 @@ def _is_text(header: bytes) -> bool:
     )
 
 
-def check_file_type(declared: str, name: str, header: bytes, allowed: Collection[str]) -> FileType:
-    """Detect a file's type, using ``declared`` as a hint; raise `Refused` if it is not allowed."""
-    mime = declared.partition(";")[0].strip().lower()
+def check_file_type(
+    declared_mime: str, name: str, header: bytes, allowed: Collection[str]
+) -> FileType:
+    """Detect a file's type, with ``declared_mime`` as a hint; raise `Refused` if not allowed."""
+    mime = declared_mime.partition(";")[0].strip().lower()
     mime = _MIME_ALIASES.get(mime, mime)
     file_format = detect_format(header)
-    supported = _find_type(mime, name, file_format, allowed)
-    if supported is None:
+    file_type = _find_type(mime, name, file_format, allowed)
+    if file_type is None:
         problem = f"it looks like {file_format.value}"
         if mime not in UNSPECIFIED_TYPES:
             problem = f"it was sent as {mime[:80]}, but looks like {file_format.value}"
         raise Refused(ErrorCode.FILE_TYPE, problem)
-    if supported.mime not in allowed:
-        raise Refused(ErrorCode.FILE_TYPE, f"{supported.mime} is not allowed by files.types")
-    return supported
+    if file_type.mime not in allowed:
+        raise Refused(ErrorCode.FILE_TYPE, f"{file_type.mime} is not allowed by files.types")
+    return file_type
 
 
 def _find_type(
@@ -180,12 +182,12 @@ def _find_type(
     )
     if by_name is not None or declared is not None:
         return by_name or declared
-    is_unambiguous = file_format not in _AMBIGUOUS or mime in UNSPECIFIED_TYPES
+    is_unambiguous = file_format not in _AMBIGUOUS_FORMATS or mime in UNSPECIFIED_TYPES
     # An MP4 file that is not labelled as audio is usually a video, which is not supported.
     return default_type if is_unambiguous and file_format is not FileFormat.MP4 else None
 
 
-def safe_file_name(declared: str, file_type: FileType) -> str:
+def safe_file_name(name: str, file_type: FileType) -> str:
     r"""Return a safe file name whose extension matches the type.
 
     >>> safe_file_name("C:\\a\\evil.html", FILE_TYPES["text/plain"])
@@ -193,7 +195,7 @@ def safe_file_name(declared: str, file_type: FileType) -> str:
     >>> safe_file_name("IMG-0001.jpg", FILE_TYPES["image/webp"])
     'IMG-0001.webp'
     """
-    base = unicodedata.normalize("NFC", declared).replace("\\", "/").rpartition("/")[2]
+    base = unicodedata.normalize("NFC", name).replace("\\", "/").rpartition("/")[2]
     # Remove control characters, and those that change the text direction.
     clean = "".join(char for char in base if unicodedata.category(char)[0] != "C")
     clean = " ".join(clean.split()).strip(". ") or "file"

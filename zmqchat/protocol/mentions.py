@@ -11,10 +11,12 @@ import msgspec
 from zmqchat.protocol.search_text import fold_letters
 
 _MENTION = re.compile(r"[@＠](?P<word>[^\s@＠,.;:!?，。！？；：、]+)")
-# Thai, Japanese and Chinese have no spaces between words, so a name may end before their letters.
+# Thai, Japanese and Chinese have no spaces between words, so their letters may directly follow a
+# name, and are excluded from this pattern.
 _LETTER = r"[^\W_\u0e00-\u0e7f\u3040-\u30ff\u3400-\u9fff]"
-_CONTINUES_NAME = re.compile(rf"[-_]?{_LETTER}")
-_ENDS_MAILBOX = re.compile(rf"{_LETTER}|[_.+/-]")  # before the @ of an e-mail address or a URL
+_NAME_CONTINUATION = re.compile(rf"[-_]?{_LETTER}")
+# An @ that follows such a character is part of an e-mail address or a URL.
+_ADDRESS_CHARACTER = re.compile(rf"{_LETTER}|[_.+/-]")
 _MAX_NAME_CHARS = 200
 MAX_MENTIONS = 50  # per note; limits the parsing time
 
@@ -52,12 +54,12 @@ def has_mentions(note: str) -> bool:
 
 
 def parse_mentions(
-    note: str, people: Mapping[str, str], teams: Iterable[tuple[str, Collection[str]]] = ()
+    note: str, display_names: Mapping[str, str], teams: Iterable[tuple[str, Collection[str]]] = ()
 ) -> Mentions:
     """Resolve mentions, given display names by account, and each team's name and members."""
     full_names = [_Target(fold_letters(name), users, name) for name, users in teams if users]
     first_names = []
-    for user, name in people.items():
+    for user, name in display_names.items():
         full_names += [_Target(fold_letters(user), [user]), _Target(fold_letters(name), [user])]
         first_names += [_Target(word, [user]) for word in fold_letters(name).split()[:1]]
     result = Mentions({}, [])
@@ -69,7 +71,7 @@ def parse_mentions(
                 named_directly = {user for user in users if result.recipients.get(user) == ""}
                 result.recipients.update(dict.fromkeys(set(users) - named_directly, team))
         else:
-            names = tuple(people[user] for target in matches for user in target.users)
+            names = tuple(display_names[user] for target in matches for user in target.users)
             result.unresolved.append(UnresolvedMention(word, names))
     return result._replace(unresolved=list(dict.fromkeys(result.unresolved)))
 
@@ -79,7 +81,7 @@ def _find_candidates(note: str) -> list[tuple[str, str]]:
     return [
         (match["word"], note[match.start("word") :][:_MAX_NAME_CHARS])
         for match in _MENTION.finditer(note)
-        if match.start() == 0 or not _ENDS_MAILBOX.match(note, match.start() - 1)
+        if match.start() == 0 or not _ADDRESS_CHARACTER.match(note, match.start() - 1)
     ]
 
 
@@ -88,7 +90,7 @@ def _longest_matches(text: str, targets: Iterable[_Target]) -> list[_Target]:
     matches = [
         target
         for target in targets
-        if folded.startswith(target.name) and not _CONTINUES_NAME.match(folded, len(target.name))
+        if folded.startswith(target.name) and not _NAME_CONTINUATION.match(folded, len(target.name))
     ]
     longest = max([1, *(len(target.name) for target in matches)])
     return [target for target in matches if len(target.name) == longest]

@@ -1,6 +1,6 @@
-"""The wire format of mesh frames: one ZeroMQ part of topic, header and body.
+"""The wire format of mesh frames: a single ZeroMQ message with a topic, a header and a body.
 
-Layout, integers in network order::
+The layout, with integers in network byte order::
 
     topic    ASCII, ends in "/": m/  h/  p/  k/  n/<node>/  n/c<node>/
     header   version u8, type u8, flags u8, pad u8, cluster tag u32,
@@ -54,7 +54,7 @@ MAX_FRAME_BYTES = 512 * 1024
 TOPIC_CHAT = b"m/"
 TOPIC_BEAT = b"h/"
 TOPIC_PRESENCE = b"p/"
-TOPIC_TAKEOVER = b"k/"
+TOPIC_TAKEOVER = b"k/"  # logins, and notices of changes in the database
 TOPIC_NODE = b"n/"
 
 DROP_REASONS = ("truncated", "version", "cluster", "type", "malformed", "too_large")

@@ -27,12 +27,12 @@ class ChatKind(enum.IntEnum):
 
     MESSAGE = 1
     READ = 2
-    TYPING = 3  # short-lived, so not counted by ``oseq``
+    TYPING = 3  # never recovered, so these frames get no `Header.oseq`
     CASE = 4
 
 
 class Audience(enum.IntEnum):
-    """The recipients of an event: both sides of the conversation, or only one."""
+    """The recipients of an event: the agents (the desk), the customer, or both."""
 
     ALL = 0
     DESK = 1
@@ -117,7 +117,7 @@ class SyncRequest(msgspec.Struct, frozen=True, array_like=True):
     """A request to resend a session log, because the sender's copy is outdated or differs."""
 
     incarnation: Count  # incarnation of the requested log
-    have_version: Count
+    have_version: Count  # version of the sender's copy
     have_hash: Count = 0
 
 
@@ -154,7 +154,7 @@ class Suspicion(msgspec.Struct, frozen=True, array_like=True):
 
 
 class Takeover(msgspec.Struct, frozen=True, array_like=True):
-    """A user has logged in at the origin, and is limited to one session."""
+    """A user who may have only one session has logged in at the sending node."""
 
     user: Name
     login_epoch: Count  # assigned by the database; sessions with a lower one are closed

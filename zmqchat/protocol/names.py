@@ -17,7 +17,7 @@ DESK = "super_admin"  # the account that customers write to, by default
 VISITOR_PREFIX = "v-"  # name prefix for anonymous visitors
 _BIDI_CONTROLS = frozenset({"LRE", "RLE", "LRO", "RLO", "PDF", "LRI", "RLI", "FSI", "PDI"})
 
-_INVISIBLE = frozenset({"Cc", "Cf", "Cs", "Zs", "Zl", "Zp", "Mn", "Mc", "Me"})
+_INVISIBLE_CATEGORIES = frozenset({"Cc", "Cf", "Cs", "Zs", "Zl", "Zp", "Mn", "Mc", "Me"})
 _BLANKS = frozenset("\u115f\u1160\u2800\u3164\uffa0")  # letters and a symbol that look like spaces
 
 
@@ -52,7 +52,8 @@ def is_blank(text: str) -> bool:
     if "!" <= text[:1] <= "~":  # the fast path for most messages
         return False
     return all(
-        character in _BLANKS or unicodedata.category(character) in _INVISIBLE for character in text
+        character in _BLANKS or unicodedata.category(character) in _INVISIBLE_CATEGORIES
+        for character in text
     )
 
 

@@ -31,7 +31,7 @@ _SEPARATOR = re.compile("[^0-9]+")
 MIN_PHONE_DIGITS = 7  # adjacent numbers with fewer digits in total are not joined
 
 # Unicode normalization is quadratic in the number of unordered combining marks, and holds the GIL.
-# Text is therefore folded in chunks, split before a non-combining character where possible.
+# Text is therefore normalized in chunks, split before a non-combining character where possible.
 CHUNK = re.compile(r"(?s).{30,100}?(?=[\0-\x7f\u4e00-\u9fff])|.{1,100}")
 
 
@@ -45,7 +45,7 @@ def fold(text: str) -> str:
 
 
 def fold_letters(text: str) -> str:
-    """Fold characters without joining phone numbers; used for query terms."""
+    """Normalize characters without joining phone numbers; used for query terms."""
     if text.isascii():
         return text.lower()
     return "".join(map(_fold_chunk, CHUNK.findall(text)))

@@ -29,7 +29,7 @@ from zmqchat.protocol.client_events import PROOF_PREFIX
 from zmqchat.protocol.customer_profile import RawFacts
 from zmqchat.protocol.names import MAX_NAME_CHARS, name_problem
 
-_PURPOSE = b"zmqchat continue"  # separates proofs from other uses of the secret
+_PROOF_KEY_LABEL = b"zmqchat continue"  # separates proofs from other uses of the secret
 _DIGEST_BYTES = hashlib.sha256().digest_size
 
 
@@ -37,7 +37,7 @@ class Proofs:
     """Creates and verifies proofs that a reconnecting page belongs to an existing login."""
 
     def __init__(self, secret: bytes) -> None:
-        self._key = hmac.digest(secret, _PURPOSE, "sha256")
+        self._key = hmac.digest(secret, _PROOF_KEY_LABEL, "sha256")
 
     def make(self, user: str, session: str) -> str:
         proof = self._sign(user, session) + session.encode()
@@ -81,7 +81,7 @@ Name = Annotated[str, msgspec.Meta(min_length=1, max_length=MAX_NAME_CHARS)]
 
 
 class Purpose(enum.StrEnum):
-    """What a token allows. Signing keys are derived from the values, so they must not change."""
+    """What a token is for. Signing keys are derived from the values, so they must not change."""
 
     IDENTITY = "identity"  # a customer without a password, on all nodes
     COOKIE = "cookie"  # an account with a password, on the host where it signed in
@@ -89,7 +89,7 @@ class Purpose(enum.StrEnum):
     TICKET = "ticket"  # one WebSocket on one node
     DEVICE = "device"  # exempts a known device from delays after other devices' failed sign-ins
     SSO = "sso"  # a single sign-on attempt in progress
-    MAIL = "mail"  # an identity, from the link in an e-mail
+    MAIL = "mail"  # identifies a customer who follows a link in an e-mail
     COMMAND = "command"  # authenticates CLI commands to nodes
     PASSWORD_RESET = "password reset"  # nosec B105 # noqa: S105 - from the link in an e-mail
     SECOND_FACTOR = "second factor"  # to finish a sign-in with a second factor
@@ -120,11 +120,11 @@ class Ticket(msgspec.Struct, frozen=True):
     role: str
     name: str
     exp: int
-    jti: str  # used once
+    jti: str  # unique id, so that the ticket can be used only once
     node: int  # the number of the only node that accepts the ticket
-    inc: int  # identifies that node's current run
-    pv: int = 0
-    sign_in: str = ""
+    inc: int  # incarnation: identifies that node's current run
+    pv: int = 0  # password version
+    sign_in: str = ""  # id of the originating sign-in
 
 
 class SiteClaims(RawFacts, frozen=True, kw_only=True):
@@ -142,7 +142,7 @@ class SiteClaims(RawFacts, frozen=True, kw_only=True):
         return f"{self.iss}:{self.sub}"
 
 
-class BadToken(Exception):  # noqa: N818 - names the thing that is bad
+class BadToken(Exception):  # noqa: N818 - an Error suffix would add nothing
     """An invalid token. The message is safe to log: it never quotes the token."""
 
 

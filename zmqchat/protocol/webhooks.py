@@ -25,7 +25,7 @@ class EventKind(enum.StrEnum):
     DONE = "done"
     RATED = "rated"
     EDITED = "edited"  # a message was edited or withdrawn
-    ANSWER = "answer"  # An agent replied. Used for e-mail notifications only.
+    ANSWER = "answer"  # an agent replied; used only for e-mail notifications
 
 
 WEBHOOK_KINDS = tuple(str(kind) for kind in EventKind if kind is not EventKind.ANSWER)
