@@ -52,7 +52,7 @@ def without_hold_back(_here: Node, there: Node) -> None:
 
         def offer(self, conversation: str, seq: int, item: bytes, now: float) -> Sequence[bytes]:
             buffer = self._buffers[conversation]
-            buffer.next = max(buffer.next, seq)
+            buffer.next_seq = max(buffer.next_seq, seq)
             return super().offer(conversation, seq, item, now)
 
     there.feeds._buffers = Eager(REORDER_WINDOW_S)
@@ -132,7 +132,7 @@ class Story:
         history = History()
         history.sent = self._sent
         for number, client in enumerate(self._clients):
-            sees = None if client.session.agent else USER
+            sees = None if client.session.is_agent else USER
             view = history.observer(f"client {number}", sees).view(USER)
             for event in client.events:
                 if event["key"] == 3:

@@ -7,7 +7,7 @@ import logging
 import pytest
 
 from zmqchat import log
-from zmqchat.log import INTERVAL_S, RateLimitedLog
+from zmqchat.log import REPEAT_INTERVAL_S, RateLimitedLog
 
 LOGGER = logging.getLogger(__name__)
 
@@ -39,13 +39,13 @@ def test_repeated_warning_is_logged_once_per_minute_and_address(
         "10.0.0.9: it has no key",
         "10.0.0.8: its key is wrong",
     ]
-    clock[0] += INTERVAL_S - 1
+    clock[0] += REPEAT_INTERVAL_S - 1
     one.warn("its key is wrong", "10.0.0.9")
     assert told(caplog) == []
     clock[0] += 1
     one.warn("its key is wrong", "10.0.0.9")
     assert told(caplog) == ["10.0.0.9: its key is wrong; 1000 similar warnings suppressed"]
-    clock[0] += INTERVAL_S
+    clock[0] += REPEAT_INTERVAL_S
     one.warn("its key is wrong", "10.0.0.9")
     assert told(caplog) == ["10.0.0.9: its key is wrong"]
 
@@ -79,6 +79,6 @@ def test_many_addresses_share_one_line(
         "10.0.0.2: it has no key",
         "further addresses: it has no key",
     ]
-    clock[0] += INTERVAL_S
+    clock[0] += REPEAT_INTERVAL_S
     one.warn("it has no key", "10.0.1.1")
     assert told(caplog) == ["10.0.1.1: it has no key"]

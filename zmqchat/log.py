@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable
 from typing import NamedTuple, TextIO
 
-INTERVAL_S = 60.0
+REPEAT_INTERVAL_S = 60.0
 MAX_TRACKED_WARNINGS = 1000
 
 _LINE_FORMAT = "%(asctime)s.%(msecs)03dZ %(levelname)-7s %(name)s: %(message)s"
@@ -94,7 +94,7 @@ class _LastWarning(NamedTuple):
 
 
 class RateLimitedLog:
-    """Logs each combination of warning and address at most once per `INTERVAL_S`.
+    """Logs each combination of warning and address at most once per `REPEAT_INTERVAL_S`.
 
     The next logged line reports how many repeats were suppressed. Once `MAX_TRACKED_WARNINGS`
     combinations are being tracked, any further addresses are grouped together.
@@ -116,7 +116,7 @@ class RateLimitedLog:
             if len(self._last_warnings) >= MAX_TRACKED_WARNINGS:
                 key = (message, "further addresses")
         last = self._last_warnings.get(key)
-        if last is not None and self._now() - last.at_s < INTERVAL_S:
+        if last is not None and self._now() - last.at_s < REPEAT_INTERVAL_S:
             self._last_warnings[key] = last._replace(suppressed=last.suppressed + 1)
             return False
         suffix = (
@@ -127,7 +127,7 @@ class RateLimitedLog:
         return True
 
     def _prune(self) -> None:
-        cutoff_s = self._now() - INTERVAL_S
+        cutoff_s = self._now() - REPEAT_INTERVAL_S
         self._last_warnings = {
             k: last for k, last in self._last_warnings.items() if last.at_s > cutoff_s
         }

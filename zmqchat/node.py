@@ -19,9 +19,14 @@ from zmqchat.errors import DatabaseDown, NodeReplaced, StartError, StoreUnavaila
 from zmqchat.mesh.bus import Bus
 from zmqchat.mesh.keys import Keys
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
-from zmqchat.process import WATCHDOG_INTERVAL_S, install_sighup_handler, notify, raise_file_limit
+from zmqchat.process import (
+    WATCHDOG_INTERVAL_S,
+    install_sighup_handler,
+    notify_supervisor,
+    raise_file_limit,
+)
 from zmqchat.protocol.mesh_codec import Codec
-from zmqchat.protocol.mesh_frames import Announced
+from zmqchat.protocol.mesh_frames import DatabaseChanged
 from zmqchat.running_node import RunningNode
 from zmqchat.settings.editing import reencrypt_secrets
 from zmqchat.settings.encryption import SecretCipher
@@ -94,14 +99,14 @@ async def _run(config: Config, node: Node, *, wait_for_db: bool = False) -> None
             join_task.result()
             gc.freeze()  # excludes the long-lived objects from garbage collection
             print(instance.ready_line, flush=True)  # noqa: T201 - for the supervisor
-            notify("READY=1")
+            notify_supervisor("READY=1")
         join_task.cancel()
         while not any(condition.done() for condition in exit_conditions):
-            notify("WATCHDOG=1")
+            notify_supervisor("WATCHDOG=1")
             await asyncio.wait(
                 exit_conditions, timeout=WATCHDOG_INTERVAL_S, return_when=asyncio.FIRST_COMPLETED
             )
-        notify("STOPPING=1")
+        notify_supervisor("STOPPING=1")
         for condition in exit_conditions:
             condition.cancel()
         replacement = None if stop.is_set() else instance.replaced_by
@@ -151,7 +156,7 @@ async def running(
             sources = SettingsSources(config, file_secrets, SecretCipher(secret))
             if environment_secret:
                 await store.write(reencrypt_secrets, sources)
-            settings = LiveSettings(sources, store, lambda: bus.publish_control(Announced()))
+            settings = LiveSettings(sources, store, lambda: bus.publish_control(DatabaseChanged()))
             await settings.reload()
             epoch = await _prepare_database(store, config)
             instance = RunningNode(
@@ -183,7 +188,7 @@ async def _register(store: Store, config: Config, node: Node, port: int) -> Node
     return await store.register(
         node.name,
         http=http,
-        url=node.public_url(port, secure=config.tls.in_use),
+        url=node.public_url(port, secure=config.tls.is_enabled),
         mesh="",  # set later by `_open_bus`, which needs the incarnation from this record
     )
 
@@ -197,7 +202,7 @@ async def _open_bus(
     with contextlib.closing(await asyncio.to_thread(_make_bus, config, node, codec)) as bus:
         if bus.endpoint:
             await store.write(
-                nodes.announce,
+                nodes.update_addresses,
                 record.number,
                 record.incarnation,
                 http=record.http,
@@ -228,7 +233,7 @@ async def _open_store(config: Config, stopping: asyncio.Event | None) -> Store:
                 config.database,
                 asyncio.get_running_loop(),
                 file_quota=config.limits.file_bytes_per_conversation,
-                reserved=config.limits.free_disk_bytes,
+                reserved_bytes=config.limits.free_disk_bytes,
             )
         except DatabaseDown as error:
             if stopping is None or stopping.is_set():
@@ -241,7 +246,7 @@ async def _open_store(config: Config, stopping: asyncio.Event | None) -> Store:
                     await stopping.wait()
         else:
             if is_waiting:
-                log.info("%s is reachable, starting", store.where)
+                log.info("%s is reachable, starting", store.location)
             return store
 
 

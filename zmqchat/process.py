@@ -65,7 +65,7 @@ WATCHDOG_INTERVAL_S = 1.0  # interval between watchdog heartbeats
 _ready = threading.Event()
 
 
-def notify(state: str) -> None:
+def notify_supervisor(state: str) -> None:
     """Report the state of this process to its supervisor: systemd or `zmqchat up`.
 
     This uses the sd_notify(3) protocol: ``WATCHDOG=1`` repeatedly, ``READY=1`` once.
@@ -136,9 +136,9 @@ def notify_while_starting() -> None:
     """
 
     def send_heartbeats() -> None:
-        notify("WATCHDOG=1")
+        notify_supervisor("WATCHDOG=1")
         while not _ready.wait(WATCHDOG_INTERVAL_S):
-            notify("WATCHDOG=1")
+            notify_supervisor("WATCHDOG=1")
 
     if os.environ.get("NOTIFY_SOCKET"):
         threading.Thread(target=send_heartbeats, name="starting", daemon=True).start()

@@ -135,14 +135,14 @@ class RunningNode:
         for task in (
             services.clock.sync_task,
             services.cluster.peers.refresh_task,
-            services.settings.recheck,
+            services.settings.reload_task,
             *services.chat.periodic_tasks,
             self._sockets.ping_task,
         ):
             self._essential_tasks.spawn(task.run())
         self._essential_tasks.spawn(services.monitor.run())
         for task in (
-            *maintenance_tasks(services.store, services.settings.file),
+            *maintenance_tasks(services.store, services.settings.file_config),
             self._timed_worker.poll_task,
             services.sso.check_task,
             PeriodicTask(

@@ -10,7 +10,7 @@ from typing import Any, Literal, get_args, get_origin
 
 from zmqchat.config import formats
 from zmqchat.config.formats import ValueFormat
-from zmqchat.config.key_specs import EDITABLE, KeySpec, keys
+from zmqchat.config.key_specs import EDITABLE, KeySpec, section_keys
 from zmqchat.config.schema import Config
 
 FILE = Path(__file__).parents[2] / "docs" / "configuration.md"
@@ -81,7 +81,7 @@ VALUES: dict[ValueFormat, tuple[str, dict[str, str]]] = {
         },
     ),
     formats.DATE: ("date", {"25.12.2026": "2026-12-25", "2026/1/6": "2026-01-06"}),
-    formats.ZONE: (
+    formats.TIME_ZONE: (
         "time zone",
         {"europe/berlin": "Europe/Berlin", "America/New York": "America/New_York"},
     ),
@@ -108,8 +108,10 @@ _PAGE = re.compile(r"docs/(\w+\.md)")
 
 def text() -> str:
     """Return the expected content of the file."""
-    parts = {name: key for name, key in keys(Config).items() if (key.item or key).is_section}
-    others = {name: key for name, key in keys(Config).items() if name not in parts}
+    parts = {
+        name: key for name, key in section_keys(Config).items() if (key.item_spec or key).is_section
+    }
+    others = {name: key for name, key in section_keys(Config).items() if name not in parts}
     links = " · ".join(f"[{name}](#{name})" for name in parts)
     seen: dict[Any, str] = {}
     sections = (
@@ -131,7 +133,7 @@ def text() -> str:
 
 
 def _section(key: KeySpec) -> Any:
-    return (key.item or key).kind
+    return (key.item_spec or key).value_type
 
 
 def _table(rows: Iterator[str] | list[str]) -> str:
@@ -143,18 +145,18 @@ def _rows(
 ) -> Iterator[str]:
     """Yield a row per key of a section and of those in it, each kind of section once."""
     seen[section] = path
-    for name, declared in keys(section).items():
+    for name, declared in section_keys(section).items():
         key = declared._replace(scope=EDITABLE) if in_browser else declared
         inner = _section(key)
-        if not (key.item or key).is_section:
+        if not (key.item_spec or key).is_section:
             yield _row(prefix + name, key)
         elif inner in seen:
             kind = f"as `{seen[inner]}`"
             yield f"| `{prefix}{name}` | {kind} | | {_place(key)} | {_description(key)} |\n"
         else:
-            kind = "section" if key.item is None else "list of sections"
+            kind = "section" if key.item_spec is None else "list of sections"
             yield f"| `{prefix}{name}` | {kind} | | | {_description(key)} |\n"
-            mark = "" if key.item is None else "[]"
+            mark = "" if key.item_spec is None else "[]"
             yield from _rows(
                 inner,
                 seen,
@@ -175,12 +177,12 @@ def _place(key: KeySpec) -> str:
 
 
 def _expected(key: KeySpec) -> str:
-    if key.item is not None:
-        return f"list: {_expected(key.item)}"
+    if key.item_spec is not None:
+        return f"list: {_expected(key.item_spec)}"
     if key.value_format in VALUES:
         return f"[{VALUES[key.value_format][0]}](#values)"
-    if get_origin(key.kind) is Literal:
-        return ", ".join(f"`{option}`" for option in get_args(key.kind))
+    if get_origin(key.value_type) is Literal:
+        return ", ".join(f"`{option}`" for option in get_args(key.value_type))
     return _markdown(key.expected)
 
 
@@ -189,7 +191,7 @@ def _default(key: KeySpec) -> str:
         return "required"
     if key.default in (None, "", [], {}):
         return ""
-    if key.item is not None and key.item.expected == f"one of {', '.join(key.default)}":
+    if key.item_spec is not None and key.item_spec.expected == f"one of {', '.join(key.default)}":
         return "all"
     values = key.default if isinstance(key.default, list) else [key.default]
     return ", ".join(f"`{one if isinstance(one, str) else json.dumps(one)}`" for one in values)
@@ -198,7 +200,7 @@ def _default(key: KeySpec) -> str:
 def _description(key: KeySpec) -> str:
     """Return the meaning of a key with code in backticks and links to other pages."""
     description = _markdown(key.description.replace("``", "`"))
-    for option in get_args(key.kind) if get_origin(key.kind) is Literal else ():
+    for option in get_args(key.value_type) if get_origin(key.value_type) is Literal else ():
         description = re.sub(rf"(?<![\w`.]){option}(?![\w`])", f"`{option}`", description, count=1)
     return description
 

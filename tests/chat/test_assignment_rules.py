@@ -30,14 +30,14 @@ def test_only_members_unless_the_team_has_none():
 
 
 def test_known_agent():
-    queue, counts = [case(known_agent="ben")], {"anna": 0, "ben": 2}
+    queue, counts = [case(previous_agent="ben")], {"anna": 0, "ben": 2}
     assert decided(queue * 2, counts) == ["ben known_agent", "anna available"]
     assert decided(queue, counts, prefer_known_agent=False) == ["anna available"]
-    assert decided([case("sales", known_agent="ben")], counts) == ["anna available"]
+    assert decided([case("sales", previous_agent="ben")], counts) == ["anna available"]
 
 
 def test_no_response():
-    queue = [case(assignee="anna", tried=["ben", "anna"])]
+    queue = [case(assignee="anna", past_assignees=["ben", "anna"])]
     counts = {"anna": 1, "ben": 0, "cleo": 2}
     assert decided(queue, counts, 59) == []
     assert decided(queue, counts, 60) == ["cleo no_response"]
@@ -46,7 +46,7 @@ def test_no_response():
 
 def test_each_round_takes_twice_as_long():
     for rounds, due_s in [(1, 120), (2, 240), (3, 480)]:
-        queue = [case(assignee="anna", tried=["ben", "anna"] * rounds)]
+        queue = [case(assignee="anna", past_assignees=["ben", "anna"] * rounds)]
         assert decided(queue, {"anna": 1, "ben": 0}, due_s - 1) == []
         assert decided(queue, {"anna": 1, "ben": 0}, due_s) == ["ben no_response"]
 
@@ -59,7 +59,7 @@ def test_agent_left():
 
 
 def test_a_returned_case_does_not_bounce_back_immediately():
-    queue = [case(tried=["anna"], known_agent="anna")]
+    queue = [case(past_assignees=["anna"], previous_agent="anna")]
     assert decided(queue, {"anna": 0, "ben": 2}) == ["ben available"]
     assert decided(queue, {"anna": 0}, 59) == []
     assert decided(queue, {"anna": 0}, 60) == ["anna available"]

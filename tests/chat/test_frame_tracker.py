@@ -15,8 +15,8 @@ LATER = WINDOW_S + 0.001
 def tracker_after(*oseqs: int) -> FrameTracker:
     """A tracker that already knows node 1, after these frames."""
     tracker = FrameTracker()
-    tracker.on_beat(1, 7, 0, now=-10.0)
-    assert tracker.missed(0.0)
+    tracker.on_heartbeat(1, 7, 0, now=-10.0)
+    assert tracker.check_for_missed(0.0)
     for oseq in oseqs:
         tracker.on_frame(1, 7, oseq, now=0.0)
     return tracker
@@ -39,31 +39,31 @@ def test_frame_missing_after_the_window_is_reported_once(
     oseqs: tuple[int, ...], told: int, missed: bool
 ) -> None:
     tracker = tracker_after(*oseqs)
-    tracker.on_beat(1, 7, told, now=0.0)
-    assert not tracker.missed(WINDOW_S / 2)
-    assert tracker.missed(LATER) is missed
-    assert not tracker.missed(2 * LATER)
+    tracker.on_heartbeat(1, 7, told, now=0.0)
+    assert not tracker.check_for_missed(WINDOW_S / 2)
+    assert tracker.check_for_missed(LATER) is missed
+    assert not tracker.check_for_missed(2 * LATER)
     assert tracker.next_due == math.inf
 
 
 def test_tracking_continues_after_a_loss() -> None:
     tracker = tracker_after(1, 4)
-    assert tracker.missed(LATER)
+    assert tracker.check_for_missed(LATER)
     tracker.on_frame(1, 7, 3, now=LATER)  # late
     tracker.on_frame(1, 7, 5, now=LATER)
-    tracker.on_beat(1, 7, 5, now=LATER)
-    assert not tracker.missed(3 * LATER)
+    tracker.on_heartbeat(1, 7, 5, now=LATER)
+    assert not tracker.check_for_missed(3 * LATER)
     tracker.on_frame(1, 7, 7, now=3 * LATER)
-    assert tracker.missed(4 * LATER)
+    assert tracker.check_for_missed(4 * LATER)
 
 
 def test_each_gap_gets_a_full_window() -> None:
     tracker = tracker_after(2)
     tracker.on_frame(1, 7, 1, now=WINDOW_S / 2)
     tracker.on_frame(1, 7, 4, now=WINDOW_S / 2)
-    assert not tracker.missed(LATER)
+    assert not tracker.check_for_missed(LATER)
     assert tracker.next_due == pytest.approx(1.5 * WINDOW_S)
-    assert tracker.missed(1.5 * WINDOW_S)
+    assert tracker.check_for_missed(1.5 * WINDOW_S)
 
 
 def test_new_node_or_incarnation_triggers_a_recheck() -> None:
@@ -71,12 +71,12 @@ def test_new_node_or_incarnation_triggers_a_recheck() -> None:
     tracker = tracker_after(1)
     tracker.on_frame(2, 1, 50, now=0.0)
     tracker.on_frame(2, 1, 51, now=0.0)
-    assert tracker.missed(LATER)
-    tracker.on_beat(1, 8, 0, now=LATER)
-    assert tracker.missed(2 * LATER)
+    assert tracker.check_for_missed(LATER)
+    tracker.on_heartbeat(1, 8, 0, now=LATER)
+    assert tracker.check_for_missed(2 * LATER)
     tracker.on_frame(1, 7, 9, now=2 * LATER)
-    tracker.on_beat(1, 7, 12, now=2 * LATER)
-    assert not tracker.missed(4 * LATER)
+    tracker.on_heartbeat(1, 7, 12, now=2 * LATER)
+    assert not tracker.check_for_missed(4 * LATER)
 
 
 def test_forgotten_node_is_new_again() -> None:
@@ -84,7 +84,7 @@ def test_forgotten_node_is_new_again() -> None:
     tracker.forget(1)
     tracker.forget(5)
     tracker.on_frame(1, 7, 2, now=0.0)
-    assert tracker.missed(LATER)
+    assert tracker.check_for_missed(LATER)
 
 
 def test_loss_is_detected_despite_reordering_and_duplicates() -> None:
@@ -95,5 +95,5 @@ def test_loss_is_detected_despite_reordering_and_duplicates() -> None:
         frames = [oseq for oseq in range(1, told + 1) if oseq not in lost] * rng.randint(1, 2)
         rng.shuffle(frames)
         tracker = tracker_after(*frames)
-        tracker.on_beat(1, 7, told, now=0.0)
-        assert tracker.missed(LATER) is bool(lost), seed
+        tracker.on_heartbeat(1, 7, told, now=0.0)
+        assert tracker.check_for_missed(LATER) is bool(lost), seed

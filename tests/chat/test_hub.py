@@ -44,7 +44,7 @@ def test_event_reaches_its_customer_and_all_agents() -> None:
     for client in (phone, laptop, other, desk):
         hub.add(client.session)
     hub.deliver("u1", b"hello")
-    assert hub.delivered == 3
+    assert hub.delivered_count == 3
     assert [c.session.outbox.take() for c in (phone, laptop, desk, other)] == [
         b"hello",
         b"hello",
@@ -139,7 +139,7 @@ def test_broadcasts_reach_only_their_audience(audience: Audience, receivers: lis
     for client in clients:
         hub.add(client.session)
     hub.broadcast("u1", b"told,", audience)
-    assert hub.delivered == len(receivers)
+    assert hub.delivered_count == len(receivers)
     hub.broadcast_ephemeral("u1", b"hint", audience)
     got = {client.session.user: client.session.outbox.take() for client in clients}
     assert got == {user: b"told,hint" if user in receivers else b"" for user in ("u1", "u2", DESK)}
@@ -155,7 +155,7 @@ def test_ephemeral_events_skip_sender_legacy_and_slow_clients() -> None:
     while slow.session.outbox.has_room():
         slow.session.push(b"x" * 1024)
     waiting = len(slow.session.outbox)
-    hub.broadcast_ephemeral("u1", b"hint", Audience.DESK, by=author.session)
+    hub.broadcast_ephemeral("u1", b"hint", Audience.DESK, sender=author.session)
     assert len(slow.session.outbox) == waiting
     assert [client.session.outbox.take() for client in (author, original, other)] == [
         b"",

@@ -40,7 +40,7 @@ async def test_customer_rates_a_done_conversation(tmp_path: Path) -> None:
         entry = [case["entry"] for case in events_with_key(desk, Key.CASE) if case["entry"]][-1]
         assert (entry["kind"], entry["author"], entry["msg"]) == ("bad", "u1", "slow")
         laptop = await there.enter("u1")
-        await there.announce(laptop.session)
+        await there.publish_session(laptop.session)
         await wait_for_rate_event(laptop, rating="bad", msg="slow")
         with pytest.raises(Refused, match="only customers"):
             there.on_event(desk.session, Rate(Rating.GOOD))

@@ -108,13 +108,13 @@ async def test_partitioned_node_polls_the_database(tmp_path: Path) -> None:
     async with rechecking_nodes(tmp_path) as (here, there, network):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         network.cut(1, 2)
-        there.quiet.partitioned = True
+        there.quiet.is_partitioned = True
         there.recovery.recheck.run_soon()
         await here.say(customer, "one")
         await desk.shows(["one"])
         await here.say(customer, "two")
         await desk.shows(["one", "two"])
-        there.quiet.partitioned = False
+        there.quiet.is_partitioned = False
         network.heal(1, 2)
         await here.say(customer, "three")
         await desk.shows(["one", "two", "three"])
@@ -149,7 +149,7 @@ async def test_recheck_catches_up_after_a_database_outage(
             raise StoreUnavailable("away")
 
         monkeypatch.setattr(there.store, "read", away)
-        there.quiet.partitioned = True
+        there.quiet.is_partitioned = True
         there.recovery.recheck.run_soon()
         await here.say(customer, "one")
         await until("it was asked twice", lambda: asked >= 2, lambda: asked)
@@ -231,10 +231,10 @@ async def test_followed_conversation_is_rechecked_whatever_its_timestamp(
 async def test_idle_node_does_not_recheck(tmp_path: Path) -> None:
     async with rechecking_nodes(tmp_path) as (here, there, network):
         customer = await here.enter("u1")
-        there.quiet.partitioned = True
+        there.quiet.is_partitioned = True
         there.recovery.recheck.run_soon()
         await here.say(customer, "one")
-        assert there.recovery.rechecks == 0
+        assert there.recovery.recheck_count == 0
         network.cut(1, 2)
         laptop = await there.enter("u1")
         await here.say(customer, "two")

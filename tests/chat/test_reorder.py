@@ -87,7 +87,7 @@ def test_failed_read_is_retried_unless_the_gap_closed() -> None:
 
 
 def test_items_over_the_hold_limit_are_read_from_store() -> None:
-    buffers = started(hold_limit=2)
+    buffers = started(max_buffered=2)
     for seq in (2, 3, 4, 5):
         buffers.offer("c", seq, f"m{seq}", 0.0)
     (gap,) = buffers.gaps(1.0)
@@ -203,9 +203,9 @@ arrivals = st.lists(
 
 @given(arrivals, st.integers(0, 10), st.integers(1, 6), st.sets(st.integers(1, 30)))
 def test_delivery_is_ordered_despite_loss_duplicates_and_reordering(
-    steps: list[tuple[int, str]], after: int, hold_limit: int, gone: set[int]
+    steps: list[tuple[int, str]], after: int, max_buffered: int, gone: set[int]
 ) -> None:
-    buffers: ReorderBuffers[int] = ReorderBuffers(hold_limit=hold_limit)
+    buffers: ReorderBuffers[int] = ReorderBuffers(max_buffered=max_buffered)
     buffers.start("c", after, 0.0)
     now, seen = 0.0, 0
     open_gaps: list[Gap] = []

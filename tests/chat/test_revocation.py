@@ -75,12 +75,12 @@ class Site:
 
 async def _next_recheck(node: Node) -> None:
     revocation = node.revocation
-    before = revocation.rechecks
+    before = revocation.recheck_count
     revocation.recheck.run_soon()
     await until(
         "a recheck, or nobody to check any more",
-        lambda: revocation.rechecks > before or not len(node.hub),
-        lambda: revocation.rechecks,
+        lambda: revocation.recheck_count > before or not len(node.hub),
+        lambda: revocation.recheck_count,
     )
 
 
@@ -213,10 +213,14 @@ async def test_changes_during_a_database_outage_are_found_later(
 
         monkeypatch.setattr(site.here.store, "read", away)
         await site.disable("u1")
-        await until("a failure", lambda: revocation.recheck.is_failing, lambda: revocation.rechecks)
-        before = revocation.rechecks
+        await until(
+            "a failure", lambda: revocation.recheck.is_failing, lambda: revocation.recheck_count
+        )
+        before = revocation.recheck_count
         revocation.recheck.run_soon()
-        await until("another", lambda: revocation.rechecks > before, lambda: revocation.rechecks)
+        await until(
+            "another", lambda: revocation.recheck_count > before, lambda: revocation.recheck_count
+        )
         assert customer.ended_with is None
         monkeypatch.setattr(site.here.store, "read", read)
         revocation.recheck.run_soon()
@@ -346,7 +350,7 @@ async def test_idle_node_does_not_recheck(tmp_path: Path) -> None:
         await site.add("u1", role=Role.CUSTOMER)
         await site.disable("u1")
         await wait_closed(customer, CloseCode.BANNED)
-        assert site.there.revocation.rechecks == 0
+        assert site.there.revocation.recheck_count == 0
 
 
 def _chat(conversation: str, seq: int) -> ChatFrame:

@@ -183,7 +183,9 @@ async def test_lost_typing_frame_triggers_no_recovery(tmp_path: Path) -> None:
             lambda: desk.events,
         )
         tracker = there.recovery.tracker
-        tracker.missed(tracker.next_due)  # the first frame of a new node triggers a recheck
+        tracker.check_for_missed(
+            tracker.next_due
+        )  # the first frame of a new node triggers a recheck
         network.drop(1, 2, first(2))
         here.typing.on_typing(customer.session, TYPES)
         here.typing.on_typing(customer.session, NOTHING)

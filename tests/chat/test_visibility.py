@@ -10,7 +10,7 @@ import pytest
 
 from tests.chat.two_nodes import MANY, two_nodes
 from tests.support.client import DESK, identity_of, until
-from zmqchat.chat.event_filter import COLLECT_S, LARGE_BATCH, MAX_QUEUED
+from zmqchat.chat.event_filter import BATCH_DELAY_S, LARGE_BATCH, MAX_QUEUED
 from zmqchat.config import ReadLog, Routing, TeamConfig
 from zmqchat.errors import CloseCode, ErrorCode, Refused
 from zmqchat.protocol.cases import Act, Rating, Route
@@ -96,7 +96,7 @@ class Shop:
 
     async def go_online(self, name):
         for node in self.nodes:  # these nodes do not exchange presence
-            await node.announce((await node.enter(name)).session)
+            await node.publish_session((await node.enter(name)).session)
             node.cluster.flush_online()
 
     async def give(self, conversation, team=None, to=None, seen=None):
@@ -106,7 +106,7 @@ class Shop:
         """Wait until all published events have been checked and delivered."""
         parts = [part for node in self.nodes for part in (node.filter, node.presence.restricted)]
         await asyncio.sleep(0)
-        await until("idle", lambda: not any(part.busy for part in parts), lambda: parts)
+        await until("idle", lambda: not any(part.is_busy for part in parts), lambda: parts)
         await asyncio.sleep(0)
 
 
@@ -281,10 +281,10 @@ async def test_auditor_changes_nothing_and_is_never_available(tmp_path):
         for event in Typing(True, True, "zoe"), MarkRead("zoe", 1), Send("hi", DESK, "zoe"):
             node.on_event(auditor.session, event)
         assert [error["code"] for error in await receive(auditor, Key.ERROR)] == ["forbidden"]
-        node.availability.on_agents(["auditor", "seller"])
+        node.availability.set_connected_agents(["auditor", "seller"])
         await node.availability.set_away("auditor", away=False)
 
-        assert node.availability.here == {"seller"}
+        assert node.availability.present_agents == {"seller"}
         [state] = await node.store.read(conversations.get_states, ["zoe"])
         assert (state.last_seq, state.desk_read_seq) == (1, 0)
         assert [event["key"] for event in zoe.events] == [Key.MESSAGE]
@@ -334,7 +334,7 @@ async def test_events_are_collected_after_a_large_batch(tmp_path):
         for _ in range(LARGE_BATCH):
             shop.second.hub.push_filtered("zoe", push)
         await shop.settle()
-        assert pushed_at[LARGE_BATCH] - pushed_at[LARGE_BATCH - 1] > COLLECT_S / 2
+        assert pushed_at[LARGE_BATCH] - pushed_at[LARGE_BATCH - 1] > BATCH_DELAY_S / 2
 
 
 async def test_session_that_closes_during_a_batch_gets_no_more_events(tmp_path):

@@ -21,7 +21,7 @@ from zmqchat.errors import CloseCode
 from zmqchat.mesh.bus import Bus
 from zmqchat.protocol.client_events import Send
 from zmqchat.protocol.mesh_codec import Codec
-from zmqchat.protocol.mesh_frames import Announced, Audience
+from zmqchat.protocol.mesh_frames import Audience, DatabaseChanged
 from zmqchat.settings.encryption import SecretCipher
 from zmqchat.settings.live import LiveSettings
 from zmqchat.settings.merging import SettingsSources, read_file_secrets
@@ -91,7 +91,7 @@ class Client:
 class QuietCluster(Cluster):
     """A cluster without gossip: tests set its partition state and its remote audiences."""
 
-    partitioned = False
+    is_partitioned = False
 
     def __init__(self, store: Store, bus: Bus, record: NodeRecord) -> None:
         super().__init__(store, bus, record, [], random.Random(1))
@@ -108,7 +108,7 @@ class Node(Chat):
     def __init__(self, config: Config, store: Store, bus: MemoryBus, record: NodeRecord) -> None:
         self.quiet = QuietCluster(store, bus, record)
         sources = SettingsSources(config, read_file_secrets(config), SecretCipher(SECRET))
-        settings = LiveSettings(sources, store, lambda: bus.publish_control(Announced()))
+        settings = LiveSettings(sources, store, lambda: bus.publish_control(DatabaseChanged()))
         super().__init__(settings, store, bus, self.quiet, SECRET, random.Random(1))
         self.settings = settings
         self.store = store
@@ -124,7 +124,7 @@ class Node(Chat):
     def take_beat(self, other: Node) -> None:
         """Learn from the other's beat how many chat frames it has published."""
         record = other._record
-        self.recovery.on_beat(record.number, record.incarnation, other.bus.chat_oseq)
+        self.recovery.on_heartbeat(record.number, record.incarnation, other.bus.chat_oseq)
 
     async def end(self) -> None:
         """Stop all tasks."""
@@ -173,7 +173,7 @@ async def two_nodes(
         record = await store.register(f"n{number}", http="h:1", url="http://h:1", mesh="")
         bus = network.bus(Codec("test", number, record.incarnation))
         await store.write(
-            nodes.announce, number, record.incarnation, http=record.http, mesh=bus.endpoint
+            nodes.update_addresses, number, record.incarnation, http=record.http, mesh=bus.endpoint
         )
         both.append(Node(config, store, bus, record))
     for node in both:

@@ -186,7 +186,7 @@ async def test_retried_message_is_not_overtaken(tmp_path: Path) -> None:
         sent = [f"{number}" for number in range(12)]
         await asyncio.gather(*map(customer.send, sent))
         assert await texts(desk, len(sent)) == sent
-        assert node.services.limiter.counts["messages_per_s"]
+        assert node.services.limiter.rejection_counts["messages_per_s"]
 
 
 async def test_rate_limited_bulk_send_delivers_everything(tmp_path: Path) -> None:
@@ -198,7 +198,7 @@ async def test_rate_limited_bulk_send_delivers_everything(tmp_path: Path) -> Non
         customers = [f"u{number}" for number in range(120)]
         stored = await asyncio.gather(*(desk.send("sale!", to=one) for one in customers))
         assert [message.conversation for message in stored] == customers
-        assert node.services.limiter.counts["messages_per_s"]
+        assert node.services.limiter.rejection_counts["messages_per_s"]
 
 
 async def test_same_client_id_in_many_conversations(tmp_path: Path) -> None:
@@ -289,7 +289,7 @@ async def test_resume_ignores_unrelated_answers_and_errors(tmp_path: Path) -> No
     ):
         session = await desk._reconnector.session()
         for other in (Typing(typing=True), Resume("u2", 0)):
-            await session.post(other)
+            await session.send_event(other)
             assert (await session.resume(Resume("u1", 0))).conversation == "u1"
         assert [one.code for one in await next_events(desk, Failure, 1)] == [ErrorCode.BAD_EVENT]
 

@@ -55,10 +55,10 @@ def test_unknown_conversation_is_held_only_during_backfill() -> None:
 def test_gaps_and_duplicates_are_reported() -> None:
     """Duplicates of messages from the previous node are allowed."""
     order = after_backfill()
-    assert order.problem(message(2)) is None
-    assert order.problem(message(3)) == "arrived out of order, after 1"
-    assert order.problem(message(1)) == "arrived again"
+    assert order.describe_anomaly(message(2)) is None
+    assert order.describe_anomaly(message(3)) == "arrived out of order, after 1"
+    assert order.describe_anomaly(message(1)) == "arrived again"
     order.start_backfill()
-    assert order.problem(message(3)) is None
+    assert order.describe_anomaly(message(3)) is None
     order.end_backfill()
-    assert order.problem(message(1)) is None
+    assert order.describe_anomaly(message(1)) is None

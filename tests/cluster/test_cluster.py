@@ -60,7 +60,7 @@ class Node:
 
     def open(self, number: int, user: str) -> int:
         """Open a session, and return its number."""
-        self.cluster.open(SessionEntry(number, user, agent=user == DESK))
+        self.cluster.open(SessionEntry(number, user, is_agent=user == DESK))
         return number
 
     def shows(self, user: str) -> OnlineStatus:
@@ -73,7 +73,7 @@ def start(*nodes: Node) -> None:
     peers = [Peer(node.number, f"n{node.number}", node.bus.endpoint) for node in nodes]
     for node in nodes:
         node.bus.start(node)
-        node.bus.follow(peer for peer in peers if peer.node != node.number)
+        node.bus.set_peers(peer for peer in peers if peer.node != node.number)
     for node in nodes:
         node.cluster.start()
 
@@ -185,5 +185,5 @@ async def test_leaving_node_is_removed_at_once_and_stays_silent(tmp_path: Path) 
     first.cluster.close(session)
     await until("told", lambda: bool(second.changes), lambda: second.changes)
     assert first.bus.counts.sent == sent
-    assert second.cluster.alive == 0
+    assert second.cluster.active_peer_count == 0
     await close(first, second)

@@ -9,10 +9,10 @@ from zmqchat.cluster.deadlines import Deadlines
 
 def test_keys_are_due_once_in_deadline_order() -> None:
     deadlines: Deadlines[str] = Deadlines()
-    assert deadlines.next == math.inf
+    assert deadlines.next_due == math.inf
     for key, at in (("c", 3.0), ("a", 1.0), ("b", 2.0)):
         deadlines.add(key, at)
-    assert deadlines.next == 1.0
+    assert deadlines.next_due == 1.0
     assert list(deadlines.due(2.0)) == ["a", "b"]
     assert list(deadlines.due(2.0)) == []
     assert list(deadlines.due(3.0)) == ["c"]

@@ -7,7 +7,7 @@ import random
 from collections.abc import Iterable, Sequence
 
 from zmqchat.cluster.engine import (
-    LEAVING_BEATS,
+    LEAVING_HEARTBEATS,
     NOTIFY_AFTER_S,
     POST_PAUSE_GRACE_S,
     PUBLISH_AFTER_S,
@@ -15,12 +15,12 @@ from zmqchat.cluster.engine import (
     Engine,
     Publish,
 )
-from zmqchat.cluster.heartbeats import beat_interval_s
+from zmqchat.cluster.heartbeats import heartbeat_interval_s
 from zmqchat.cluster.members import Health, MemberEvent, Transition
 from zmqchat.cluster.online import (
     LINGER_S,
     LONG_LINGER_S,
-    RETURN_LINGER_S,
+    POST_OUTAGE_LINGER_S,
     OnlineChange,
     OnlineStatus,
 )
@@ -29,17 +29,17 @@ from zmqchat.protocol.mesh_frames import (
     Delta,
     Header,
     Heartbeat,
+    NodeState,
     Probe,
     ProbeAck,
     SessionEntry,
-    State,
     Suspicion,
     SyncRequest,
 )
 
 ONLINE, UNKNOWN = OnlineStatus.ONLINE, OnlineStatus.UNKNOWN
 PEER = Header(7, 100, 0)
-AGENT = SessionEntry(1, "super_admin", agent=True)
+AGENT = SessionEntry(1, "super_admin", is_agent=True)
 
 
 def make_engine(now: float = 0.0) -> Engine:
@@ -49,10 +49,12 @@ def make_engine(now: float = 0.0) -> Engine:
 
 def entry(session: int, user: str) -> SessionEntry:
     """A customer's session."""
-    return SessionEntry(session, user, agent=False)
+    return SessionEntry(session, user, is_agent=False)
 
 
-def beat(number: int, *, version: int = 0, state: State = State.UP, log_hash: int = 0) -> Heartbeat:
+def beat(
+    number: int, *, version: int = 0, state: NodeState = NodeState.UP, log_hash: int = 0
+) -> Heartbeat:
     """A beat with an interval of 0.5 s."""
     return Heartbeat(500, number, version, 0, state, 0, log_hash)
 
@@ -82,7 +84,7 @@ def changes(effects: Sequence[Effect]) -> list[OnlineChange]:
 
 def test_the_interval_grows_with_the_cluster() -> None:
     """Half a second up to 50 nodes, 4 s at 1000."""
-    assert [beat_interval_s(nodes) for nodes in (1, 50, 51, 250, 500, 1000, 5000)] == [
+    assert [heartbeat_interval_s(nodes) for nodes in (1, 50, 51, 250, 500, 1000, 5000)] == [
         0.5,
         0.5,
         1.0,
@@ -161,24 +163,24 @@ def test_probe_is_acknowledged_to_its_sender() -> None:
 def test_chat_probe_gets_a_chat_ack_and_a_beat() -> None:
     """Its sender is joining, and needs this node's state at once."""
     (ack, to), (news, also_to) = published(
-        make_engine().on_frame(PEER, Probe(9, with_chat=True), 0.0)
+        make_engine().on_frame(PEER, Probe(9, via_chat_link=True), 0.0)
     )
-    assert (ack, to, also_to) == (ProbeAck(9, with_chat=True), 7, 7)
+    assert (ack, to, also_to) == (ProbeAck(9, via_chat_link=True), 7, 7)
     assert isinstance(news, Heartbeat)
 
 
 def test_node_reports_joining_until_it_is_up() -> None:
     """Two extra beats follow the change, since one may be lost."""
-    one = Engine(1, 100, random.Random(1), 0.0, state=State.JOINING)
+    one = Engine(1, 100, random.Random(1), 0.0, state=NodeState.JOINING)
     said = [
         one.on_tick(0.0),
-        one.change_state(State.UP, 0.05),
+        one.change_state(NodeState.UP, 0.05),
         one.on_tick(0.16),
         one.on_tick(0.27),
     ]
     frames = [frame for effects in said for frame, _ in published(effects)]
     states = [frame.state for frame in frames if isinstance(frame, Heartbeat)]
-    assert states == [State.JOINING, State.UP, State.UP, State.UP]
+    assert states == [NodeState.JOINING, NodeState.UP, NodeState.UP, NodeState.UP]
 
 
 def test_suspected_node_beats_at_once() -> None:
@@ -234,7 +236,7 @@ def test_users_of_a_dead_node_go_unknown_then_offline_and_recover() -> None:
 
 def test_users_of_a_draining_node_linger_longer() -> None:
     one = make_engine()
-    one.on_frame(PEER, beat(1, state=State.DRAINING), 0.0)
+    one.on_frame(PEER, beat(1, state=NodeState.DRAINING), 0.0)
     one.on_frame(PEER, Delta(0, 1, [entry(1, "u1")], [], 0), 0.0)
     one.on_frame(PEER, Delta(1, 2, [], [1], 0), 0.1)
     run(one, 0.1 + LONG_LINGER_S - 0.1, peer_beats=True)
@@ -247,15 +249,15 @@ def test_draining_is_repeated_and_leaving_is_sent_last() -> None:
     """A beat may be lost. Pending deltas are published first."""
     one = make_engine()
     run(one, 2.0)
-    effects = [*one.change_state(State.DRAINING, 2.0), *run(one, 2.3)]
+    effects = [*one.change_state(NodeState.DRAINING, 2.0), *run(one, 2.3)]
     states = [control.state for control, _ in published(effects) if isinstance(control, Heartbeat)]
-    assert states == [State.DRAINING] * 3
+    assert states == [NodeState.DRAINING] * 3
     one.open(entry(1, "u1"), 2.3)
     farewell = [control for control, _ in published(one.leave(2.31))]
     assert isinstance(farewell[0], Delta)
     assert [control.state for control in farewell[1:] if isinstance(control, Heartbeat)] == [
-        State.LEAVING
-    ] * LEAVING_BEATS
+        NodeState.LEAVING
+    ] * LEAVING_HEARTBEATS
 
 
 def test_no_user_goes_offline_without_links() -> None:
@@ -303,7 +305,7 @@ def test_departed_users_go_offline_soon_after_a_long_outage() -> None:
     one.on_frame(PEER, Delta(1, 2, [], [2], 0), 41.5)
     version, log_hash = one.peer_logs.version(7)
     one.on_frame(PEER, beat(81, version=version, log_hash=log_hash), 41.5)
-    effects = run(one, 41.5 + RETURN_LINGER_S + NOTIFY_AFTER_S + 0.3)
+    effects = run(one, 41.5 + POST_OUTAGE_LINGER_S + NOTIFY_AFTER_S + 0.3)
     assert one.online.users == {"stays": ONLINE}
     assert [user for change in changes(effects) for user in change.closed] == ["goes"]
 

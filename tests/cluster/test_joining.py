@@ -7,12 +7,12 @@ import itertools
 import pytest
 
 from zmqchat.cluster.joining import MAX_DELAY_S, TIMEOUT_S, JoinState
-from zmqchat.protocol.mesh_frames import Control, Header, Heartbeat, Probe, ProbeAck, State
+from zmqchat.protocol.mesh_frames import Control, Header, Heartbeat, NodeState, Probe, ProbeAck
 
 INCARNATION = 100  # also the number of the joining node's probes
-BEAT = Heartbeat(500, 1, 0, 0, State.UP, 0)
+BEAT = Heartbeat(500, 1, 0, 0, NodeState.UP, 0)
 CONTROL_ACK = ProbeAck(INCARNATION)
-CHAT_ACK = ProbeAck(INCARNATION, with_chat=True)
+CHAT_ACK = ProbeAck(INCARNATION, via_chat_link=True)
 ALL: tuple[Control, ...] = (BEAT, CONTROL_ACK, CHAT_ACK)
 
 
@@ -31,7 +31,7 @@ def receive(one: JoinState, node: int, *controls: Control, incarnation: int = 1)
 def test_single_node_does_not_wait() -> None:
     one = joining()
     assert one.is_done(0.0)
-    assert one.probes(0.0) == []
+    assert one.due_probes(0.0) == []
 
 
 def test_join_needs_a_beat_and_both_acks_from_every_node() -> None:
@@ -74,27 +74,27 @@ def test_join_times_out_and_reports_missing_nodes() -> None:
 
 def test_unanswered_probes_are_retried_with_backoff() -> None:
     one = joining(7, 8)
-    control, chat = Probe(INCARNATION), Probe(INCARNATION, with_chat=True)
-    assert one.probes(0.0) == [(control, 7), (chat, 7), (control, 8), (chat, 8)]
-    assert one.probes(0.01) == []
+    control, chat = Probe(INCARNATION), Probe(INCARNATION, via_chat_link=True)
+    assert one.due_probes(0.0) == [(control, 7), (chat, 7), (control, 8), (chat, 8)]
+    assert one.due_probes(0.01) == []
     receive(one, 7, CONTROL_ACK)
     receive(one, 8, CONTROL_ACK, CHAT_ACK)
     rounds = []
-    while not one.is_done(one.next):
-        now = one.next
+    while not one.is_done(one.next_due):
+        now = one.next_due
         rounds.append(now)
-        assert one.probes(now) == [(chat, 7)]
+        assert one.due_probes(now) == [(chat, 7)]
     assert rounds[:4] == pytest.approx([0.02, 0.06, 0.14, 0.3])
     assert max(later - now for now, later in itertools.pairwise(rounds)) == (
         pytest.approx(MAX_DELAY_S)
     )
-    assert one.next == TIMEOUT_S
+    assert one.next_due == TIMEOUT_S
 
 
 def test_acks_with_another_probe_number_are_ignored() -> None:
     one = joining(7)
     assert receive(
-        one, 7, BEAT, ProbeAck(INCARNATION - 1), ProbeAck(3, with_chat=True), Probe(INCARNATION)
+        one, 7, BEAT, ProbeAck(INCARNATION - 1), ProbeAck(3, via_chat_link=True), Probe(INCARNATION)
     ) == [
         True,
         False,

@@ -12,13 +12,17 @@ from zmqchat.cluster.members import (
     Members,
     Transition,
 )
-from zmqchat.protocol.mesh_frames import Heartbeat, Relay, State, Suspicion
+from zmqchat.protocol.mesh_frames import Heartbeat, NodeState, RelayedHeartbeat, Suspicion
 
 D = 5.0  # of a node that beats every half second
 
 
 def beat(
-    number: int, *, sessions: int = 0, state: State = State.UP, relays: tuple[Relay, ...] = ()
+    number: int,
+    *,
+    sessions: int = 0,
+    state: NodeState = NodeState.UP,
+    relays: tuple[RelayedHeartbeat, ...] = (),
 ) -> Heartbeat:
     """A beat with an interval of 0.5 s."""
     return Heartbeat(500, number, 0, sessions, state, 0, relays=list(relays))
@@ -28,7 +32,7 @@ def cluster(*nodes: int, now: float = 0.0) -> Members:
     """Members after a first beat of these nodes, each in incarnation 100."""
     members = Members()
     for node in nodes:
-        members.on_beat(node, 100, beat(1), now)
+        members.on_heartbeat(node, 100, beat(1), now)
     events_of(members)
     return members
 
@@ -48,17 +52,17 @@ def keep_beating(members: Members, nodes: range, until: float) -> None:
     """Send beats of these nodes, and tick, every half second."""
     for step in range(int(until * 2) + 1):
         for node in nodes:
-            members.on_beat(node, 100, beat(2 + step), step / 2)
+            members.on_heartbeat(node, 100, beat(2 + step), step / 2)
         members.on_tick(step / 2)
 
 
 def test_node_appears_once() -> None:
     members = Members()
-    assert members.on_beat(7, 100, beat(1), 0.0)
+    assert members.on_heartbeat(7, 100, beat(1), 0.0)
     assert events_of(members) == [(Transition.APPEARED, 7)]
-    assert members.on_beat(7, 100, beat(2, sessions=3), 0.5)
+    assert members.on_heartbeat(7, 100, beat(2, sessions=3), 0.5)
     assert events_of(members) == []
-    assert members.alive[7].beat.sessions == 3
+    assert members.active[7].heartbeat.sessions == 3
 
 
 def test_silent_node_is_suspect_then_down_then_forgotten() -> None:
@@ -72,7 +76,7 @@ def test_silent_node_is_suspect_then_down_then_forgotten() -> None:
     assert events_of(members) == []
     members.on_tick(D)
     assert (Transition.DOWN, 7) in events_of(members)
-    assert 7 not in members.alive
+    assert 7 not in members.active
     assert health(members, 7) is Health.DOWN
     for now in (D + FORGET_AFTER_S - 0.1, D + FORGET_AFTER_S):
         members.on_tick(now)
@@ -98,56 +102,58 @@ def test_down_node_recovers_only_with_a_newer_beat() -> None:
     members.on_tick(3.0)
     members.on_tick(D)
     events_of(members)
-    members.on_beat(7, 100, beat(1), 6.0)
+    members.on_heartbeat(7, 100, beat(1), 6.0)
     assert health(members, 7) is Health.DOWN
-    members.on_beat(7, 100, beat(2), 6.1)
+    members.on_heartbeat(7, 100, beat(2), 6.1)
     assert events_of(members) == [(Transition.RECOVERED, 7)]
 
 
 def test_relayed_beat_keeps_a_node_alive_but_never_adds_one() -> None:
     """It counts from its original arrival, and only for the same incarnation."""
     members = cluster(7, 8)
-    members.on_beat(8, 100, beat(2, relays=((7, 100, 5, 500), (9, 100, 5, 0), (7, 99, 9, 0))), 2.5)
+    members.on_heartbeat(
+        8, 100, beat(2, relays=((7, 100, 5, 500), (9, 100, 5, 0), (7, 99, 9, 0))), 2.5
+    )
     assert members.get(9) is None
     members.on_tick(4.9)
     assert health(members, 7) is Health.ALIVE
     members.on_tick(5.01)
     assert health(members, 7) is Health.SUSPECT
-    members.on_beat(8, 100, beat(3, relays=((7, 100, 6, 3500),)), 6.0)
+    members.on_heartbeat(8, 100, beat(3, relays=((7, 100, 6, 3500),)), 6.0)
     assert health(members, 7) is Health.SUSPECT, "that was too long ago"
-    members.on_beat(8, 100, beat(4, relays=((7, 100, 7, 100),)), 6.1)
+    members.on_heartbeat(8, 100, beat(4, relays=((7, 100, 7, 100),)), 6.1)
     assert health(members, 7) is Health.ALIVE
 
 
 def test_beats_of_suspected_nodes_are_relayed_first() -> None:
     members = cluster(*range(1, 21))
-    members.on_beat(7, 100, beat(9), 1.0)
+    members.on_heartbeat(7, 100, beat(9), 1.0)
     members.on_suspicion(8, Suspicion(7, 100, 3), 1.1)
-    chosen = members.relays(1.2, lambda population, k: population[:k])
+    chosen = members.choose_relays(1.2, lambda population, k: population[:k])
     assert (7, 100, 9, 199) in chosen
     assert len(chosen) == 8
     members.on_suspicion(8, Suspicion(20, 100, 1), 1.1)
-    again = members.relays(1.2, lambda population, k: population[:k])
+    again = members.choose_relays(1.2, lambda population, k: population[:k])
     assert 20 not in [node for node, *_ in again], "we know no more than the doubter"
 
 
 def test_new_incarnation_replaces_the_old_one_permanently() -> None:
     members = cluster(7)
-    assert members.on_beat(7, 200, beat(1), 1.0)
+    assert members.on_heartbeat(7, 200, beat(1), 1.0)
     assert events_of(members) == [(Transition.APPEARED, 7)]
-    assert not members.on_beat(7, 100, beat(10), 1.1)
+    assert not members.on_heartbeat(7, 100, beat(10), 1.1)
     assert not members.on_frame(7, 100, 1.1)
-    assert members.alive[7].incarnation == 200
+    assert members.active[7].incarnation == 200
 
 
 def test_node_that_left_returns_only_as_a_new_incarnation() -> None:
     members = cluster(7)
-    members.on_beat(7, 100, beat(2, state=State.LEAVING), 1.0)
+    members.on_heartbeat(7, 100, beat(2, state=NodeState.LEAVING), 1.0)
     assert events_of(members) == [(Transition.LEFT, 7)]
-    assert not members.on_beat(7, 100, beat(3), 1.1)
-    assert not members.on_beat(7, 100, beat(3, state=State.LEAVING), 1.1)
-    assert members.alive == {}
-    assert members.on_beat(7, 101, beat(1), 2.0)
+    assert not members.on_heartbeat(7, 100, beat(3), 1.1)
+    assert not members.on_heartbeat(7, 100, beat(3, state=NodeState.LEAVING), 1.1)
+    assert members.active == {}
+    assert members.on_heartbeat(7, 101, beat(1), 2.0)
 
 
 def test_forgotten_incarnation_returns_only_with_a_newer_beat() -> None:
@@ -155,22 +161,22 @@ def test_forgotten_incarnation_returns_only_with_a_newer_beat() -> None:
     for now in (3.0, 5.0, 700.0):
         members.on_tick(now)
     assert (Transition.FORGOTTEN, 7) in events_of(members)
-    assert not members.on_beat(7, 100, beat(1), 701.0)
+    assert not members.on_heartbeat(7, 100, beat(1), 701.0)
     assert not members.on_frame(7, 100, 701.0)
-    assert members.on_beat(7, 100, beat(1300), 702.0)
+    assert members.on_heartbeat(7, 100, beat(1300), 702.0)
 
 
 def test_late_beat_is_ignored() -> None:
     """Two forwarders may reorder beats."""
     members = Members()
-    members.on_beat(7, 100, beat(5, sessions=50), 0.0)
-    members.on_beat(7, 100, beat(4, sessions=40), 0.1)
-    assert members.alive[7].beat.sessions == 50
+    members.on_heartbeat(7, 100, beat(5, sessions=50), 0.0)
+    members.on_heartbeat(7, 100, beat(4, sessions=40), 0.1)
+    assert members.active[7].heartbeat.sessions == 50
 
 
 def test_timeout_scales_with_the_reported_interval() -> None:
     members = Members()
-    members.on_beat(7, 100, Heartbeat(4000, 1, 0, 0, State.UP, 0), 0.0)
+    members.on_heartbeat(7, 100, Heartbeat(4000, 1, 0, 0, NodeState.UP, 0), 0.0)
     members.on_tick(3.0)
     members.on_tick(8.3)
     assert health(members, 7) is Health.ALIVE
@@ -212,9 +218,9 @@ def test_node_is_not_down_within_a_second_of_a_link_loss() -> None:
 def test_only_a_beat_sent_after_the_link_loss_clears_suspicion() -> None:
     members = cluster(1, 2, 7)
     members.on_link(7, 1.0, up=False)
-    members.on_beat(1, 100, beat(2, relays=((7, 100, 2, 300),)), 1.2)
+    members.on_heartbeat(1, 100, beat(2, relays=((7, 100, 2, 300),)), 1.2)
     assert health(members, 7) is Health.SUSPECT
-    members.on_beat(2, 100, beat(2, relays=((7, 100, 3, 100),)), 1.4)
+    members.on_heartbeat(2, 100, beat(2, relays=((7, 100, 3, 100),)), 1.4)
     assert health(members, 7) is Health.ALIVE
 
 
@@ -268,7 +274,7 @@ def test_restored_link_waits_for_a_beat() -> None:
     members.on_link(7, 1.5, up=True)
     members.on_tick(4.0)
     assert health(members, 7) is Health.SUSPECT
-    members.on_beat(7, 100, beat(2), 4.1)
+    members.on_heartbeat(7, 100, beat(2), 4.1)
     assert health(members, 7) is Health.ALIVE
 
 
@@ -285,17 +291,17 @@ def test_process_pause_shifts_all_deadlines() -> None:
 def test_no_node_is_marked_down_while_frozen() -> None:
     """All are suspect at once; their timeouts restart when a link is up."""
     members = cluster(7, 8)
-    members.freeze(1.0)
+    members.on_disconnected(1.0)
     assert events_of(members) == [(Transition.SUSPECT, 7), (Transition.SUSPECT, 8)]
     members.on_tick(30.0)
     assert events_of(members) == []
-    members.thaw(31.0)
-    members.on_beat(7, 100, beat(2), 31.2)
+    members.on_reconnected(31.0)
+    members.on_heartbeat(7, 100, beat(2), 31.2)
     assert events_of(members) == [(Transition.RECOVERED, 7)]
-    members.on_beat(7, 100, beat(3), 34.0)
+    members.on_heartbeat(7, 100, beat(3), 34.0)
     members.on_tick(31.0 + D - 0.1)
     assert health(members, 8) is Health.SUSPECT
-    members.on_beat(7, 100, beat(4), 35.0)
+    members.on_heartbeat(7, 100, beat(4), 35.0)
     members.on_tick(31.0 + D)
     assert events_of(members) == [(Transition.DOWN, 8)]
 

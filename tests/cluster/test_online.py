@@ -19,25 +19,25 @@ ONLINE, UNKNOWN = OnlineStatus.ONLINE, OnlineStatus.UNKNOWN
 
 def connect(online: OnlineUsers, *users: str, now: float = 0.0) -> None:
     """Open a session of each."""
-    online.move(users, now, None, Certainty.CONFIRMED)
+    online.update_sessions(users, now, None, Certainty.CONFIRMED)
 
 
 def disconnect(
     online: OnlineUsers, *users: str, now: float = 0.0, linger_s: float = LINGER_S
 ) -> None:
     """Close a session of each."""
-    online.move(users, now, Certainty.CONFIRMED, None, linger_s)
+    online.update_sessions(users, now, Certainty.CONFIRMED, None, linger_s)
 
 
 def test_changes_are_batched_into_one_version() -> None:
     online = OnlineUsers()
     connect(online, "u3")
-    online.take()
+    online.take_change()
     disconnect(online, "u3")
     connect(online, "u1", "u2")
     online.expire(LINGER_S, hold=False)
-    assert online.take() == OnlineChange(["u1", "u2"], ["u3"], [], 2, list_changed=True)
-    assert online.take() is None
+    assert online.take_change() == OnlineChange(["u1", "u2"], ["u3"], [], 2, list_changed=True)
+    assert online.take_change() is None
     assert list(online.users) == ["u1", "u2"]
 
 
@@ -46,8 +46,8 @@ def test_changes_that_cancel_out_are_not_reported() -> None:
     connect(online, "u1")
     disconnect(online, "u1")
     online.expire(LINGER_S, hold=False)
-    assert online.changed
-    assert online.take() is None
+    assert online.has_changes
+    assert online.take_change() is None
     assert online.version == 0
 
 
@@ -55,82 +55,82 @@ def test_user_is_online_from_first_session_to_last() -> None:
     online = OnlineUsers()
     connect(online, "u1")
     connect(online, "u1")
-    assert online.take() == OnlineChange(["u1"], [], [], 1, list_changed=True)
+    assert online.take_change() == OnlineChange(["u1"], [], [], 1, list_changed=True)
     disconnect(online, "u1")
     online.expire(99.0, hold=False)
-    assert online.take() is None
+    assert online.take_change() is None
     disconnect(online, "u1", now=99.0)
     online.expire(99.0 + LINGER_S, hold=False)
-    assert online.take() == OnlineChange([], ["u1"], [], 2, list_changed=True)
+    assert online.take_change() == OnlineChange([], ["u1"], [], 2, list_changed=True)
 
 
 def test_reloads_within_the_linger_cause_no_change() -> None:
     online = OnlineUsers()
     connect(online, "u1")
-    online.take()
+    online.take_change()
     for reload in range(200):
         disconnect(online, "u1", now=reload * 4.0)
         online.expire(reload * 4.0 + 3.9, hold=False)
         connect(online, "u1", now=reload * 4.0 + 3.9)
-        assert online.take() is None
+        assert online.take_change() is None
     online.expire(9999.0, hold=False)
-    assert online.take() is None
+    assert online.take_change() is None
 
 
 def test_a_linger_ends_on_time() -> None:
     """Not before 5 s, or 30 s where its node was draining."""
     online = OnlineUsers()
     connect(online, "short", "long")
-    online.take()
+    online.take_change()
     disconnect(online, "short")
     disconnect(online, "long", linger_s=LONG_LINGER_S)
-    assert online.next == LINGER_S
+    assert online.next_due == LINGER_S
     online.expire(LINGER_S - 0.1, hold=False)
-    assert online.take() is None
+    assert online.take_change() is None
     online.expire(LINGER_S, hold=False)
-    assert online.take() == OnlineChange([], ["short"], [], 2, list_changed=True)
+    assert online.take_change() == OnlineChange([], ["short"], [], 2, list_changed=True)
     online.expire(LONG_LINGER_S, hold=False)
-    assert online.take() == OnlineChange([], ["long"], [], 3, list_changed=True)
+    assert online.take_change() == OnlineChange([], ["long"], [], 3, list_changed=True)
 
 
 def test_user_of_a_suspect_node_is_unknown_but_listed() -> None:
     online = OnlineUsers()
     connect(online, "u1", "both")
     connect(online, "both")
-    online.take()
-    online.move(["u1", "both"], 1.0, Certainty.CONFIRMED, Certainty.SUSPECT)
-    assert online.take() == OnlineChange([], [], ["u1"], 2, list_changed=False)
+    online.take_change()
+    online.update_sessions(["u1", "both"], 1.0, Certainty.CONFIRMED, Certainty.SUSPECT)
+    assert online.take_change() == OnlineChange([], [], ["u1"], 2, list_changed=False)
     assert online.users == {"u1": UNKNOWN, "both": ONLINE}
-    online.move(["u1", "both"], 2.0, Certainty.SUSPECT, Certainty.CONFIRMED)
-    assert online.take() == OnlineChange(["u1"], [], [], 3, list_changed=False)
+    online.update_sessions(["u1", "both"], 2.0, Certainty.SUSPECT, Certainty.CONFIRMED)
+    assert online.take_change() == OnlineChange(["u1"], [], [], 3, list_changed=False)
 
 
 def test_a_user_of_a_dead_node_stays_unknown_for_the_linger() -> None:
     """Then it is offline, unless it came back elsewhere."""
     online = OnlineUsers()
     connect(online, "gone", "moved")
-    online.move(["gone", "moved"], 1.0, Certainty.CONFIRMED, Certainty.SUSPECT)
-    online.take()
-    online.move(["gone", "moved"], 5.0, Certainty.SUSPECT, None)
+    online.update_sessions(["gone", "moved"], 1.0, Certainty.CONFIRMED, Certainty.SUSPECT)
+    online.take_change()
+    online.update_sessions(["gone", "moved"], 5.0, Certainty.SUSPECT, None)
     assert online.users["gone"] is UNKNOWN
     connect(online, "moved", now=6.0)
     online.expire(10.0, hold=False)
-    assert online.take() == OnlineChange(["moved"], ["gone"], [], 2, list_changed=True)
+    assert online.take_change() == OnlineChange(["moved"], ["gone"], [], 2, list_changed=True)
 
 
 def test_no_user_goes_offline_while_lingers_are_held() -> None:
     """Such users are unknown, and their lingers restart on release."""
     online = OnlineUsers()
     connect(online, "u1")
-    online.take()
+    online.take_change()
     disconnect(online, "u1")
     online.expire(LINGER_S, hold=True)
-    assert online.take() == OnlineChange([], [], ["u1"], 2, list_changed=False)
-    online.release(30.0)
+    assert online.take_change() == OnlineChange([], [], ["u1"], 2, list_changed=False)
+    online.end_hold(30.0)
     online.expire(30.0 + LINGER_S - 0.1, hold=False)
-    assert online.take() is None
+    assert online.take_change() is None
     online.expire(30.0 + LINGER_S, hold=False)
-    assert online.take() == OnlineChange([], ["u1"], [], 3, list_changed=True)
+    assert online.take_change() == OnlineChange([], ["u1"], [], 3, list_changed=True)
 
 
 moves = st.tuples(
@@ -156,14 +156,14 @@ def test_changes_add_up_to_the_list(
             for sure, step in ((was, -1), (becomes, 1)):
                 if sure is not None:
                     counts[user][sure] += step
-            online.move([user], now, was, becomes)
+            online.update_sessions([user], now, was, becomes)
         online.expire(now, hold=hold)
         for one, count in counts.items():
             if count[Certainty.CONFIRMED]:
                 assert online.users[one] is ONLINE
             elif count[Certainty.SUSPECT]:
                 assert online.users[one] is UNKNOWN
-        if take and (change := online.take()):
+        if take and (change := online.take_change()):
             assert {*change.opened, *change.unknown, *change.closed}
             assert seen.keys() >= set(change.closed)
             seen.update(dict.fromkeys(change.opened, ONLINE))

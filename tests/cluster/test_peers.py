@@ -13,7 +13,7 @@ from zmqchat.cluster.members import FORGET_AFTER_S, Members
 from zmqchat.cluster.peers import Peers
 from zmqchat.mesh.bus import Bus, Peer
 from zmqchat.protocol.mesh_codec import Codec
-from zmqchat.protocol.mesh_frames import Heartbeat, State
+from zmqchat.protocol.mesh_frames import Heartbeat, NodeState
 from zmqchat.store import nodes
 from zmqchat.store.database import Store
 from zmqchat.store.records import NodeRecord
@@ -24,7 +24,7 @@ class FollowingBus(MemoryBus):
 
     names: frozenset[str] = frozenset()
 
-    def follow(self, peers: Iterable[Peer]) -> None:
+    def set_peers(self, peers: Iterable[Peer]) -> None:
         self.names = frozenset(peer.name for peer in peers)
 
 
@@ -36,7 +36,7 @@ class Registry:
         self.own = own
         self.other = other
         self.now = 0.0
-        self.state = State.UP
+        self.state = NodeState.UP
         self.members = Members()
         self.bus: Bus = FollowingBus(MemoryNetwork(), Codec("c", own.number, 1), "memory://own")
         self.peers = Peers(
@@ -56,10 +56,10 @@ class Registry:
         assert isinstance(self.bus, FollowingBus)
         return self.bus.names
 
-    def hear(self, state: State, number: int) -> None:
+    def hear(self, state: NodeState, number: int) -> None:
         """Receive a beat of n2."""
         beat = Heartbeat(500, number, 0, 0, state, 0)
-        self.members.on_beat(self.other.number, self.other.incarnation, beat, self.now)
+        self.members.on_heartbeat(self.other.number, self.other.incarnation, beat, self.now)
 
     async def http_of(self, number: int) -> str:
         """A node's HTTP address in the table."""
@@ -86,13 +86,13 @@ async def test_node_that_left_is_followed_only_until_its_last_beat(
 ) -> None:
     async with open_registry(tmp_path) as one:
         await one.peers.refresh()
-        assert one.peers.expected() == [one.other.number]
-        one.hear(State.DRAINING, 1)
+        assert one.peers.expected_nodes() == [one.other.number]
+        one.hear(NodeState.DRAINING, 1)
         await one.store.write(nodes.mark_stopped, one.other.number, one.other.incarnation)
         await one.peers.refresh()
-        assert one.peers.expected() == []
+        assert one.peers.expected_nodes() == []
         assert one.followed == {"n2"}
-        one.hear(State.LEAVING, 2)
+        one.hear(NodeState.LEAVING, 2)
         await one.peers.refresh()
         assert one.followed == frozenset()
 
@@ -103,11 +103,11 @@ async def test_node_silent_for_ten_minutes_is_marked_as_gone(tmp_path: Path) -> 
         one.now = FORGET_AFTER_S - 1
         await one.peers.refresh()
         assert await one.http_of(one.other.number) == "h:2"
-        one.hear(State.UP, 1)
+        one.hear(NodeState.UP, 1)
         one.now = FORGET_AFTER_S
         await one.peers.refresh()
         assert await one.http_of(one.other.number) == "h:2"
-        one.hear(State.LEAVING, 2)
+        one.hear(NodeState.LEAVING, 2)
         for now in (one.now, one.now + FORGET_AFTER_S):
             one.now = now
             await one.peers.refresh()
@@ -120,7 +120,7 @@ async def test_live_node_marked_as_gone_registers_again(tmp_path: Path) -> None:
         await one.store.write(nodes.mark_stopped, one.own.number, one.own.incarnation)
         await one.peers.refresh()
         assert await one.http_of(one.own.number) == "h:1"
-        one.state = State.DRAINING
+        one.state = NodeState.DRAINING
         await one.peers.unregister()
         await one.peers.refresh()
         assert await one.http_of(one.own.number) == ""
@@ -131,15 +131,15 @@ async def test_an_instance_that_was_replaced_notices(tmp_path: Path) -> None:
     async with open_registry(tmp_path) as one:
         await one.peers.refresh()
         newer = await one.store.register("n1", http="h:9", url="http://h:9", mesh="")
-        one.state = State.DRAINING
+        one.state = NodeState.DRAINING
         await one.peers.refresh()
         assert not one.peers.replaced.is_set()
-        one.state = State.UP
+        one.state = NodeState.UP
         await one.peers.refresh()
         assert one.peers.replaced.is_set()
         assert one.peers.replaced_by == newer
         await one.store.write(
-            nodes.announce, one.own.number, one.own.incarnation, http="h:1", mesh=""
+            nodes.update_addresses, one.own.number, one.own.incarnation, http="h:1", mesh=""
         )
         await one.peers.unregister()
         assert await one.http_of(one.own.number) == "h:9"

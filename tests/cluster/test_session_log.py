@@ -84,12 +84,12 @@ def test_delta_after_a_gap_is_not_applied() -> None:
     assert apply(peer, lost[-1]) == NO_CHANGES
     assert not knows(peer, origin)
     apply(peer, Delta(0, 1, [entry(0, "u0")], []))
-    (answer,) = origin.answer(request(peer))
+    (answer,) = origin.build_response(request(peer))
     assert isinstance(answer, Delta)
     assert (answer.from_version, answer.to_version) == (1, 3)
     assert apply(peer, answer).opened == [entry(1, "u1"), entry(2, "u2")]
     assert knows(peer, origin)
-    assert origin.answer(request(peer)) == ()
+    assert origin.build_response(request(peer)) == ()
 
 
 def test_delta_contains_only_net_changes() -> None:
@@ -103,7 +103,7 @@ def test_delta_contains_only_net_changes() -> None:
     origin.take_deltas()
     origin.close(2)
     origin.take_deltas()
-    (answer,) = origin.answer(request(peer))
+    (answer,) = origin.build_response(request(peer))
     assert isinstance(answer, Delta)
     assert (answer.opened, answer.closed) == ([], [])
     assert apply(peer, answer) == NO_CHANGES
@@ -123,7 +123,7 @@ def test_gap_larger_than_the_ring_gets_a_snapshot() -> None:
         origin.close(1000 + number)
     origin.open(entry(3, "comes"))
     origin.take_deltas()  # lost
-    (chunk,) = origin.answer(request(peer))
+    (chunk,) = origin.build_response(request(peer))
     assert isinstance(chunk, Snapshot)
     assert apply(peer, chunk) == SessionChanges([entry(3, "comes")], [entry(2, "goes")])
     assert apply(peer, chunk) == NO_CHANGES
@@ -136,7 +136,7 @@ def test_hash_mismatch_is_repaired_by_a_snapshot() -> None:
     (delta,) = origin.take_deltas()
     apply(peer, Delta(0, 1, [entry(1, "somebody else")], [], delta.hash))
     assert not knows(peer, origin)
-    (chunk,) = origin.answer(request(peer))
+    (chunk,) = origin.build_response(request(peer))
     assert isinstance(chunk, Snapshot)
     apply(peer, chunk)
     assert users(peer) == ["u1"]
@@ -242,16 +242,16 @@ def test_copy_always_matches_the_owner_at_its_version(
             for delta in origin.take_deltas() * 2:
                 give(delta)
         elif step == "late":
-            late += [*origin.snapshot(), *origin.answer(request(peer))]
+            late += [*origin.snapshot(), *origin.build_response(request(peer))]
             rng.shuffle(late)
             for frame in late[:5]:
                 give(frame)
         else:
             asked = request(peer) if step == "ask" else SyncRequest(100, 0, 1)
-            for frame in origin.answer(asked):
+            for frame in origin.build_response(asked):
                 give(frame)
     origin.take_deltas()
-    for frame in origin.answer(request(peer)):
+    for frame in origin.build_response(request(peer)):
         give(frame)
     assert knows(peer, origin)
     assert shown == reference[-1]

@@ -28,7 +28,7 @@ def test_first_request_is_delayed() -> None:
     """The missing frames may still be in transit."""
     one = requester()
     one.open(7, TARGET, 1.0)
-    assert one.next == 1.05
+    assert one.next_due == 1.05
     assert ask(one, 1.04) == []
     assert ask(one, 1.05) == [7]
     assert ask(one, 1.5) == []
@@ -86,7 +86,9 @@ def test_closed_gap_is_not_requested() -> None:
 
 
 QUESTION = SyncRequest(1, 0)
-LARGE = Snapshot(1, 0, 1, [SessionEntry(number, "u" * 52, agent=False) for number in range(1024)])
+LARGE = Snapshot(
+    1, 0, 1, [SessionEntry(number, "u" * 52, is_agent=False) for number in range(1024)]
+)
 CHUNKS = 16  # about 1 MiB
 
 
@@ -94,7 +96,7 @@ def test_small_answer_is_sent_at_once() -> None:
     small = Snapshot(1, 0, 1, [])
     answers = SyncResponder(lambda _request: [small])
     answers.on_request(7, QUESTION, 1.0)
-    assert answers.next == 1.0
+    assert answers.next_due == 1.0
     assert answers.due(1.0) == [(7, small)]
     assert answers.due(99.0) == []
 
@@ -103,7 +105,7 @@ def test_large_answer_is_rate_limited() -> None:
     answers = SyncResponder(lambda _request: [LARGE] * CHUNKS)
     answers.on_request(7, QUESTION, 0.0)
     sent, now = 0, 0.0
-    while (next_at := answers.next) < 60.0:
+    while (next_at := answers.next_due) < 60.0:
         now = next_at
         sent += len(answers.due(now))
     assert sent == CHUNKS

@@ -23,7 +23,7 @@ from zmqchat.config import (
     load,
     read_cluster_secret,
 )
-from zmqchat.config.key_specs import keys
+from zmqchat.config.key_specs import section_keys
 from zmqchat.errors import ConfigError
 from zmqchat.protocol.client_events import Role
 
@@ -267,8 +267,8 @@ def test_certificate_and_key_require_each_other(tmp_path: Path, given: str, miss
 def test_tls_resolves_paths_and_requires_https_urls(tmp_path: Path) -> None:
     text = config_with("tls", {"cert": "a.pem", "key": "/etc/a.key"})
     tls = load_text(tmp_path, text).tls
-    assert (tls.cert, tls.key, tls.in_use) == (f"{tmp_path}/a.pem", "/etc/a.key", True)
-    assert not load_text(tmp_path, config_with("tls", {})).tls.in_use
+    assert (tls.cert, tls.key, tls.is_enabled) == (f"{tmp_path}/a.pem", "/etc/a.key", True)
+    assert not load_text(tmp_path, config_with("tls", {})).tls.is_enabled
     changed = json.loads(text)
     changed["nodes"][0]["url"] = "http://a.example"
     assert load_errors(tmp_path, json.dumps(changed)) == [
@@ -363,7 +363,9 @@ def test_non_utf8_file_is_rejected(tmp_path: Path) -> None:
         st.none() | st.booleans() | st.integers() | st.floats(allow_nan=False) | st.text(),
         lambda inner: (
             st.lists(inner, max_size=4)
-            | st.dictionaries(st.sampled_from(sorted(keys(Config))) | st.text(), inner, max_size=6)
+            | st.dictionaries(
+                st.sampled_from(sorted(section_keys(Config))) | st.text(), inner, max_size=6
+            )
         ),
         max_leaves=20,
     )
@@ -387,11 +389,11 @@ def test_any_content_loads_or_raises_config_error(
 def all_keys(section: type[msgspec.Struct] = Config, path: str = "") -> list[tuple[str, str]]:
     """List the path and description of every key."""
     found = []
-    for name, key in keys(section).items():
+    for name, key in section_keys(section).items():
         found.append((path + name, key.description))
-        below = key.item or key
+        below = key.item_spec or key
         if below.is_section:
-            found += all_keys(below.kind, f"{path}{name}.")
+            found += all_keys(below.value_type, f"{path}{name}.")
     return found
 
 

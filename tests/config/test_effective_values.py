@@ -27,15 +27,15 @@ from zmqchat.config import (
     Config,
     Log,
     Node,
+    add_node,
     as_json,
     as_yaml,
     check_endpoint,
     check_open_mode,
     find_forwarder,
     find_node,
-    join,
     parse_address,
-    site_secrets,
+    read_site_secrets,
 )
 from zmqchat.errors import ConfigError
 
@@ -80,7 +80,7 @@ def test_environment_overrides_log_settings(tmp_path: Path) -> None:
 def _joined(folder: Path, **options: str | None) -> tuple[Config, Node]:
     """Add a node to the valid configuration."""
     settings = load_text(folder, json.dumps(GOOD))
-    return join(settings, **{"name": "n9", "http": "127.0.0.1:8009", **options})  # type: ignore[arg-type]
+    return add_node(settings, **{"name": "n9", "http": "127.0.0.1:8009", **options})  # type: ignore[arg-type]
 
 
 def test_unlisted_node_is_appended_with_defaults(tmp_path: Path) -> None:
@@ -179,7 +179,7 @@ def test_site_secrets_are_read_and_validated(tmp_path: Path) -> None:
 
     def mistake() -> str:
         with pytest.raises(ConfigError) as caught:
-            site_secrets(config)
+            read_site_secrets(config)
         return str(caught.value)
 
     key = f"auth.sites[0].secret_file: {path}"
@@ -187,7 +187,7 @@ def test_site_secrets_are_read_and_validated(tmp_path: Path) -> None:
     path.write_text("short\n")
     assert mistake() == f"{key}: expected at least 32 bytes, got 5"
     path.write_text("x" * 32 + "\n")
-    assert site_secrets(config) == {"shop": b"x" * 32}
+    assert read_site_secrets(config) == {"shop": b"x" * 32}
     assert "x" * 32 not in as_yaml(config) + as_json(config)
 
 
@@ -196,7 +196,7 @@ def test_site_secret_is_optional(tmp_path: Path) -> None:
     text = f"auth: {{sites: [{site}]}}\nnodes: [{{name: n1, http: '127.0.0.1:0'}}]"
     config = load_text(tmp_path, text)
     assert config.auth.sites[0].secret_file is None
-    assert site_secrets(config) == {}
+    assert read_site_secrets(config) == {}
     assert load_errors(tmp_path, text.replace("auth: {", "auth: {identity: required, ")) == [
         "auth.sites: a site must have a secret_file when auth.identity is 'required'"
     ]

@@ -10,7 +10,7 @@ from click.testing import CliRunner
 
 from zmqchat import config
 from zmqchat.cli.main import commands
-from zmqchat.config import KEYS_VARIABLE, fingerprint, mesh_keys, new_key
+from zmqchat.config import KEYS_VARIABLE, fingerprint, new_key, resolve_mesh_keys
 from zmqchat.config.network import Mesh
 from zmqchat.errors import ConfigError
 
@@ -24,11 +24,11 @@ def test_key_source_precedence(
     """The environment, then the key file, then nodes.yaml. Upper case is accepted."""
     (tmp_path / "keys").write_text(f"# ours\n\n{TWO}\n  {THREE}  \n")
     from_file = Mesh(keys_file="keys")
-    assert mesh_keys(Mesh(), tmp_path, {}) == []
-    assert mesh_keys(Mesh(keys=[ONE]), tmp_path, {}) == [ONE]
-    assert mesh_keys(from_file, tmp_path, {}) == [TWO, THREE]
+    assert resolve_mesh_keys(Mesh(), tmp_path, {}) == []
+    assert resolve_mesh_keys(Mesh(keys=[ONE]), tmp_path, {}) == [ONE]
+    assert resolve_mesh_keys(from_file, tmp_path, {}) == [TWO, THREE]
     both = {KEYS_VARIABLE: f"{ONE},{'A' * 64}"}
-    assert mesh_keys(from_file, tmp_path, both) == [ONE, "a" * 64]
+    assert resolve_mesh_keys(from_file, tmp_path, both) == [ONE, "a" * 64]
 
 
 @pytest.mark.parametrize(
@@ -49,7 +49,7 @@ def test_invalid_key_error_names_source_but_not_key(
     if content is not None:
         (tmp_path / "k").write_text(content)
     with pytest.raises(ConfigError) as refused:
-        mesh_keys(mesh, tmp_path, {KEYS_VARIABLE: environ})
+        resolve_mesh_keys(mesh, tmp_path, {KEYS_VARIABLE: environ})
     assert expected.format(folder=tmp_path) in str(refused.value)
     assert "secret" not in str(refused.value)
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from tests.config.test_config import GOOD, load_errors, load_text
-from zmqchat.config import mail_password, webhook_secrets
+from zmqchat.config import read_mail_password, read_webhook_secrets
 from zmqchat.errors import ConfigError
 
 HOOK = {"url": "https://a.example/x?key=1", "secret_file": "hook.secret"}
@@ -76,9 +76,9 @@ def test_secret_files_are_read_and_validated(tmp_path: Path) -> None:
     mail = {**MAIL, "user": "chat", "password_file": "mail.password"}
     config = load_text(tmp_path, config_with_sections(webhooks=[HOOK], mail=mail))
     with pytest.raises(ConfigError, match=r"webhooks\[0\]\.secret_file: .* cannot be read"):
-        webhook_secrets(config)
+        read_webhook_secrets(config)
     (tmp_path / "hook.secret").write_text("short")
     (tmp_path / "mail.password").write_text("short\n")
-    assert mail_password(config) == "short"
+    assert read_mail_password(config) == "short"
     with pytest.raises(ConfigError, match="expected at least 32 bytes, got 5"):
-        webhook_secrets(config)
+        read_webhook_secrets(config)

@@ -8,7 +8,7 @@ import pytest
 from tests.config.test_config import config_with, load_errors, load_text
 from zmqchat.config import load, read_cluster_secret
 from zmqchat.config.network import Mesh
-from zmqchat.config.secrets import mesh_keys
+from zmqchat.config.secrets import resolve_mesh_keys
 from zmqchat.config.text_file import strip_secret
 from zmqchat.errors import ConfigError
 
@@ -122,7 +122,7 @@ def test_secret_ignores_encoding_and_whitespace(tmp_path, saved):
     assert strip_secret(saved) == SECRET.encode()
     doubled = (SECRET * 2).replace("s", "a")
     (tmp_path / "keys").write_bytes(doubled.encode("utf-16"))
-    assert mesh_keys(Mesh(keys_file="keys"), tmp_path, {}) == [doubled]
+    assert resolve_mesh_keys(Mesh(keys_file="keys"), tmp_path, {}) == [doubled]
 
 
 def test_binary_secret_starting_with_bom_is_not_decoded():

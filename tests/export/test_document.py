@@ -2,7 +2,7 @@
 
 from zoneinfo import ZoneInfo
 
-from zmqchat.export.document import TranscriptDocument, entry_phrase
+from zmqchat.export.document import TranscriptDocument, entry_key_suffix
 from zmqchat.i18n.catalogues import read_catalogue
 from zmqchat.protocol import cases
 from zmqchat.protocol.client_events import EarlierText, File, Message
@@ -78,7 +78,7 @@ def test_every_entry_has_a_text():
         cases.EDITED,
     )
     used = {
-        "entry." + entry_phrase(cases.Entry(1, kind, "", "", to, "", LATE, team, reason))
+        "entry." + entry_key_suffix(cases.Entry(1, kind, "", "", to, "", LATE, team, reason))
         for kind in kinds
         for reason in reasons
         for to in (None, "ann")

@@ -23,18 +23,18 @@ from zmqchat.protocol.mesh_frames import (
     MAX_INTERVAL_MS,
     MAX_RELAYS,
     AccountChanged,
-    Announced,
     Audience,
     ChatFrame,
     ChatKind,
     Control,
+    DatabaseChanged,
     Delta,
     Heartbeat,
+    NodeState,
     Probe,
     ProbeAck,
     SessionEntry,
     Snapshot,
-    State,
     Suspicion,
     SyncRequest,
     Takeover,
@@ -47,7 +47,7 @@ numbers = st.integers(0, 4) | st.sampled_from([1023])
 users = st.sampled_from(["u1", "u2", DESK, "", " ", "x" * 64, "a\0b", "\u202e", "e\u0301", "👩‍🚀"])
 entries = st.builds(SessionEntry, counts, users, st.booleans())
 many_entries = st.builds(
-    lambda first, most: [SessionEntry(first + n, f"u{n}", agent=False) for n in range(most)],
+    lambda first, most: [SessionEntry(first + n, f"u{n}", is_agent=False) for n in range(most)],
     st.integers(0, 1000),
     st.sampled_from([100, MAX_ENTRIES]),
 )
@@ -59,7 +59,7 @@ beats = st.builds(
     counts,
     counts,
     counts,
-    st.sampled_from(State),
+    st.sampled_from(NodeState),
     counts,
     counts,
     relays,
@@ -74,7 +74,7 @@ controls: st.SearchStrategy[Control] = st.one_of(
     st.builds(Suspicion, numbers, counts, counts),
     st.builds(Takeover, users, counts, st.sampled_from(["", "n1.1.1", "x" * 128])),
     st.builds(AccountChanged),
-    st.builds(Announced),
+    st.builds(DatabaseChanged),
 )
 # Payloads for browsers are forwarded unchanged, so they must be valid JSON.
 bodies = st.sampled_from(

@@ -29,7 +29,7 @@ from zmqchat.protocol.mesh_frames import (
     Control,
     Header,
     Heartbeat,
-    State,
+    NodeState,
     SyncRequest,
 )
 
@@ -47,7 +47,7 @@ def chat(number: int, body: bytes = b"{}") -> ChatFrame:
 
 def beat(number: int) -> Heartbeat:
     """A numbered control frame for all nodes."""
-    return Heartbeat(500, number, 1, 0, State.UP, 0)
+    return Heartbeat(500, number, 1, 0, NodeState.UP, 0)
 
 
 def request(number: int) -> SyncRequest:
@@ -121,7 +121,7 @@ class Node:
     def warm_up(self, number: int = 0) -> None:
         """Publish something that shows which links are up."""
         self.bus.publish_chat(ChatFrame(ChatKind.READ, Audience.ALL, _WARM_UP, number, b""))
-        self.bus.publish_control(Heartbeat(_WARM_UP_INTERVAL_MS, number, 0, 0, State.UP, 0))
+        self.bus.publish_control(Heartbeat(_WARM_UP_INTERVAL_MS, number, 0, 0, NodeState.UP, 0))
 
     async def gets_chat(self, origin: Node, count: int) -> None:
         """Wait for this many distinct chat frames of an origin."""
@@ -143,7 +143,7 @@ class Node:
 class Mesh:
     """Nodes of one kind of bus.
 
-    ``copies`` is how often each frame arrives, ``follows`` whether `Bus.follow` has a meaning,
+    ``copies`` is how often each frame arrives, ``follows`` whether `Bus.set_peers` has a meaning,
     ``strangers`` makes something that sends raw bytes to those who follow its peer.
     """
 
@@ -180,7 +180,7 @@ class Mesh:
     async def meet(self, *nodes: Node) -> None:
         """Connect the nodes, and wait until every link carries frames."""
         for node in nodes:
-            node.bus.follow(other.peer for other in nodes if other is not node)
+            node.bus.set_peers(other.peer for other in nodes if other is not node)
 
         first = next(self._warm_up_numbers)
         newest = first

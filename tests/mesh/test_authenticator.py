@@ -25,7 +25,7 @@ from tests.mesh.strangers import raw_socket
 from tests.support.client import until
 from tests.support.processes import PATIENCE_S
 from zmqchat.mesh.authenticator import ZAP_ENDPOINT, Authenticator
-from zmqchat.mesh.bus import NO_KEY, UNFINISHED, WRONG_KEY, BusCounts
+from zmqchat.mesh.bus import HANDSHAKE_INCOMPLETE, NO_KEY, WRONG_KEY, BusCounts
 from zmqchat.mesh.keys import KeyPair, Keys
 from zmqchat.mesh.socket_options import bind, open_socket
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
@@ -81,7 +81,7 @@ async def _refused(counts: BusCounts, times: int, *reasons: str) -> None:
 async def _refused_at(counts: BusCounts, approach: Approach, ports: int) -> None:
     """Wait until a stranger was rejected at this many ports."""
     if approach is _without_curve:  # either end may notice the mechanism mismatch first
-        await _refused(counts, ports, NO_KEY, UNFINISHED)
+        await _refused(counts, ports, NO_KEY, HANDSHAKE_INCOMPLETE)
     else:
         await _refused(counts, 2 * ports, WRONG_KEY)
 
@@ -153,9 +153,9 @@ def _assert_logged_once(caplog: pytest.LogCaptureFixture, approach: Approach) ->
 async def test_nodes_connect_only_once_both_have_keys() -> None:
     plain = Node(1, DirectBus(Codec(CLUSTER, 1, 1), ANY_PORT)).start()
     keyed = Node(2, DirectBus(Codec(CLUSTER, 2, 1), ANY_PORT, KEYS)).start()
-    plain.bus.follow([keyed.peer])
-    keyed.bus.follow([plain.peer])
-    await _refused(keyed.bus.counts, 1, NO_KEY, UNFINISHED)
+    plain.bus.set_peers([keyed.peer])
+    keyed.bus.set_peers([plain.peer])
+    await _refused(keyed.bus.counts, 1, NO_KEY, HANDSHAKE_INCOMPLETE)
     await until(
         "a link given up",
         lambda: keyed.bus.counts.broken_links > 0,
@@ -166,7 +166,7 @@ async def test_nodes_connect_only_once_both_have_keys() -> None:
     assert plain.sink.warm_ups == keyed.sink.warm_ups == []
     plain.bus.close()
     again = Node(1, DirectBus(Codec(CLUSTER, 1, 2), plain.peer.mesh, KEYS)).start()
-    again.bus.follow([keyed.peer])
+    again.bus.set_peers([keyed.peer])
     await _hears(again, keyed)
     await _hears(keyed, again)
     for node in (again, keyed):
@@ -187,11 +187,11 @@ async def test_half_open_connections_time_out_and_block_no_peer() -> None:
         host, _, port = a.peer.mesh.removeprefix("tcp://").partition(":")
         for _ in range(1000):
             stack.enter_context(sockets.create_connection((host, int(port)), PATIENCE_S))
-        assert a.bus.counts.refused[UNFINISHED] < 1000
+        assert a.bus.counts.refused[HANDSHAKE_INCOMPLETE] < 1000
         await _talk(a, b)
         late = mesh.join(3).start()
         await mesh.meet(a, late)
-        await _refused(a.bus.counts, 1000, UNFINISHED)
+        await _refused(a.bus.counts, 1000, HANDSHAKE_INCOMPLETE)
         mesh.close()
 
 

@@ -128,7 +128,7 @@ async def test_late_joiner_sends_and_receives(mesh: Mesh) -> None:
 async def test_only_followed_peers_are_received(mesh: Mesh) -> None:
     """Forwarders deliver the frames of all nodes anyway."""
     a, b, c = await _connected_nodes(mesh, 1, 2, 3)
-    b.bus.follow([c.peer])
+    b.bus.set_peers([c.peer])
     for number in range(100):
         a.bus.publish_chat(chat(number))
     if not mesh.follows:
@@ -196,7 +196,7 @@ async def test_hostile_frames_are_counted_by_reason_and_dropped(mesh: Mesh) -> N
     }
     a, b = await _connected_nodes(mesh, 1, 2)
     stranger = mesh.stranger()
-    b.bus.follow([a.peer, *([stranger.peer] if stranger.peer else [])])
+    b.bus.set_peers([a.peer, *([stranger.peer] if stranger.peer else [])])
 
     def all_counted() -> bool:
         for frame in hostile.values():
@@ -226,7 +226,7 @@ async def test_chat_probe_arrives_after_earlier_chat_frames(mesh: Mesh) -> None:
     one.sink.on_event = lambda: time.sleep(0.0002)
     for number in range(1000):
         sender.bus.publish_chat(chat(number))
-    probe = Probe(7, with_chat=True)
+    probe = Probe(7, via_chat_link=True)
     sender.bus.publish_control(probe, to_node=1)
     await until("the probe", lambda: (2, probe) in one.sink.controls, lambda: one.sink.controls)
     assert len(one.sink.chat_numbers(2)) == 1000
@@ -238,7 +238,7 @@ async def test_chat_probe_arrives_after_earlier_chat_frames(mesh: Mesh) -> None:
 async def test_publishing_never_blocks_and_frames_queue_until_start(mesh: Mesh) -> None:
     a, b = await _connected_nodes(mesh, 1, 2)
     deaf = mesh.join(3)
-    deaf.bus.follow([a.peer])
+    deaf.bus.set_peers([a.peer])
     for _ in range(10):  # its links are up within a few tries, and it cannot say so
         a.warm_up()
         await asyncio.sleep(0.02)
@@ -289,7 +289,7 @@ async def test_close_releases_every_socket_and_thread(mesh: Mesh) -> None:
     before = _open_resources()
     nodes = await _connected_nodes(mesh, 1, 2, 3)
     lonely = mesh.join(4).start()
-    lonely.bus.follow([nodes[0].peer._replace(mesh="tcp://127.0.0.1:20001")])
+    lonely.bus.set_peers([nodes[0].peer._replace(mesh="tcp://127.0.0.1:20001")])
     lonely.bus.publish_chat(chat(1))
     for node in (*nodes, lonely, mesh.join(5)):
         began = time.monotonic()

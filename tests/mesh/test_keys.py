@@ -40,7 +40,7 @@ async def test_only_adjacent_rotation_phases_can_connect() -> None:
         for number, phase in enumerate(PHASES, 1)
     ]
     for node in nodes:
-        node.bus.follow(other.peer for other in nodes if other is not node)
+        node.bus.set_peers(other.peer for other in nodes if other is not node)
     neighbours = {
         (a.number, b.number) for pair in itertools.pairwise(nodes) for a, b in (pair, pair[::-1])
     }

@@ -24,7 +24,7 @@ from tests.support.processes import PATIENCE_S
 from zmqchat.mesh import links
 from zmqchat.mesh.bus import BusCounts
 from zmqchat.mesh.host_names import HostResolver
-from zmqchat.mesh.links import Link, Links
+from zmqchat.mesh.links import Links, LinkState
 from zmqchat.mesh.receiving import SocketReader
 from zmqchat.mesh.socket_options import open_socket
 
@@ -37,7 +37,7 @@ class Listener:
     def __init__(self) -> None:
         self.counts = BusCounts()
         self.taken: list[bytes] = []
-        self.changes: list[Link] = []
+        self.changes: list[LinkState] = []
         self._context: zmq.SyncContext = zmq.Context()
         self.socket = open_socket(self._context, zmq.SUB)
         self.socket.setsockopt(zmq.SUBSCRIBE, TOPIC)
@@ -58,7 +58,7 @@ class Listener:
 
     def start(self, *endpoints: str) -> None:
         """Follow endpoints in the running loop."""
-        self.links.follow(endpoints)
+        self.links.set_endpoints(endpoints)
         self.resolver.start()
         self.links.start()
         self.reader.start()
@@ -84,7 +84,7 @@ class Listener:
             "repaired links", lambda: self.counts.repaired_links == count, lambda: vars(self.counts)
         )
 
-    async def changes_to(self, *changes: Link) -> None:
+    async def changes_to(self, *changes: LinkState) -> None:
         """Wait until exactly these changes were reported."""
         await until("changes", lambda: self.changes == list(changes), lambda: self.changes)
 
@@ -185,12 +185,12 @@ async def test_peer_restart_is_not_a_broken_link(
         endpoint = bind_anywhere(first)
         listener.start(endpoint)
         await listener.hears(first, b"m/first")
-        await listener.changes_to(Link.UP)
-    await listener.changes_to(Link.UP, Link.LOST, Link.REFUSED)
+        await listener.changes_to(LinkState.UP)
+    await listener.changes_to(LinkState.UP, LinkState.LOST, LinkState.REFUSED)
     with raw_socket(zmq.XPUB) as second:
         second.bind(endpoint)
         await listener.hears(second, b"m/second")
-        await listener.changes_to(Link.UP, Link.LOST, Link.REFUSED, Link.UP)
+        await listener.changes_to(LinkState.UP, LinkState.LOST, LinkState.REFUSED, LinkState.UP)
     assert (listener.counts.broken_links, listener.counts.repaired_links) == (0, 0)
     assert not caplog.records
 
@@ -220,7 +220,7 @@ async def test_unfollowed_peer_is_not_reconnected(listener: Listener) -> None:
         await until(
             "the link to be cut", lambda: bool(listener.links._watchdogs), lambda: listener.taken
         )
-    listener.links.follow([])
+    listener.links.set_endpoints([])
     with listening(endpoints[0]) as (first, _), listening(endpoints[1]) as (second, _):
         await asyncio.sleep(0.7)  # longer than libzmq, or we, wait for another try
         for server in (first, second):
@@ -234,9 +234,9 @@ async def test_invalid_endpoint_is_logged_once_and_affects_no_other(
 ) -> None:
     endpoint = bind_anywhere(publisher)
     listener.start("nonsense", endpoint)
-    listener.links.follow(["nonsense", endpoint])
+    listener.links.set_endpoints(["nonsense", endpoint])
     await listener.hears(publisher, b"m/1")
-    listener.links.follow([endpoint])
+    listener.links.set_endpoints([endpoint])
     await listener.hears(publisher, b"m/2")
     assert [record.getMessage() for record in caplog.records] == [
         "cannot connect to 'nonsense': Invalid argument"
@@ -268,7 +268,7 @@ async def test_link_is_not_reported_before_it_is_first_up(listener: Listener) ->
     await asyncio.sleep(0.5)  # several attempts
     with raw_socket(zmq.XPUB) as publisher:
         publisher.bind(endpoint)
-        await listener.changes_to(Link.UP)
+        await listener.changes_to(LinkState.UP)
 
 
 async def test_a_link_of_a_frozen_peer_is_lost_but_not_refused(listener: Listener) -> None:
@@ -276,8 +276,8 @@ async def test_a_link_of_a_frozen_peer_is_lost_but_not_refused(listener: Listene
     with raw_socket(zmq.XPUB) as first:
         endpoint = bind_anywhere(first)
         listener.start(endpoint)
-        await listener.changes_to(Link.UP)
+        await listener.changes_to(LinkState.UP)
     with listening(endpoint):
-        await listener.changes_to(Link.UP, Link.LOST)
+        await listener.changes_to(LinkState.UP, LinkState.LOST)
         await asyncio.sleep(1.0)  # several attempts
-        assert Link.REFUSED not in listener.changes
+        assert LinkState.REFUSED not in listener.changes

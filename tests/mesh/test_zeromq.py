@@ -56,7 +56,7 @@ async def test_connection_from_an_unknown_node_is_reported() -> None:
     with direct() as mesh:
         known, newcomer = (mesh.join(number).start() for number in (1, 2))
         assert known.sink.connections == 0
-        newcomer.bus.follow([known.peer])
+        newcomer.bus.set_peers([known.peer])
         await until("a connection", lambda: known.sink.connections > 0, lambda: vars(known.sink))
         assert newcomer.sink.connections == 0
         mesh.close()
@@ -67,7 +67,7 @@ async def test_oversized_frame_breaks_one_link_which_is_repaired() -> None:
         a, b = await _connected_nodes(mesh, 1, 2)
         with raw_socket(zmq.XPUB) as hostile:
             endpoint = bind_anywhere(hostile)
-            b.bus.follow([a.peer, Peer(3, "n3", endpoint)])
+            b.bus.set_peers([a.peer, Peer(3, "n3", endpoint)])
             await wait_for_subscription(hostile, TOPIC_CHAT)
             hostile.send(HUGE)
             await until(
@@ -111,7 +111,7 @@ def test_a_taken_endpoint_is_a_start_error_and_leaves_nothing_open() -> None:
 async def test_own_node_and_peers_without_endpoint_are_not_followed() -> None:
     with direct() as mesh:
         a, b = await _connected_nodes(mesh, 1, 2)
-        b.bus.follow([a.peer, b.peer, Peer(3, "n3", "")])
+        b.bus.set_peers([a.peer, b.peer, Peer(3, "n3", "")])
         a.bus.publish_chat(chat(1))
         await b.gets_chat(a, 1)
         mesh.close()

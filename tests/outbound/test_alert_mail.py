@@ -30,7 +30,7 @@ from zmqchat.store.notifications import NotificationKind
 URL = "https://chat.shop.example"
 HOURS = Hours("Europe/Berlin", weekdays="9:00-17:00", closed=["2026-03-30"])
 FRIDAY_EVENING_MS = int(datetime.datetime.fromisoformat("2026-03-27T20:15+01").timestamp()) * 1000
-ZOE = WaitingCustomer("shop:4/2", "Zoé", FRIDAY_EVENING_MS, page_title="Tents", words="In stock?")
+ZOE = WaitingCustomer("shop:4/2", "Zoé", FRIDAY_EVENING_MS, page_title="Tents", excerpt="In stock?")
 BEN = WaitingCustomer("ben", "Ben", FRIDAY_EVENING_MS - 5 * 3600_000, "https://shop.example/cart")
 ALERT = Alert(7, NotificationKind.WAITING, FRIDAY_EVENING_MS, "anna", [ZOE], 1, "anna@shop.example")
 
@@ -78,8 +78,8 @@ def test_one_customer_before_a_holiday_and_a_clock_change():
 
 
 def test_words_are_quoted_only_if_allowed():
-    assert ZOE.words not in str(describe(ALERT))
-    assert ZOE.words in describe(ALERT, show_content=True).quotes[0].text
+    assert ZOE.excerpt not in str(describe(ALERT))
+    assert ZOE.excerpt in describe(ALERT, show_content=True).quotes[0].text
 
 
 @pytest.mark.parametrize(
@@ -120,7 +120,7 @@ async def test_incomplete_mail_settings_are_a_failure(tmp_path):
 
 async def test_customer_text_adds_no_headers_or_markup(tmp_path, server, mail):
     name = "=?utf-8?q?=0ABcc:_x@shop.example?= <i>{count}"
-    customer = ZOE._replace(name=name, page_title="<i>", words="<i>")
+    customer = ZOE._replace(name=name, page_title="<i>", excerpt="<i>")
     async with one_node(tmp_path, mail=mail, alerts=Alerts(show_content=True)) as node:
         await transport(node).send(ALERT._replace(customers=[customer]), "")
     (received,) = server.mails

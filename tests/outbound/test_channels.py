@@ -22,7 +22,7 @@ from zmqchat.store.alerts import Alert, WaitingCustomer
 from zmqchat.store.notifications import NotificationKind
 
 NOW_MS = 1_800_000_000_000
-TOM = WaitingCustomer("shop:tom/1", "Tom", NOW_MS - 600_000, words="Do you sell gift cards?")
+TOM = WaitingCustomer("shop:tom/1", "Tom", NOW_MS - 600_000, excerpt="Do you sell gift cards?")
 
 
 @contextlib.asynccontextmanager
@@ -59,13 +59,13 @@ async def test_summary_follows_the_language_and_content_settings(tmp_path):
         await send(total=1000)
     title, *lines, more, link = server.posts[0].splitlines()
     assert (title, more) == ("1000 位客户正在等待", "还有 995 位")
-    assert [TOM.words in line for line in lines] == [True] * 5
+    assert [TOM.excerpt in line for line in lines] == [True] * 5
     assert link == "https://chat.example/desk"
 
 
 @pytest.mark.parametrize("service", ["discord", "wecom"])
 async def test_longest_messages_fit(tmp_path, service):
-    customer = WaitingCustomer("🧶" * 64, "🧶" * 64, 0, words="🧶" * 200)
+    customer = WaitingCustomer("🧶" * 64, "🧶" * 64, 0, excerpt="🧶" * 200)
     async with posting(tmp_path, service, alerts=Alerts(show_content=True)) as (_, send):
         assert (await send(customer)).ok
         assert (await send(customer, total=1000)).ok
@@ -74,7 +74,7 @@ async def test_longest_messages_fit(tmp_path, service):
 async def test_customers_cannot_mention_or_format(tmp_path):
     markup = "<!here> @all &#64;all\n[a](https://x.example) *b* `c`\u202e"
     async with posting(tmp_path, "slack", alerts=Alerts(show_content=True)) as (server, send):
-        await send(TOM._replace(name=markup, words=markup))
+        await send(TOM._replace(name=markup, excerpt=markup))
     _, line, _ = server.posts[0].splitlines()
     assert line.count("here") == 2
     assert not [part for part in [*"<>@&[]*`\u202e", "://"] if part in line]

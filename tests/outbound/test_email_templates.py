@@ -13,7 +13,7 @@ import pytest
 
 from tests.outbound.smtp_server import text_of
 from zmqchat.i18n.translator import Translator
-from zmqchat.outbound.email_templates import Branding, MailLinks, build_email
+from zmqchat.outbound.email_templates import Branding, MailLinks, build_answer_email
 from zmqchat.protocol.client_events import Message
 
 LINKS = MailLinks(
@@ -41,7 +41,7 @@ WHOLE: dict[str, Any] = {
 
 def build_and_parse(*answers: Message, **changes: Any) -> EmailMessage:
     """Build a mail, and parse it as a mail client does."""
-    mail = build_email(answers, **{**WHOLE, **changes})
+    mail = build_answer_email(answers, **{**WHOLE, **changes})
     read = message_from_bytes(mail.as_bytes(), policy=policy.default)
     assert isinstance(read, EmailMessage)
     return read
@@ -54,10 +54,10 @@ def test_mail_uses_customer_language_and_site_appearance() -> None:
     assert mail["Subject"] == "帐篷 Bcc: x@y.z：您有新的回复"
     assert mail["Bcc"] is None
     assert mail["From"].addresses[0].addr_spec == "chat@shop.example"
-    assert mail["List-Unsubscribe"] == f"<{LINKS.one_click_stop}>"
+    assert mail["List-Unsubscribe"] == f"<{LINKS.one_click_unsubscribe}>"
     for kind in ("plain", "html"):
         text = text_of(mail, kind)
-        assert all(part in text for part in ("今天发货", "打开对话", LINKS.open, LINKS.stop))
+        assert all(part in text for part in ("今天发货", "打开对话", LINKS.open, LINKS.unsubscribe))
     assert "background:#ffd43b;color:#000000" in text_of(mail, "html")
 
 
@@ -78,7 +78,7 @@ NAMES = [
 @pytest.mark.parametrize("name", NAMES)
 def test_line_lengths_follow_rfcs_and_names_round_trip(name: str) -> None:
     text = "Straße " * 100 + "\n" + "hello " * 100
-    raw = build_email([answer(text)], **{**WHOLE, "branding": Branding(name)}).as_bytes()
+    raw = build_answer_email([answer(text)], **{**WHOLE, "branding": Branding(name)}).as_bytes()
     assert raw.isascii()
     assert b"\n" not in raw.replace(b"\r\n", b"")
     head, _, body = raw.partition(b"\r\n\r\n")
@@ -96,11 +96,11 @@ def test_line_lengths_follow_rfcs_and_names_round_trip(name: str) -> None:
 def test_quoted_recipient_keeps_quotes() -> None:
     assert (
         b'\nTo: "a..b"@example.com\r'
-        in build_email([answer("hi")], **{**WHOLE, "to": '"a..b"@example.com'}).as_bytes()
+        in build_answer_email([answer("hi")], **{**WHOLE, "to": '"a..b"@example.com'}).as_bytes()
     )
 
 
 def test_one_click_unsubscribe_requires_https() -> None:
-    links = LINKS._replace(one_click_stop="http://10.0.0.1:8001/api/mail/stop?token=x")
+    links = LINKS._replace(one_click_unsubscribe="http://10.0.0.1:8001/api/mail/stop?token=x")
     mail = build_and_parse(answer("hi"), links=links)
     assert mail["List-Unsubscribe"] is mail["List-Unsubscribe-Post"] is None

@@ -102,7 +102,7 @@ async def test_webhook_is_added_changed_paused_and_deleted(
         await post(here, card, changes={"paused": True})
         await store_draft(store, draft("zoe", "4"))
         await post(here, f"{card}/delete")
-        receiver = deliveries.stored_receiver("crm")
+        receiver = deliveries.stored_receiver_name("crm")
         await eventually(lambda: store.read(deliveries.list_recent, receiver), [])
         await store_draft(store, draft("zoe", "5"))
         assert await store.read(event_queue.list_receivers) == set()

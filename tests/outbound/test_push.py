@@ -143,7 +143,7 @@ async def test_the_key_is_created_once_and_survives_a_wrong_secret(tmp_path, ser
 )
 def test_names_and_words_are_shown_only_if_allowed(total, show_content, expected):
     names = ["Ada", "Bo", "Cy", "Di"][:total]
-    customers = [WaitingCustomer(f"shop:{name}", name, 0, words="Hello") for name in names]
+    customers = [WaitingCustomer(f"shop:{name}", name, 0, excerpt="Hello") for name in names]
     alert = Alert(1, NotificationKind.SUMMARY, 0, "anna", customers, total)
     message = render(alert, StaffTranslator("en"), show_content=show_content)
     assert (message.title, message.body, message.url) == expected

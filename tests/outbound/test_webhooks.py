@@ -150,7 +150,7 @@ async def test_restore_hold_keeps_events_until_confirmed(
     async with hook.serving(), one_node(tmp_path, **webhook_settings(hook)) as node:
         services = node.services
         (item,) = services.settings.webhooks
-        assert (await services.outbound.test_webhook(item)).reason == "restore_hold"
+        assert (await services.outbound.send_test_webhook(item)).reason == "restore_hold"
         await store_draft(services.store, draft("zoe", "help"))
         await until("several polls", lambda: is_held.call_count > 4, lambda: hook.posts)
         assert hook.posts == []

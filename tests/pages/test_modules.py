@@ -57,10 +57,11 @@ def test_live_messages_and_history_merge(page: Page) -> None:
         MESSAGES
         + """const c = new m.Conversation("ann");
         for (const message of some(5, 4)) c.add(message);
-        const before = [c.upTo, c.hasGap];
-        c.addNewest(some(3, 4, 5), true, c.newest);
+        const before = [c.contiguousSeq, c.hasGap];
+        c.addNewest(some(3, 4, 5), true, c.newestSeq);
         for (const message of some(6, 5)) c.add(message);
-        return [before, c.messages.map(({ seq }) => seq), c.upTo, c.hasGap, c.hasOlder];""",
+        return [before, c.messages.map(({ seq }) => seq),
+            c.contiguousSeq, c.hasGap, c.hasOlder];""",
     )
     assert shown == [[0, True], [3, 4, 5, 6], 6, False, True]
 
@@ -85,12 +86,12 @@ def test_gap_is_detected_and_filled(page: Page) -> None:
         + """const c = new m.Conversation("ann");
         c.addNewest(some(1, 2), false, 0);
         for (const message of some(5, 7)) c.add(message);
-        const states = [[c.upTo, c.hasGap]];
+        const states = [[c.contiguousSeq, c.hasGap]];
         c.addMissed(some(3), true, 7);
-        states.push([c.upTo, c.hasGap]);
+        states.push([c.contiguousSeq, c.hasGap]);
         c.add(some(8)[0]);
         c.addMissed(some(5), false, 7);
-        states.push([c.upTo, c.hasGap]);
+        states.push([c.contiguousSeq, c.hasGap]);
         return states;""",
     )
     assert shown == [[2, True], [3, True], [8, False]]
@@ -106,12 +107,12 @@ def test_resume_closes_gaps_or_reloads(page: Page) -> None:
         c.addNewest(some(1, 2), false, 0);
         for (const message of some(4, 6)) c.add(message);
         c.markResumed(5);
-        const states = [[c.upTo, c.hasGap]];
+        const states = [[c.contiguousSeq, c.hasGap]];
         c.invalidate();
         c.add(some(900)[0]);
         states.push([c.isLoaded, c.messages.length]);
         c.addNewest(some(898, 899, 900), true, 900);
-        states.push([c.upTo, c.hasGap, c.hasOlder, c.messages.map(({ seq }) => seq)]);
+        states.push([c.contiguousSeq, c.hasGap, c.hasOlder, c.messages.map(({ seq }) => seq)]);
         return states;""",
     )
     assert shown == [[6, False], [False, 5], [900, False, True, [898, 899, 900]]]

@@ -155,7 +155,7 @@ def test_replayed_edits_are_not_unread(windows: Windows, urls: list[str]) -> Non
             Object.defineProperty(document, "visibilityState", { value: "hidden" });
             const counts = [];
             const host = { post: (name, { count }) => name === "unread" && counts.push(count) };
-            const api = { readState: async () => ({ lastSeq: 1, customerReadSeq: 1 }) };
+            const api = { getReadState: async () => ({ lastSeq: 1, customerReadSeq: 1 }) };
             const events = new HostEvents(host, api, "desk");
             const answer = { sender: "desk", agent: null, msg: "hello" };
             events.onEvent({ key: KEY.WELCOME, data: { user: "zoe", time: 0 } });

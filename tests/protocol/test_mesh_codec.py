@@ -16,8 +16,8 @@ from zmqchat.protocol.mesh_codec import (
     COMPRESS_OVER_BYTES,
     DROP_REASONS,
     MAX_FRAME_BYTES,
-    TOPIC_BEAT,
     TOPIC_CHAT,
+    TOPIC_HEARTBEAT,
     TOPIC_PRESENCE,
     TOPIC_TAKEOVER,
     Codec,
@@ -29,19 +29,19 @@ from zmqchat.protocol.mesh_frames import (
     MAX_INTERVAL_MS,
     MAX_RELAYS,
     AccountChanged,
-    Announced,
     Audience,
     ChatFrame,
     ChatKind,
     Control,
+    DatabaseChanged,
     Delta,
     Header,
     Heartbeat,
+    NodeState,
     Probe,
     ProbeAck,
     SessionEntry,
     Snapshot,
-    State,
     Suspicion,
     SyncRequest,
     Takeover,
@@ -76,7 +76,7 @@ controls: st.SearchStrategy[Control] = st.one_of(
         u64,
         u64,
         u64,
-        st.sampled_from(State),
+        st.sampled_from(NodeState),
         u64,
         u64,
         st.lists(st.tuples(nodes, u64, u64, u64), max_size=MAX_RELAYS),
@@ -89,7 +89,7 @@ controls: st.SearchStrategy[Control] = st.one_of(
     st.builds(Suspicion, nodes, u64, u64),
     st.builds(Takeover, names, u64, names),
     st.builds(AccountChanged),
-    st.builds(Announced),
+    st.builds(DatabaseChanged),
 )
 
 
@@ -156,14 +156,14 @@ def test_control_frame_round_trip(events: list[Control], node: int, incarnation:
     writer, reader = Codec("c", node, incarnation), Codec("c", node % 1023 + 1, 1)
     for number, event in enumerate(events, start=1):
         frame = writer.encode_control(event, to_node=reader.node)
-        assert frame.startswith(node_topic(reader.node, with_chat=uses_chat_sockets(event)))
+        assert frame.startswith(node_topic(reader.node, via_chat_link=uses_chat_sockets(event)))
         assert reader.decode(frame) == (Header(node, incarnation, number), event)
     assert (writer.chat_oseq, writer.control_oseq) == (0, len(events))
 
 
 def test_broadcast_topics() -> None:
     codec = Codec("c", 7, 3)
-    assert codec.encode_control(Heartbeat(1, 1, 1, 1, State.UP, 1)).startswith(TOPIC_BEAT)
+    assert codec.encode_control(Heartbeat(1, 1, 1, 1, NodeState.UP, 1)).startswith(TOPIC_HEARTBEAT)
     assert codec.encode_control(Delta(1, 2, [], [])).startswith(TOPIC_PRESENCE)
     assert codec.encode_control(Takeover("u1", 2, "s")).startswith(TOPIC_TAKEOVER)
 
@@ -202,7 +202,7 @@ def test_oversized_body_is_rejected_and_uses_no_oseq() -> None:
         codec.encode_chat(
             ChatFrame(ChatKind.MESSAGE, Audience.ALL, "c", 1, bytes(MAX_FRAME_BYTES + 1))
         )
-    long_name = SessionEntry(1, "x" * MAX_FRAME_BYTES, agent=False)
+    long_name = SessionEntry(1, "x" * MAX_FRAME_BYTES, is_agent=False)
     with pytest.raises(ValueError, match=f"exceeds {MAX_FRAME_BYTES}"):
         codec.encode_control(Snapshot(1, 0, 1, [long_name]), to_node=1)
     assert (codec.chat_oseq, codec.control_oseq) == (0, 0)
@@ -216,7 +216,9 @@ def test_random_bytes_are_rejected(noise: bytes) -> None:
     _refused(noise)
 
 
-@given(st.sampled_from([TOPIC_CHAT, TOPIC_BEAT, node_topic(1)]), st.integers(0, 6), st.binary())
+@given(
+    st.sampled_from([TOPIC_CHAT, TOPIC_HEARTBEAT, node_topic(1)]), st.integers(0, 6), st.binary()
+)
 def test_random_body_after_valid_header_is_rejected_or_decoded(
     topic: bytes, frame_type: int, noise: bytes
 ) -> None:
@@ -269,7 +271,7 @@ def test_other_cluster_is_rejected(event: ChatFrame, cluster: str) -> None:
 
 
 PLAIN = _sent(ChatFrame(ChatKind.MESSAGE, Audience.ALL, "customer", 1, b"{}")).frame
-BEAT = _sent(Heartbeat(500, 1, 1, 0, State.UP, 0)).frame
+BEAT = _sent(Heartbeat(500, 1, 1, 0, NodeState.UP, 0)).frame
 _HEADER_END = len(TOPIC_CHAT) + 26
 
 

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from zmqchat.errors import BadFrame
-from zmqchat.protocol.mesh_codec import DROP_REASONS, TOPIC_BEAT, Codec, FrameType
+from zmqchat.protocol.mesh_codec import DROP_REASONS, TOPIC_HEARTBEAT, Codec, FrameType
 from zmqchat.protocol.mesh_frames import (
     MAX_CHUNKS,
     MAX_ENTRIES,
@@ -22,11 +22,11 @@ from zmqchat.protocol.mesh_frames import (
     Delta,
     Header,
     Heartbeat,
+    NodeState,
     Probe,
     ProbeAck,
     SessionEntry,
     Snapshot,
-    State,
     Suspicion,
     SyncRequest,
 )
@@ -34,14 +34,14 @@ from zmqchat.protocol.mesh_frames import (
 BIG = 2**64 - 1
 INCARNATION = 1_790_000_000_000
 SENDER, RECEIVER = Codec("c", 3, INCARNATION), Codec("c", 4, 1)
-ENTRY = SessionEntry(BIG, "张" * 64, agent=True)
+ENTRY = SessionEntry(BIG, "张" * 64, is_agent=True)
 RELAYS = [(MAX_NODE, INCARNATION, BIG, 65_535)] * MAX_RELAYS
 
 
 @pytest.mark.parametrize(
     "control",
     [
-        Heartbeat(500, 1, BIG, 3, State.DRAINING, 9, BIG, RELAYS),
+        Heartbeat(500, 1, BIG, 3, NodeState.DRAINING, 9, BIG, RELAYS),
         Delta(1, 3, [ENTRY], [1, 2], BIG),
         SyncRequest(INCARNATION, 3, BIG),
         Snapshot(BIG, 0, MAX_CHUNKS, [ENTRY] * 1000, BIG),
@@ -61,9 +61,9 @@ def test_control_frame_round_trip(control: Control) -> None:
 def test_typical_beat_is_small() -> None:
     """At most 250 bytes with eight relays, since every node receives every beat."""
     relays = [(node, INCARNATION + node, 100_000, 900) for node in range(900, 908)]
-    beat = Heartbeat(4000, 100_000, 100_000, 500, State.UP, 10**6, BIG, relays)
+    beat = Heartbeat(4000, 100_000, 100_000, 500, NodeState.UP, 10**6, BIG, relays)
     frame = SENDER.encode_control(beat)
-    assert frame.startswith(TOPIC_BEAT)
+    assert frame.startswith(TOPIC_HEARTBEAT)
     assert len(frame) <= 250
 
 
@@ -77,12 +77,12 @@ def _frame(kind: FrameType, body: Any) -> bytes:
 @pytest.mark.parametrize(
     ("kind", "body"),
     [
-        (FrameType.BEAT, [MAX_INTERVAL_MS + 1, 1, 0, 0, 0, 0]),  # would never time out
-        (FrameType.BEAT, [500, 1, 0, 0, 7, 0]),  # no such state
-        (FrameType.BEAT, [500, 1, 0, 0, 0, 0, 0, [[MAX_NODE + 1, 1, 1, 1]]]),
-        (FrameType.BEAT, [500, 1, 0, 0, 0, 0, 0, [[1, 1, 1]]]),
-        (FrameType.BEAT, [500, 1, 0, 0, 0, 0, 0, [[1, 1, 1, 1]] * (MAX_RELAYS + 1)]),
-        (FrameType.BEAT, [500, -1, 0, 0, 0, 0]),
+        (FrameType.HEARTBEAT, [MAX_INTERVAL_MS + 1, 1, 0, 0, 0, 0]),  # would never time out
+        (FrameType.HEARTBEAT, [500, 1, 0, 0, 7, 0]),  # no such state
+        (FrameType.HEARTBEAT, [500, 1, 0, 0, 0, 0, 0, [[MAX_NODE + 1, 1, 1, 1]]]),
+        (FrameType.HEARTBEAT, [500, 1, 0, 0, 0, 0, 0, [[1, 1, 1]]]),
+        (FrameType.HEARTBEAT, [500, 1, 0, 0, 0, 0, 0, [[1, 1, 1, 1]] * (MAX_RELAYS + 1)]),
+        (FrameType.HEARTBEAT, [500, -1, 0, 0, 0, 0]),
         (FrameType.DELTA, [0, 1, [[1, "u" * 65, False]], [], 0]),
         (FrameType.DELTA, [0, 1, [], [1] * (MAX_ENTRIES + 1), 0]),
         (FrameType.SNAPSHOT, [1, 0, 0, [], 0]),  # zero chunks

@@ -9,7 +9,7 @@ from tests.settings.admin import admin_node
 from tests.support.accounts import ask, bearer, data_of, error_of
 from tests.support.client import DESK
 from tests.web.one_node import one_node
-from zmqchat.config import SECRET_VARIABLE, Auth, Hours, Look, Mail, Site, Webhook
+from zmqchat.config import SECRET_VARIABLE, Appearance, Auth, Hours, Mail, Site, Webhook
 from zmqchat.config.cards import CardId
 from zmqchat.store import audit_log, shop_settings
 from zmqchat.store.shop_settings import CardRow
@@ -23,7 +23,9 @@ async def test_file_wins_unless_it_has_the_default(tmp_path):
         await admin.change(
             SHOP, {"look.name": "Stored", "look.position": "left", "hours.mon": "1-2"}
         )
-    site = Site("shop", look=Look(name="File", position="auto"), hours=Hours(weekdays="9am-5pm"))
+    site = Site(
+        "shop", look=Appearance(name="File", position="auto"), hours=Hours(weekdays="9am-5pm")
+    )
     async with admin_node(tmp_path, auth=Auth(sites=[site])) as admin:
         (merged,) = admin.settings.config.auth.sites
         assert (merged.look.name, merged.look.position, merged.hours) == (
@@ -151,7 +153,7 @@ async def test_node_starts_with_unusable_values_and_admins_can_fix_them(
         await admin.store.write(damage)
     monkeypatch.setenv(SECRET_VARIABLE, "another secret" * 3)
     async with admin_node(tmp_path) as admin:
-        assert admin.settings.config.auth.sites == [Site("shop", look=Look(name="Shop"))]
+        assert admin.settings.config.auth.sites == [Site("shop", look=Appearance(name="Shop"))]
         assert (await admin.cards())[SHOP]["secret"] == "unreadable"
         assert "site/shop: cannot decrypt the secret" in caplog.text
         await admin.secret(SHOP)

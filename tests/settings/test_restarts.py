@@ -22,7 +22,7 @@ async def test_restored_backup_contacts_nobody_until_confirmed(tmp_path, monkeyp
                 patch.setattr(leases, "acquire", lambda *_: False)  # the events stay queued
                 await outside.enter_settings(admin)
                 await write_conversation(admin.store)
-                await asyncio.to_thread(backup.save, admin.settings.file.database, file)
+                await asyncio.to_thread(backup.save, admin.settings.file_config.database, file)
                 await admin.node.services.outbound.stop()
         await asyncio.to_thread(backup.restore, f"sqlite:///{copy}/chat.db", file, desk=DESK)
 
@@ -53,7 +53,7 @@ async def test_secrets_are_reencrypted_when_the_variable_is_first_set(tmp_path, 
         assert admin.settings.mail_password == PASSWORD
 
     monkeypatch.delenv(SECRET_VARIABLE)
-    config, file = admin.settings.file, tmp_path / "chat.backup"
+    config, file = admin.settings.file_config, tmp_path / "chat.backup"
     backup.save(config.database, file)
     assert not [one for one in old.secrets.values() if one.encode() in file.read_bytes()]
     with open_database(config.database) as transactions:
@@ -64,5 +64,5 @@ async def test_command_without_the_variable_creates_no_cluster_secret(tmp_path, 
     monkeypatch.setenv(SECRET_VARIABLE, "s" * 32)
     async with admin_node(tmp_path) as admin:
         monkeypatch.delenv(SECRET_VARIABLE)
-        await admin.store.write(read_settings, admin.settings.file)
+        await admin.store.write(read_settings, admin.settings.file_config)
         assert await admin.store.read(settings.get, settings.CLUSTER_SECRET) is None

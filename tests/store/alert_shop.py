@@ -103,8 +103,8 @@ class AlertShop:
 
 
 def summarize(alert):
-    if alert.item is not None:
-        return f"{alert.kind} {alert.item.conversation}"
+    if alert.bell_item is not None:
+        return f"{alert.kind} {alert.bell_item.conversation}"
     return alert.customers[0].account if alert.kind == "waiting" else f"{alert.kind} {alert.total}"
 
 

@@ -34,7 +34,7 @@ async def test_alert_escalates_from_the_assignee_to_the_team(db):
         await shop.write("zoe", text="x" * 300)
         assert await shop.after(4) == {"push anna": "zoe"}
         _, alert = shop.arrived[-1]
-        assert alert.customers[0].words == "Where is my order? Hello? ".ljust(199, "x") + "…"
+        assert alert.customers[0].excerpt == "Where is my order? Hello? ".ljust(199, "x") + "…"
         assert (alert.email, alert.language) == ("anna@a.example", "zh")
         assert await shop.after(114) == {}
         mails = to_agents("mail", "zoe", ["anna", "ben"])

@@ -117,7 +117,7 @@ async def test_hidden_and_read_notifications_are_not_delivered(db):
         entry = await mention(store, "look")
         await store.write(cases.act, "zoe", Act.GIVE, ANNA, team="sales")
         row, outsider = (await store.read(first_row)).id, Viewer("ben", frozenset())
-        assert (await store.read(alerts.load, row, Viewer)).item.text == "look"
+        assert (await store.read(alerts.load, row, Viewer)).bell_item.text == "look"
         assert await store.read(alerts.load, row, lambda _: outsider) is None
         assert await store.read(bell.get_unread_states, {"ben": outsider}) == {"ben": set()}
         await store.write(bell.mark_read, "ben", [entry.id])

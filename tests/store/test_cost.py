@@ -14,7 +14,7 @@ from zmqchat.store import access_checks, accounts, conversations, erased_names, 
 from zmqchat.store.batch import Batch
 from zmqchat.store.database import Store
 from zmqchat.store.dialects import dialect_from_url
-from zmqchat.store.queue import Append, Job, LogIn, Mark
+from zmqchat.store.queue import Job, LoginJob, MessageJob, ReadMarkJob
 from zmqchat.store.records import Draft, Outcome, Side, Stored
 
 ROUNDS = 15
@@ -44,9 +44,11 @@ def some_jobs(count: int) -> list[Job]:
         lambda n: draft(f"new{n}", "the first message"),
     )
     drafts = [kinds[n % len(kinds)](n) for n in range(count)]
-    jobs: list[Job] = [Append(message, print, 0, id=2**40 + n) for n, message in enumerate(drafts)]
-    jobs += [LogIn(f"c{n}", f"s{n}", n % 2 == 0, 1, 1, print, 0) for n in range(count)]
-    return jobs + [Mark(f"c{n}", Side.DESK, 3, print, 0) for n in range(1, 4)]
+    jobs: list[Job] = [
+        MessageJob(message, print, 0, id=2**40 + n) for n, message in enumerate(drafts)
+    ]
+    jobs += [LoginJob(f"c{n}", f"s{n}", n % 2 == 0, 1, 1, print, 0) for n in range(count)]
+    return jobs + [ReadMarkJob(f"c{n}", Side.DESK, 3, print, 0) for n in range(1, 4)]
 
 
 async def test_batch_uses_indexes_and_few_statements(db: TempDatabase) -> None:

@@ -43,7 +43,7 @@ async def test_edit_keeps_earlier_texts_and_can_be_repeated(db):
         resent = await store_draft(store, original)
         assert (resent.message, resent.duplicate) == (message, True)
 
-        ids = await store.read(earlier_texts.edited_up_to, "u1", 1, 9)
+        ids = await store.read(earlier_texts.list_edited_ids, "u1", 1, 9)
         assert await store.read(earlier_texts.read_messages, ids, UNRESTRICTED) == [message]
         assert {edit.version for edit in await store.read(earlier_texts.edited_since, 0)} == {1, 2}
 

@@ -148,8 +148,8 @@ async def test_events_expire_no_sooner_than_a_day_after_a_pause(db: TempDatabase
 
 async def test_delivery_log_is_bounded_and_cleanup_spares_file_webhooks(db: TempDatabase) -> None:
     deleted, in_file = (
-        deliveries.stored_receiver("a"),
-        deliveries.file_receiver("https://b.example"),
+        deliveries.stored_receiver_name("a"),
+        deliveries.yaml_receiver_name("https://b.example"),
     )
     attempts = [deliveries.WebhookDelivery(at, "done", True, 200, "OK", 1) for at in range(60)]
     async with opened(db) as store:

@@ -20,14 +20,14 @@ async def test_only_one_of_two_nodes_accepts_a_code(db):
         recovery = Factor("ann", FactorKind.RECOVERY_CODE, factors.recovery_key("ann", code))
         for factor in (APP._replace(counter=2), recovery):
             results = await asyncio.gather(
-                store.write(factors.use, factor, f"first {factor.kind}"),
-                other.write(factors.use, factor, f"second {factor.kind}"),
+                store.write(factors.record_use, factor, f"first {factor.kind}"),
+                other.write(factors.record_use, factor, f"second {factor.kind}"),
                 return_exceptions=True,
             )
             assert {type(result) for result in results} == {type(None), Refused}
 
         records = await store.read(lambda database: [*factors.export_for_person(database, "ann")])
-        assert len(records) == factors.RECOVERY_CODES
+        assert len(records) == factors.RECOVERY_CODE_COUNT
         assert APP.verifier not in str(records)
         await store.write(privacy.erase, "ann", desk="desk")
         assert await store.read(factors.enrolled_users) == set()
@@ -45,6 +45,6 @@ async def test_wrong_codes_double_the_delay_until_a_code_is_correct(db):
                 await store.write(factors.count_attempt, APP.key, now_ms)
             now_ms += delay_s * 1000
             await store.write(factors.count_attempt, APP.key, now_ms)
-        await store.write(factors.use, APP._replace(counter=2), "challenge")
+        await store.write(factors.record_use, APP._replace(counter=2), "challenge")
         for _ in range(factors.MAX_ATTEMPTS):
             await store.write(factors.count_attempt, APP.key, now_ms)

@@ -21,7 +21,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.files import MIN_BYTES
 from zmqchat.store.models import FileChunkTable, FileTable
-from zmqchat.store.queue import Append
+from zmqchat.store.queue import MessageJob
 from zmqchat.store.records import Draft, Outcome, Stored
 from zmqchat.store.transactions import open_database
 
@@ -184,7 +184,7 @@ async def test_attachments_cost_two_statements_per_batch(db: TempDatabase) -> No
         with database.connection_context():
             for used in (0, 1, 16):
                 jobs = [
-                    Append(
+                    MessageJob(
                         msgspec.structs.replace(
                             draft("u1", "hi"), file=keys[n] if n < used else None
                         ),
@@ -293,7 +293,7 @@ async def test_conversation_quota_covers_all_uploads(db: TempDatabase) -> None:
 
 async def test_uploads_leave_disk_space_for_messages(db: TempDatabase) -> None:
     """Only with SQLite: the free space of a server is unknown."""
-    async with opened(db, reserved=10**15) as store:
+    async with opened(db, reserved_bytes=10**15) as store:
         if dialect_from_url(db.url).free_bytes(store._writer.database) is None:
             await upload(store, "u1")
             return

@@ -30,7 +30,7 @@ def test_new_incarnation_continues_above_highest_id(
 ) -> None:
     ids = MessageIds(node)
     highest = max(max(ids.take(now_ms, count)) for now_ms, count in first)
-    ids = MessageIds(node, above=highest)
+    ids = MessageIds(node, highest_id=highest)
     assert all(min(ids.take(now_ms, count)) > highest for now_ms, count in second)
 
 

@@ -50,7 +50,7 @@ def scripts(tmp_path: Path) -> Path:
 
 
 def rows(dialect: Dialect, sql: str) -> list[tuple[Any, ...]]:
-    connection = sqlite3.connect(dialect.where)
+    connection = sqlite3.connect(dialect.location)
     try:
         return connection.execute(sql).fetchall()
     finally:
@@ -66,7 +66,7 @@ def state(dialect: Dialect, scripts: Path = migrate.SCRIPTS) -> SchemaState:
 def test_migration_can_rebuild_referenced_table(dialect: Dialect, scripts: Path) -> None:
     """Foreign keys are off during a migration, so the referencing rows survive."""
     migrate.migrate(dialect, scripts)
-    connection = sqlite3.connect(dialect.where)
+    connection = sqlite3.connect(dialect.location)
     connection.execute(
         "INSERT INTO conversation"
         " (id, customer, last_seq, customer_read_seq, desk_read_seq, updated_at)"

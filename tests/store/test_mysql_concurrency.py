@@ -22,7 +22,7 @@ from zmqchat.store import accounts, audit_log, conversations, nodes, privacy
 from zmqchat.store.batch import Batch
 from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.models import ErasureTable
-from zmqchat.store.queue import Append, Job, LogIn, Mark
+from zmqchat.store.queue import Job, LoginJob, MessageJob, ReadMarkJob
 from zmqchat.store.records import AuditEntry, Side
 from zmqchat.store.transactions import open_database
 
@@ -58,9 +58,11 @@ async def test_concurrent_batches_do_not_deadlock(db: TempMysql) -> None:
     def write(number: int, written: str, read: str) -> None:
         database = dialect.database(for_writing=True)
         jobs: list[Job] = [
-            Append(draft(written, "hi", agent="Ann", login_epoch=1), print, 0, id=2**40 + number),
-            LogIn(written, "s", False, 1, 1, print, 0),
-            Mark(read, Side.DESK, 1, print, 0),
+            MessageJob(
+                draft(written, "hi", agent="Ann", login_epoch=1), print, 0, id=2**40 + number
+            ),
+            LoginJob(written, "s", False, 1, 1, print, 0),
+            ReadMarkJob(read, Side.DESK, 1, print, 0),
         ]
         with database.connection_context(), database.atomic():
             cursor = RendezvousCursor(database.cursor(), meeting)
@@ -83,7 +85,7 @@ async def test_erasure_waits_for_running_batch(db: TempMysql) -> None:
         dialect = dialect_from_url(db.url)
         database = dialect.database(for_writing=True)
         with database.connection_context(), database.atomic():
-            jobs: list[Job] = [Append(draft("u1", "hi"), print, 0, id=2**40)]
+            jobs: list[Job] = [MessageJob(draft("u1", "hi"), print, 0, id=2**40)]
             batch = Batch(jobs, store.name_hash)
             batch.write(database.cursor(), dialect.statements, 1, is_retry=False)
             erasing_it = asyncio.ensure_future(asyncio.to_thread(_erase, db, "u1"))

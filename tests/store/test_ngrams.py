@@ -54,7 +54,7 @@ few = st.text(alphabet="ab上海A éE\N{COMBINING ACUTE ACCENT}😀.", max_size=
 @example("a上海ababab", 0, 3)
 def test_every_part_of_a_text_is_found_by_its_tokens(text: str, start: int, length: int) -> None:
     try:
-        wanted = SearchQuery.read(text[start : start + length])
+        wanted = SearchQuery.parse(text[start : start + length])
     except Refused:
         return
     assert found_by_tokens(wanted, text)
@@ -65,13 +65,13 @@ def test_every_part_of_a_text_is_found_by_its_tokens(text: str, start: int, leng
     [("abc", "ab bc"), ("上海", "上 海"), ("4e0a", "上"), ("ا", "扰"), ("reorder", "reord order")],
 )
 def test_other_texts_lack_a_token(q: str, text: str) -> None:
-    assert not found_by_tokens(SearchQuery.read(q), text)
+    assert not found_by_tokens(SearchQuery.parse(q), text)
 
 
 @given(few.filter(str.strip), few, few)
 def test_substring_matches_its_text(part: str, before: str, after: str) -> None:
     try:
-        wanted = SearchQuery.read(part)
+        wanted = SearchQuery.parse(part)
     except Refused:
         return
     assert wanted.matches(before + " " + part + " " + after)
@@ -89,18 +89,18 @@ def test_substring_matches_its_text(part: str, before: str, after: str) -> None:
 )
 def test_invalid_query_is_refused_with_reason(q: str, words: str) -> None:
     with pytest.raises(Refused, match=words) as refused:
-        SearchQuery.read(q)
+        SearchQuery.parse(q)
     assert refused.value.code is ErrorCode.BAD_ARGUMENT
 
 
 def test_only_selective_runs_use_the_index() -> None:
-    wanted = SearchQuery.read("a 海 to a TO")
+    wanted = SearchQuery.parse("a 海 to a TO")
     assert wanted.runs == ("a", "海", "to")
     assert wanted.grams == [("0_6d77", True), ("0to", True)]
 
 
 def test_a_long_word_leaves_grams_for_the_others() -> None:
-    grams = SearchQuery.read("abcdefghijklmnopqrstuvwxyz 42").grams
+    grams = SearchQuery.parse("abcdefghijklmnopqrstuvwxyz 42").grams
     assert (len(grams), grams[:2]) == (ngrams.MAX_GRAMS, [("0abcdef", False), ("042", True)])
 
 

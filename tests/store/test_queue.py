@@ -5,17 +5,17 @@ from __future__ import annotations
 import threading
 import time
 
-from zmqchat.store.queue import Job, JobQueue, Mark
+from zmqchat.store.queue import Job, JobQueue, ReadMarkJob
 from zmqchat.store.records import Side
 
 
-def job(seq: int, size: int = 10) -> Mark:
+def job(seq: int, size: int = 10) -> ReadMarkJob:
     """Return a job that is identified by its seq."""
-    return Mark("u1", Side.DESK, seq, print, size)
+    return ReadMarkJob("u1", Side.DESK, seq, print, size)
 
 
 def seqs(jobs: list[Job]) -> list[int]:
-    return [each.seq for each in jobs if isinstance(each, Mark)]
+    return [each.seq for each in jobs if isinstance(each, ReadMarkJob)]
 
 
 def test_jobs_are_taken_in_order_and_in_batches() -> None:

@@ -313,7 +313,7 @@ async def test_restarted_node_keeps_number_and_gets_higher_incarnation(db: TempD
         two = await store.register("n2", http="h:2", url="http://h:2", mesh="tcp://h:7")
         assert (two.number, two.incarnation) == (2, now)
         await store.write(
-            nodes.announce, two.number, two.incarnation, http=two.http, mesh="tcp://h:9"
+            nodes.update_addresses, two.number, two.incarnation, http=two.http, mesh="tcp://h:9"
         )
     async with opened(db, clock=lambda: now - 5000) as store:
         again = await store.register("n1", http="h:1", url="http://h:1", mesh="")

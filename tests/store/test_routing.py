@@ -117,7 +117,7 @@ async def test_a_returning_customer_is_queued_again(db):
         await store.write(cases.act, "u", Act.DONE, ANNA)
         assert (await store_draft(store, draft("u", "again"))).case.assignee is None
         (case,) = await store.read(assignment.waiting_cases)
-        assert case.known_agent == "anna"
+        assert case.previous_agent == "anna"
 
 
 async def test_competing_nodes_keep_the_limit_and_a_single_owner(db):
@@ -136,7 +136,7 @@ async def test_competing_nodes_keep_the_limit_and_a_single_owner(db):
             "ben": 2,
         }
         for case in await first.read(assignment.waiting_cases):
-            assert list(case.tried) == ([case.assignee] if case.assignee else [])
+            assert list(case.past_assignees) == ([case.assignee] if case.assignee else [])
 
 
 async def test_polling_does_not_scan_tables(db):

@@ -143,7 +143,7 @@ def actual_statistics(found: statistics.Numbers, now: int) -> dict[str, Any]:
     first = None if found.longest_ms is None else now - found.longest_ms
     return {
         "waiting": (found.waiting, first),
-        "ranked": [found.median_ms, found.most_ms],
+        "ranked": [found.median_ms, found.p90_ms],
         "unanswered": found.unanswered,
         "agents": rows(found.agents),
         "sites": rows(found.sites),
@@ -252,7 +252,7 @@ async def test_labels_and_agents_get_their_own_waits_and_ratings(db: TempDatabas
 
         report = await store.read(statistics.read, days, now)
         assert report.total == statistics.Figures("", 1, 2, 1, 2, 200_000, 900_000, 1, 1)
-        assert report.days[0].most_ms == 900_000
+        assert report.days[0].p90_ms == 900_000
         assert [(row.name, row.median_ms, row.good, row.bad) for row in report.labels] == [
             ("Tax", 4000, 1, 1),
             ("Late", 200_000, 0, 1),
@@ -260,7 +260,7 @@ async def test_labels_and_agents_get_their_own_waits_and_ratings(db: TempDatabas
         ]
         for scope, wait_ms in (ReportScope(label=late), 200_000), (ReportScope(agent="ben"), 4000):
             report = await store.read(statistics.read, days, now, scope)
-            assert (report.most_ms, report.waiting, report.topics.done) == (wait_ms, 0, 1)
+            assert (report.p90_ms, report.waiting, report.topics.done) == (wait_ms, 0, 1)
         for offset, comment in enumerate(["about anna", "about ben"]):
             page = await store.read(read_ratings, days, ReportScope(label=tax), offset, 1)
             assert (page.good, page.bad, [row.msg for row in page.ratings]) == (1, 1, [comment])

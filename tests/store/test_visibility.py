@@ -53,7 +53,7 @@ def test_both_forms_match_the_documented_rule(db):
             {"customer": customer, "team": team, "assignee": assignee, **zeros}
             for customer, (team, assignee) in CASES.items()
         ).execute(database)
-        in_use = teams.in_use(database)
+        in_use = teams.read_teams_in_use(database)
         for _ in range(100):
             existing = rng.sample(TEAMS, rng.randint(0, len(TEAMS)))
             staff = {name: random_account(rng) for name in AGENTS}

@@ -339,7 +339,7 @@ async def test_colliding_message_id_is_replaced(db: TempDatabase) -> None:
     """Two instances of one node may generate the same ids until the older one stops."""
     async with opened(db) as one, opened(db) as two:
         for store in (one, two):
-            store._writer.ids = MessageIds(1, above=1 << 62)  # far ahead of the clock
+            store._writer.ids = MessageIds(1, highest_id=1 << 62)  # far ahead of the clock
         stored = [
             (await store_draft(store, draft(user, text))).message
             for user in ("u1", "u2")

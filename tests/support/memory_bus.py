@@ -198,7 +198,7 @@ class MemoryBus:
         for queue in self._queues.values():
             queue.start()
 
-    def follow(self, peers: Iterable[Peer]) -> None:
+    def set_peers(self, peers: Iterable[Peer]) -> None:
         self._followed = {peer.mesh for peer in peers if peer.mesh and peer.node != self.node}
 
     def publish_chat(self, chat: ChatFrame) -> None:

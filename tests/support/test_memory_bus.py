@@ -22,8 +22,8 @@ def _run_scenario(story: Story) -> None:
     async def main() -> None:
         network = MemoryNetwork()
         a, b = (Node(number, network.bus(Codec("memory", number, 1))).start() for number in (1, 2))
-        a.bus.follow([b.peer])
-        b.bus.follow([a.peer])
+        a.bus.set_peers([b.peer])
+        b.bus.set_peers([a.peer])
         await story(network, a, b)
         a.bus.close()
         b.bus.close()

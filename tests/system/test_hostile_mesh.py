@@ -19,7 +19,7 @@ from tests.support.client import DESK, V1Client
 from tests.support.processes import PATIENCE_S, ClusterProcesses, wait_until
 from zmqchat.mesh.socket_options import bind
 from zmqchat.protocol.mesh_codec import DROP_REASONS, MAX_FRAME_BYTES, Codec
-from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind, Heartbeat, State
+from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind, Heartbeat, NodeState
 
 pytestmark = pytest.mark.cluster
 
@@ -36,7 +36,7 @@ def _hostile_frames() -> dict[str, bytes]:
     bomb = bytearray(stranger.encode_chat(CHAT))
     bomb[FLAGS] = 1
     bomb = bomb[: 2 + 26 + 12 + 2] + zlib.compress(b"x" * (MAX_FRAME_BYTES * 20))
-    beat = stranger.encode_control(Heartbeat(500, 1, 0, 0, State.UP, 0))
+    beat = stranger.encode_control(Heartbeat(500, 1, 0, 0, NodeState.UP, 0))
     return {
         "version": b"m/" + secrets.token_bytes(200).replace(b"\x01", b"\x02"),
         "cluster": Codec("another", 900, 1).encode_chat(CHAT),

@@ -99,7 +99,7 @@ async def test_protocol_violation_closes_as_the_rfc_requires(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, sent: bytes, code: int
 ) -> None:
     """The close frame arrives and the connection ends at once, whatever the client does."""
-    monkeypatch.setattr(websocket, "DISCARD_S", 10 * PATIENCE_S)
+    monkeypatch.setattr(websocket, "LINGER_S", 10 * PATIENCE_S)
     async with one_node(tmp_path) as node:
         reader, writer = await raw_connection(node.record.url, "u1")
         await reader.readuntil(b"\r\n\r\n")

@@ -20,7 +20,7 @@ HEALTHY = NodeStatus(
     delivery_p95=None,
     messages_per_second=0,
     writes_waiting=0,
-    hears={},
+    peer_health={},
     forwarders={},
     database=None,
     clock_behind=0,
@@ -34,7 +34,7 @@ def test_external_problems_are_reported() -> None:
     node = msgspec.structs.replace(
         HEALTHY,
         failing={"mail": 120.0},
-        answers={"mail": "550 no"},
+        last_errors={"mail": "550 no"},
         certificate="tls.pem expired",
         clock_behind=-60,
     )

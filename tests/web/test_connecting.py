@@ -211,9 +211,11 @@ async def test_slow_recheck_does_not_close_an_unblocked_customer(tmp_path: Path)
             await reached
             await store.write(accounts.enable_user, "u1")
             customer = await V1Client("u1").start(url)
-            rechecks = chat.revocation.rechecks
+            rechecks = chat.revocation.recheck_count
         chat.revocation.recheck.run_soon()
-        await until("the next recheck", lambda: chat.revocation.rechecks > rechecks, lambda: "")
+        await until(
+            "the next recheck", lambda: chat.revocation.recheck_count > rechecks, lambda: ""
+        )
         assert chat.hub.customers == ["u1"]
         for client in (desk, customer):
             await client.close()

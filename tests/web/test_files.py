@@ -176,8 +176,8 @@ async def test_files_that_are_refused_leave_nothing_behind(tmp_path: Path) -> No
         limited = await put(url, "u1", PNG)
         assert error_of(limited) == (429, "rate_limited")
         assert 1 <= int(limited.headers["Retry-After"]) <= 11
-        assert n.services.limiter.counts["files_per_min"] == 1
-        assert n.services.limiter.counts["file_bytes"] == 2
+        assert n.services.limiter.rejection_counts["files_per_min"] == 1
+        assert n.services.limiter.rejection_counts["file_bytes"] == 2
         assert (await rows(n, "file"), await rows(n, "file_chunk")) == (1, 1)
 
 
@@ -190,7 +190,7 @@ async def test_conversation_file_quota(tmp_path: Path) -> None:
         data_of(await put(url, "u1", b"a", type_="text/plain"))
         refused = await put(url, "u1", b"a", type_="text/plain")
         assert error_of(refused) == (413, "no_room")
-        assert node.services.limiter.counts["file_bytes_per_conversation"] == 1
+        assert node.services.limiter.rejection_counts["file_bytes_per_conversation"] == 1
         assert (await rows(node, "file"), await rows(node, "file_chunk")) == (2, 5)
         data_of(await put(url, "u2", b"a", type_="text/plain"))
 
@@ -200,7 +200,7 @@ async def test_the_disk_is_nearly_full(tmp_path: Path) -> None:
     async with one_node(tmp_path, limits=Limits(free_disk_bytes=10**15)) as node:
         url = node.record.url
         assert error_of(await put(url, "u1", PNG)) == (413, "disk_full")
-        assert node.services.limiter.counts["free_disk_bytes"] == 1
+        assert node.services.limiter.rejection_counts["free_disk_bytes"] == 1
         assert (await rows(node, "file"), await rows(node, "file_chunk")) == (0, 0)
         customer = await V1Client("u1").start(url)
         await customer.say("hello", client_id="c1")
@@ -248,7 +248,7 @@ async def test_an_upload_that_takes_too_long_leaves_nothing_behind(tmp_path: Pat
         await stream.write(PNG + bytes(MIB))
         assert b"408" in await stream.read_until_close()
         await seen(node, lambda count: count == 0)
-        assert node.services.limiter.counts["upload_timeout_s"] == 1
+        assert node.services.limiter.rejection_counts["upload_timeout_s"] == 1
         assert await rows(node, "file_chunk") == 0
 
 

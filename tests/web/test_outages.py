@@ -29,9 +29,9 @@ def test_a_clock_that_jumps_is_reported(caplog: pytest.LogCaptureFixture) -> Non
     """In the log, and for some minutes in the status; a clock that drifts is not."""
     jumps, wall_s, now = ClockJumpDetector(), time.time(), time.monotonic()
     assert not jumps.check(wall_s + 1.1, now + 1)
-    assert not jumps.latest(now + 1)
+    assert not jumps.describe_last_jump(now + 1)
     assert jumps.check(wall_s - 3600 + 2, now + 2)
     assert "jumped by -3600 s" in caplog.text
     assert not jumps.check(wall_s - 3600 + 3, now + 3)
-    assert jumps.latest(now + 122) == "it jumped by -3600 s, 2 min ago"
-    assert not jumps.latest(now + 1000)
+    assert jumps.describe_last_jump(now + 122) == "it jumped by -3600 s, 2 min ago"
+    assert not jumps.describe_last_jump(now + 1000)

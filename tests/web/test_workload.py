@@ -3,7 +3,7 @@
 from tests.support.accounts import connected
 from tests.support.client import until
 from tests.web.teams import call, request, start_conversation, two_teams
-from zmqchat.chat.assignment_rules import Staffing, share_out
+from zmqchat.chat.assignment_rules import Staffing, distribute
 from zmqchat.store import accounts
 from zmqchat.store.assignment import WaitingCase
 
@@ -48,14 +48,14 @@ def test_shares_are_equal_and_stay_within_teams():
     staffing = Staffing(
         {"anna": 3, "ben": 9, "cleo": 1, "owner": 0}, members.__getitem__, set(), {}
     )
-    agents = [step.agent for step in share_out(queue, staffing, {})]
+    agents = [step.agent for step in distribute(queue, staffing, {})]
     assert agents == ["anna", "anna", "cleo", "ben", "cleo", "ben", "cleo"]
 
 
 def test_sharing_out_counts_the_customers_who_already_wait_for_an_agent():
     queue = [WaitingCase(f"u{n}", None, None, 0) for n in range(5)]
     counts = {"anna": 4, "ben": 1}
-    plan = share_out(queue, Staffing(counts, lambda _: set(), set(), {}), counts)
+    plan = distribute(queue, Staffing(counts, lambda _: set(), set(), {}), counts)
     assert [step.agent for step in plan] == ["ben"] * 4 + ["anna"]
 
 
@@ -67,7 +67,9 @@ async def test_lead_shares_out_only_visible_customers(tmp_path):
         anna = await connected(here.url, here["anna"])
         availability = services.chat.availability
         await until(
-            "Anna is available", lambda: "anna" in availability.here, lambda: availability.here
+            "Anna is available",
+            lambda: "anna" in availability.present_agents,
+            lambda: availability.present_agents,
         )
         for who in ("anna", "audrey"):
             assert (await request(here, who, path, {})).code == 403

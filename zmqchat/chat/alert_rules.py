@@ -34,7 +34,7 @@ class Roster(NamedTuple):
 
     agents: Set[str]  # enabled, and neither bots nor auditors; empty in "open" mode
     paused: Set[str]  # agents who have paused their alerts
-    looking: Set[str]  # agents who are viewing the desk page, and so need no alert
+    viewing_desk: Set[str]  # agents who are viewing the desk page, and so need no alert
     reachable: Set[Destination]
     members: Mapping[str | None, Set[str]]  # by team
     has_bots: bool = False
@@ -47,12 +47,12 @@ class Roster(NamedTuple):
 
     def is_watched(self, case: UnattendedCase) -> bool:
         """Whether an agent who is responsible for a case is viewing the desk page."""
-        if case.assignee in self.looking:
+        if case.assignee in self.viewing_desk:
             return True
         if self.is_on_duty(case.assignee):
             return False
         members = self.members.get(case.team)
-        return bool(members & self.looking if members else self.looking)
+        return bool(members & self.viewing_desk if members else self.viewing_desk)
 
 
 def decide(
@@ -110,7 +110,7 @@ def next_deadline_ms(
 
 
 def wrote_while_closed(case: UnattendedCase, config: Config) -> bool:
-    site, times = get_customer_site(case.customer), {case.since_ms, case.wrote_at_ms}
+    site, times = get_customer_site(case.customer), {case.since_ms, case.last_message_ms}
     return any(at_ms >= case.since_ms and not is_open(config, site, at_ms) for at_ms in times)
 
 
@@ -147,7 +147,7 @@ def _audience(
     else:
         is_first = step is EscalationStep.ASSIGNEE
         media = config.alerts.assignee if is_first else config.alerts.on_duty
-        for agent in (assigned if is_first and assigned else agents) - roster.looking:
+        for agent in (assigned if is_first and assigned else agents) - roster.viewing_desk:
             if media.push:
                 yield Destination(Medium.PUSH, agent)
             if media.email:
@@ -209,8 +209,8 @@ def _was_reported(case: UnattendedCase, last: LastAlert) -> bool:
 def _has_update(case: UnattendedCase, last: LastAlert) -> bool:
     """Whether a further message or step justifies another push about a reported case."""
     if last.conversation is None:
-        return case.wrote_at_ms > last.at_ms + SUMMARY_COOLDOWN_MS
-    return max(case.wrote_at_ms, *case.steps.values()) > last.at_ms
+        return case.last_message_ms > last.at_ms + SUMMARY_COOLDOWN_MS
+    return max(case.last_message_ms, *case.steps.values()) > last.at_ms
 
 
 def _single_notification(destination: Destination, case: UnattendedCase) -> Notification:

@@ -145,7 +145,7 @@ class Alerter:
             now_ms, now_ms + min(MAX_PAUSE_MS, PAUSE_PER_CASE_MS * len(cases))
         )
         # The decision's timestamp must not be earlier than any message that it covers.
-        at_ms = max(now_ms, previous_ms + 1, *(case.wrote_at_ms for case in cases))
+        at_ms = max(now_ms, previous_ms + 1, *(case.last_message_ms for case in cases))
         decision = decide(cases, roster, last_alerts, config, at_ms)
         if decision.steps or decision.notifications:
             return _AlertPlan(
@@ -162,7 +162,7 @@ class Alerter:
         return Roster(
             agents={agent.user for agent in contacts},
             paused={agent.user for agent in contacts if agent.paused_until_ms},
-            looking=at_desk,
+            viewing_desk=at_desk,
             reachable=reachable,
             members={team: teams.members(team) for team in teams.by_id},
             has_bots=any(

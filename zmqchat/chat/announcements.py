@@ -1,7 +1,7 @@
 """Sends announcements from admins and operators to all connected users.
 
 Announcements are stored in the database. Each node checks for new ones every few seconds, and
-immediately after an ``Announced`` frame. A lost frame therefore only causes a delay, and CLI
+immediately after a ``DatabaseChanged`` frame. A lost frame therefore only causes a delay, and CLI
 commands do not need to join the mesh.
 """
 
@@ -13,7 +13,7 @@ from zmqchat.chat.hub import Hub, Session
 from zmqchat.mesh.bus import Bus
 from zmqchat.protocol.client_events import Announcement, Message, To
 from zmqchat.protocol.client_frames import announcement_frame, message_frame
-from zmqchat.protocol.mesh_frames import Announced
+from zmqchat.protocol.mesh_frames import DatabaseChanged
 from zmqchat.store import announcements
 from zmqchat.store.database import Store
 from zmqchat.store.models import KIND_TEXT
@@ -50,7 +50,7 @@ class Announcements:
         """Send an announcement on all nodes; raise `Refused` if it is empty or too long."""
         announcement = await self._store.write(announcements.add, text, audience, by=by)
         self.recheck.run_soon()
-        self._bus.publish_control(Announced())
+        self._bus.publish_control(DatabaseChanged())
         return announcement
 
     async def _send_new(self) -> None:
@@ -65,7 +65,7 @@ class Announcements:
 
         def push(user: str) -> None:
             for session in self._hub.sessions_by_user(user):
-                if audience is To.ALL or session.agent == (audience is To.AGENTS):
+                if audience is To.ALL or session.is_agent == (audience is To.AGENTS):
                     session.push(event if session.v1 else self._as_message(announcement, session))
 
         await run_in_batches(self._hub.users, push)

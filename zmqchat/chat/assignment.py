@@ -9,7 +9,7 @@ import itertools
 from collections import Counter
 from collections.abc import Sequence
 
-from zmqchat.chat.assignment_rules import Staffing, decide, share_out
+from zmqchat.chat.assignment_rules import Staffing, decide, distribute
 from zmqchat.chat.availability import AgentAvailability
 from zmqchat.chat.cases import Cases
 from zmqchat.chat.permissions import Identity
@@ -40,7 +40,7 @@ class Assigner:
         settings.on_change(self._update_routing)
         self._update_routing()
 
-    async def share_out(
+    async def distribute(
         self, team_lead: Identity, assignee: str | None, *, dry_run: bool
     ) -> list[str | None]:
         """Distribute the waiting cases of ``assignee``; None selects the unassigned cases.
@@ -56,7 +56,7 @@ class Assigner:
             if case.assignee == assignee and may_change(viewer, case.team, assignee)
         ]
         staffing = Staffing(await self._count_open_cases(), teams.members, set(), {})
-        plan = list(share_out(queue, staffing, Counter(case.assignee for case in waiting)))
+        plan = list(distribute(queue, staffing, Counter(case.assignee for case in waiting)))
         if dry_run:
             new_assignees = {decision.case.conversation: decision.agent for decision in plan}
         else:
@@ -110,7 +110,7 @@ class Assigner:
         staff = self._settings.teams.staff
         inactive = {name for name, account in staff.items() if not account.active}
         available = sorted(
-            self._availability.here - inactive,
+            self._availability.present_agents - inactive,
             key=lambda agent: (self._assigned_at_ms.get(agent, 0), agent),
         )
         return await self._store.read(assignment.count_open_cases, available)

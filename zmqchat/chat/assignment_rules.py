@@ -45,12 +45,18 @@ def decide(
         if reason is None:
             continue
         eligible = _eligible_agents(case, with_capacity, staffing)
-        candidates = [agent for agent in eligible if agent not in case.tried]
+        candidates = [agent for agent in eligible if agent not in case.past_assignees]
         if not candidates and now_ms - case.version >= _retry_after_ms(case, reason, timeout_ms):
             candidates = eligible
-        chosen = min(sorted(candidates, key=counts.__getitem__), key=case.tried.count, default=None)
-        if routing.prefer_known_agent and not case.tried and case.known_agent in candidates:
-            chosen = case.known_agent
+        chosen = min(
+            sorted(candidates, key=counts.__getitem__), key=case.past_assignees.count, default=None
+        )
+        if (
+            routing.prefer_known_agent
+            and not case.past_assignees
+            and case.previous_agent in candidates
+        ):
+            chosen = case.previous_agent
             reason = AssignmentReason.KNOWN_AGENT if case.assignee is None else reason
         if chosen is None and reason is not AssignmentReason.AGENT_LEFT:
             continue
@@ -60,7 +66,7 @@ def decide(
         with_capacity = [agent for agent in counts if counts[agent] < routing.max_open]
 
 
-def share_out(
+def distribute(
     queue: Iterable[WaitingCase], staffing: Staffing, waiting_counts: Mapping[str | None, int]
 ) -> Iterator[Assignment]:
     """Assign each case to the member with the fewest waiting cases; open cases break ties."""
@@ -98,5 +104,7 @@ def _reason_to_assign(
 def _retry_after_ms(case: WaitingCase, reason: AssignmentReason, response_timeout_ms: int) -> int:
     """Return how long a case must be unchanged before an agent gets it a second time."""
     if reason is AssignmentReason.NO_RESPONSE:
-        return response_timeout_ms << max(map(case.tried.count, case.tried), default=0)
+        return response_timeout_ms << max(
+            map(case.past_assignees.count, case.past_assignees), default=0
+        )
     return response_timeout_ms if case.assignee is None else 0

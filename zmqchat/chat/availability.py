@@ -45,7 +45,7 @@ class AgentAvailability:
         self._away: Set[str] = frozenset()
         self._bots: frozenset[str] = frozenset()
         self._available: frozenset[str] = frozenset()  # present agents, and bots
-        self.here: frozenset[str] = frozenset()  # `_available` without the bots
+        self.present_agents: frozenset[str] = frozenset()  # `_available` without the bots
         self._grace_deadlines: dict[str, float] = {}  # agent who left -> end of grace period
         self._last_team_frame = b""
         self._tasks = Tasks()
@@ -63,7 +63,7 @@ class AgentAvailability:
     def send_team_presence(self, session: Session) -> None:
         session.push(self._team_frame())
 
-    def on_agents(self, connected: Sequence[str]) -> None:
+    def set_connected_agents(self, connected: Sequence[str]) -> None:
         """Record which accounts have an open session anywhere in the cluster."""
         self._connected = frozenset(connected)
         self._status_loaded &= self._connected
@@ -90,9 +90,9 @@ class AgentAvailability:
 
     def _update(self) -> None:
         now = self._loop.time()
-        previously_present, previously_available = self.here, self._available
+        previously_present, previously_available = self.present_agents, self._available
         self._available = self._status_loaded - self._away - self._teams.auditors
-        self.here = self._available - self._bots
+        self.present_agents = self._available - self._bots
         deadlines = self._grace_deadlines | dict.fromkeys(
             previously_available - self._available, now + GRACE_S
         )
@@ -106,7 +106,7 @@ class AgentAvailability:
             self._last_team_frame = event
             for session in [agent for agent in self._hub.agents if agent.v1]:
                 session.push(event)
-        if bool(previously_present) != bool(self.here):
+        if bool(previously_present) != bool(self.present_agents):
             if self._notify_task is not None:
                 self._notify_task.cancel()
             self._notify_task = self._tasks.spawn(self._notify_customers())
@@ -122,7 +122,7 @@ class AgentAvailability:
             self._timer = self._loop.call_at(min(self._grace_deadlines.values()), self._update)
 
     async def _notify_customers(self) -> None:
-        event = desk_frame(here=bool(self.here))
+        event = desk_frame(here=bool(self.present_agents))
         await run_in_batches(
             self._hub.customers,
             lambda user: self._hub.broadcast_ephemeral(user, event, Audience.CUSTOMER),

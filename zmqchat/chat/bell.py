@@ -1,7 +1,7 @@
 """Sends a NOTIFICATION event to agents whose unread notifications have changed.
 
 A node with connected agents reads their unread notifications from the database every few seconds,
-and immediately after an ``Announced`` frame. A lost frame therefore only causes a delay.
+and immediately after a ``DatabaseChanged`` frame. A lost frame therefore only causes a delay.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from zmqchat.protocol.cases import Case, Entry
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.client_frames import notification_frame
 from zmqchat.protocol.mentions import MentionReport, Mentions, has_mentions, parse_mentions
-from zmqchat.protocol.mesh_frames import Announced
+from zmqchat.protocol.mesh_frames import DatabaseChanged
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store import accounts, bell
 from zmqchat.store.database import Store
@@ -36,7 +36,7 @@ class Bell:
         )
         # Wakes the tasks that send push notifications; set by the node.
         self.wake_senders: Callable[[], object] = lambda: None
-        self._is_enabled = settings.file.auth.mode != "open"
+        self._is_enabled = settings.file_config.auth.mode != "open"
         self._teams = settings.teams
         self._store = store
         self._bus = bus
@@ -74,7 +74,7 @@ class Bell:
         ]
         return parse_mentions(note, people, teams)
 
-    def report(self, mentions: Mentions, case: Case) -> MentionReport | None:
+    def build_mention_report(self, mentions: Mentions, case: Case) -> MentionReport | None:
         """Report which mentioned agents can see the conversation, or None without mentions."""
         report = MentionReport([], [], mentions.unresolved)
         for user in sorted(mentions.recipients):
@@ -84,7 +84,7 @@ class Bell:
 
     def _trigger_rechecks(self) -> None:
         self.recheck.run_soon()
-        self._bus.publish_control(Announced())
+        self._bus.publish_control(DatabaseChanged())
 
     async def _send_changes(self) -> None:
         if not (sessions := list(self._sent_states)):

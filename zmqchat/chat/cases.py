@@ -143,10 +143,10 @@ class Cases:
 
     def on_chat(self, frame: ChatFrame) -> None:
         self._notify_agents(frame.conversation, frame.seq, frame.body)
-        if any(not session.agent for session in self._hub.sessions_by_user(frame.conversation)):
+        if any(not session.is_agent for session in self._hub.sessions_by_user(frame.conversation)):
             self._notify_customer(frame)
 
-    def compare(self, states: Iterable[ConversationState]) -> None:
+    def reconcile(self, states: Iterable[ConversationState]) -> None:
         """Send cases to local agents if the database has a newer version."""
         for state in states if self._hub.agents else ():
             name, case = state.conversation, state.case
@@ -189,7 +189,7 @@ class Cases:
 
     def rate(self, session: Session, event: Rate) -> None:
         """Store a customer's rating of their conversation, or raise `Refused`."""
-        if session.agent:
+        if session.is_agent:
             raise Refused(ErrorCode.FORBIDDEN, "only customers can rate a conversation")
         is_storing = session.user in self._pending_ratings
         self._pending_ratings[session.user] = session, event
@@ -224,7 +224,7 @@ class Cases:
         if data.case.status is Status.DONE and (not entry or entry.reason == ClosingReason.THANKS):
             # The page hid the rating form when the customer said thanks, so offer it again.
             for session in self._hub.sessions_by_user(frame.conversation):
-                if session.v1 and not session.agent:
+                if session.v1 and not session.is_agent:
                     self.offer_rating(session)
             return
         if entry is None or entry.kind == NOTE:

@@ -47,14 +47,14 @@ from zmqchat.protocol.client_events import (
 from zmqchat.protocol.client_frames import PING_FRAME, hidden_frame
 from zmqchat.protocol.mesh_frames import (
     AccountChanged,
-    Announced,
     ChatFrame,
     ChatKind,
     Control,
+    DatabaseChanged,
     Header,
     Heartbeat,
+    NodeState,
     SessionEntry,
-    State,
     Takeover,
 )
 from zmqchat.settings.live import LiveSettings
@@ -81,7 +81,7 @@ class Chat:
         secret: bytes,
         rng: random.Random,
     ) -> None:
-        config = settings.file
+        config = settings.file_config
         self._settings = settings
         self.cluster = cluster
         self._bus = bus
@@ -98,7 +98,7 @@ class Chat:
         self.presence = DeskPresence(store, self.hub, cluster)
         self.filter = EventFilter(store, self.hub, self.presence.restricted.on_owner_changed)
         self.availability = AgentAvailability(store, self.hub, settings.teams, rng)
-        self.looking = DeskViewers(store, cluster.peers.own.number)
+        self.desk_viewers = DeskViewers(store, cluster.peers.own.number)
         self.assigner = Assigner(settings, store, self.cases, self.availability)
         self.queue_positions = QueuePositions(settings, store, self.hub)
         self.announcements = Announcements(store, self.hub, bus, config.support.account, rng)
@@ -141,7 +141,7 @@ class Chat:
             Resume: self.resumes.request,
             ResumeHeads: self.resumes.request,
             Rate: self.cases.rate,
-            Looking: self.looking.on_looking,
+            Looking: self.desk_viewers.on_looking,
             Ping: lambda session, _: session.push(PING_FRAME),
         }
 
@@ -151,7 +151,9 @@ class Chat:
         apply_desk_settings()
         settings.on_change(apply_desk_settings)
         settings.teams.on_change(self._on_teams_changed)
-        cluster.listen(self.presence.on_change, self.availability.on_agents, self._on_member_event)
+        cluster.listen(
+            self.presence.on_change, self.availability.set_connected_agents, self._on_member_event
+        )
 
     @property
     def periodic_tasks(self) -> tuple[PeriodicTask, ...]:
@@ -160,7 +162,7 @@ class Chat:
             self.single_session,
             self.revocation,
             self.availability,
-            self.looking,
+            self.desk_viewers,
             self.scheduled,
             self.announcements,
             self.bell,
@@ -186,12 +188,12 @@ class Chat:
         A login closes the user's other sessions, so the login is skipped if ``has_ended()`` is
         true: a page that gave up waiting has already connected again.
         """
-        if session.agent:  # another node may have just changed the agent's access rights
+        if session.is_agent:  # another node may have just changed the agent's access rights
             await with_open_timeout(self._settings.reload())
         # This also checks a customer's account, which is read in one batch with the conversation.
         await self.feeds.open(session, self.revocation.check)
         try:
-            if session.agent:
+            if session.is_agent:
                 self._on_agents_changed()
                 self.revocation.check(session, await self.feeds.read_access(session.user))
             return None if has_ended() else await self.single_session.log_in(session, proof)
@@ -199,10 +201,10 @@ class Chat:
             self.close(session)
             raise
 
-    async def announce(self, session: Session) -> None:
+    async def publish_session(self, session: Session) -> None:
         """Publish a connected session to the cluster, and send an agent the online customers."""
-        self.cluster.open(SessionEntry(session.number, session.user, session.agent))
-        if session.agent:
+        self.cluster.open(SessionEntry(session.number, session.user, session.is_agent))
+        if session.is_agent:
             self.bell.open(session)
             await self.presence.send_current(session)
             if session.v1:
@@ -213,7 +215,7 @@ class Chat:
     def on_event(self, session: Session, event: ClientEvent) -> None:
         """Handle an event from a client, or raise `Refused`."""
         viewer = session.viewer
-        needs_access_check = session.agent and (viewer.restricted or viewer.auditor)
+        needs_access_check = session.is_agent and (viewer.restricted or viewer.auditor)
         if needs_access_check and isinstance(event, Send | MarkRead | Typing):
             self._handle_if_allowed(session, event)
         else:
@@ -248,8 +250,8 @@ class Chat:
         self.feeds.close(session)
         self.single_session.close(session)
         self.cluster.close(session.number)
-        if session.agent:
-            self.looking.close(session)
+        if session.is_agent:
+            self.desk_viewers.close(session)
             self.bell.close(session)
             self._on_agents_changed()
 
@@ -265,7 +267,7 @@ class Chat:
 
     def notify_account_changed(self) -> None:
         """Make every node recheck sessions and access rights. Call after changing an account."""
-        self._settings.recheck.run_soon()
+        self._settings.reload_task.run_soon()
         self.revocation.recheck.run_soon()
         self._bus.publish_control(AccountChanged())
 
@@ -304,17 +306,17 @@ class Chat:
             self.single_session.on_takeover(header, control)
             return
         if isinstance(control, AccountChanged):
-            self._settings.recheck.run_soon()
+            self._settings.reload_task.run_soon()
             self.revocation.recheck.run_soon()
             return
-        if isinstance(control, Announced):
+        if isinstance(control, DatabaseChanged):
             self.announcements.recheck.run_soon()
             self.bell.recheck.run_soon()
             self.edits.recheck.run_soon()
-            self._settings.recheck.run_soon()
+            self._settings.reload_task.run_soon()
             return
-        if isinstance(control, Heartbeat) and control.state is not State.LEAVING:
-            self.recovery.on_beat(header.node, header.incarnation, control.chat_oseq)
+        if isinstance(control, Heartbeat) and control.state is not NodeState.LEAVING:
+            self.recovery.on_heartbeat(header.node, header.incarnation, control.chat_oseq)
         self.cluster.on_control(header, control)
 
     def on_link(self, node: int, *, up: bool, refused: bool = False) -> None:

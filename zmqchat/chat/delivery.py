@@ -121,7 +121,7 @@ class Delivery:
         """
         conversation = mark.conversation
         check_may_read(conversation, session.identity)
-        side = Side.DESK if session.agent else Side.CUSTOMER
+        side = Side.DESK if session.is_agent else Side.CUSTOMER
 
         def on_stored(seq: int | None) -> None:
             if seq is not None:

@@ -1,8 +1,8 @@
 """Stores message edits, and sends them to the sessions on this node.
 
 Edits are rare, so their text does not travel over the mesh. Each node reads edits from the
-database: every few seconds, and immediately after an ``Announced`` frame. A lost frame only causes
-a delay.
+database: every few seconds, and immediately after a ``DatabaseChanged`` frame. A lost frame only
+causes a delay.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from zmqchat.chat.permissions import Identity, check_may_read
 from zmqchat.mesh.bus import Bus
 from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.client_frames import edit_frame, message_frame
-from zmqchat.protocol.mesh_frames import Announced, Audience
+from zmqchat.protocol.mesh_frames import Audience, DatabaseChanged
 from zmqchat.store import earlier_texts, edits
 from zmqchat.store.database import Store
 from zmqchat.store.models import KIND_TEXT
@@ -53,7 +53,7 @@ class MessageEdits:
         viewer = self._hub.get_viewer(author) if author.is_agent else UNRESTRICTED
         result = await self._store.write(edits.change, conversation, seq, author.user, text, viewer)
         self.recheck.run_soon()
-        self._bus.publish_control(Announced())
+        self._bus.publish_control(DatabaseChanged())
         if result.case_change is not None:
             self._cases.publish(conversation, *result.case_change)
         return result.message

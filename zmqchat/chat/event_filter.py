@@ -34,9 +34,9 @@ MAX_QUEUED = 4000  # events from agents may fill only half of the queue
 # Size of an LRU cache. No HIDDEN event is sent when an evicted conversation changes owner.
 MAX_KNOWN_OWNERS = 10_000
 # A query costs as much as delivering dozens of events. A large batch indicates heavy load, so the
-# filter then waits `COLLECT_S` to collect more events for the next query.
+# filter then waits `BATCH_DELAY_S` to collect more events for the next query.
 LARGE_BATCH = 16
-COLLECT_S = 0.025
+BATCH_DELAY_S = 0.025
 
 
 class _IncomingEvent(NamedTuple):
@@ -75,7 +75,7 @@ class EventFilter:
         self._known_owners: collections.OrderedDict[str, Owner] = collections.OrderedDict()
         self._is_tracking = False  # whether `_known_owners` has been loaded and kept up to date
         self._tasks = Tasks()
-        self.busy = False
+        self.is_busy = False
         hub.push_filtered = self._filter_outgoing
 
     @property
@@ -130,8 +130,8 @@ class EventFilter:
         return [session for session in self._hub.restricted if is_visible(session.viewer, owner)]
 
     def _start_worker(self) -> None:
-        if not self.busy:
-            self.busy = True
+        if not self.is_busy:
+            self.is_busy = True
             self._tasks.spawn(self._run())
 
     async def _run(self) -> None:
@@ -144,7 +144,7 @@ class EventFilter:
                 else:
                     return
         finally:
-            self.busy = False
+            self.is_busy = False
 
     async def _load_recent(self) -> None:
         """Load the owners of recent conversations, so that owner changes can be detected."""
@@ -160,7 +160,7 @@ class EventFilter:
             self._update_owner(conversation, owner)
         self._dispatch(batch, current_owners)
         if len(batch) >= LARGE_BATCH:
-            await asyncio.sleep(COLLECT_S)
+            await asyncio.sleep(BATCH_DELAY_S)
 
     def _dispatch(self, batch: list[_QueueEntry], current_owners: dict[str, Owner]) -> None:
         hub = self._hub

@@ -45,7 +45,7 @@ class Feeds:
     def __init__(
         self, store: Store, hub: Hub, cluster: Cluster, trace: Trace, rng: random.Random
     ) -> None:
-        self.recovered = 0  # number of missed messages recovered from the store
+        self.recovered_count = 0  # number of missed messages recovered from the store
         self.on_recovered: Callable[[], None] = lambda: None
         self._store = store
         self._hub = hub
@@ -88,12 +88,12 @@ class Feeds:
         ``check_access`` gets the access status, and raises `Refused` if the customer is not
         allowed to connect. Raise `StoreUnavailable` if the database cannot be read.
         """
-        if session.agent and not self._hub.agents:
+        if session.is_agent and not self._hub.agents:
             now_ms = await with_open_timeout(self._store.time_ms())
             if not self._hub.agents:  # another agent may have connected during the await
                 self._agents_since_ms = now_ms
         self._hub.add(session)
-        if session.agent:
+        if session.is_agent:
             return
         try:
             await with_open_timeout(self._open_customer_feed(session, check_access))
@@ -118,7 +118,7 @@ class Feeds:
 
     def close(self, session: Session) -> None:
         self._hub.remove(session)
-        if not session.agent:
+        if not session.is_agent:
             self._drop_if_unfollowed(session.user)
         elif not self._hub.agents:
             for conversation in self._buffers.conversations():
@@ -167,7 +167,7 @@ class Feeds:
         if len(deliverable) != 1:
             self._arm_timer()
 
-    def compare(self, states: Iterable[ConversationState]) -> None:
+    def reconcile(self, states: Iterable[ConversationState]) -> None:
         """Compare feeds with the stored heads, and schedule reads for missing messages."""
         for state in states:
             conversation = state.conversation
@@ -284,10 +284,10 @@ class Feeds:
                 gap, events.items(), self._now(), head=head, last=last_seq
             )
             if events:
-                self.recovered += len(events)
+                self.recovered_count += len(events)
                 self.on_recovered()
                 self._trace(
-                    (self._now(), Step.READ, gap.conversation, min(events), max(events), ())
+                    (self._now(), Step.RECOVERED, gap.conversation, min(events), max(events), ())
                 )
             last_seq = self._buffers.next_seq(gap.conversation) - 1
             self._deliver(gap.conversation, gap.first, last_seq, deliverable)

@@ -42,7 +42,7 @@ class GapReader:
 
     async def read(self, gap: Gap) -> GapPage:
         """Return the first page of a gap. May raise `StoreUnavailable`."""
-        jitter_s = min(MAX_READ_JITTER_S, READ_JITTER_PER_NODE_S * self._cluster.alive)
+        jitter_s = min(MAX_READ_JITTER_S, READ_JITTER_PER_NODE_S * self._cluster.active_peer_count)
         await asyncio.sleep(self._rng.uniform(0, jitter_s))
         self.count += 1
         async with self._read_slots:

@@ -109,7 +109,7 @@ class Session:
     drain: Callable[[], None]
     end: Callable[[CloseCode], None]
     user: str = dataclasses.field(init=False)
-    agent: bool = dataclasses.field(init=False)
+    is_agent: bool = dataclasses.field(init=False)
     outbox: Outbox = dataclasses.field(default_factory=Outbox)
     viewer: Viewer = UNRESTRICTED  # which conversations an agent may see; set by the hub
     login_epoch: int | None = None  # orders the logins of a user who may have only one session
@@ -121,7 +121,7 @@ class Session:
 
     def __post_init__(self) -> None:
         self.user = self.identity.user
-        self.agent = self.identity.is_agent
+        self.is_agent = self.identity.is_agent
 
     @property
     def waiting_bytes(self) -> int:
@@ -158,7 +158,7 @@ class Hub:
         self._agents: list[Session] = []
         self._session_numbers: dict[str, tuple[int, ...]] = {}  # cache; agents use the key ""
         self._count = 0
-        self.delivered = 0  # events handed to sessions
+        self.delivered_count = 0  # events handed to sessions
 
     def __len__(self) -> int:
         return self._count
@@ -189,7 +189,7 @@ class Hub:
     def add(self, session: Session) -> None:
         self._list_for(session).append(session)
         self._count += 1
-        if session.agent:
+        if session.is_agent:
             session.viewer = self.get_viewer(session.identity)
             self._split_agents()
         self._session_numbers.pop(session.user, None)
@@ -197,7 +197,7 @@ class Hub:
     def remove(self, session: Session) -> None:
         self._list_for(session).remove(session)
         self._count -= 1
-        if session.agent:
+        if session.is_agent:
             self._split_agents()
         elif not self._customers[session.user]:
             del self._customers[session.user]
@@ -248,7 +248,7 @@ class Hub:
                 session.resuming[conversation] = True  # the resume will read it from the store
             else:
                 session.push(event)
-        self.delivered += len(recipients)
+        self.delivered_count += len(recipients)
 
     def broadcast(self, conversation: str, event: bytes, audience: Audience = Audience.ALL) -> None:
         """Push a non-message event, which needs no ordering."""
@@ -256,7 +256,7 @@ class Hub:
         def push(recipients: Sequence[Session]) -> None:
             for session in recipients:
                 session.push(event)
-            self.delivered += len(recipients)
+            self.delivered_count += len(recipients)
 
         self.send(conversation, audience, push)
 
@@ -266,16 +266,16 @@ class Hub:
         event: bytes,
         audience: Audience,
         *,
-        by: Session | None = None,
+        sender: Session | None = None,
     ) -> None:
-        """Push a short-lived event to ``zmqchat.v1`` clients, except to its sender ``by``.
+        """Push a short-lived event to ``zmqchat.v1`` clients, except to ``sender``.
 
         Slow clients are skipped, to leave room for messages.
         """
 
         def push(recipients: Sequence[Session]) -> None:
             for session in recipients:
-                if session.v1 and session is not by and session.outbox.has_room():
+                if session.v1 and session is not sender and session.outbox.has_room():
                     session.push(event)
 
         self.send(conversation, audience, push)
@@ -297,6 +297,6 @@ class Hub:
         return [*self._agents, *self._customers.get(conversation, ())]
 
     def _list_for(self, session: Session) -> list[Session]:
-        if session.agent:
+        if session.is_agent:
             return self._agents
         return self._customers.setdefault(session.user, [])

@@ -41,7 +41,7 @@ class QueuePositions:
         for customer, team in await self._store.read(assignment.list_unassigned):
             queue_key = team if self._settings.teams.members(team) else None
             for session in self._hub.sessions_by_user(customer):
-                if session.v1 and not session.agent:
+                if session.v1 and not session.is_agent:
                     positions[session] = queue_lengths[queue_key]
             queue_lengths[queue_key] += 1
         return positions

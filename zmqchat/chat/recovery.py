@@ -57,7 +57,7 @@ class FrameTracker:
     """Tracks the chat frames of other nodes, to find missed ones."""
 
     def __init__(self) -> None:
-        self.next_due = math.inf  # when to call `missed` again
+        self.next_due = math.inf  # when to call `check_for_missed` again
         self._new_node_recheck_at = math.inf
         self._origins: dict[int, _Origin] = {}
 
@@ -73,7 +73,7 @@ class FrameTracker:
             origin.out_of_order.add(origin_seq)
             self._open_gap(origin, origin_seq, now)
 
-    def on_beat(self, node: int, incarnation: int, origin_seq: int, now: float) -> None:
+    def on_heartbeat(self, node: int, incarnation: int, origin_seq: int, now: float) -> None:
         """Record the number of a node's latest frame, as reported in its heartbeat."""
         origin = self._origins.get(node)
         if origin is None or origin.incarnation != incarnation:
@@ -84,7 +84,7 @@ class FrameTracker:
     def forget(self, node: int) -> None:
         self._origins.pop(node, None)
 
-    def missed(self, now: float) -> bool:
+    def check_for_missed(self, now: float) -> bool:
         """Return whether any frames may have been missed. Each gap is reported once."""
         if now < self.next_due:
             return False
@@ -131,7 +131,7 @@ class Recovery:
         self, store: Store, feeds: Feeds, cases: Cases, cluster: Cluster, rng: random.Random
     ) -> None:
         self.tracker = FrameTracker()
-        self.rechecks = 0
+        self.recheck_count = 0
         self.recheck = PeriodicTask("check for missed messages", self._recheck, self._interval_s)
         self._store = store
         self._feeds = feeds
@@ -149,8 +149,8 @@ class Recovery:
         self.tracker.on_frame(node, incarnation, origin_seq, self._now())
         self._arm_timer()
 
-    def on_beat(self, node: int, incarnation: int, origin_seq: int) -> None:
-        self.tracker.on_beat(node, incarnation, origin_seq, self._now())
+    def on_heartbeat(self, node: int, incarnation: int, origin_seq: int) -> None:
+        self.tracker.on_heartbeat(node, incarnation, origin_seq, self._now())
         self._arm_timer()
 
     def forget(self, node: int) -> None:
@@ -162,14 +162,14 @@ class Recovery:
 
     def _on_timer(self) -> None:
         self._timer = None
-        if self.tracker.missed(self._now()):
+        if self.tracker.check_for_missed(self._now()):
             self.recheck.run_soon()
         self._arm_timer()
 
     # Rechecks.
 
     def _interval_s(self) -> float:
-        if self._cluster.partitioned:
+        if self._cluster.is_partitioned:
             return QUICK_RECHECK_S
         return RECHECK_S * self._rng.uniform(0.8, 1.2)
 
@@ -183,7 +183,7 @@ class Recovery:
         if self._feeds.is_idle:
             self._checked_ms = None  # new feeds start at the latest message
             return
-        self.rechecks += 1
+        self.recheck_count += 1
         now_ms = await self._store.time_ms()
         checked_ms = self._checked_ms or self._feeds.delivery_start_ms(now_ms)
         await self._recheck_since(min(now_ms, checked_ms) - LOOK_BACK_MS)
@@ -194,7 +194,7 @@ class Recovery:
         limit = BATCH_ROWS
         while True:
             states = await self._store.read(conversations.changed_since, since_ms, limit)
-            self._compare(states)
+            self._reconcile(states)
             if len(states) < limit:
                 return
             if states[-1].updated_at_ms == since_ms:
@@ -207,8 +207,8 @@ class Recovery:
             self._cursor = 0
         batch = followed[self._cursor : self._cursor + CONVERSATIONS_PER_RECHECK]
         self._cursor += CONVERSATIONS_PER_RECHECK
-        self._compare(await self._store.read(conversations.get_states, batch))
+        self._reconcile(await self._store.read(conversations.get_states, batch))
 
-    def _compare(self, states: Sequence[ConversationState]) -> None:
-        self._feeds.compare(states)
-        self._cases.compare(states)
+    def _reconcile(self, states: Sequence[ConversationState]) -> None:
+        self._feeds.reconcile(states)
+        self._cases.reconcile(states)

@@ -29,10 +29,10 @@ class Gap(NamedTuple):
 
 
 class _Buffer(Generic[T]):  # not a dataclass: mypyc cannot compile generic ones
-    __slots__ = ("buffered", "highest", "highest_at_read", "next", "pending_read")
+    __slots__ = ("buffered", "highest", "highest_at_read", "next_seq", "pending_read")
 
     def __init__(self) -> None:
-        self.next = 0  # the next seq to deliver, or 0 if the start is not known yet
+        self.next_seq = 0  # the next seq to deliver, or 0 if the start is not known yet
         self.buffered: dict[int, T] = {}
         self.highest = 0  # the highest known seq, buffered or not
         self.pending_read: Gap | None = None
@@ -42,9 +42,11 @@ class _Buffer(Generic[T]):  # not a dataclass: mypyc cannot compile generic ones
 class ReorderBuffers(Generic[T]):
     """One reorder buffer per conversation."""
 
-    def __init__(self, window_s: float = REORDER_WINDOW_S, hold_limit: int = MAX_BUFFERED) -> None:
+    def __init__(
+        self, window_s: float = REORDER_WINDOW_S, max_buffered: int = MAX_BUFFERED
+    ) -> None:
         self._window_s = window_s
-        self._hold_limit = hold_limit
+        self._max_buffered = max_buffered
         self._buffers: dict[str, _Buffer[T]] = {}
         self._read_due_at: dict[str, float] = {}  # when a conversation's gap must be read
 
@@ -59,7 +61,7 @@ class ReorderBuffers(Generic[T]):
 
     def next_seq(self, conversation: str) -> int:
         """Return the seq to be delivered next, 0 if it is unknown."""
-        return self._buffers[conversation].next if conversation in self._buffers else 0
+        return self._buffers[conversation].next_seq if conversation in self._buffers else 0
 
     def conversations(self) -> list[str]:
         return list(self._buffers)
@@ -74,9 +76,9 @@ class ReorderBuffers(Generic[T]):
         Has no effect on a conversation that has already started.
         """
         buffer = self._buffers.setdefault(conversation, _Buffer())
-        if buffer.next:
+        if buffer.next_seq:
             return ()
-        buffer.next = after_seq + 1
+        buffer.next_seq = after_seq + 1
         for seq in [seq for seq in buffer.buffered if seq <= after_seq]:
             del buffer.buffered[seq]
         return self._pop_ready(conversation, buffer, now)
@@ -88,18 +90,18 @@ class ReorderBuffers(Generic[T]):
     def offer(self, conversation: str, seq: int, message: T, now: float) -> Sequence[T]:
         """Add a message of a tracked conversation; return the messages that can be delivered."""
         buffer = self._buffers[conversation]
-        if seq == buffer.next:
-            buffer.next += 1
+        if seq == buffer.next_seq:
+            buffer.next_seq += 1
             if not buffer.buffered and not buffer.highest > seq:
                 return (message,)
             buffer.buffered.pop(seq, None)
             return (message, *self._pop_ready(conversation, buffer, now))
-        if seq < buffer.next:
+        if seq < buffer.next_seq:
             return ()
         buffer.highest = max(buffer.highest, seq)
-        if len(buffer.buffered) < self._hold_limit:
+        if len(buffer.buffered) < self._max_buffered:
             buffer.buffered.setdefault(seq, message)
-        if buffer.next:
+        if buffer.next_seq:
             self._read_due_at.setdefault(conversation, now + self._window_s)
         return ()
 
@@ -107,7 +109,7 @@ class ReorderBuffers(Generic[T]):
         """Record a conversation's latest stored seq, whose message may not have arrived."""
         buffer = self._buffers[conversation]
         buffer.highest = max(buffer.highest, seq)
-        if buffer.next and buffer.highest >= buffer.next:
+        if buffer.next_seq and buffer.highest >= buffer.next_seq:
             self._read_due_at.setdefault(conversation, now + self._window_s)
 
     def next_due(self) -> float | None:
@@ -127,8 +129,8 @@ class ReorderBuffers(Generic[T]):
         for conversation, due in self._read_due_at.items():
             buffer = self._buffers[conversation]
             if due <= now and not buffer.pending_read:
-                last = min(self._end_of_gap(buffer), buffer.next + READ_LIMIT - 1)
-                buffer.pending_read = Gap(conversation, buffer.next, last)
+                last = min(self._end_of_gap(buffer), buffer.next_seq + READ_LIMIT - 1)
+                buffer.pending_read = Gap(conversation, buffer.next_seq, last)
                 buffer.highest_at_read = buffer.highest
                 due_gaps.append(buffer.pending_read)
         return due_gaps
@@ -162,10 +164,10 @@ class ReorderBuffers(Generic[T]):
         ready = [
             message
             for seq, message in sorted(stored_messages, key=itemgetter(0))
-            if seq >= buffer.next
+            if seq >= buffer.next_seq
         ]
-        buffer.next = max(buffer.next, last + 1)
-        for seq in [seq for seq in buffer.buffered if seq < buffer.next]:
+        buffer.next_seq = max(buffer.next_seq, last + 1)
+        for seq in [seq for seq in buffer.buffered if seq < buffer.next_seq]:
             del buffer.buffered[seq]
         ready.extend(self._pop_ready(gap.conversation, buffer, now))
         return ready
@@ -176,7 +178,7 @@ class ReorderBuffers(Generic[T]):
         if buffer is None or buffer.pending_read != gap:
             return
         buffer.pending_read = None
-        if buffer.highest >= buffer.next:
+        if buffer.highest >= buffer.next_seq:
             self._read_due_at[gap.conversation] = retry_at
         else:  # the missing messages have arrived
             del self._read_due_at[gap.conversation]
@@ -187,12 +189,12 @@ class ReorderBuffers(Generic[T]):
     def _pop_ready(self, conversation: str, buffer: _Buffer[T], now: float) -> list[T]:
         """Pop the next messages, and set or clear the time of the next read."""
         ready = []
-        while buffer.next in buffer.buffered:
-            ready.append(buffer.buffered.pop(buffer.next))
-            buffer.next += 1
+        while buffer.next_seq in buffer.buffered:
+            ready.append(buffer.buffered.pop(buffer.next_seq))
+            buffer.next_seq += 1
         if buffer.pending_read:
             return ready  # `fill` or `retry` handles the rest
-        if buffer.highest >= buffer.next:
+        if buffer.highest >= buffer.next_seq:
             # A new gap gets a new window, since its messages may still arrive.
             self._read_due_at[conversation] = now + self._window_s
         else:

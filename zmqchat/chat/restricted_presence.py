@@ -76,7 +76,7 @@ class RestrictedPresence:
         self._pending: dict[str, None] = {}  # customers to check, in order of arrival
         self._read_lock = asyncio.Lock()  # an older read must not replace a newer one
         self._tasks = Tasks()
-        self.busy = False
+        self.is_busy = False
 
     def last_sent_list(self, viewer: Viewer) -> OnlineList:
         return self._lists.get(viewer) or OnlineList()
@@ -106,8 +106,8 @@ class RestrictedPresence:
         if not self._lists:
             return
         self._pending |= dict.fromkeys(names)
-        if not self.busy:
-            self.busy = True
+        if not self.is_busy:
+            self.is_busy = True
             self._tasks.spawn(self._run())
 
     async def stop(self) -> None:
@@ -123,7 +123,7 @@ class RestrictedPresence:
                 names, self._pending = self._pending, {}
                 await read_with_retry(update)
         finally:
-            self.busy = False
+            self.is_busy = False
 
     async def _update(self, names: Collection[str], viewers: Iterable[Viewer]) -> dict[str, Owner]:
         owner_by_name = await self._store.read(owners.read, names)

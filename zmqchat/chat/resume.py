@@ -225,7 +225,7 @@ class CatchUp:
             return []
         async with self._read_slots:
             return await self._store.read(
-                earlier_texts.edited_up_to, self._conversation, self.sent_seq, MAX_MISSED + 1
+                earlier_texts.list_edited_ids, self._conversation, self.sent_seq, MAX_MISSED + 1
             )
 
     async def _send_page(self, head: int) -> None:

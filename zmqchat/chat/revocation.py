@@ -56,7 +56,7 @@ class Revocation:
             self._recheck,
             lambda: ACCOUNT_RECHECK_S * rng.uniform(0.8, 1.2),
         )
-        self.rechecks = 0
+        self.recheck_count = 0
         self._store = store
         self._hub = hub
         self._feeds = feeds
@@ -74,7 +74,7 @@ class Revocation:
         if not len(self._hub):
             self._checked_ms = None  # accounts are checked when sessions open
             return
-        self.rechecks += 1
+        self.recheck_count += 1
         now_ms = await self._store.time_ms()
         since_ms = min(now_ms, self._checked_ms or now_ms) - LOOK_BACK_MS
         # Skip sessions that open during the reads, since an account that is read as disabled may
@@ -189,7 +189,9 @@ class Revocation:
         return names_by_hash
 
     def _notify_agents(self, name: str | None) -> None:
-        if name is not None and any(session.agent for session in self._hub.sessions_by_user(name)):
+        if name is not None and any(
+            session.is_agent for session in self._hub.sessions_by_user(name)
+        ):
             name = None
         event = erased_frame(name)
         for session in list(self._hub.agents):
@@ -205,6 +207,6 @@ class Revocation:
                 session.resuming[name] = True  # a running resume rereads the now empty history
         event = erased_frame(name)
         for session in sessions:
-            if session.v1 and not session.agent:
+            if session.v1 and not session.is_agent:
                 session.final_event = event
         self._close_sessions(name, sessions, CloseCode.BANNED, ErrorCode.ERASED.text)

@@ -21,7 +21,7 @@ class Step(enum.StrEnum):
     STORED = "stored"  # committed, acknowledged, and sent to other nodes
     REPEATED = "repeated"  # a duplicate, sent to other nodes again
     RECEIVED_FROM_NODE = "heard"
-    READ = "read"  # read from the database, since it was missing
+    RECOVERED = "read"  # read from the database, since it was missing
     DELIVERED = "delivered"  # pushed to local sessions
     RESUMED = "resumed"  # sent to a session that had missed it
 

@@ -108,7 +108,7 @@ class TypingRelay:
         """Forward the activity of a session; raise `Refused` if it is not allowed."""
         conversation = check_may_type(typing, session.identity)
         # Viewing is only meaningful for agents, since a customer has just one conversation.
-        status = Activity(conversation, typing.typing, typing.viewing and session.agent)
+        status = Activity(conversation, typing.typing, typing.viewing and session.is_agent)
         for update in self._activities.update(session.number, status, self._now()):
             self._forward(session, update)
 
@@ -136,7 +136,7 @@ class TypingRelay:
             conversation, identity.user, identity.display_name, typing=typing, viewing=viewing
         )
         self._send(session, conversation, Audience.DESK, desk_body)
-        if session.agent and update.affects_typing:
+        if session.is_agent and update.affects_typing:
             profile = self._teams.public_profiles.get(identity.display_name)
             customer_body = encode_typing_for_customer(
                 conversation, identity.desk, typing=typing, profile=profile
@@ -146,7 +146,7 @@ class TypingRelay:
     def _send(
         self, sender: Session | None, conversation: str, audience: Audience, body: bytes
     ) -> None:
-        self._hub.broadcast_ephemeral(conversation, text_frame(body), audience, by=sender)
+        self._hub.broadcast_ephemeral(conversation, text_frame(body), audience, sender=sender)
         if self._cluster.may_have_remote_recipients(conversation, audience):
             self._frame_number += 1
             frame = ChatFrame(ChatKind.TYPING, audience, conversation, self._frame_number, body)

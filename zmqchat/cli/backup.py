@@ -113,7 +113,7 @@ def _describe_backup(manifest: Manifest) -> str:
     counts = [
         format_count(manifest.tables[name].rows, name) for name in ("conversation", "message")
     ]
-    return f"{manifest.origin}; {', '.join(counts)}"
+    return f"{manifest.description}; {', '.join(counts)}"
 
 
 backup_commands = (backup, verify, restore, confirm_restore)

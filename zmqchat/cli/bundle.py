@@ -121,7 +121,7 @@ def _collect_files(file: Path | None, logs: Sequence[Path]) -> Iterator[tuple[st
 def _collect_node_reports(cfg: config.Config) -> Iterator[tuple[str, bytes]]:
     yield "status.json", msgspec.json.format(msgspec.json.encode(fetch_status(cfg)), indent=2)
     # If the database is hanging, a node waits 2 s before returning its metrics.
-    for response in query_nodes(cfg, "/metrics", within_s=METRICS_TIMEOUT_S):
+    for response in query_nodes(cfg, "/metrics", timeout_s=METRICS_TIMEOUT_S):
         yield f"metrics/{response.node.name}.txt", (response.problem or response.data).encode()
 
 

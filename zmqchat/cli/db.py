@@ -27,7 +27,7 @@ def db_migrate(config: Config) -> None:
     dialect = dialect_from_url(config.database)
     applied = migrate(dialect)
     result = f"ran {', '.join(applied)}" if applied else "schema is current"
-    click.echo(f"{dialect.where}: {result}")
+    click.echo(f"{dialect.location}: {result}")
 
 
 @db_commands.command("compact")
@@ -40,7 +40,7 @@ def db_compact(config: Config) -> None:
     from zmqchat.store.dialects import dialect_from_url
 
     dialect = dialect_from_url(config.database)
-    click.echo(f"{dialect.where}: reclaimed {dialect.compact() / 1e6:,.1f} MB")
+    click.echo(f"{dialect.location}: reclaimed {dialect.compact() / 1e6:,.1f} MB")
 
 
 @db_commands.command("status")

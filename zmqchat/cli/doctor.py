@@ -74,7 +74,7 @@ def _check_nodes(cfg: config.Config) -> Iterator[Finding]:
     cluster = fetch_status(cfg)
     names = {node.name for node in cluster.nodes}
     running = {node.name: node.status for node in cluster.nodes if node.status is not None}
-    for problem in cluster.troubles:
+    for problem in cluster.problems:
         if problem.kind is ProblemKind.DATABASE and problem.subject not in names:
             continue  # already covered by the local database check
         if problem.kind is ProblemKind.CERTIFICATE and problem.subject in running:
@@ -89,7 +89,7 @@ def _check_nodes(cfg: config.Config) -> Iterator[Finding]:
     for name, status in running.items():
         yield from _check_node(cfg, name, status)
     # `hears` maps each peer's name to its health, as that node sees it.
-    peer_states = [state for status in running.values() for state in status.hears.values()]
+    peer_states = [state for status in running.values() for state in status.peer_health.values()]
     if live_links := peer_states.count("alive"):
         yield ok_finding(
             "links",

@@ -228,7 +228,7 @@ def forwarder(
         raise click.UsageError("expected either --config, or both --xsub and --xpub")
     else:
         mesh = config.Mesh(keys_file=None if keys_file is None else str(keys_file))
-        keys = config.mesh_keys(mesh, Path(), file_option="--keys-file")
+        keys = config.resolve_mesh_keys(mesh, Path(), file_option="--keys-file")
         process = config.Forwarder(
             name=name or "forwarder",
             xsub=config.check_endpoint("--xsub", xsub, keys=keys, insecure=insecure),

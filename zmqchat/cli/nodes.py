@@ -28,7 +28,7 @@ def query_nodes(
     body: object = None,
     *,
     names: Collection[str] = (),
-    within_s: float = 2.0,
+    timeout_s: float = 2.0,
 ) -> list[NodeResponse]:
     """Request a path from all live nodes, and return each response or error.
 
@@ -51,7 +51,7 @@ def query_nodes(
             )
     selected = [node for node in live_nodes if not names or node.name in names]
     return asyncio.run(
-        request_all(selected, path, auth_header, body, within_s=within_s, tls=cfg.tls)
+        request_all(selected, path, auth_header, body, timeout_s=timeout_s, tls=cfg.tls)
     )
 
 
@@ -77,7 +77,7 @@ def _registered_targets(cfg: config.Config) -> Targets:
 
     with open_database(cfg) as transactions:
         live_nodes = [node for node in nodes.list_registered(transactions.database) if node.http]
-        auth_header = Tokens(get_cluster_secret(transactions), cfg.cluster).command(
+        auth_header = Tokens(get_cluster_secret(transactions), cfg.cluster).command_header(
             transactions.now_ms()
         )
     return Targets(live_nodes, auth_header)
@@ -91,7 +91,7 @@ def _configured_targets(cfg: config.Config, problem: str) -> Targets:
     records = [
         NodeRecord(0, node.name, 0, node.http, _node_url(cfg, node), "") for node in cfg.nodes
     ]
-    auth_header = Tokens(secret or b"", cfg.cluster).command(time.time_ns() // 1_000_000)
+    auth_header = Tokens(secret or b"", cfg.cluster).command_header(time.time_ns() // 1_000_000)
     return Targets(records, auth_header, problem)
 
 
@@ -103,7 +103,7 @@ def missing_secret_hint() -> str:
 
 
 def _node_url(cfg: config.Config, node: config.Node) -> str:
-    return node.public_url(node.http_address.port, secure=cfg.tls.in_use)
+    return node.public_url(node.http_address.port, secure=cfg.tls.is_enabled)
 
 
 def get_cluster_secret(transactions: Transactions) -> bytes:

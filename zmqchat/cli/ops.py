@@ -53,7 +53,7 @@ def status(cfg: config.Config, watch: bool, json: bool) -> int:
         else:
             _print_status(cluster)
         if not watch:
-            return ERROR if cluster.troubles else SUCCESS
+            return ERROR if cluster.problems else SUCCESS
         time.sleep(WATCH_INTERVAL_S)
 
 
@@ -68,10 +68,10 @@ def fetch_status(cfg: config.Config) -> ClusterStatus:
     cluster = asyncio.run(collect_status(cfg, nodes, auth_header, restore_hold=has_hold))
     if not problem:
         return cluster
-    if any(other.kind is ProblemKind.REQUEST_REJECTED for other in cluster.troubles):
+    if any(other.kind is ProblemKind.REQUEST_REJECTED for other in cluster.problems):
         problem += missing_secret_hint()
     database_problem = ClusterProblem(ProblemKind.DATABASE, "status", problem, problem)
-    return msgspec.structs.replace(cluster, troubles=[database_problem, *cluster.troubles])
+    return msgspec.structs.replace(cluster, problems=[database_problem, *cluster.problems])
 
 
 def _has_restore_hold(cfg: config.Config) -> bool:
@@ -86,11 +86,11 @@ def _has_restore_hold(cfg: config.Config) -> bool:
 
 
 def _print_status(cluster: ClusterStatus) -> None:
-    for problem in cluster.troubles:
+    for problem in cluster.problems:
         click.secho(f"! {problem.text}", fg="red", bold=True)
-    if not cluster.troubles:
+    if not cluster.problems:
         click.secho(f"{cluster.cluster}: no problems", fg="green")
-    unresponsive = {problem.subject for problem in cluster.troubles if problem.kind == "silent"}
+    unresponsive = {problem.subject for problem in cluster.problems if problem.kind == "silent"}
     print_table(
         (
             "node",
@@ -138,7 +138,7 @@ def _status_row(report: NodeReport, unresponsive: Collection[str]) -> Sequence[s
             *[""] * 7,
         )
     memory = "?" if node.memory_bytes is None else f"{node.memory_bytes / 2**20:.0f} MiB"
-    peer_states = list(node.hears.values())  # each peer's health, as this node sees it
+    peer_states = list(node.peer_health.values())  # each peer's health, as this node sees it
     return (
         report.name,
         node.state,
@@ -222,7 +222,7 @@ def kick(cfg: config.Config, user: str) -> int:
         if response.problem:
             text = f"{response.node.name}: {response.problem}; sessions there may still be open"
             click.echo(text, err=True)
-    return ERROR if result.silent or not result.sessions else SUCCESS
+    return ERROR if result.unresponsive_nodes or not result.sessions else SUCCESS
 
 
 @click.command()
@@ -254,7 +254,9 @@ def _is_running(cfg: config.Config, node: NodeRecord) -> bool:
 
     live_nodes, auth_header, problem = find_targets(cfg)
     if problem:
-        return not asyncio.run(request_all([node], "/livez", auth_header, tls=cfg.tls))[0].silent
+        return not asyncio.run(request_all([node], "/livez", auth_header, tls=cfg.tls))[
+            0
+        ].unresponsive
     return (node.number, node.incarnation) in {
         (other.number, other.incarnation) for other in live_nodes
     }

@@ -52,7 +52,7 @@ def audit(config: Config, name: str | None, limit: int, json: bool) -> None:
 
     with open_database(config) as transactions:
         entries = audit_log.read(transactions.database, user=name, limit=limit)
-    records = [audit_log.as_record(entry) for entry in entries]
+    records = [audit_log.to_export_record(entry) for entry in entries]
     if json:
         common.write_json(records)
     else:

@@ -83,7 +83,7 @@ def _find_message(config: Config, message: str) -> Message:
     with open_database(config) as transactions:
         database = transactions.database
         if _ID.fullmatch(message):
-            stored = conversations.by_id(database, int(message, 16))
+            stored = conversations.messages_by_id(database, int(message, 16))
         elif (match := _CUSTOMER_AND_SEQ.fullmatch(message)) is not None:
             stored = conversations.read_range(database, match[1], int(match[2]), int(match[2]))
         else:
@@ -128,7 +128,7 @@ def _trace_lines(node: MessageTrace) -> Iterator[TraceLine]:
 def _describe_step(step: TracedStep, steps: Sequence[TracedStep]) -> str:
     from zmqchat.chat.trace import Step
 
-    if step.step is Step.READ:
+    if step.step is Step.RECOVERED:
         received_at = [other.at_ms for other in steps if other.step is Step.RECEIVED_FROM_NODE]
         if not received_at:
             return "read from the database: its frame was lost"

@@ -186,5 +186,5 @@ def user_link(config: Config, name: str) -> None:
 def _node_urls(config: Config) -> list[str]:
     """Return the public URLs of the nodes that the configuration lists."""
     nodes = [node for node in config.nodes if node.url or node.http_address.port]
-    secure = config.tls.in_use
+    secure = config.tls.is_enabled
     return [node.public_url(node.http_address.port, secure=secure) for node in nodes]

@@ -73,7 +73,7 @@ class Backfill:
 
     def add_live(self, message: Message) -> None:
         """Handle a live message."""
-        if (problem := self._order.problem(message)) is not None:
+        if (problem := self._order.describe_anomaly(message)) is not None:
             log.warning("message %d of %r %s", message.seq, message.conversation, problem)
         self._deliver(self._order.add_live(message))
         if self._order.has_gap(message.conversation):

@@ -242,7 +242,7 @@ class Client:
 
     async def tell(self, event: MarkRead | Typing | Rate) -> None:
         """Send an event other than a message: a read mark, a typing status, or a rating."""
-        await (await self._reconnector.session()).post(event)
+        await (await self._reconnector.session()).send_event(event)
 
     # Conversations.
 

@@ -35,7 +35,7 @@ class MessageOrder:
         """Whether no message is known to be missing."""
         return not self._held
 
-    def problem(self, message: Message) -> str | None:
+    def describe_anomaly(self, message: Message) -> str | None:
         """Describe an unexpected duplicate or out-of-order message. Otherwise return None."""
         last = self._last_seqs.get(message.conversation)
         if last is None or not self._is_backfill_done or message.seq == last + 1:

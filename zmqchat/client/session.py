@@ -65,7 +65,7 @@ class NodeSession:
             self._ping_requested.clear()
             sent_at = self._now()
             self._ping_times.append(sent_at)
-            await self.post(Ping())
+            await self.send_event(Ping())
             await asyncio.sleep(PING_TIMEOUT_S)
             if self.connection.received_at < sent_at:
                 await self.connection.drop()  # the closing handshake would time out too
@@ -87,7 +87,7 @@ class NodeSession:
         """Send a ping at once."""
         self._ping_requested.set()
 
-    async def post(self, event: ClientEvent) -> None:
+    async def send_event(self, event: ClientEvent) -> None:
         """Send an event; a closed connection is ignored here, and handled by `read`."""
         with contextlib.suppress(OSError):
             await self.connection.send(encode(event))
@@ -97,7 +97,7 @@ class NodeSession:
         ack: asyncio.Future[Ack] = self._new_future()
         self._acks[client_id] = ack
         try:
-            await self.post(request)
+            await self.send_event(request)
             return await ack
         finally:
             del self._acks[client_id]
@@ -110,7 +110,7 @@ class NodeSession:
         self._resume_conversation = request.conversation if isinstance(request, Resume) else ""
         while True:
             self._pending_resume = self._new_future()
-            await self.post(request)
+            await self.send_event(request)
             try:
                 return await self._pending_resume
             except Refused as error:

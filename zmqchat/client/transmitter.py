@@ -38,7 +38,7 @@ class Transmitter:
         while True:
             session = await self._reconnector.session()
             if request.client_id is None:
-                await session.post(request)
+                await session.send_event(request)
                 return None
             # If the ACK is slow, ping the node to detect a dead connection early.
             ping_timer = asyncio.get_running_loop().call_later(

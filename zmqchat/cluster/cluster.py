@@ -18,7 +18,7 @@ from zmqchat.cluster.members import MemberEvent, Transition
 from zmqchat.cluster.online import OnlineChange, OnlineUsers
 from zmqchat.cluster.peers import Peers
 from zmqchat.mesh.bus import Bus
-from zmqchat.protocol.mesh_frames import Audience, Control, Header, Probe, SessionEntry, State
+from zmqchat.protocol.mesh_frames import Audience, Control, Header, NodeState, Probe, SessionEntry
 from zmqchat.store.database import Store
 from zmqchat.store.records import NodeRecord
 
@@ -61,7 +61,7 @@ class Cluster:
             rng,
             self._loop.time(),
             chat_oseq=lambda: bus.chat_oseq,
-            state=State.JOINING,
+            state=NodeState.JOINING,
         )
         self.peers = Peers(
             store,
@@ -74,7 +74,7 @@ class Cluster:
             now=self._loop.time,
         )
         self._handshake = JoinHandshake(
-            bus, own.incarnation, self.peers.expected, is_in_sync=self._engine.sync.is_in_sync
+            bus, own.incarnation, self.peers.expected_nodes, is_in_sync=self._engine.sync.is_in_sync
         )
         self._on_customers_change: Callable[[OnlineChange], None] = lambda _: None
         self._on_agents_change: Callable[[Sequence[str]], None] = lambda _: None
@@ -94,7 +94,7 @@ class Cluster:
         self._on_member_event = on_member_event
 
     @property
-    def state(self) -> State:
+    def state(self) -> NodeState:
         return self._engine.state
 
     @property
@@ -103,12 +103,12 @@ class Cluster:
         return self._engine.online
 
     @property
-    def alive(self) -> int:
-        return len(self._engine.members.alive)
+    def active_peer_count(self) -> int:
+        return len(self._engine.members.active)
 
     @property
-    def partitioned(self) -> bool:
-        return self._engine.members.partitioned
+    def is_partitioned(self) -> bool:
+        return self._engine.members.is_partitioned
 
     def may_have_remote_recipients(self, conversation: str, audience: Audience) -> bool:
         """Whether any recipient in ``audience`` may be connected to another node.
@@ -116,7 +116,7 @@ class Cluster:
         May be true for a customer who is online on this node only.
         """
         engine = self._engine
-        if not engine.members.alive:
+        if not engine.members.active:
             return False
         has_agents = audience is not Audience.CUSTOMER and engine.peer_logs.has_agents()
         has_customer = audience is not Audience.DESK and conversation in engine.online.users
@@ -125,11 +125,11 @@ class Cluster:
     def pick_less_loaded(self) -> NodeRecord:
         return self.peers.pick_less_loaded(len(self._engine.own_log))
 
-    def problem(self) -> str | None:
+    def not_ready_reason(self) -> str | None:
         """Return why this node is not accepting sessions, or None if it is ready."""
-        if self.state is State.UP:
+        if self.state is NodeState.UP:
             return None
-        if self.state is State.JOINING:
+        if self.state is NodeState.JOINING:
             return f"starting; no answer yet from {self._unresponsive_node_names() or 'any node'}"
         return "stopping"
 
@@ -145,10 +145,10 @@ class Cluster:
     async def join(self) -> None:
         if await self._handshake.finish():
             log.warning("no answer from %s, starting without it", self._unresponsive_node_names())
-        self._apply(self._engine.change_state(State.UP, self._loop.time()))
+        self._apply(self._engine.change_state(NodeState.UP, self._loop.time()))
 
     def drain(self) -> None:
-        self._apply(self._engine.change_state(State.DRAINING, self._loop.time()))
+        self._apply(self._engine.change_state(NodeState.DRAINING, self._loop.time()))
 
     def leave(self) -> None:
         """Notify peers that this node is stopping, and publish nothing after that."""

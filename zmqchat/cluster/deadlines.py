@@ -22,7 +22,7 @@ class Deadlines(Generic[K]):
         self._deadline_by_key: dict[K, float] = {}
 
     @property
-    def next(self) -> float:
+    def next_due(self) -> float:
         """The next deadline; infinity if there is none."""
         return self._heap[0][0] if self._heap else math.inf
 

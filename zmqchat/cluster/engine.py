@@ -23,12 +23,12 @@ import random
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
-from zmqchat.cluster.heartbeats import BeatSchedule, beat_interval_s
+from zmqchat.cluster.heartbeats import HeartbeatSchedule, heartbeat_interval_s
 from zmqchat.cluster.members import RELAYS, Health, MemberEvent, Members, Transition
 from zmqchat.cluster.online import (
     LINGER_S,
     LONG_LINGER_S,
-    RETURN_LINGER_S,
+    POST_OUTAGE_LINGER_S,
     Certainty,
     OnlineChange,
 )
@@ -40,18 +40,18 @@ from zmqchat.protocol.mesh_frames import (
     Delta,
     Header,
     Heartbeat,
+    NodeState,
     Probe,
     ProbeAck,
     SessionEntry,
     Snapshot,
-    State,
     Suspicion,
     SyncRequest,
 )
 
 # For this long after startup, new peers get no direct heartbeat: the initial ones are frequent.
 STARTUP_S = 3.0
-LEAVING_BEATS = 3  # the final heartbeat is repeated in case one is lost
+LEAVING_HEARTBEATS = 3  # the final heartbeat is repeated in case one is lost
 PUBLISH_AFTER_S = 0.1  # how long changes are batched before they are sent to peers
 NOTIFY_AFTER_S = 0.2  # how long changes are batched before they are sent to agents
 TICKS_PER_INTERVAL = 5  # maximum number of health checks per heartbeat interval
@@ -71,7 +71,7 @@ _HEALTH_AFTER = {
     Transition.SUSPECT: Health.SUSPECT,
     Transition.DOWN: Health.DOWN,
 }
-_STOPPING_STATES = frozenset({State.DRAINING, State.LEAVING})
+_STOPPING_STATES = frozenset({NodeState.DRAINING, NodeState.LEAVING})
 
 
 class Publish(NamedTuple):
@@ -109,7 +109,7 @@ class Engine:
         now: float,
         *,
         chat_oseq: Callable[[], int] = lambda: 0,
-        state: State = State.UP,
+        state: NodeState = NodeState.UP,
         initial_cluster_size: int = 0,
         relays: int = RELAYS,
         detect_pauses: bool = True,
@@ -129,7 +129,7 @@ class Engine:
         self._detect_pauses = detect_pauses
         self._effects: list[Effect] = []
         self._started_at = now
-        self._beats = BeatSchedule(rng, now, initial_cluster_size)
+        self._heartbeats = HeartbeatSchedule(rng, now, initial_cluster_size)
         self._publish_at = math.inf
         self._notify_at = math.inf
         self._checked_at = now
@@ -147,13 +147,13 @@ class Engine:
 
     def open(self, entry: SessionEntry, now: float) -> Sequence[Effect]:
         self.own_log.open(entry)
-        self._presence.move([entry], now, None, Certainty.CONFIRMED)
+        self._presence.update_sessions([entry], now, None, Certainty.CONFIRMED)
         return self._schedule_publish(now)
 
     def close(self, session: int, now: float) -> Sequence[Effect]:
         entry = self.own_log.close(session)
         linger_s = _linger_s(self.state)
-        self._presence.move([entry], now, Certainty.CONFIRMED, None, linger_s)
+        self._presence.update_sessions([entry], now, Certainty.CONFIRMED, None, linger_s)
         return self._schedule_publish(now)
 
     def _schedule_publish(self, now: float) -> Sequence[Effect]:
@@ -170,14 +170,14 @@ class Engine:
             self._handle_member_events(now)
             self._handlers[type(control)](header, control, now)
             return self._collect_effects(now)
-        if not self.members.on_beat(node, incarnation, control, now):
+        if not self.members.on_heartbeat(node, incarnation, control, now):
             return ()
         if not self.members.events and self.peer_logs.is_up_to_date(
             node, incarnation, control.version, control.hash
         ):
             return ()
         self._handle_member_events(now)
-        self.sync.compare(header, (control.version, control.hash), now)
+        self.sync.request_if_behind(header, (control.version, control.hash), now)
         return self._collect_effects(now)
 
     def _on_log_frame(self, header: Header, frame: Delta | Snapshot, now: float) -> None:
@@ -186,22 +186,22 @@ class Engine:
         member = self.members.get(header.node)
         if member is None or (certainty := _CERTAINTY_BY_HEALTH[member.health]) is None:
             return
-        self._presence.move(changes.opened, now, None, certainty)
-        linger_s = _linger_s(member.beat.state)
+        self._presence.update_sessions(changes.opened, now, None, certainty)
+        linger_s = _linger_s(member.heartbeat.state)
         if self._presence.had_long_outage and linger_s == LINGER_S:
-            linger_s = RETURN_LINGER_S
-        self._presence.move(changes.closed, now, certainty, None, linger_s)
+            linger_s = POST_OUTAGE_LINGER_S
+        self._presence.update_sessions(changes.closed, now, certainty, None, linger_s)
 
     def _on_probe(self, header: Header, probe: Probe, now: float) -> None:
-        self._effects.append(Publish(ProbeAck(probe.number, probe.with_chat), header.node))
-        if probe.with_chat:  # the sender is joining, and needs a heartbeat now
-            self._send_beat(header.node, now)
+        self._effects.append(Publish(ProbeAck(probe.number, probe.via_chat_link), header.node))
+        if probe.via_chat_link:  # the sender is joining, and needs a heartbeat now
+            self._send_heartbeat(header.node, now)
 
     def _on_suspicion(self, header: Header, suspicion: Suspicion, now: float) -> None:
         if suspicion.node != self.node:
             self.members.on_suspicion(header.node, suspicion, now)
         elif suspicion.incarnation == self.incarnation:
-            self._beats.on_suspected(now)
+            self._heartbeats.on_suspected(now)
 
     # Links.
 
@@ -216,26 +216,28 @@ class Engine:
         """Handle the first forwarder link coming up, or the last one going down."""
         if up == self.members.is_disconnected:
             if up:
-                self.members.thaw(now)
+                self.members.on_reconnected(now)
                 self._presence.had_long_outage = now - self._disconnected_at > LINGER_S
-                self._beats.on_reconnected(now)
-                self._presence.hold_until(now + max(POST_PAUSE_GRACE_S, self._beats.interval_s))
+                self._heartbeats.on_reconnected(now)
+                self._presence.hold_until(
+                    now + max(POST_PAUSE_GRACE_S, self._heartbeats.interval_s)
+                )
             else:
-                self.members.freeze(now)
+                self.members.on_disconnected(now)
                 self._disconnected_at = now
         return self._collect_effects(now)
 
-    def change_state(self, state: State, now: float) -> Sequence[Effect]:
+    def change_state(self, state: NodeState, now: float) -> Sequence[Effect]:
         self.state = state
-        self._beats.on_state_change(now)
+        self._heartbeats.on_state_change(now)
         return self.on_tick(now)
 
     def leave(self, now: float) -> Sequence[Effect]:
         """Notify other nodes that this one is stopping. This must be the last call."""
-        self.state = State.LEAVING
+        self.state = NodeState.LEAVING
         self._publish_deltas()
-        for _ in range(LEAVING_BEATS):
-            self._broadcast_beat(now)
+        for _ in range(LEAVING_HEARTBEATS):
+            self._broadcast_heartbeat(now)
         return self._collect_effects(now)
 
     # Timers.
@@ -244,8 +246,8 @@ class Engine:
         self._guard_against_pause(now)
         if now >= self._publish_at:
             self._publish_deltas()
-        if now >= self._beats.next:
-            self._broadcast_beat(now)
+        if now >= self._heartbeats.next_due:
+            self._broadcast_heartbeat(now)
         if now >= self._next_health_check():
             self._checked_at = now
             self.members.on_tick(now)
@@ -264,16 +266,16 @@ class Engine:
 
     def _notify_agents(self) -> None:
         self._notify_at = math.inf
-        if (change := self.online.take()) is not None:
+        if (change := self.online.take_change()) is not None:
             self._effects.append(change)
-        if self._presence.agents.take() is not None:
+        if self._presence.agents.take_change() is not None:
             self._effects.append(AgentsChange(sorted(self._presence.agents.users)))
 
     def _guard_against_pause(self, now: float) -> None:
         paused_s = now - self.next_wakeup
-        if paused_s <= max(MIN_PAUSE_S, self._beats.interval_s / 2) or not self._detect_pauses:
+        if paused_s <= max(MIN_PAUSE_S, self._heartbeats.interval_s / 2) or not self._detect_pauses:
             return
-        grace_until = now + max(POST_PAUSE_GRACE_S, self._beats.interval_s)
+        grace_until = now + max(POST_PAUSE_GRACE_S, self._heartbeats.interval_s)
         self.members.pause(paused_s, grace_until, now)
         self._presence.hold_until(grace_until)
 
@@ -281,44 +283,45 @@ class Engine:
         self._publish_at = math.inf
         self._effects += [Publish(delta) for delta in self.own_log.take_deltas()]
 
-    def _broadcast_beat(self, now: float) -> None:
-        self._beats.interval_s = beat_interval_s(len(self.members.alive) + 1)
-        self._effects.append(Publish(self._make_beat(now)))
-        self._beats.schedule_next(now)
+    def _broadcast_heartbeat(self, now: float) -> None:
+        self._heartbeats.interval_s = heartbeat_interval_s(len(self.members.active) + 1)
+        self._effects.append(Publish(self._make_heartbeat(now)))
+        self._heartbeats.schedule_next(now)
 
-    def _send_beat(self, node: int, now: float) -> None:
-        self._effects.append(Publish(self._make_beat(now), node))
+    def _send_heartbeat(self, node: int, now: float) -> None:
+        self._effects.append(Publish(self._make_heartbeat(now), node))
 
-    def _make_beat(self, now: float) -> Heartbeat:
-        self._beats.number += 1
+    def _make_heartbeat(self, now: float) -> Heartbeat:
+        self._heartbeats.number += 1
         return Heartbeat(
-            interval_ms=int(self._beats.interval_s * 1000),
-            number=self._beats.number,
+            interval_ms=int(self._heartbeats.interval_s * 1000),
+            number=self._heartbeats.number,
             version=self.own_log.version,
             sessions=len(self.own_log),
             state=self.state,
             chat_oseq=self._chat_oseq(),
             hash=self.own_log.hash,
-            relays=self.members.relays(now, self._rng.sample),
+            relays=self.members.choose_relays(now, self._rng.sample),
         )
 
     def _next_health_check(self) -> float:
         return max(
-            self.members.next, self._checked_at + self._beats.interval_s / TICKS_PER_INTERVAL
+            self.members.next_due,
+            self._checked_at + self._heartbeats.interval_s / TICKS_PER_INTERVAL,
         )
 
     def _collect_effects(self, now: float) -> Sequence[Effect]:
         """Return the effects, and set `next_wakeup`."""
         self._handle_member_events(now)
-        if self._presence.changed and self._notify_at == math.inf:
+        if self._presence.has_changes and self._notify_at == math.inf:
             self._notify_at = now + NOTIFY_AFTER_S
         self.next_wakeup = min(
             self._publish_at,
-            self._beats.next,
+            self._heartbeats.next_due,
             self._notify_at,
             self._next_health_check(),
-            self.sync.next,
-            self._presence.next,
+            self.sync.next_due,
+            self._presence.next_due,
         )
         effects, self._effects = self._effects, []
         return effects
@@ -330,7 +333,7 @@ class Engine:
             for event in events:
                 self._on_member_event(event, now)
         if members.suspicions:
-            peer_count = len(members.alive)
+            peer_count = len(members.active)
             self._effects += [
                 Publish(suspicion)
                 for suspicion in members.suspicions
@@ -338,7 +341,9 @@ class Engine:
             ]
             members.suspicions = []
         if members.probes:
-            self._effects += [Publish(Probe(self._beats.number), node) for node in members.probes]
+            self._effects += [
+                Publish(Probe(self._heartbeats.number), node) for node in members.probes
+            ]
             members.probes = []
 
     def _on_member_event(self, event: MemberEvent, now: float) -> None:
@@ -347,19 +352,19 @@ class Engine:
         if transition in _HEALTH_AFTER:
             sessions = list(self.peer_logs.sessions(node))
             linger_s = min(LONG_LINGER_S, LINGER_S + len(sessions) / RECONNECTS_PER_S)
-            self._presence.move(
+            self._presence.update_sessions(
                 sessions, now, previous, _CERTAINTY_BY_HEALTH[_HEALTH_AFTER[transition]], linger_s
             )
         else:  # this incarnation has ended, so its log is dropped
             linger_s = LONG_LINGER_S if transition is Transition.LEFT else LINGER_S
-            self._presence.move(self.peer_logs.drop(node), now, previous, None, linger_s)
+            self._presence.update_sessions(self.peer_logs.drop(node), now, previous, None, linger_s)
         if transition in (Transition.DOWN, Transition.LEFT, Transition.APPEARED):
             self.sync.requester.close(node, now)
         is_established = now > self._started_at + STARTUP_S and self.state not in _STOPPING_STATES
         if transition is Transition.APPEARED and is_established:
-            self._send_beat(node, now)  # the new node need not wait for the next one
+            self._send_heartbeat(node, now)  # so the new node need not wait for one
         self._effects.append(event)
 
 
-def _linger_s(state: State) -> float:
+def _linger_s(state: NodeState) -> float:
     return LONG_LINGER_S if state in _STOPPING_STATES else LINGER_S

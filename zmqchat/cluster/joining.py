@@ -34,7 +34,7 @@ MAX_DELAY_S = 0.2
 class JoinReply(enum.Enum):
     """The replies that each node must send, in addition to its list of sessions (session log)."""
 
-    BEAT = "beat"
+    HEARTBEAT = "heartbeat"
     CONTROL_ACK = "control ack"
     CHAT_ACK = "chat ack"
 
@@ -43,13 +43,14 @@ class JoinState:
     """Tracks which nodes have not answered yet. Replies must echo the probe's ``number``."""
 
     def __init__(self, number: int, now: float) -> None:
-        self.next = now  # when to probe again
+        self.next_due = now  # when to probe again
         self._probes = {
             JoinReply.CONTROL_ACK: Probe(number),
-            JoinReply.CHAT_ACK: Probe(number, with_chat=True),
+            JoinReply.CHAT_ACK: Probe(number, via_chat_link=True),
         }
         self._reply_by_ack = {
-            ProbeAck(probe.number, probe.with_chat): reply for reply, probe in self._probes.items()
+            ProbeAck(probe.number, probe.via_chat_link): reply
+            for reply, probe in self._probes.items()
         }
         self.deadline = now + TIMEOUT_S
         self._delay_s = INITIAL_DELAY_S
@@ -68,7 +69,7 @@ class JoinState:
 
     def on_control(self, header: Header, control: Control) -> bool:
         """Handle a frame from any node; return whether it is a reply that was still missing."""
-        reply = JoinReply.BEAT if isinstance(control, Heartbeat) else None
+        reply = JoinReply.HEARTBEAT if isinstance(control, Heartbeat) else None
         if isinstance(control, ProbeAck):
             reply = self._reply_by_ack.get(control)
         if reply is None or reply in (received := self._replies_from(header)):
@@ -86,11 +87,11 @@ class JoinState:
     def is_done(self, now: float) -> bool:
         return now >= self.deadline or not self.missing()
 
-    def probes(self, now: float) -> list[tuple[Probe, int]]:
+    def due_probes(self, now: float) -> list[tuple[Probe, int]]:
         """Return the (probe, target node) pairs that are due."""
-        if now < self.next:
+        if now < self.next_due:
             return []
-        self.next = min(now + self._delay_s, max(now, self.deadline))
+        self.next_due = min(now + self._delay_s, max(now, self.deadline))
         self._delay_s = min(2 * self._delay_s, MAX_DELAY_S)
         return [
             (probe, node)
@@ -150,7 +151,7 @@ class JoinHandshake:
             now = self._loop.time()
             if self._state.is_done(now):
                 break
-            for probe, node in self._state.probes(now):
+            for probe, node in self._state.due_probes(now):
                 self._bus.publish_control(probe, node)
             await self._wait()
         self._is_finished = True
@@ -159,5 +160,5 @@ class JoinHandshake:
     async def _wait(self) -> None:
         self._progress.clear()
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout_at(self._state.next):
+            async with asyncio.timeout_at(self._state.next_due):
                 await self._progress.wait()

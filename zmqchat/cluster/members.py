@@ -18,7 +18,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from zmqchat.cluster.deadlines import Deadlines
-from zmqchat.protocol.mesh_frames import MAX_NODE, Heartbeat, Relay, State, Suspicion
+from zmqchat.protocol.mesh_frames import MAX_NODE, Heartbeat, NodeState, RelayedHeartbeat, Suspicion
 
 MIN_DOWN_S = 5.0  # lower bound for the timeout D
 DOWN_INTERVALS = 3.5
@@ -34,7 +34,7 @@ ISOLATION_FRACTION = 0.3  # fraction of peers under unconfirmed suspicion that i
 ISOLATION_GRACE_S = 10.0  # how long an isolated node waits before marking peers as down
 RELAYS = 8  # number of other nodes' heartbeats that each heartbeat relays
 URGENT_RELAYS = 8  # additional relays, for nodes that others suspect
-PLACEHOLDER_BEAT = Heartbeat(1000, 0, 0, 0, State.JOINING, 0)  # until a node's first heartbeat
+PLACEHOLDER_HEARTBEAT = Heartbeat(1000, 0, 0, 0, NodeState.JOINING, 0)  # until one arrives
 MAX_NUMBER = 2**64 - 1  # upper bound for heartbeat numbers
 
 
@@ -86,12 +86,12 @@ class _SuspectState:
 class Member:
     """One incarnation of another node."""
 
-    __slots__ = ("beat", "down_after_s", "health", "incarnation", "last_seen_at", "suspicion")
+    __slots__ = ("down_after_s", "health", "heartbeat", "incarnation", "last_seen_at", "suspicion")
 
     def __init__(self, incarnation: int, last_seen_at: float) -> None:
         self.incarnation = incarnation
         self.last_seen_at = last_seen_at
-        self.beat = PLACEHOLDER_BEAT  # the newest heartbeat received directly, not relayed
+        self.heartbeat = PLACEHOLDER_HEARTBEAT  # the newest one received directly, not relayed
         self.down_after_s = MIN_DOWN_S
         self.health = Health.ALIVE
         self.suspicion: _SuspectState | None = None
@@ -107,7 +107,7 @@ class Members:
         self._relays = relays
         # Each node's newest heartbeat number. Unknown nodes have MAX_NUMBER, so a single
         # array lookup decides whether a relayed heartbeat can be ignored.
-        self._last_beat_numbers = array.array("Q", [MAX_NUMBER]) * (MAX_NODE + 1)
+        self._heartbeat_numbers = array.array("Q", [MAX_NUMBER]) * (MAX_NODE + 1)
         self._members: dict[int, Member] = {}
         self._tombstones: dict[int, _Tombstone] = {}
         self._broken_links: dict[int, bool] = {}  # node -> whether the connection was refused
@@ -122,7 +122,7 @@ class Members:
         return self._members.get(node)
 
     @property
-    def alive(self) -> dict[int, Member]:
+    def active(self) -> dict[int, Member]:
         """The nodes that are alive or suspect, by number."""
         return {
             node: member
@@ -135,7 +135,7 @@ class Members:
         return self._is_disconnected
 
     @property
-    def partitioned(self) -> bool:
+    def is_partitioned(self) -> bool:
         """Whether some node that may be alive is not responding, or its link is broken."""
         return self._is_disconnected or any(
             member.health is not Health.ALIVE or node in self._broken_links
@@ -143,8 +143,9 @@ class Members:
         )
 
     @property
-    def next(self) -> float:
-        return math.inf if self._is_disconnected else max(self._deadlines.next, self._grace_until)
+    def next_due(self) -> float:
+        due = max(self._deadlines.next_due, self._grace_until)
+        return math.inf if self._is_disconnected else due
 
     # Received frames.
 
@@ -156,25 +157,26 @@ class Members:
         self._mark_seen(node, member, now, now)
         return True
 
-    def on_beat(self, node: int, incarnation: int, beat: Heartbeat, now: float) -> bool:
+    def on_heartbeat(self, node: int, incarnation: int, heartbeat: Heartbeat, now: float) -> bool:
         """Handle a heartbeat and those it relays; return False if its incarnation has ended."""
         member = self._members.get(node)
         if member is None or member.incarnation != incarnation:
-            member = self._find_or_add(node, incarnation, beat.number, now)
+            member = self._find_or_add(node, incarnation, heartbeat.number, now)
             if member is None:
                 return False
-        numbers = self._last_beat_numbers
-        if beat.number > numbers[node]:
-            numbers[node] = beat.number
+        numbers = self._heartbeat_numbers
+        if heartbeat.number > numbers[node]:
+            numbers[node] = heartbeat.number
             member.last_seen_at = now
             if member.suspicion is not None:
                 self._mark_seen(node, member, now, now)
-        previous = member.beat
-        if beat.number >= previous.number:
-            member.beat = beat
-            if beat.state is not previous.state or beat.interval_ms != previous.interval_ms:
+        previous = member.heartbeat
+        if heartbeat.number >= previous.number:
+            member.heartbeat = heartbeat
+            has_new_interval = heartbeat.interval_ms != previous.interval_ms
+            if has_new_interval or heartbeat.state is not previous.state:
                 self._apply_state(node, member)
-        for other, incarnation, number, age_ms in beat.relays:
+        for other, incarnation, number, age_ms in heartbeat.relays:
             if number > numbers[other]:
                 self._on_relay(other, incarnation, number, now - age_ms / 1000, now)
         return True
@@ -184,7 +186,7 @@ class Members:
     ) -> None:
         member = self._members[node]
         if member.incarnation == incarnation:
-            self._last_beat_numbers[node] = number
+            self._heartbeat_numbers[node] = number
             self._mark_seen(node, member, seen_at, now)
 
     def _find_or_add(self, node: int, incarnation: int, number: int, now: float) -> Member | None:
@@ -197,7 +199,7 @@ class Members:
         if member is not None:
             self._tombstones[node] = _Tombstone(member.incarnation, MAX_NUMBER)
         self._members[node] = Member(incarnation, now)
-        self._last_beat_numbers[node] = 0
+        self._heartbeat_numbers[node] = 0
         self._broken_links.pop(node, None)
         self._deadlines.add(node, now + SUSPECT_FRACTION * MIN_DOWN_S)
         self.events.append(
@@ -225,22 +227,24 @@ class Members:
         self._deadlines.add(node, member.last_seen_at + SUSPECT_FRACTION * member.down_after_s)
 
     def _apply_state(self, node: int, member: Member) -> None:
-        beat = member.beat
-        member.down_after_s = max(MIN_DOWN_S, DOWN_INTERVALS * beat.interval_ms / 1000)
-        if beat.state is State.LEAVING:
+        heartbeat = member.heartbeat
+        member.down_after_s = max(MIN_DOWN_S, DOWN_INTERVALS * heartbeat.interval_ms / 1000)
+        if heartbeat.state is NodeState.LEAVING:
             self._remove(node, Transition.LEFT, MAX_NUMBER)
 
     def _remove(self, node: int, transition: Transition, number: int) -> None:
         member = self._members.pop(node)
-        self._last_beat_numbers[node] = MAX_NUMBER
+        self._heartbeat_numbers[node] = MAX_NUMBER
         self._tombstones[node] = _Tombstone(member.incarnation, number)
         self._deadlines.discard(node)
         self._urgent_relays.pop(node, None)
         self.events.append(MemberEvent(transition, node, member.health))
 
-    def relays(self, now: float, sample: Callable[[list[int], int], list[int]]) -> list[Relay]:
+    def choose_relays(
+        self, now: float, sample: Callable[[list[int], int], list[int]]
+    ) -> list[RelayedHeartbeat]:
         """Choose the heartbeats to relay: those of suspected nodes, and a random selection."""
-        members, numbers = self._members, self._last_beat_numbers
+        members, numbers = self._members, self._heartbeat_numbers
         if not self._relays:
             return []
         others, urgent = list(members), list(self._urgent_relays)
@@ -272,7 +276,7 @@ class Members:
         member = self._members.get(node)
         if member is None or member.incarnation != suspicion.incarnation or node == reporter:
             return
-        if self._last_beat_numbers[node] > suspicion.number and member.health is Health.ALIVE:
+        if self._heartbeat_numbers[node] > suspicion.number and member.health is Health.ALIVE:
             self._urgent_relays[node] = None
         if member.suspicion is None:
             member.suspicion = _SuspectState()
@@ -287,7 +291,7 @@ class Members:
         self.events.append(MemberEvent(Transition.SUSPECT, node, Health.ALIVE))
         if node in self._broken_links or len(suspicion.reporters) < REPORTERS:
             self.suspicions.append(
-                Suspicion(node, member.incarnation, self._last_beat_numbers[node])
+                Suspicion(node, member.incarnation, self._heartbeat_numbers[node])
             )
         self._deadlines.add(node, now)
 
@@ -308,7 +312,7 @@ class Members:
             elif member.health is Health.SUSPECT:
                 self._check_suspect(node, member, now)
             elif now >= member.last_seen_at + FORGET_AFTER_S:
-                self._remove(node, Transition.FORGOTTEN, self._last_beat_numbers[node])
+                self._remove(node, Transition.FORGOTTEN, self._heartbeat_numbers[node])
             else:
                 self._deadlines.add(node, member.last_seen_at + FORGET_AFTER_S)
 
@@ -355,7 +359,7 @@ class Members:
             and member.suspicion
             and not member.suspicion.reporters
         )
-        nodes = len(self.alive) + 1
+        nodes = len(self.active) + 1
         if nodes < ISOLATION_MIN_NODES or unconfirmed <= ISOLATION_FRACTION * (nodes - 1):
             self._isolation_ends_at = math.inf
             return now
@@ -373,8 +377,8 @@ class Members:
                 member.suspicion.since = min(now, member.suspicion.since + paused_s)
         self._grace_until = max(self._grace_until, grace_until)
 
-    def freeze(self, now: float) -> None:
-        """Handle losing all links: suspect every node, but mark none as down until `thaw`."""
+    def on_disconnected(self, now: float) -> None:
+        """Handle losing all links: suspect all nodes, but mark none down until a link is up."""
         self._is_disconnected = True
         for node, member in self._members.items():
             if member.health is Health.ALIVE:
@@ -383,7 +387,7 @@ class Members:
                 member.health = Health.SUSPECT
                 self.events.append(MemberEvent(Transition.SUSPECT, node, Health.ALIVE))
 
-    def thaw(self, now: float) -> None:
+    def on_reconnected(self, now: float) -> None:
         """Restart all deadlines, since a link is up again."""
         self._is_disconnected = False
         for node, member in self._members.items():

@@ -4,7 +4,7 @@
   their status is unknown. A user without sessions goes offline after a grace period (linger), so
   that reloading a page causes no change.
 - While this node's view may be outdated, the caller puts presence *on hold*, and no user goes
-  offline. A user whose grace period ends has the status unknown until `release` is called.
+  offline. A user whose grace period ends has the status unknown until `end_hold` is called.
 - Applying a change to the previous list gives the current list. A change omits users who both
   connected and left since the previous change.
 """
@@ -19,7 +19,7 @@ from typing import NamedTuple
 from zmqchat.cluster.deadlines import Deadlines
 
 LINGER_S = 5.0  # how long a user stays online after closing the last page
-RETURN_LINGER_S = 0.5  # grace period after a long mesh outage, once all logs are in sync
+POST_OUTAGE_LINGER_S = 0.5  # grace period after a long mesh outage, once all logs are in sync
 LONG_LINGER_S = 30.0  # grace period while a draining node's clients reconnect to other nodes
 
 
@@ -49,7 +49,7 @@ class OnlineChange(NamedTuple):
 
 
 class OnlineUsers:
-    """The users who are not offline, and the changes since the last `take`."""
+    """The users who are not offline, and the changes since the last `take_change`."""
 
     def __init__(self) -> None:
         self.version = 0
@@ -58,7 +58,7 @@ class OnlineUsers:
         self._linger_deadlines: dict[str, float] = {}  # user -> end of the grace period
         self._deadlines: Deadlines[str] = Deadlines()
         self._held: dict[str, None] = {}  # users whose grace period ended during a hold
-        self._previous: dict[str, OnlineStatus] = {}  # statuses at the last `take`, if changed
+        self._previous: dict[str, OnlineStatus] = {}  # old statuses, until `take_change`
 
     @property
     def users(self) -> Mapping[str, OnlineStatus]:
@@ -66,15 +66,15 @@ class OnlineUsers:
         return self._status
 
     @property
-    def next(self) -> float:
+    def next_due(self) -> float:
         """When to call `expire`."""
-        return self._deadlines.next
+        return self._deadlines.next_due
 
     @property
-    def changed(self) -> bool:
+    def has_changes(self) -> bool:
         return bool(self._previous)
 
-    def move(
+    def update_sessions(
         self,
         users: Iterable[str],
         now: float,
@@ -134,14 +134,14 @@ class OnlineUsers:
                 del self._linger_deadlines[user]
                 self._set(user, OnlineStatus.OFFLINE)
 
-    def release(self, now: float, linger_s: float = LINGER_S) -> None:
+    def end_hold(self, now: float, linger_s: float = LINGER_S) -> None:
         """End the hold and restart all grace periods."""
         self._held.clear()
         for user, deadline in self._linger_deadlines.items():
             self._linger_deadlines[user] = max(deadline, now + linger_s)
             self._deadlines.add(user, self._linger_deadlines[user])
 
-    def take(self) -> OnlineChange | None:
+    def take_change(self) -> OnlineChange | None:
         """Return the changes since the last call, or None."""
         changed, self._previous = self._previous, {}
         users_by_status: dict[OnlineStatus, list[str]] = {status: [] for status in OnlineStatus}

@@ -21,7 +21,7 @@ from collections.abc import Callable, Collection
 from zmqchat.cluster.members import FORGET_AFTER_S, Health, Members
 from zmqchat.errors import StoreUnavailable
 from zmqchat.mesh.bus import Bus, Peer
-from zmqchat.protocol.mesh_frames import Header, State
+from zmqchat.protocol.mesh_frames import Header, NodeState
 from zmqchat.store import nodes
 from zmqchat.store.database import Store
 from zmqchat.store.records import NodeRecord
@@ -49,7 +49,7 @@ class Peers:
         configured_names: Collection[str],
         *,
         rng: random.Random,
-        state: Callable[[], State],
+        state: Callable[[], NodeState],
         now: Callable[[], float],
     ) -> None:
         self.own = own
@@ -77,13 +77,13 @@ class Peers:
         }
         own = records.pop(self.own.number, None)
         self._records = records
-        self._bus.follow(
+        self._bus.set_peers(
             Peer(peer.number, peer.name, peer.mesh)
             for peer in records.values()
             if peer.http
             or self._members.get(peer.number) is not None  # registered, or still active
         )
-        is_running = self._state() in (State.JOINING, State.UP)
+        is_running = self._state() in (NodeState.JOINING, NodeState.UP)
         if is_running and own is not None:
             await self._check_own_record(own)
         callbacks, self._name_callbacks = self._name_callbacks, []
@@ -101,7 +101,7 @@ class Peers:
         elif record.incarnation == self.own.incarnation and not record.http:
             # Peers have unregistered this node, but it is still running.
             await self._store.write(
-                nodes.announce,
+                nodes.update_addresses,
                 record.number,
                 record.incarnation,
                 http=self.own.http,
@@ -115,7 +115,7 @@ class Peers:
         except (StoreUnavailable, TimeoutError) as error:
             log.warning("cannot unregister this node from the database: %r", error)
 
-    def expected(self) -> list[int]:
+    def expected_nodes(self) -> list[int]:
         """Return the numbers of the nodes that are probably alive, connected or not."""
         members = self._members
         return [
@@ -171,11 +171,11 @@ class Peers:
 
         The table also lists former nodes, whose URLs must no longer be trusted.
         """
-        alive = self._members.alive
+        active = self._members.active
         trusted = (
             r
             for r in self._records.values()
-            if r.name in self._configured_names or r.number in alive
+            if r.name in self._configured_names or r.number in active
         )
         return [self.own.url, *(record.url for record in trusted)]
 
@@ -194,7 +194,7 @@ class Peers:
         entire burst of clients to one node.
         """
         loads = self._live_loads()
-        if self._state() is State.UP or not loads:
+        if self._state() is NodeState.UP or not loads:
             loads.append((self.own, own_sessions))
         record, _ = min(self._rng.sample(loads, min(2, len(loads))), key=lambda load: load[1])
         return record
@@ -206,9 +206,9 @@ class Peers:
 
     def _live_loads(self) -> list[tuple[NodeRecord, int]]:
         return [
-            (self._records[node], member.beat.sessions)
-            for node, member in self._members.alive.items()
+            (self._records[node], member.heartbeat.sessions)
+            for node, member in self._members.active.items()
             if node in self._records
             and member.health is Health.ALIVE
-            and member.beat.state is State.UP
+            and member.heartbeat.state is NodeState.UP
         ]

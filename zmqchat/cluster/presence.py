@@ -10,7 +10,7 @@ import math
 from collections.abc import Iterable
 
 from zmqchat.cluster.members import Members
-from zmqchat.cluster.online import LINGER_S, RETURN_LINGER_S, Certainty, OnlineUsers
+from zmqchat.cluster.online import LINGER_S, POST_OUTAGE_LINGER_S, Certainty, OnlineUsers
 from zmqchat.cluster.sync import LogSync
 from zmqchat.protocol.mesh_frames import SessionEntry
 
@@ -28,20 +28,20 @@ class ClusterPresence:
         self._grace_until = -math.inf
 
     @property
-    def changed(self) -> bool:
-        return self.customers.changed or self.agents.changed
+    def has_changes(self) -> bool:
+        return self.customers.has_changes or self.agents.has_changes
 
     @property
-    def next(self) -> float:
+    def next_due(self) -> float:
         """When to call `expire`."""
         hold_deadline = (
             self._hold_deadline()
             if self._is_on_hold and not self._members.is_disconnected
             else math.inf
         )
-        return min(self.customers.next, self.agents.next, hold_deadline)
+        return min(self.customers.next_due, self.agents.next_due, hold_deadline)
 
-    def move(
+    def update_sessions(
         self,
         sessions: Iterable[SessionEntry],
         now: float,
@@ -53,9 +53,9 @@ class ClusterPresence:
         customers: list[str] = []
         agents: list[str] = []
         for session in sessions:
-            (agents if session.agent else customers).append(session.user)
-        self.customers.move(customers, now, old, new, linger_s)
-        self.agents.move(agents, now, old, new, linger_s)
+            (agents if session.is_agent else customers).append(session.user)
+        self.customers.update_sessions(customers, now, old, new, linger_s)
+        self.agents.update_sessions(agents, now, old, new, linger_s)
 
     def hold_until(self, until: float) -> None:
         """Prevent users from going offline before this time."""
@@ -69,7 +69,7 @@ class ClusterPresence:
         elif self._is_on_hold and now >= self._hold_deadline():
             self._is_on_hold = False
             for users in (self.customers, self.agents):
-                users.release(now, RETURN_LINGER_S if self.had_long_outage else LINGER_S)
+                users.end_hold(now, POST_OUTAGE_LINGER_S if self.had_long_outage else LINGER_S)
             self.had_long_outage = False
         self.customers.expire(now, hold=self._is_on_hold)
         self.agents.expire(now, hold=self._is_on_hold)

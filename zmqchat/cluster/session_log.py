@@ -30,7 +30,7 @@ class _Change(NamedTuple):
 
 
 def session_hash(entry: SessionEntry) -> int:
-    text = b"%d/%d/%s" % (entry.session, entry.agent, entry.user.encode())
+    text = b"%d/%d/%s" % (entry.session, entry.is_agent, entry.user.encode())
     return int.from_bytes(hashlib.blake2b(text, digest_size=8).digest(), "big")
 
 
@@ -92,7 +92,7 @@ class SessionLog:
             version += 1
             self._recent_start = version, self._recent.popleft().hash
 
-    def answer(self, request: SyncRequest) -> Sequence[Delta | Snapshot]:
+    def build_response(self, request: SyncRequest) -> Sequence[Delta | Snapshot]:
         """Return the frames that update a peer to the current version."""
         peer_state = request.have_version, request.have_hash
         if peer_state == (self.version, self.hash):
@@ -254,4 +254,4 @@ class PeerLogs:
 
 
 def _count_agents(entries: Iterable[SessionEntry]) -> int:
-    return sum(entry.agent for entry in entries)
+    return sum(entry.is_agent for entry in entries)

@@ -57,9 +57,9 @@ class SyncRequester:
         self._in_flight = 0
 
     @property
-    def next(self) -> float:
+    def next_due(self) -> float:
         """When to call `due`."""
-        return self._deadlines.next
+        return self._deadlines.next_due
 
     def __len__(self) -> int:
         return len(self._gaps)
@@ -150,17 +150,17 @@ class SyncResponder:
         self._frames: deque[tuple[int, SyncResponse]] = deque()
         self._budget_bytes = float(BURST_BYTES)  # token bucket: bytes that may be sent now
         self._refilled_at = -math.inf
-        self.next = math.inf  # when to call `due`
+        self.next_due = math.inf  # when to call `due`
 
     def on_request(self, node: int, request: SyncRequest, now: float) -> None:
         if self._frames and self._frames[0][0] == node:
             return
         self._requests.setdefault(node, request)
-        self.next = min(self.next, now)
+        self.next_due = min(self.next_due, now)
 
     def due(self, now: float) -> list[tuple[int, SyncResponse]]:
         """Return the frames that may be sent now, each with its target node."""
-        if now < self.next:
+        if now < self.next_due:
             return []
         refilled_bytes = self._budget_bytes + (now - self._refilled_at) * RATE_BYTES_S
         self._budget_bytes, self._refilled_at = min(refilled_bytes, BURST_BYTES), now
@@ -170,7 +170,7 @@ class SyncResponder:
             self._budget_bytes -= _estimate_size(frame)
             ready.append((node, frame))
         pending = self._frames or self._requests
-        self.next = (
+        self.next_due = (
             now + max(0.0, -self._budget_bytes / RATE_BYTES_S) + 0.001 if pending else math.inf
         )
         return ready
@@ -201,31 +201,31 @@ class LogSync:
         uniform: Callable[[float, float], float],
     ) -> None:
         self.requester = SyncRequester(uniform)
-        self._responder = SyncResponder(own_log.answer)
+        self._responder = SyncResponder(own_log.build_response)
         self._incarnation = incarnation
         self._logs = peer_logs
         self._members = members
 
     @property
-    def next(self) -> float:
+    def next_due(self) -> float:
         """When to call `due`."""
-        return min(self.requester.next, self._responder.next)
+        return min(self.requester.next_due, self._responder.next_due)
 
     def is_in_sync(self, node: int) -> bool:
         """Whether the copy of a node's session log is complete."""
         member = self._members.get(node)
         if member is None:
             return True
-        beat = member.beat
-        return self._logs.is_up_to_date(node, member.incarnation, beat.version, beat.hash)
+        heartbeat = member.heartbeat
+        return self._logs.is_up_to_date(node, member.incarnation, heartbeat.version, heartbeat.hash)
 
     def is_all_in_sync(self) -> bool:
         return all(
             member.health is Health.ALIVE and self.is_in_sync(node)
-            for node, member in self._members.alive.items()
+            for node, member in self._members.active.items()
         )
 
-    def compare(self, header: Header, reported: tuple[int, int], now: float) -> None:
+    def request_if_behind(self, header: Header, reported: tuple[int, int], now: float) -> None:
         """Request missing entries if the copy is behind the ``reported`` version and hash."""
         node = header.node
         if self._members.get(node) is None:
@@ -248,7 +248,7 @@ class LogSync:
             self.requester.extend_timeout(node, now)
             changes = self._logs.on_snapshot(node, incarnation, frame)
             reported = frame.version, frame.hash
-        self.compare(header, reported, now)
+        self.request_if_behind(header, reported, now)
         if self._logs.version(node) != previous_version:
             self.requester.on_progress(node, now)
         return changes
@@ -268,4 +268,4 @@ class LogSync:
 
     def _max_backoff_s(self, node: int) -> float:
         member = self._members.get(node)
-        return 2 * member.beat.interval_ms / 1000 if member is not None else 0.0
+        return 2 * member.heartbeat.interval_ms / 1000 if member is not None else 0.0

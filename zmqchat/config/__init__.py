@@ -31,13 +31,22 @@ from zmqchat.config.secrets import (
     check_files,
     check_secrets,
     fingerprint,
-    mail_password,
-    mesh_keys,
     new_key,
     read_channel_secrets,
     read_cluster_secret,
-    site_secrets,
-    webhook_secrets,
+    read_mail_password,
+    read_site_secrets,
+    read_webhook_secrets,
+    resolve_mesh_keys,
 )
-from zmqchat.config.shop import Auth, ContactForm, Files, Hours, Look, Retention, SessionRules, Site
+from zmqchat.config.shop import (
+    Appearance,
+    Auth,
+    ContactForm,
+    Files,
+    Hours,
+    Retention,
+    SessionRules,
+    Site,
+)
 from zmqchat.config.teams import ReadLog, Routing, TeamConfig

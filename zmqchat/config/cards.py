@@ -18,14 +18,14 @@ import msgspec
 from zmqchat.config.alerts import Alerts
 from zmqchat.config.channels import ChannelConfig
 from zmqchat.config.desk import DeskConfig
-from zmqchat.config.key_specs import EDITABLE, KeySpec, keys
+from zmqchat.config.key_specs import EDITABLE, KeySpec, section_keys
 from zmqchat.config.outbound import Mail, Webhook
 from zmqchat.config.schema import Config
 from zmqchat.config.shop import Auth, Files, Retention, Site, Support
 from zmqchat.config.sso import SsoConfig
 from zmqchat.config.teams import ReadLog, Routing, TeamConfig
 
-NO_ITEM_ID = "-"  # the `CardId.item` of a section that is not a list
+NO_ITEM_ID = "-"  # the `CardId.item_id` of a section that is not a list
 
 # The default values for each section's card.
 DEFAULTS: dict[str, msgspec.Struct] = {
@@ -55,10 +55,10 @@ class CardId(NamedTuple):
     """Identifies a card by its section and, in a list section, by the item's name or id."""
 
     section: str
-    item: str = NO_ITEM_ID
+    item_id: str = NO_ITEM_ID
 
     def __str__(self) -> str:
-        return self.section if self.item == NO_ITEM_ID else f"{self.section}/{self.item}"
+        return self.section if self.item_id == NO_ITEM_ID else f"{self.section}/{self.item_id}"
 
 
 @functools.cache
@@ -70,10 +70,10 @@ def editable_keys(section: str) -> dict[str, KeySpec]:
 def _walk_editable_keys(
     section_type: type[msgspec.Struct], prefix: str
 ) -> Iterator[tuple[str, KeySpec]]:
-    for name, key in keys(section_type).items():
+    for name, key in section_keys(section_type).items():
         if prefix or key.scope is EDITABLE:
             if key.is_section:
-                yield from _walk_editable_keys(key.kind, f"{prefix}{name}.")
+                yield from _walk_editable_keys(key.value_type, f"{prefix}{name}.")
             else:
                 yield prefix + name, key
 
@@ -97,7 +97,7 @@ def with_values(config: _Section, values: Mapping[str, Any]) -> _Section:
 
 
 def webhook_id(url: str) -> str:
-    """Return the `CardId.item` of a webhook defined in nodes.yaml."""
+    """Return the `CardId.item_id` of a webhook defined in nodes.yaml."""
     return hashlib.blake2b(url.encode(), digest_size=8).hexdigest()
 
 

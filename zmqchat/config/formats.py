@@ -213,7 +213,7 @@ LANGUAGE = ValueFormat(
     lambda text: _LANGUAGE.fullmatch(text) is not None,
     normalize=lambda text: text.strip().lower().replace("_", "-"),
 )
-ZONE = ValueFormat(
+TIME_ZONE = ValueFormat(
     "a time zone, such as Europe/Berlin or Asia/Shanghai", is_zone, normalize=normalize_zone
 )
 SHIFTS = ValueFormat(

@@ -28,7 +28,7 @@ EDITABLE = Scope.EDITABLE
 class KeySpec(NamedTuple):
     """The definition of a key, or of the items of a list."""
 
-    kind: Any  # its type, without annotations
+    value_type: Any  # without annotations
     value_format: ValueFormat | None = None
     description: str = ""
     default: Any = msgspec.NODEFAULT
@@ -46,17 +46,19 @@ class KeySpec(NamedTuple):
 
     @property
     def is_section(self) -> bool:
-        return isinstance(self.kind, type) and issubclass(self.kind, msgspec.Struct)
+        return isinstance(self.value_type, type) and issubclass(self.value_type, msgspec.Struct)
 
     @property
-    def item(self) -> KeySpec | None:
+    def item_spec(self) -> KeySpec | None:
         """The definition of a list's items, or None if the key is not a list."""
-        return key_spec(get_args(self.kind)[0]) if get_origin(self.kind) is list else None
+        return (
+            key_spec(get_args(self.value_type)[0]) if get_origin(self.value_type) is list else None
+        )
 
     @property
     def is_translated(self) -> bool:
         """Whether the value maps language tags to texts."""
-        return get_origin(self.kind) is dict
+        return get_origin(self.value_type) is dict
 
     @property
     def translation_spec(self) -> KeySpec:
@@ -73,35 +75,35 @@ class KeySpec(NamedTuple):
         if self.range is not None:
             low, high = self.range
             return (
-                f"a {'whole ' if self.kind in (int, int | None) else ''}number"
+                f"a {'whole ' if self.value_type in (int, int | None) else ''}number"
                 f" from {low:,} to {high:,}"
             )
         if self.is_section:
-            return f"the keys {', '.join(keys(self.kind))}"
-        if get_origin(self.kind) is Literal:
-            *others, last = get_args(self.kind)
+            return f"the keys {', '.join(section_keys(self.value_type))}"
+        if get_origin(self.value_type) is Literal:
+            *others, last = get_args(self.value_type)
             return f"{', '.join(others)} or {last}"
-        return "true or false" if self.kind is bool else "a list"
+        return "true or false" if self.value_type is bool else "a list"
 
 
 def key_spec(hint: Any, default: Any = msgspec.NODEFAULT) -> KeySpec:
-    kind, *extras = get_args(hint) if get_origin(hint) is Annotated else (hint,)
+    value_type, *extras = get_args(hint) if get_origin(hint) is Annotated else (hint,)
     # An optional key with a range must be written as ``Annotated[…] | None`` for msgspec.
-    if get_origin(kind) is Union:
-        inner, *constraints = get_args(get_args(kind)[0])
-        kind, extras = inner | None, [*extras, *constraints]
+    if get_origin(value_type) is Union:
+        inner, *constraints = get_args(get_args(value_type)[0])
+        value_type, extras = inner | None, [*extras, *constraints]
     value_format = next((extra for extra in extras if isinstance(extra, ValueFormat)), None)
     description = next((extra for extra in extras if isinstance(extra, str)), "")
     meta = next((extra for extra in extras if isinstance(extra, Meta)), Meta())
     scope = EDITABLE if EDITABLE in extras else Scope.FILE
-    key = KeySpec(kind, value_format, description, default, meta, scope)
+    key = KeySpec(value_type, value_format, description, default, meta, scope)
     if key.is_section and not description:
-        return key._replace(description=" ".join(kind.__doc__.split()))
+        return key._replace(description=" ".join(value_type.__doc__.split()))
     return key
 
 
 @functools.cache
-def keys(section: type[msgspec.Struct]) -> dict[str, KeySpec]:
+def section_keys(section: type[msgspec.Struct]) -> dict[str, KeySpec]:
     return {
         field.name: key_spec(
             field.type,

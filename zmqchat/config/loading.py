@@ -18,13 +18,13 @@ import msgspec
 from zmqchat.config import database_url
 from zmqchat.config.channels import ChannelConfig
 from zmqchat.config.formats import DATABASE, LANGUAGE, sqlite_path
-from zmqchat.config.key_specs import KeySpec, keys
+from zmqchat.config.key_specs import KeySpec, section_keys
 from zmqchat.config.log import Log
 from zmqchat.config.network import Node, Tls
 from zmqchat.config.outbound import Webhook
 from zmqchat.config.rules import rule_violations
 from zmqchat.config.schema import Config
-from zmqchat.config.secrets import mesh_keys
+from zmqchat.config.secrets import resolve_mesh_keys
 from zmqchat.config.shop import Site
 from zmqchat.config.yaml_file import read_yaml
 from zmqchat.errors import ConfigError
@@ -65,7 +65,7 @@ def _build_config(raw: object, path: Path, environ: Mapping[str, str]) -> Config
     raw = normalize(raw, KeySpec(Config))
     _raise_if_any(find_errors(raw, KeySpec(Config), ""))
     config = msgspec.convert(raw, Config)
-    effective_keys = mesh_keys(config.mesh, path.parent, environ)
+    effective_keys = resolve_mesh_keys(config.mesh, path.parent, environ)
     mesh = msgspec.structs.replace(config.mesh, keys=effective_keys)
     tls = Tls(
         *(_resolve_path(path, file) for file in (config.tls.cert, config.tls.key, config.tls.ca))
@@ -103,12 +103,12 @@ def effective_log(log: Log, environ: Mapping[str, str] = os.environ) -> Log:
     Raises `ConfigError` if an override is invalid.
     """
     options = {
-        key: normalize(environ[name], keys(Log)[key])
+        key: normalize(environ[name], section_keys(Log)[key])
         for key, name in LOG_VARIABLES.items()
         if environ.get(name)
     }
     for key, value in options.items():
-        _raise_if_any(find_errors(value, keys(Log)[key], LOG_VARIABLES[key]))
+        _raise_if_any(find_errors(value, section_keys(Log)[key], LOG_VARIABLES[key]))
     return msgspec.structs.replace(log, **options)
 
 
@@ -181,13 +181,13 @@ def normalize(value: Any, key: KeySpec) -> Any:
     Invalid values are not changed; `find_errors` reports them.
     """
     if key.is_section and isinstance(value, dict):
-        specs = keys(key.kind)
+        specs = section_keys(key.value_type)
         return {
             name: normalize(item, specs[name]) if name in specs else item
             for name, item in value.items()
         }
-    if key.item is not None and isinstance(value, list):
-        return [normalize(item, key.item) for item in value]
+    if key.item_spec is not None and isinstance(value, list):
+        return [normalize(item, key.item_spec) for item in value]
     if key.is_translated and isinstance(value, dict):
         texts = {
             # YAML parses `no`, the language tag for Norwegian, as false.
@@ -197,10 +197,12 @@ def normalize(value: Any, key: KeySpec) -> Any:
             for tag, text in value.items()
         }
         return {tag: text for tag, text in texts.items() if text != ""}
-    if get_origin(key.kind) is Literal:
+    if get_origin(key.value_type) is Literal:
         # YAML parses `off` as false.
         word = "off" if value is False else value.strip().lower() if isinstance(value, str) else ""
-        return next((option for option in get_args(key.kind) if option.lower() == word), value)
+        return next(
+            (option for option in get_args(key.value_type) if option.lower() == word), value
+        )
     if key.value_format is None:
         return value
     if isinstance(value, datetime.date):  # YAML parses unquoted dates
@@ -211,10 +213,10 @@ def normalize(value: Any, key: KeySpec) -> Any:
 def find_errors(value: object, key: KeySpec, path: str) -> Iterator[str]:
     """Yield the errors in the value of a key, recursively."""
     if key.is_section and isinstance(value, dict):
-        yield from _section_errors(value, keys(key.kind), f"{path}." if path else "")
-    elif key.item is not None and isinstance(value, list):
+        yield from _section_errors(value, section_keys(key.value_type), f"{path}." if path else "")
+    elif key.item_spec is not None and isinstance(value, list):
         for index, item in enumerate(value):
-            yield from find_errors(item, key.item, f"{path}[{index}]")
+            yield from find_errors(item, key.item_spec, f"{path}[{index}]")
     elif key.is_translated and isinstance(value, dict):
         for tag, text in value.items():
             yield from find_errors(tag, _LANGUAGE_TAG, path)
@@ -222,7 +224,7 @@ def find_errors(value: object, key: KeySpec, path: str) -> Iterator[str]:
     elif not _is_valid(value, key):
         advice = _quoting_hint(value, key)
         # Also hide a secret that was given as a single value where a list is expected.
-        value_format = (key.item or key).value_format
+        value_format = (key.item_spec or key).value_format
         is_secret = (
             value_format is not None and value_format.secret and isinstance(value, str | int)
         )
@@ -256,10 +258,10 @@ def _section_errors(
 
 
 def _is_valid(value: object, key: KeySpec) -> bool:
-    if key.is_section or key.item is not None:
+    if key.is_section or key.item_spec is not None:
         return False
     try:
-        msgspec.convert(value, key.kind, strict=True)
+        msgspec.convert(value, key.value_type, strict=True)
     except msgspec.ValidationError:
         return False
     if key.range is not None and isinstance(value, int | float):

@@ -76,7 +76,7 @@ class Tls(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = None
 
     @property
-    def in_use(self) -> bool:
+    def is_enabled(self) -> bool:
         return self.cert is not None
 
 

@@ -12,7 +12,7 @@ import msgspec
 import yaml
 
 from zmqchat.config.formats import FILE
-from zmqchat.config.key_specs import KeySpec, keys
+from zmqchat.config.key_specs import KeySpec, section_keys
 from zmqchat.config.outbound import Mail, Webhook
 from zmqchat.config.schema import Config
 from zmqchat.config.secrets import fingerprint
@@ -46,7 +46,7 @@ def as_json(config: Config) -> str:
 
 
 def default_yaml() -> str:
-    return _format_file(_DEFAULTS_HEADER, keys(Config))
+    return _format_file(_DEFAULTS_HEADER, section_keys(Config))
 
 
 def starter_yaml() -> str:
@@ -55,7 +55,7 @@ def starter_yaml() -> str:
 
 
 def _format_file(header: str, names: Iterable[str]) -> str:
-    entries = ("\n".join(_format_entry(name, keys(Config)[name], "")) for name in names)
+    entries = ("\n".join(_format_entry(name, section_keys(Config)[name], "")) for name in names)
     return "\n\n".join([header, *entries]) + "\n"
 
 
@@ -109,7 +109,7 @@ def _normalize_for_hash(value: Any) -> Any:
     if isinstance(value, msgspec.Struct):
         return {
             name: _normalize_for_hash(getattr(value, name))
-            for name, key in keys(type(value)).items()
+            for name, key in section_keys(type(value)).items()
             if key.value_format is not FILE
             if name not in _NEW_KEYS.get(type(value), ()) or getattr(value, name) != key.default
         }
@@ -125,7 +125,7 @@ def _redact(config: Config) -> Config:
 
 
 def _format_section(section: type[msgspec.Struct], indent: str = "") -> Iterator[str]:
-    for name, key in keys(section).items():
+    for name, key in section_keys(section).items():
         yield from _format_entry(name, key, indent)
 
 
@@ -133,11 +133,13 @@ def _format_entry(name: str, key: KeySpec, indent: str) -> Iterator[str]:
     yield from _format_comment(key, indent)
     if key.is_section:
         yield f"{indent}{name}:"
-        yield from _format_section(key.kind, indent + "  ")
-    elif key.item is not None and key.item.is_section:
+        yield from _format_section(key.value_type, indent + "  ")
+    elif key.item_spec is not None and key.item_spec.is_section:
         yield f"{indent}{name}:{'' if key.required else ' []'}"
         prefix = "" if key.required else "# "
-        yield from (f"{prefix}{line}" for line in _format_item(key.item.kind, indent + "  "))
+        yield from (
+            f"{prefix}{line}" for line in _format_item(key.item_spec.value_type, indent + "  ")
+        )
     else:
         yield f"{indent}{name}: {json.dumps(_default_or_example(key), ensure_ascii=False)}"
 
@@ -155,7 +157,7 @@ def _format_item(section: type[msgspec.Struct], indent: str) -> Iterator[str]:
 
 def _format_comment(key: KeySpec, indent: str) -> list[str]:
     text = key.description
-    if not (key.is_section or key.item is not None):
+    if not (key.is_section or key.item_spec is not None):
         text += f" Expected: {key.expected}."
     return textwrap.wrap(
         text, _WIDTH, initial_indent=f"{indent}# ", subsequent_indent=f"{indent}# "

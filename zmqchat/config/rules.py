@@ -160,7 +160,7 @@ def _check_tls(config: Config) -> Iterator[str]:
 
 def _check_https_urls(config: Config) -> Iterator[str]:
     for index, node in enumerate(config.nodes):
-        if config.tls.in_use and node.url is not None and node.url.startswith("http:"):
+        if config.tls.is_enabled and node.url is not None and node.url.startswith("http:"):
             yield f"nodes[{index}].url: must use https:// when tls is set, got {node.url}"
 
 

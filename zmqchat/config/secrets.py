@@ -31,7 +31,7 @@ KEYS_VARIABLE = "ZMQCHAT_MESH_KEYS"
 MAX_KEYS = 2  # the current key, plus the previous or next key during a rotation
 
 
-def mesh_keys(
+def resolve_mesh_keys(
     mesh: Mesh,
     directory: Path,
     environ: Mapping[str, str] = os.environ,
@@ -110,7 +110,7 @@ def _key_errors(source: str, keys: list[str]) -> Iterator[str]:
         yield f"{source}: the same key is listed twice"
 
 
-def site_secrets(config: Config) -> dict[str, bytes]:
+def read_site_secrets(config: Config) -> dict[str, bytes]:
     """Read the secret of each site that has one. Raises `ConfigError` on failure.
 
     White space and a byte-order mark around a secret are ignored, since editors add them.
@@ -124,8 +124,8 @@ def site_secrets(config: Config) -> dict[str, bytes]:
     }
 
 
-def webhook_secrets(config: Config) -> list[bytes]:
-    """Read the secret of each webhook, as `site_secrets` does."""
+def read_webhook_secrets(config: Config) -> list[bytes]:
+    """Read the secret of each webhook, as `read_site_secrets` does."""
     return [
         _read_secret(f"webhooks[{index}].secret_file", Path(webhook.secret_file))
         for index, webhook in enumerate(config.webhooks)
@@ -145,7 +145,7 @@ def read_channel_secrets(config: Config) -> dict[str, bytes]:
     return secrets_by_id
 
 
-def mail_password(config: Config) -> str | None:
+def read_mail_password(config: Config) -> str | None:
     """Read the SMTP password, if configured. Raises `ConfigError` if the file is unreadable."""
     path = config.mail.password_file
     if path is None:
@@ -162,10 +162,10 @@ def check_secrets(config: Config) -> None:
     """Read all secrets as a node does when it starts; raise `ConfigError` with all errors."""
     _read_all(
         read_cluster_secret,
-        lambda: site_secrets(config),
-        lambda: webhook_secrets(config),
+        lambda: read_site_secrets(config),
+        lambda: read_webhook_secrets(config),
         lambda: read_channel_secrets(config),
-        lambda: mail_password(config),
+        lambda: read_mail_password(config),
         lambda: read_sso_secret(config),
     )
 

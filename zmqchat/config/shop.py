@@ -20,8 +20,8 @@ from zmqchat.config.formats import (
     ORIGIN,
     QUESTIONS,
     SHIFTS,
+    TIME_ZONE,
     TITLE,
-    ZONE,
 )
 from zmqchat.config.key_specs import EDITABLE
 from zmqchat.protocol.file_types import FILE_TYPES
@@ -31,7 +31,7 @@ from zmqchat.protocol.names import DESK
 class Hours(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """Opening hours of the desk."""
 
-    time_zone: Annotated[str, ZONE, "Time zone of all hours below."] = "UTC"
+    time_zone: Annotated[str, TIME_ZONE, "Time zone of all hours below."] = "UTC"
     weekdays: Annotated[
         str, SHIFTS, "Default for Monday to Friday; each day's own key overrides it."
     ] = ""
@@ -88,7 +88,7 @@ class ContactForm(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     question: Annotated[dict[str, str], "Custom text for the form's question."] = {}
 
 
-class Look(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class Appearance(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """Appearance of the chat on a site. Attributes of the widget tag override it."""
 
     colour: Annotated[
@@ -130,7 +130,7 @@ class Site(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         EDITABLE,
         "Origins of the pages that may embed the chat in a frame.",
     ] = []
-    look: Annotated[Look, EDITABLE] = Look()
+    look: Annotated[Appearance, EDITABLE] = Appearance()
     hours: Annotated[
         Hours, EDITABLE, "Opening hours for customers of this site, instead of support.hours."
     ] = Hours()

@@ -146,7 +146,7 @@ class TranscriptDocument:
 
     def _entry_item(self, entry: Entry) -> DocumentItem:
         title = self._desk_t(
-            f"entry.{entry_phrase(entry)}",
+            f"entry.{entry_key_suffix(entry)}",
             agent=entry.agent,
             name=self._display_name(entry.to or ""),
             team=self._teams.get(entry.team or "", entry.team),
@@ -164,7 +164,7 @@ class TranscriptDocument:
         return local.isoformat(" ", "seconds")
 
 
-def entry_phrase(entry: Entry) -> str:
+def entry_key_suffix(entry: Entry) -> str:
     """Return the suffix of an entry's translation key, as ``entryText`` in entries.js does."""
     if entry.reason in tuple(AssignmentReason):
         if not entry.to:

@@ -25,7 +25,7 @@ from collections.abc import Callable
 import zmq
 
 from zmqchat.log import RateLimitedLog
-from zmqchat.mesh.bus import NO_KEY, UNFINISHED, WRONG_KEY, BusCounts
+from zmqchat.mesh.bus import HANDSHAKE_INCOMPLETE, NO_KEY, WRONG_KEY, BusCounts
 from zmqchat.mesh.keys import ZAP_DOMAIN, Keys
 from zmqchat.mesh.links import EVENT, open_monitor
 
@@ -132,7 +132,7 @@ class Authenticator:
             case zmq.Event.HANDSHAKE_SUCCEEDED:
                 self._on_connected()
             case zmq.Event.HANDSHAKE_FAILED_NO_DETAIL:
-                self._counts.refused[UNFINISHED] += 1
+                self._counts.refused[HANDSHAKE_INCOMPLETE] += 1
             case zmq.Event.HANDSHAKE_FAILED_PROTOCOL:
                 state.failure = (
                     NO_KEY if value == zmq.PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH else WRONG_KEY

@@ -33,8 +33,8 @@ DRAIN_LIMIT = 256  # maximum number of frames read from a socket per wake-up
 # Metric labels for the reasons why an incoming connection was rejected.
 NO_KEY = "no_key"
 WRONG_KEY = "wrong_key"
-UNFINISHED = "unfinished"  # the handshake timed out or was aborted by the peer
-REJECTION_REASONS = (NO_KEY, WRONG_KEY, UNFINISHED)
+HANDSHAKE_INCOMPLETE = "unfinished"  # the handshake timed out or was aborted by the peer
+REJECTION_REASONS = (NO_KEY, WRONG_KEY, HANDSHAKE_INCOMPLETE)
 
 
 class Peer(NamedTuple):
@@ -110,7 +110,7 @@ class Bus(Protocol):
     def start(self, sink: Sink) -> None:
         """Start receiving, beginning with frames that have already arrived."""
 
-    def follow(self, peers: Iterable[Peer]) -> None:
+    def set_peers(self, peers: Iterable[Peer]) -> None:
         """Receive from exactly these peers; call this again after every change."""
 
     def publish_chat(self, chat: ChatFrame) -> None:

@@ -22,7 +22,7 @@ from zmqchat.mesh.authenticator import Authenticator
 from zmqchat.mesh.bus import BusCounts
 from zmqchat.mesh.keys import NO_KEYS, Keys
 from zmqchat.mesh.socket_options import bind, open_socket
-from zmqchat.process import notify
+from zmqchat.process import notify_supervisor
 
 WAKE_INTERVAL_S = 1.0  # maximum delay before a signal is noticed
 
@@ -80,9 +80,9 @@ class ForwarderProxy:
         A signal that arrives just before this thread sleeps does not wake it, and its handler
         would never run, so the wait is interrupted regularly.
         """
-        notify("READY=1")
+        notify_supervisor("READY=1")
         while True:
-            notify("WATCHDOG=1")
+            notify_supervisor("WATCHDOG=1")
             with contextlib.suppress(queue.Empty):
                 return self._stop_queue.get(timeout=WAKE_INTERVAL_S)
 

@@ -63,7 +63,7 @@ _MONITORED_EVENTS = (
 _monitor_numbers = itertools.count(1)
 
 
-class Link(enum.Enum):
+class LinkState(enum.Enum):
     """The state of a connection."""
 
     UP = "up"
@@ -72,11 +72,11 @@ class Link(enum.Enum):
 
 
 # Valid state transitions. None stands for a link that has never been up.
-_TRANSITIONS: dict[Link | None, frozenset[Link]] = {
-    None: frozenset({Link.UP}),
-    Link.UP: frozenset({Link.LOST}),
-    Link.LOST: frozenset({Link.REFUSED, Link.UP}),
-    Link.REFUSED: frozenset({Link.UP}),
+_TRANSITIONS: dict[LinkState | None, frozenset[LinkState]] = {
+    None: frozenset({LinkState.UP}),
+    LinkState.UP: frozenset({LinkState.LOST}),
+    LinkState.LOST: frozenset({LinkState.REFUSED, LinkState.UP}),
+    LinkState.REFUSED: frozenset({LinkState.UP}),
 }
 
 
@@ -93,7 +93,7 @@ class Links:
         socket: zmq.SyncSocket,
         counts: BusCounts,
         on_socket_call: Callable[[], None],
-        on_change: Callable[[str, Link], None],
+        on_change: Callable[[str, LinkState], None],
         resolver: HostResolver,
         keys: Keys = NO_KEYS,
     ) -> None:
@@ -106,9 +106,9 @@ class Links:
         self._event_monitor = Monitor(socket, _MONITORED_EVENTS, self._on_event)
         self._resolver = resolver
         resolver.on_change(self._connect_resolved)
-        self._requested: frozenset[str] = frozenset()  # unresolved endpoints passed to `follow`
+        self._requested: frozenset[str] = frozenset()  # the endpoints, before resolving
         self._resolved: dict[str, str] = {}  # resolved endpoint -> unresolved endpoint
-        self._states: dict[str, Link] = {}  # omits links that have never been up
+        self._states: dict[str, LinkState] = {}  # omits links that have never been up
         self._watchdogs: dict[str, asyncio.TimerHandle] = {}
         self._broken: set[str] = set()  # links abandoned by libzmq and not yet reconnected
         self._last_lost: str | None = None  # set if the previous event was a DISCONNECTED
@@ -116,7 +116,7 @@ class Links:
     def start(self) -> None:
         self._event_monitor.start()
 
-    def follow(self, endpoints: Iterable[str]) -> None:
+    def set_endpoints(self, endpoints: Iterable[str]) -> None:
         """Connect to exactly these endpoints, once their host names are resolved."""
         wanted = frozenset(endpoints)
         if wanted == self._requested:
@@ -134,7 +134,7 @@ class Links:
         previous, self._resolved = self._resolved, resolved_endpoints
         for endpoint, requested in previous.items() - resolved_endpoints.items():
             if requested in self._requested:  # its host's address has changed
-                self._set_state(endpoint, Link.LOST, requested)
+                self._set_state(endpoint, LinkState.LOST, requested)
             self._forget(endpoint)
             self._disconnect(endpoint)
         for endpoint, _ in resolved_endpoints.items() - previous.items():
@@ -183,26 +183,28 @@ class Links:
         if event == zmq.Event.HANDSHAKE_SUCCEEDED:
             self._on_up(endpoint)
         elif just_lost != endpoint:
-            self._set_state(endpoint, Link.REFUSED, self._resolved[endpoint])
+            self._set_state(endpoint, LinkState.REFUSED, self._resolved[endpoint])
 
     def _on_lost(self, endpoint: str) -> None:
-        if self._states.get(endpoint) is not Link.UP and self._server_keys.record_failure(endpoint):
+        if self._states.get(endpoint) is not LinkState.UP and self._server_keys.record_failure(
+            endpoint
+        ):
             self._reconnect(endpoint)
         else:
             self._start_watchdog(endpoint)
-        self._set_state(endpoint, Link.LOST, self._resolved[endpoint])
+        self._set_state(endpoint, LinkState.LOST, self._resolved[endpoint])
 
     def _on_up(self, endpoint: str) -> None:
         self._server_keys.record_success(endpoint)
         if endpoint in self._broken:
             self._broken.remove(endpoint)
             self._counts.repaired_links += 1
-        self._set_state(endpoint, Link.UP, self._resolved[endpoint])
+        self._set_state(endpoint, LinkState.UP, self._resolved[endpoint])
 
-    def _set_state(self, endpoint: str, state: Link, requested: str) -> None:
+    def _set_state(self, endpoint: str, state: LinkState, requested: str) -> None:
         if state in _TRANSITIONS[self._states.get(endpoint)]:
             self._states[endpoint] = state
-            self._resolver.on_link(requested, connected=state is Link.UP)
+            self._resolver.on_link(requested, connected=state is LinkState.UP)
             self._on_change(requested, state)
 
     def _start_watchdog(self, endpoint: str) -> None:

@@ -22,8 +22,8 @@ import zmq
 from zmqchat.errors import BadFrame
 from zmqchat.mesh.bus import DRAIN_LIMIT, BusCounts, Sink
 from zmqchat.protocol.mesh_codec import (
-    TOPIC_BEAT,
     TOPIC_CHAT,
+    TOPIC_HEARTBEAT,
     TOPIC_PRESENCE,
     TOPIC_TAKEOVER,
     Codec,
@@ -94,12 +94,12 @@ class SocketReader(Generic[T]):
 
 def chat_topics(node: int) -> tuple[bytes, ...]:
     """Return the ZeroMQ topics for chat frames and for probes that test this node's chat link."""
-    return (TOPIC_CHAT, node_topic(node, with_chat=True))
+    return (TOPIC_CHAT, node_topic(node, via_chat_link=True))
 
 
 def control_topics(node: int) -> tuple[bytes, ...]:
     """Return the ZeroMQ topics for control frames, including frames addressed to this node."""
-    return (TOPIC_BEAT, TOPIC_PRESENCE, TOPIC_TAKEOVER, node_topic(node))
+    return (TOPIC_HEARTBEAT, TOPIC_PRESENCE, TOPIC_TAKEOVER, node_topic(node))
 
 
 class FrameDispatcher:

@@ -25,7 +25,7 @@ from zmqchat.mesh.authenticator import Authenticator
 from zmqchat.mesh.bus import BusCounts, Peer, Sink
 from zmqchat.mesh.host_names import HostResolver, LookupFunction, look_up
 from zmqchat.mesh.keys import NO_KEYS, Keys
-from zmqchat.mesh.links import Link, Links, Monitor
+from zmqchat.mesh.links import Links, LinkState, Monitor
 from zmqchat.mesh.parcel import PARCEL_BYTES, Unpacker, pack
 from zmqchat.mesh.receiving import FrameDispatcher, SocketReader, chat_topics, control_topics
 from zmqchat.mesh.socket_options import LINGER_MS, bind, open_socket
@@ -41,7 +41,7 @@ from zmqchat.protocol.mesh_frames import (
 _NODE_BY_TOPIC = {node_topic(node): node for node in range(1, MAX_NODE + 1)}
 
 
-def _ignore_link(_endpoint: str, _state: Link) -> None:
+def _ignore_link(_endpoint: str, _state: LinkState) -> None:
     """Ignore chat links: only control links show whether a node is alive."""
 
 
@@ -132,11 +132,11 @@ class _ZeroMqBus:
         self._send_control = control.send
         self._send_chat = chat.send
 
-    def _on_control_link(self, endpoint: str, state: Link) -> None:
+    def _on_control_link(self, endpoint: str, state: LinkState) -> None:
         raise NotImplementedError
 
     def _subscribe(
-        self, topics: Iterable[bytes], on_change: Callable[[str, Link], None] = _ignore_link
+        self, topics: Iterable[bytes], on_change: Callable[[str, LinkState], None] = _ignore_link
     ) -> _Subscriber:
         socket = open_socket(self._context, zmq.SUB)
         for topic in topics:
@@ -148,7 +148,7 @@ class _ZeroMqBus:
         self,
         socket: zmq.SyncSocket,
         on_socket_call: Callable[[], None],
-        on_change: Callable[[str, Link], None],
+        on_change: Callable[[str, LinkState], None],
     ) -> Links:
         links = Links(socket, self.counts, on_socket_call, on_change, self._resolver, self._keys)
         self._links.append(links)
@@ -191,12 +191,12 @@ class DirectBus(_ZeroMqBus):
         if self._peer_monitor is not None:
             self._peer_monitor.start()
 
-    def follow(self, peers: Iterable[Peer]) -> None:
+    def set_peers(self, peers: Iterable[Peer]) -> None:
         own_node = self._codec.node
         self._peers = tuple(peer for peer in peers if peer.mesh and peer.node != own_node)
         endpoints = {peer.mesh for peer in self._peers}
         for subscriber in self._subscribers:
-            subscriber.links.follow(endpoints)
+            subscriber.links.set_endpoints(endpoints)
 
     def _close_sockets(self, linger_ms: int | None = None) -> None:
         if self._authenticator is not None:
@@ -214,11 +214,13 @@ class DirectBus(_ZeroMqBus):
         if self._sink is not None:
             self._sink.on_connected()
 
-    def _on_control_link(self, endpoint: str, state: Link) -> None:
+    def _on_control_link(self, endpoint: str, state: LinkState) -> None:
         self._control.reader.run()  # first deliver frames that arrived before the link was lost
         for peer in self._peers:
             if peer.mesh == endpoint and self._sink is not None:
-                self._sink.on_link(peer.node, up=state is Link.UP, refused=state is Link.REFUSED)
+                self._sink.on_link(
+                    peer.node, up=state is LinkState.UP, refused=state is LinkState.REFUSED
+                )
 
 
 class ForwardedBus(_ZeroMqBus):
@@ -243,7 +245,7 @@ class ForwardedBus(_ZeroMqBus):
         self._up_endpoints: set[str] = set()  # forwarder endpoints with a working control link
         self._any_forwarder_up = False
         for subscriber in self._subscribers:
-            subscriber.links.follow(xpub for _, xpub in forwarders)
+            subscriber.links.set_endpoints(xpub for _, xpub in forwarders)
         control = open_socket(self._context, zmq.XPUB)
         self._subscriptions = SocketReader(
             control, lambda: control.recv(zmq.DONTWAIT, copy=False), self._on_subscription
@@ -254,14 +256,14 @@ class ForwardedBus(_ZeroMqBus):
             self._create_links(control, self._subscriptions.schedule, self._on_control_link),
             self._create_links(chat, _skip_read, _ignore_link),
         ):
-            links.follow(xsub for xsub, _ in forwarders)
+            links.set_endpoints(xsub for xsub, _ in forwarders)
         self._set_publishers(control=control, chat=chat)
 
     @property
     def forwarders_up(self) -> Sequence[bool]:
         return [self._up_endpoints.issuperset(endpoint_pair) for endpoint_pair in self._forwarders]
 
-    def follow(self, peers: Iterable[Peer]) -> None:
+    def set_peers(self, peers: Iterable[Peer]) -> None:
         """Do nothing: forwarders already relay frames from every node."""
 
     def publish_control(self, control: Control, to_node: int | None = None) -> None:
@@ -281,8 +283,8 @@ class ForwardedBus(_ZeroMqBus):
             self._await_echoes()
             self._close_sockets(linger_ms=0)
 
-    def _on_control_link(self, endpoint: str, state: Link) -> None:
-        if state is Link.UP:
+    def _on_control_link(self, endpoint: str, state: LinkState) -> None:
+        if state is LinkState.UP:
             self._up_endpoints.add(endpoint)
         else:
             self._up_endpoints.discard(endpoint)

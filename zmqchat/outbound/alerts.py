@@ -89,7 +89,10 @@ class AlertSender(DeliveryStats):
         self._pause_s = POLL_INTERVAL_S if queue or self._lease.is_held else IDLE_INTERVAL_S
 
     async def _may_send(self) -> bool:
-        return not await self._store.read(restore_hold.is_held) and await self._lease.hold()
+        return (
+            not await self._store.read(restore_hold.is_held)
+            and await self._lease.acquire_or_renew()
+        )
 
     def _start_deliveries(self, due: list[QueuedAlert]) -> None:
         for queued in due:

@@ -73,13 +73,13 @@ class ChannelTransport:
         listed, lines = alert.customers[:MAX_LINES], []
         for customer in listed:
             minutes = max(1, round((self._now_ms() - customer.since_ms) / 60_000))
-            has_preview = config.show_content and customer.words
+            has_preview = config.show_content and customer.excerpt
             lines.append(
                 t(
                     "channel.customer_with_words" if has_preview else "channel.customer",
                     name=neutralize(customer.name, MAX_NAME_BYTES),
                     minutes=minutes,
-                    words=neutralize(customer.words, MAX_PREVIEW_BYTES // len(listed)),
+                    words=neutralize(customer.excerpt, MAX_PREVIEW_BYTES // len(listed)),
                 )
             )
         if alert.total > len(listed):

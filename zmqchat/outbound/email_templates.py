@@ -63,8 +63,8 @@ class MailLinks(NamedTuple):
     """The links of an e-mail."""
 
     open: str  # the target of the button
-    stop: str = ""  # a page that asks for confirmation
-    one_click_stop: str = ""  # for mail clients, which send a POST
+    unsubscribe: str = ""  # a page that asks for confirmation
+    one_click_unsubscribe: str = ""  # for mail clients, which send a POST
     unsubscribe_label: str = "mail.stop"  # a translation key
 
 
@@ -87,7 +87,7 @@ class MailContent(NamedTuple):
     links: MailLinks
 
 
-def build_email(
+def build_answer_email(
     answers: Sequence[Message],
     *,
     sender: str,
@@ -150,8 +150,8 @@ def render_email(
 ) -> EmailMessage:
     """Render an e-mail; ``sender`` and ``to`` must already be encoded with `smtp_address`."""
     mail = _new_mail(branding.display_name(t), sender, to, content.subject, message_id)
-    if content.links.one_click_stop.startswith("https:"):  # required by RFC 8058
-        mail.set_raw("List-Unsubscribe", f"<{content.links.one_click_stop}>")
+    if content.links.one_click_unsubscribe.startswith("https:"):  # required by RFC 8058
+        mail.set_raw("List-Unsubscribe", f"<{content.links.one_click_unsubscribe}>")
         mail["List-Unsubscribe-Post"] = "List-Unsubscribe=One-Click"
     mail.set_content(_render_text(content, t))
     mail.add_alternative(_render_html(content, t, branding), subtype="html")
@@ -176,8 +176,8 @@ def _render_text(content: MailContent, t: Translator) -> str:
         *(f"{title}:\n{text}" + (url and f"\n{url}") for title, text, url in content.quotes),
         f"{content.button}: {content.links.open}\n{content.note}",
     ]
-    if content.links.stop:
-        paragraphs.append(f"{t(content.links.unsubscribe_label)}: {content.links.stop}")
+    if content.links.unsubscribe:
+        paragraphs.append(f"{t(content.links.unsubscribe_label)}: {content.links.unsubscribe}")
     return "\n\n".join(paragraphs) + "\n"
 
 
@@ -201,7 +201,9 @@ def _render_html(content: MailContent, t: Translator, branding: Branding) -> str
         url=html.escape(links.open),
         button=_to_html(content.button),
         note=_to_html(content.note),
-        footer=f"<br>{_to_html(t(links.unsubscribe_label), links.stop)}" if links.stop else "",
+        footer=f"<br>{_to_html(t(links.unsubscribe_label), links.unsubscribe)}"
+        if links.unsubscribe
+        else "",
     )
 
 

@@ -14,9 +14,9 @@ from urllib.parse import urljoin
 import aiosmtplib
 
 from zmqchat.cluster.cluster import Cluster
-from zmqchat.config import Config, Look
+from zmqchat.config import Appearance, Config
 from zmqchat.i18n.translator import Translator
-from zmqchat.outbound.email_templates import Branding, MailLinks, build_email
+from zmqchat.outbound.email_templates import Branding, MailLinks, build_answer_email
 from zmqchat.outbound.sender import DEFERRED, UndeliverableError
 from zmqchat.outbound.smtp import MailServer, OutgoingMail, describe_error
 from zmqchat.protocol import webhooks
@@ -95,8 +95,8 @@ class Mailer:
         """
         config = self._settings.config
         themes = {entry.name: entry.look for entry in config.auth.sites}
-        theme = themes.get(site, Look())
-        fallback = config.auth.sites[0].look if len(themes) == 1 else Look()
+        theme = themes.get(site, Appearance())
+        fallback = config.auth.sites[0].look if len(themes) == 1 else Appearance()
         logo = theme.logo or fallback.logo
         return Branding(
             theme.name or config.mail.name or fallback.name,
@@ -115,7 +115,9 @@ class Mailer:
             return first_unread
         now_ms = self._now_ms()
         customer = payloads[0].conversation
-        is_online = customer in self._cluster.online.users or self._cluster.problem() is not None
+        is_online = (
+            customer in self._cluster.online.users or self._cluster.not_ready_reason() is not None
+        )
         if is_online:  # allow up to half a day for the customer to read the reply in the chat
             return sum(now_ms - event.at_ms > MAX_AGE_MS // 2 for event in events) or DEFERRED
         if now_ms - events[0].at_ms < self.server.settings.after_s * 1000:
@@ -166,7 +168,7 @@ class Mailer:
         t = Translator(language, *fallbacks, custom=config.phrases)
         # If the customer's language is unknown, omit it, so that the page uses the browser's.
         page = f"{self.base_url}/mail" + (f"?lang={t.language}" if language else "")
-        mail = build_email(
+        mail = build_answer_email(
             answers,
             sender=self.server.sender,
             to=to,

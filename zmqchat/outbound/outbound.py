@@ -156,7 +156,7 @@ class Outbound:
             sender.start()
         await self._store.write(deliveries.delete_orphans)
 
-    async def test_channel(self, channel_id: str) -> SendResult:
+    async def send_test_channel(self, channel_id: str) -> SendResult:
         """Post a test message; raise `Refused` if the channel is unknown."""
         if CardId("channel", channel_id) not in self._settings.merged.cards:
             raise Refused(ErrorCode.NOT_FOUND, "unknown channel")
@@ -166,7 +166,7 @@ class Outbound:
 
     # Webhooks.
 
-    async def test_webhook(self, webhook_id: str) -> SendResult:
+    async def send_test_webhook(self, webhook_id: str) -> SendResult:
         """Post a sample event, even to a paused webhook.
 
         Raises `Refused` if the webhook is unknown.
@@ -207,7 +207,7 @@ class Outbound:
     async def push_key(self) -> str:
         return await self._push.public_key()
 
-    async def test_push(self, device: Device) -> SendResult:
+    async def send_test_push(self, device: Device) -> SendResult:
         if await self._store.read(restore_hold.is_held):
             return _RESTORE_HOLD_RESULT
         return await self._push.send_test(device)
@@ -218,7 +218,7 @@ class Outbound:
     def can_send_mail(self) -> bool:
         return self._mailer.server.is_complete
 
-    async def test_mail(self, to: str, language: str) -> SendResult:
+    async def send_test_mail(self, to: str, language: str) -> SendResult:
         """Send a test e-mail; ``to`` must already be encoded with `smtp_address`."""
         if await self._store.read(restore_hold.is_held):
             return _RESTORE_HOLD_RESULT

@@ -46,7 +46,7 @@ class PushTransport:
         self._store = store
         self._base_url = base_url
         self._now_ms = now_ms
-        self._client = CheckedHttpClient(internal=settings.file.alerts.internal_push)
+        self._client = CheckedHttpClient(internal=settings.file_config.alerts.internal_push)
 
     async def public_key(self) -> str:
         return web_push.public_key(await self._private_key())
@@ -109,8 +109,8 @@ class PushTransport:
 
 def render(alert: Alert, t: Translator, *, show_content: bool) -> PushMessage:
     """Return the push message. For a single customer, its ``tag`` is the account name."""
-    if alert.item is not None:
-        return _render_notification(alert.item, t, show_content=show_content)
+    if alert.bell_item is not None:
+        return _render_notification(alert.bell_item, t, show_content=show_content)
     title, body = t("push.waiting", count=alert.total), t("push.open")
     if alert.total > 1:
         if show_content:
@@ -119,7 +119,7 @@ def render(alert: Alert, t: Translator, *, show_content: bool) -> PushMessage:
         return PushMessage(title, body, "/summary", DESK_PATH, t.language)
     customer = alert.customers[0]
     if show_content:
-        title, body = t("push.named", name=customer.name), customer.words or body
+        title, body = t("push.named", name=customer.name), customer.excerpt or body
     url = conversation_path(customer.account)
     return PushMessage(title, body, customer.account, url, t.language)
 

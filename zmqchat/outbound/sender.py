@@ -244,7 +244,7 @@ class Sender(DeliveryStats):
 
     async def _hold_lease(self) -> bool:
         was_held = self._lease.is_held
-        is_held = await self._lease.hold()
+        is_held = await self._lease.acquire_or_renew()
         if is_held and not was_held:
             log.info("this node is now delivering events to %s", self.label)
         self._pause_s = POLL_INTERVAL_S if is_held else leases.RENEW_AFTER_S

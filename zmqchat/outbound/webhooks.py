@@ -16,7 +16,13 @@ from zmqchat.outbound.http import CheckedHttpClient
 from zmqchat.outbound.sender import SendResult
 from zmqchat.protocol.cases import Case, Rating, Status
 from zmqchat.protocol.client_events import Message, iso_time
-from zmqchat.protocol.webhooks import Event, EventKind, Rated, encode_event, signature_headers
+from zmqchat.protocol.webhooks import (
+    Event,
+    EventKind,
+    RatingDetails,
+    encode_event,
+    signature_headers,
+)
 from zmqchat.store import deliveries
 from zmqchat.store.deliveries import MAX_DELIVERIES, MAX_RESPONSE_CHARS, WebhookDelivery
 from zmqchat.store.event_queue import QueuedEvent
@@ -28,9 +34,9 @@ log = logging.getLogger(__name__)
 def make_receiver(webhook_id: str, webhook: Webhook) -> Receiver:
     is_in_config_file = bool(webhook.secret_file)
     name = (
-        deliveries.file_receiver(webhook.url)
+        deliveries.yaml_receiver_name(webhook.url)
         if is_in_config_file
-        else deliveries.stored_receiver(webhook_id)
+        else deliveries.stored_receiver_name(webhook_id)
     )
     kinds = frozenset(map(EventKind, webhook.events))
     return Receiver(name, kinds, teams=frozenset(webhook.teams))
@@ -124,7 +130,7 @@ def sample_event(kind: EventKind, desk_account: str, now_ms: int) -> Event:
         if kind is EventKind.EDITED:
             message = msgspec.structs.replace(message, version=1, edit_time=now)
     elif kind is EventKind.RATED:
-        rating = Rated(Rating.GOOD, "Test", None)
+        rating = RatingDetails(Rating.GOOD, "Test", None)
     elif kind is EventKind.DONE:
         case = Case(Status.DONE, None, None, version=2, entries=1)
     else:

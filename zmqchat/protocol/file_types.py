@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from zmqchat.errors import ErrorCode, Refused
 
-HEAD_BYTES = 512  # enough to distinguish text from binary data
+HEADER_BYTES = 512  # enough to distinguish text from binary data
 MAX_FILE_NAME_CHARS = 120
 UNSPECIFIED_TYPES = ("", "application/octet-stream")  # sent by browsers for unknown types
 
@@ -110,7 +110,7 @@ _PDF_PADDING = b"\xef\xbb\xbf \t\r\n"  # some servers put these before the signa
 
 
 def detect_format(header: bytes) -> FileFormat:
-    """Detect a file's format from its first `HEAD_BYTES` bytes (fewer if the file is shorter).
+    """Detect a file's format from its first `HEADER_BYTES` bytes (fewer if the file is shorter).
 
     >>> detect_format(b"%PDF-1.7")
     <FileFormat.PDF: 'a PDF'>

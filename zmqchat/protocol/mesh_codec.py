@@ -29,11 +29,11 @@ from zmqchat.errors import BadFrame
 from zmqchat.protocol.mesh_frames import (
     MAX_NODE,
     AccountChanged,
-    Announced,
     Audience,
     ChatFrame,
     ChatKind,
     Control,
+    DatabaseChanged,
     Delta,
     Header,
     Heartbeat,
@@ -52,7 +52,7 @@ COMPRESS_OVER_BYTES = 4096
 MAX_FRAME_BYTES = 512 * 1024
 
 TOPIC_CHAT = b"m/"
-TOPIC_BEAT = b"h/"
+TOPIC_HEARTBEAT = b"h/"
 TOPIC_PRESENCE = b"p/"
 TOPIC_TAKEOVER = b"k/"  # logins, and notices of changes in the database
 TOPIC_NODE = b"n/"
@@ -60,19 +60,19 @@ TOPIC_NODE = b"n/"
 DROP_REASONS = ("truncated", "version", "cluster", "type", "malformed", "too_large")
 
 
-def node_topic(node: int, *, with_chat: bool = False) -> bytes:
+def node_topic(node: int, *, via_chat_link: bool = False) -> bytes:
     """Return the topic of frames for one node; the final slash prevents 1 from matching 10.
 
-    Frames sent ``with_chat`` have a separate topic, so that only one socket receives each frame.
+    Frames on the chat link have a separate topic, so that only one socket receives each frame.
     """
-    return b"%s%s%d/" % (TOPIC_NODE, b"c" if with_chat else b"", node)
+    return b"%s%s%d/" % (TOPIC_NODE, b"c" if via_chat_link else b"", node)
 
 
 class FrameType(enum.IntEnum):
     """The type of a frame's body."""
 
     CHAT = 1
-    BEAT = 2
+    HEARTBEAT = 2
     DELTA = 3
     SYNC_REQUEST = 4
     SNAPSHOT = 5
@@ -81,11 +81,11 @@ class FrameType(enum.IntEnum):
     SUSPICION = 8
     TAKEOVER = 9
     ACCOUNT_CHANGED = 10
-    ANNOUNCED = 11
+    DATABASE_CHANGED = 11
 
 
 _FRAME_TYPES: dict[type, FrameType] = {
-    Heartbeat: FrameType.BEAT,
+    Heartbeat: FrameType.HEARTBEAT,
     Delta: FrameType.DELTA,
     SyncRequest: FrameType.SYNC_REQUEST,
     Snapshot: FrameType.SNAPSHOT,
@@ -94,18 +94,18 @@ _FRAME_TYPES: dict[type, FrameType] = {
     Suspicion: FrameType.SUSPICION,
     Takeover: FrameType.TAKEOVER,
     AccountChanged: FrameType.ACCOUNT_CHANGED,
-    Announced: FrameType.ANNOUNCED,
+    DatabaseChanged: FrameType.DATABASE_CHANGED,
 }
 _CONTROL_DECODERS: dict[int, msgspec.msgpack.Decoder[Any]] = {
     frame_type: msgspec.msgpack.Decoder(body_type) for body_type, frame_type in _FRAME_TYPES.items()
 }
 _TOPICS: dict[type, bytes] = {
-    Heartbeat: TOPIC_BEAT,
-    Suspicion: TOPIC_BEAT,
+    Heartbeat: TOPIC_HEARTBEAT,
+    Suspicion: TOPIC_HEARTBEAT,
     Delta: TOPIC_PRESENCE,
     Takeover: TOPIC_TAKEOVER,
     AccountChanged: TOPIC_TAKEOVER,
-    Announced: TOPIC_TAKEOVER,
+    DatabaseChanged: TOPIC_TAKEOVER,
 }
 _encode_msgpack = msgspec.msgpack.Encoder().encode
 
@@ -156,7 +156,7 @@ class Codec:
         if to_node is None:
             topic = _TOPICS[type(control)]
         else:
-            topic = node_topic(to_node, with_chat=uses_chat_sockets(control))
+            topic = node_topic(to_node, via_chat_link=uses_chat_sockets(control))
         self.control_oseq += 1
         return (
             topic + self._pack_header(_FRAME_TYPES[type(control)], flags, self.control_oseq) + body

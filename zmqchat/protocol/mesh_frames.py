@@ -65,7 +65,7 @@ class ChatFrame(msgspec.Struct, frozen=True, gc=False):
     republished: bool = False  # resent after a client's retry, in case the first frame was lost
 
 
-class State(enum.IntEnum):
+class NodeState(enum.IntEnum):
     """The state of a node, as reported by itself."""
 
     UP = 0
@@ -76,7 +76,7 @@ class State(enum.IntEnum):
 
 # Another node's latest heartbeat, as known to the sender: node, incarnation, heartbeat number, and
 # age in milliseconds. A plain tuple for speed, since each heartbeat contains eight of them.
-Relay = tuple[Node, Count, Count, Count]
+RelayedHeartbeat = tuple[Node, Count, Count, Count]
 
 
 class Heartbeat(msgspec.Struct, frozen=True, array_like=True):
@@ -86,10 +86,10 @@ class Heartbeat(msgspec.Struct, frozen=True, array_like=True):
     number: Count  # increases during an incarnation
     version: Count  # version of the origin's session log
     sessions: Count  # number of sessions open on the origin
-    state: State
+    state: NodeState
     chat_oseq: Count  # the ``oseq`` of the latest chat frame that the origin published
     hash: Count = 0  # hash of the session log at that version
-    relays: Annotated[list[Relay], msgspec.Meta(max_length=MAX_RELAYS)] = []
+    relays: Annotated[list[RelayedHeartbeat], msgspec.Meta(max_length=MAX_RELAYS)] = []
 
 
 class SessionEntry(msgspec.Struct, frozen=True, array_like=True):
@@ -97,7 +97,7 @@ class SessionEntry(msgspec.Struct, frozen=True, array_like=True):
 
     session: Count
     user: Name
-    agent: bool
+    is_agent: bool
 
 
 Entries = Annotated[list[SessionEntry], msgspec.Meta(max_length=MAX_ENTRIES)]
@@ -135,14 +135,14 @@ class Probe(msgspec.Struct, frozen=True, array_like=True):
     """A reachability check; the receiver echoes the number over the same sockets."""
 
     number: Count
-    with_chat: bool = False  # sent over the chat sockets, to test them
+    via_chat_link: bool = False  # sent over the chat sockets, to test them
 
 
 class ProbeAck(msgspec.Struct, frozen=True, array_like=True):
     """The answer to a probe."""
 
     number: Count
-    with_chat: bool = False
+    via_chat_link: bool = False
 
 
 class Suspicion(msgspec.Struct, frozen=True, array_like=True):
@@ -166,7 +166,7 @@ class AccountChanged(msgspec.Struct, frozen=True, array_like=True):
     """An account has changed: check the database for revoked sessions."""
 
 
-class Announced(msgspec.Struct, frozen=True, array_like=True):
+class DatabaseChanged(msgspec.Struct, frozen=True, array_like=True):
     """An announcement, a setting, a notification or a message has changed in the database.
 
     All of these share one frame type, since the previous release would count a new type as an
@@ -184,10 +184,10 @@ Control = (
     | Suspicion
     | Takeover
     | AccountChanged
-    | Announced
+    | DatabaseChanged
 )
 
 
 def uses_chat_sockets(control: Control) -> bool:
     """Whether a control frame uses the sockets and queues of chat frames."""
-    return isinstance(control, Probe | ProbeAck) and control.with_chat
+    return isinstance(control, Probe | ProbeAck) and control.via_chat_link

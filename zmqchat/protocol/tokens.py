@@ -170,7 +170,7 @@ class Tokens:
             raise BadToken(f"{purpose} token with an invalid account name")
         return token
 
-    def command(self, now_ms: int) -> str:
+    def command_header(self, now_ms: int) -> str:
         """Create the Authorization header for a CLI command."""
         now_s = now_ms // 1000
         token = UserToken("operator", "", "", now_s, now_s + COMMAND_LIFETIME_S)

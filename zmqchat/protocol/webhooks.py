@@ -32,7 +32,7 @@ WEBHOOK_KINDS = tuple(str(kind) for kind in EventKind if kind is not EventKind.A
 DEFAULT_WEBHOOK_KINDS = tuple(kind for kind in WEBHOOK_KINDS if kind != EventKind.EDITED)
 
 
-class Rated(msgspec.Struct, frozen=True):
+class RatingDetails(msgspec.Struct, frozen=True):
     """A customer's rating of a conversation."""
 
     rating: str  # a `cases.Rating` value
@@ -50,7 +50,7 @@ class Event(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
     display_name: str  # the customer's display name
     message: Message | None = None
     case: Case | None = None  # the current case state
-    rating: Rated | None = None
+    rating: RatingDetails | None = None
     test: bool = False  # sample data, sent at an admin's request
 
 

@@ -108,7 +108,9 @@ def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
 
     The card's secret is deleted too. Raises `Refused` if the card cannot be deleted.
     """
-    if card_id.section == "site" and shop_settings.has_customers(transactions.reader, card_id.item):
+    if card_id.section == "site" and shop_settings.has_customers(
+        transactions.reader, card_id.item_id
+    ):
         raise InvalidSetting([make_problem(card_id, "name", "in_use", "the site has customers")])
     with _edit_transaction(transactions, editor) as edit:
         card = edit.card(card_id)
@@ -118,8 +120,8 @@ def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
             shop_settings.delete(transactions.database, card_id)
             edit.audit("setting_deleted", card, card.stored, {})
         if card_id.section == "team":
-            teams.delete_members(transactions.database, card_id.item)
-            if (routing := edit.card(ROUTING)).config.default_team == card_id.item:
+            teams.delete_members(transactions.database, card_id.item_id)
+            if (routing := edit.card(ROUTING)).config.default_team == card_id.item_id:
                 edit.change(routing, {"default_team": None})
 
 
@@ -161,7 +163,7 @@ def _check_channel_secret(card_id: CardId, secret: str, merged: MergedSettings) 
             [make_problem(card_id, "secret", "internal_address", _INTERNAL_ADDRESS_MESSAGE)]
         )
     if url in (
-        other.url for item_id, other in merged.channel_secrets.items() if item_id != card_id.item
+        other.url for item_id, other in merged.channel_secrets.items() if item_id != card_id.item_id
     ):
         text = "another channel has this address"
         raise InvalidSetting([make_problem(card_id, "secret", "duplicate", text)])

@@ -32,7 +32,7 @@ class LiveSettings:
         self, sources: SettingsSources, store: Store, announce: Callable[[], object]
     ) -> None:
         self.sources = sources
-        self.file = sources.file_config
+        self.file_config = sources.file_config
         self._store = store
         self._announce = announce
         self._stored = StoredSettings({}, {})
@@ -40,7 +40,7 @@ class LiveSettings:
         self._reload_lock = asyncio.Lock()  # an older read must not replace a newer one
         self.merged = MergedSettings(sources, self._stored)
         self.teams = TeamDirectory()
-        self.recheck = PeriodicTask("reload the settings", self.reload, lambda: POLL_INTERVAL_S)
+        self.reload_task = PeriodicTask("reload the settings", self.reload, lambda: POLL_INTERVAL_S)
 
     @property
     def config(self) -> Config:
@@ -77,13 +77,13 @@ class LiveSettings:
         """Call a function after each change, in the event loop."""
         self._callbacks.append(callback)
 
-    async def changed(self) -> None:
+    async def propagate_change(self) -> None:
         """Apply a committed change on this node, and notify the other nodes."""
         self._announce()
         await self.reload()
 
     async def reload(self) -> None:
-        if self.file.auth.mode == "open":
+        if self.file_config.auth.mode == "open":
             return
         async with self._reload_lock:
             teams_in_use, stored, staff = await self._store.read(_read_snapshot)
@@ -94,7 +94,7 @@ class LiveSettings:
             if is_changed:
                 self._run_callbacks()
 
-    async def catch_up(self, account: AccountRecord) -> None:
+    async def reload_if_stale(self, account: AccountRecord) -> None:
         """Reload if the agent's account has changed, so that requests use current permissions."""
         cached = self.teams.staff.get(account.name)
         if cached is None or cached.changed_at_ms != account.changed_at_ms:
@@ -119,4 +119,8 @@ def _read_snapshot(
     database: Database,
 ) -> tuple[frozenset[str], StoredSettings, dict[str, teams.StaffMember]]:
     # Read the teams in use first; otherwise a concurrently created team could appear deleted.
-    return teams.in_use(database), shop_settings.read(database), teams.read_staff(database)
+    return (
+        teams.read_teams_in_use(database),
+        shop_settings.read(database),
+        teams.read_staff(database),
+    )

@@ -18,12 +18,12 @@ from zmqchat.config import (
     Config,
     Mail,
     Webhook,
-    mail_password,
     parse_address,
     read_channel_secrets,
     read_cluster_secret,
-    site_secrets,
-    webhook_secrets,
+    read_mail_password,
+    read_site_secrets,
+    read_webhook_secrets,
 )
 from zmqchat.config.cards import (
     DEFAULTS,
@@ -79,15 +79,19 @@ class SettingsSources:
 
 def read_file_secrets(file_config: Config) -> dict[CardId, bytes]:
     """Read the secret files listed in nodes.yaml. Raises `ConfigError` on failure."""
-    secrets = {CardId("site", name): secret for name, secret in site_secrets(file_config).items()}
-    for hook, secret in zip(file_config.webhooks, webhook_secrets(file_config), strict=True):
+    secrets = {
+        CardId("site", name): secret for name, secret in read_site_secrets(file_config).items()
+    }
+    for hook, secret in zip(file_config.webhooks, read_webhook_secrets(file_config), strict=True):
         secrets[CardId("webhook", webhook_id(hook.url))] = secret
     secrets |= {
         CardId("channel", item_id): secret
         for item_id, secret in read_channel_secrets(file_config).items()
     }
     # Use the password only for the server in nodes.yaml, never for one entered in the browser.
-    if (password := mail_password(file_config)) is not None and file_config.mail.server is not None:
+    if (
+        password := read_mail_password(file_config)
+    ) is not None and file_config.mail.server is not None:
         secrets[MAIL] = password.encode(errors="surrogateescape")
     if client_secret := read_sso_secret(file_config):
         secrets[SSO] = client_secret
@@ -142,7 +146,9 @@ class Card:
 
 def new_card(card_id: CardId) -> Card:
     key = {"site": "name", "team": "id", "channel": "id"}.get(card_id.section)
-    return Card(card_id, with_values(DEFAULTS[card_id.section], {key: card_id.item} if key else {}))
+    return Card(
+        card_id, with_values(DEFAULTS[card_id.section], {key: card_id.item_id} if key else {})
+    )
 
 
 def decode_values(row: CardRow) -> Values | None:
@@ -176,12 +182,12 @@ class MergedSettings:
             for card in self._cards_in_section("webhook")
             if card.config.url and card.id not in self.violations
         ]
-        self.webhooks: dict[str, Webhook] = {card.id.item: card.config for card in hooks}
+        self.webhooks: dict[str, Webhook] = {card.id.item_id: card.config for card in hooks}
         self.webhook_secrets: dict[str, bytes] = {
             card.config.url: card.secret for card in hooks if card.secret
         }
         self.site_secrets = {
-            card.id.item: card.secret
+            card.id.item_id: card.secret
             for card in self._cards_in_section("site")
             if card.secret and self.cards[AUTH].config.identity != "off"
         }
@@ -200,7 +206,7 @@ class MergedSettings:
                     for item_id in self.channel_secrets
                 ],
                 "teams": [
-                    replace(card.config, name=card.config.name or card.id.item)
+                    replace(card.config, name=card.config.name or card.id.item_id)
                     for card in self._cards_in_section("team")
                 ],
                 "mail": self._usable_mail(mail.config),
@@ -215,7 +221,10 @@ class MergedSettings:
             if card.secret is None:
                 continue
             try:
-                yield card.id.item, ChannelSecret.parse(card.secret, internal=card.config.internal)
+                yield (
+                    card.id.item_id,
+                    ChannelSecret.parse(card.secret, internal=card.config.internal),
+                )
             except ChannelSecretError as error:
                 self.problems.append(f"{card.id}: {error}")
 

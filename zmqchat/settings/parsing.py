@@ -68,15 +68,15 @@ def make_problem(card_id: CardId, path: str, reason: str, text: str) -> SettingP
 
 def is_valid_id(card_id: CardId) -> bool:
     if card_id.section not in LIST_SECTIONS:
-        return card_id.section in SINGLETON_SECTIONS and card_id.item == NO_ITEM_ID
+        return card_id.section in SINGLETON_SECTIONS and card_id.item_id == NO_ITEM_ID
     if card_id.section == "site":
-        return formats.IDENTIFIER.is_valid(card_id.item)
+        return formats.IDENTIFIER.is_valid(card_id.item_id)
     if card_id.section in ("team", "channel"):
-        return formats.SLUG.is_valid(card_id.item)
-    return _WEBHOOK_ID.fullmatch(card_id.item) is not None
+        return formats.SLUG.is_valid(card_id.item_id)
+    return _WEBHOOK_ID.fullmatch(card_id.item_id) is not None
 
 
-def check_id(section: str, item: str) -> CardId:
+def parse_card_id(section: str, item: str) -> CardId:
     card_id = CardId(section, item)
     if not is_valid_id(card_id):
         raise Refused(ErrorCode.NOT_FOUND, f"no settings named {str(card_id)[:100]!r}")
@@ -109,12 +109,12 @@ def check_value(card_id: CardId, path: str, value: object) -> SettingProblem | N
     items = _as_list(value)
     if len(items) > MAX_ITEMS:
         return make_problem(card_id, path, "too_long", f"expected at most {MAX_ITEMS} entries")
-    limit = _MAX_CHARS.get((key.item or key).value_format or formats.TEXT, _DEFAULT_MAX_CHARS)
+    limit = _MAX_CHARS.get((key.item_spec or key).value_format or formats.TEXT, _DEFAULT_MAX_CHARS)
     if any(isinstance(item, str) and len(item) > limit for item in items):
         return make_problem(card_id, path, "too_long", f"expected at most {limit} characters")
     if (error := next(find_errors(value, key, path), None)) is not None:
         return SettingProblem(path, "invalid", f"{card_id}: {error}")
-    if (key.item or key).value_format in _ADDRESS_FORMATS and not all(
+    if (key.item_spec or key).value_format in _ADDRESS_FORMATS and not all(
         map(_has_valid_host, filter(None, items))
     ):
         return make_problem(card_id, path, "invalid", "invalid host name")
@@ -143,8 +143,8 @@ def _is_empty(value: object) -> bool:
 def _parse(value: Any, key: KeySpec) -> Any:
     if _is_empty(value):
         return None if key.required else key.default
-    if key.item is not None and isinstance(value, list) and len(value) <= MAX_ITEMS:
-        items = [_parse(item, key.item) for item in value if not _is_empty(item)]
+    if key.item_spec is not None and isinstance(value, list) and len(value) <= MAX_ITEMS:
+        items = [_parse(item, key.item_spec) for item in value if not _is_empty(item)]
         return [item for index, item in enumerate(items) if item not in items[:index]]
     if isinstance(value, str) and len(value) <= _DEFAULT_MAX_CHARS:
         if key.range is not None and value.strip().isdecimal():

@@ -93,7 +93,7 @@ class TeamDirectory:
             return Viewer(name, auditor=True)
         teams = frozenset(account.teams.keys() & self.by_id.keys())
         leads = frozenset(team for team in teams if account.teams[team])  # the teams it leads
-        return Viewer(name, self._visible_teams(account.role, teams), teams=teams, leads=leads)
+        return Viewer(name, self._visible_teams(account.role, teams), teams=teams, led_teams=leads)
 
     def _visible_teams(self, role: Role, own_teams: frozenset[str]) -> frozenset[str] | None:
         return (

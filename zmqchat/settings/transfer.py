@@ -16,7 +16,7 @@ from zmqchat.config import Retention
 from zmqchat.config.cards import NO_ITEM_ID, CardId, Values, editable_keys
 from zmqchat.errors import ConfigError
 from zmqchat.settings.merging import MergedSettings
-from zmqchat.settings.parsing import check_id, parse_changes
+from zmqchat.settings.parsing import parse_card_id, parse_changes
 
 _HEADER = (
     "# Settings made in the browser, without secrets. Load them with zmqchat settings import.\n"
@@ -64,7 +64,8 @@ def from_document(document: object, settings: MergedSettings) -> dict[CardId, Va
     sections["auth"] = _expect_mapping("auth", sections.get("auth", {}))
     sites = _expect_list("auth.sites", sections["auth"].pop("sites", []))
     cards = {
-        check_id(name, NO_ITEM_ID): _expect_mapping(name, entry) for name, entry in sections.items()
+        parse_card_id(name, NO_ITEM_ID): _expect_mapping(name, entry)
+        for name, entry in sections.items()
     }
     cards |= _index_cards("auth.sites", "site", "name", sites) | _index_cards(
         "teams", "team", "id", teams
@@ -84,7 +85,7 @@ def _index_cards(path: str, section: str, key: str, entries: list[Values]) -> di
     for entry in entries:
         if not isinstance(item_id := entry.pop(key, None), str):
             raise ConfigError(f"{path}: each {section} must have the key {key}")
-        if cards.setdefault(check_id(section, item_id), entry) is not entry:
+        if cards.setdefault(parse_card_id(section, item_id), entry) is not entry:
             raise ConfigError(f"{path}: duplicate {key} {item_id}")
     return cards
 

@@ -31,7 +31,7 @@ MAX_QUOTED_CHARS = 200
 
 
 class WaitingCustomer(NamedTuple):
-    """A customer in an alert. The name, page and words are untrusted text."""
+    """A customer in an alert. The name, page and excerpt are untrusted text."""
 
     account: str
     name: str
@@ -39,7 +39,7 @@ class WaitingCustomer(NamedTuple):
     page: str = ""  # the URL
     page_title: str = ""
     site: str = ""
-    words: str = ""  # the start of the unanswered messages; shown only with ``show_content``
+    excerpt: str = ""  # the start of the unanswered messages; shown only with ``show_content``
 
 
 class Alert(NamedTuple):
@@ -53,7 +53,7 @@ class Alert(NamedTuple):
     total: int  # the number of waiting customers, including unlisted ones
     email: str = ""  # the agent's address
     language: str = ""  # the agent's language, if known
-    item: bell.BellItem | None = None  # a desk notification instead of ``customers``; push only
+    bell_item: bell.BellItem | None = None  # set instead of ``customers``; sent only by push
 
 
 def load(
@@ -114,7 +114,7 @@ def _load_customer(database: Database, case: UnattendedCase) -> WaitingCustomer:
         page=visit.address,
         page_title=visit.title,
         site=get_customer_site(case.customer),
-        words=_quote_unanswered(database, case),
+        excerpt=_quote_unanswered(database, case),
     )
 
 
@@ -127,5 +127,5 @@ def _quote_unanswered(database: Database, case: UnattendedCase) -> str:
     rows = conversations.message_rows(database, unanswered, table.seq, MAX_QUOTED_MESSAGES)
     messages = [row.to_message() for row in rows]
     texts = [message.msg or (message.file.name if message.file else "") for message in messages]
-    words = " ".join(" ".join(texts).split())
-    return words if len(words) <= MAX_QUOTED_CHARS else words[: MAX_QUOTED_CHARS - 1] + "…"
+    excerpt = " ".join(" ".join(texts).split())
+    return excerpt if len(excerpt) <= MAX_QUOTED_CHARS else excerpt[: MAX_QUOTED_CHARS - 1] + "…"

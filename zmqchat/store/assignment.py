@@ -35,8 +35,8 @@ class WaitingCase(NamedTuple):
     team: str | None
     assignee: str | None
     version: int  # also the time of the last change to the case, in milliseconds
-    known_agent: str | None = None  # the last person who answered this customer
-    tried: Sequence[str] = ()  # agents assigned to the case during the current wait
+    previous_agent: str | None = None  # the last person who answered this customer
+    past_assignees: Sequence[str] = ()  # during the current wait
 
 
 class Assignment(NamedTuple):
@@ -67,33 +67,33 @@ def list_unassigned(database: Database) -> list[tuple[str, str | None]]:
 def waiting_cases(database: Database) -> list[WaitingCase]:
     """List all waiting cases in queue order."""
     table = ConversationTable
-    known_agent = (
+    previous_agent = (
         EndedWaitTable.select(EndedWaitTable.agent)
         .join(UserTable, on=UserTable.name == EndedWaitTable.agent)
         .where((EndedWaitTable.conversation == table.id) & ~UserTable.is_bot)
         .order_by(EndedWaitTable.id.desc())
         .limit(1)
     )
-    columns = (table.customer, table.team, table.assignee, table.case_version, known_agent)
+    columns = (table.customer, table.team, table.assignee, table.case_version, previous_agent)
     rows = _read_queue(database, *columns)
-    tried = _read_earlier_assignees(database) if rows else {}
-    return [WaitingCase._make((*row, tried.get(row[0], ()))) for row in rows]
+    past_assignees = _read_past_assignees(database) if rows else {}
+    return [WaitingCase._make((*row, past_assignees.get(row[0], ()))) for row in rows]
 
 
-def _read_earlier_assignees(database: Database) -> dict[str, list[str]]:
+def _read_past_assignees(database: Database) -> dict[str, list[str]]:
     entry, table = CaseEntryTable, ConversationTable
     in_this_wait = (entry.conversation == table.id) & (entry.create_time >= table.waiting_since)
     # The outer join makes the database start with the few waiting cases.
     query = (
-        table.select(table.customer, entry.kind, entry.given_to, entry.author)
+        table.select(table.customer, entry.kind, entry.assignee, entry.author)
         .join(entry, JOIN.LEFT_OUTER, on=in_this_wait)
         .where(_IS_WAITING)
     )
-    tried: dict[str, list[str]] = collections.defaultdict(list)
+    past_assignees: dict[str, list[str]] = collections.defaultdict(list)
     for customer, kind, assignee, author in fetch_rows(database, query):
         if kind in cases.ASSIGNMENT_ACTIONS:
-            tried[customer] += filter(None, (assignee, author))
-    return tried
+            past_assignees[customer] += filter(None, (assignee, author))
+    return past_assignees
 
 
 def count_open_cases(database: Database, agents: Collection[str]) -> dict[str, int]:

@@ -67,7 +67,7 @@ def read(
     ]
 
 
-def as_record(entry: AuditEntry) -> dict[str, Any]:
+def to_export_record(entry: AuditEntry) -> dict[str, Any]:
     values = msgspec.structs.asdict(entry)
     if entry.before is None and entry.after is None:
         del values["before"], values["after"]

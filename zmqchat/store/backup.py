@@ -72,7 +72,7 @@ class Manifest(msgspec.Struct, frozen=True, rename="camel"):
     tables: dict[str, TableChecksum]
 
     @property
-    def origin(self) -> str:
+    def description(self) -> str:
         return f"created {self.made_at} by zmqchat {self.version}"
 
 
@@ -105,7 +105,7 @@ def save(url: str, file: Path, report: ProgressCallback = ignore_progress) -> Ma
         finally:
             temp_file.unlink(missing_ok=True)
             _migration_lock_path(temp_file).unlink(missing_ok=True)
-        entry = AuditEntry("backup", OPERATOR, detail=manifest.origin)
+        entry = AuditEntry("backup", OPERATOR, detail=manifest.description)
         audit_log.record(transactions, entry)
     return manifest
 
@@ -255,12 +255,12 @@ def restore(url: str, file: Path, *, desk: str, report: ProgressCallback = ignor
                 manifest = _renew_epoch(transactions)
                 restore_hold.begin(transactions)
                 erased = _reapply_erasures(transactions, revocations, desk)
-                entry = AuditEntry("restore", OPERATOR, detail=manifest.origin)
+                entry = AuditEntry("restore", OPERATOR, detail=manifest.description)
                 audit_log.record(transactions, entry)
             _replace_database(staged, dialect, report)
     except (OSError, sqlite3.Error) as error:
         raise StartError(
-            f"database {dialect.where}: cannot restore the backup, nothing was changed: {error}"
+            f"database {dialect.location}: cannot restore the backup, nothing was changed: {error}"
         ) from error
     return erased
 

@@ -40,7 +40,7 @@ from zmqchat.store.drafts import (
 )
 from zmqchat.store.events import Events
 from zmqchat.store.logins import assign_epochs, lock_latest
-from zmqchat.store.queue import Append, Job, LogIn, Mark
+from zmqchat.store.queue import Job, LoginJob, MessageJob, ReadMarkJob
 from zmqchat.store.read_marks import advance_marks
 from zmqchat.store.records import Draft, Login, Outcome, Stored
 from zmqchat.store.routing import Router
@@ -63,7 +63,7 @@ class Batch:
         jobs: Sequence[Job],
         name_hash: Callable[[str], str],
         events: Events | None = None,
-        renumber: Callable[[Sequence[Append]], None] = lambda _: None,
+        renumber: Callable[[Sequence[MessageJob]], None] = lambda _: None,
         router: Router | None = None,
         handle_thanks: ThanksHandler | None = None,
     ) -> None:
@@ -77,20 +77,20 @@ class Batch:
         self._router = router
         self._handle_thanks = handle_thanks
         # Each job is paired with its index in ``results``.
-        self._pending: list[tuple[int, Append]] = []
+        self._pending: list[tuple[int, MessageJob]] = []
         # Drafts with the same key as an earlier draft in this batch.
-        self._batch_duplicates: list[tuple[int, Append, MessageKey]] = []
-        self._marks: list[tuple[int, Mark]] = []
-        self._logins: list[tuple[int, LogIn]] = []
+        self._batch_duplicates: list[tuple[int, MessageJob, MessageKey]] = []
+        self._marks: list[tuple[int, ReadMarkJob]] = []
+        self._logins: list[tuple[int, LoginJob]] = []
         self._first_index: dict[MessageKey, int] = {}  # key -> index of the first job with that key
         self._existing: dict[MessageKey, Message] = {}  # messages already stored under these keys
         self._files: dict[int, FileRow] = {}  # job index -> attached file
         # Conversation -> [number of new messages, how many of them are from the desk].
         self._message_counts: dict[str, list[int]] = {}
         for index, job in enumerate(jobs):
-            if isinstance(job, Append):
+            if isinstance(job, MessageJob):
                 self._pending.append((index, job))
-            elif isinstance(job, Mark):
+            elif isinstance(job, ReadMarkJob):
                 self._marks.append((index, job))
             else:
                 self._logins.append((index, job))

@@ -30,7 +30,7 @@ _ENTRY_ROW = (
     CaseEntryTable.kind,
     CaseEntryTable.author,
     CaseEntryTable.agent,
-    CaseEntryTable.given_to,
+    CaseEntryTable.assignee,
     CaseEntryTable.msg,
     CaseEntryTable.create_time,
     CaseEntryTable.team,
@@ -77,7 +77,7 @@ def list_addressed_to(
         & (later.conversation == CaseEntryTable.conversation)
         & (later.id > CaseEntryTable.id)
     )
-    is_assignment = (CaseEntryTable.kind == str(Act.GIVE)) & (CaseEntryTable.given_to == agent)
+    is_assignment = (CaseEntryTable.kind == str(Act.GIVE)) & (CaseEntryTable.assignee == agent)
     has_mention = (CaseEntryTable.kind == NOTE) & (
         CaseEntryTable.msg.contains("@") | CaseEntryTable.msg.contains("＠")
     )
@@ -136,7 +136,7 @@ def add_entry(
         "kind": str(kind),
         "author": agent[0],
         "agent": agent[1],
-        "given_to": to,
+        "assignee": to,
         "msg": msg,
         "client_id": client_id,
         "create_time": now_ms,

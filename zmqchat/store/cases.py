@@ -148,7 +148,7 @@ def _plan_wait(
     """Return the start of the customer's wait after an action, and the id of any resumed wait."""
     if act not in _WAIT_ACTIONS:
         return None, None
-    snooze.record_answer(database, conversation)
+    snooze.record_reply_during_snooze(database, conversation)
     last_wait = find_last_wait(database, conversation)
     if act in _WAIT_UNLESS_ANSWERED and is_answered(database, last_wait, act):
         # Start a new wait, so that the earlier answer stays in the statistics.

@@ -87,7 +87,7 @@ def read_range(
     return [row.to_message() for row in message_rows(database, where, MessageTable.seq)]
 
 
-def by_id(database: Database, message_id: int) -> list[client_events.Message]:
+def messages_by_id(database: Database, message_id: int) -> list[client_events.Message]:
     """Return the message with this id, if there is one."""
     return [row.to_message() for row in message_rows(database, MessageTable.id == message_id, None)]
 

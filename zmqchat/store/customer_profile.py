@@ -1,6 +1,6 @@
 """Customer details, one row per customer; see `zmqchat.protocol.customer_profile`.
 
-The details are stored as JSON in the column ``told``.
+The details are stored as JSON in the column ``details_json``.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ _decode = msgspec.json.Decoder(Details).decode
 
 
 def find(database: Database, customer: str) -> Details:
-    query = CustomerDetailsTable.select(CustomerDetailsTable.told)
+    query = CustomerDetailsTable.select(CustomerDetailsTable.details_json)
     encoded = query.where(CustomerDetailsTable.customer == customer).bind(database).scalar()
     return Details() if encoded is None else _decode(encoded)
 
@@ -41,14 +41,14 @@ def update(
         database = transactions.database
         if transactions.erased_names.is_erased(database, customer):
             raise Refused(ErrorCode.ERASED, repr(customer))
-        row = {"customer": customer, "told": "{}", "changed_at": now_ms}
+        row = {"customer": customer, "details_json": "{}", "changed_at": now_ms}
         CustomerDetailsTable.insert(row).on_conflict_ignore().execute(database)
         is_customer = CustomerDetailsTable.customer == customer
         # This locks the row before it is read, so that no concurrent change is lost.
         CustomerDetailsTable.update(changed_at=now_ms).where(is_customer).execute(database)
         details = msgspec.structs.replace(find(database, customer), **changes)
         encoded = _encode(details).decode()
-        CustomerDetailsTable.update(told=encoded).where(is_customer).execute(database)
+        CustomerDetailsTable.update(details_json=encoded).where(is_customer).execute(database)
         return details, True
 
 

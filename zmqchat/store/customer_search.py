@@ -69,9 +69,12 @@ def find(database: Database, q: str, viewer: Viewer = UNRESTRICTED) -> list[Foun
     if not prefixes or (len(prefixes[0]) < 2 and prefixes[0].isascii()):
         return []  # would match nearly every customer
     names = {name for (name,) in _by_account_name(database, q.strip(), viewer)}
-    for source, customer in ((NAMES, UserTable.name), (ADDRESSES, CustomerDetailsTable.customer)):
+    for source, customer in (
+        (NAME_SOURCE, UserTable.name),
+        (EMAIL_SOURCE, CustomerDetailsTable.customer),
+    ):
         names.update(_by_words(database, source, customer, prefixes, viewer))
-    query = ConversationTable.select(ConversationTable.customer, CustomerDetailsTable.told)
+    query = ConversationTable.select(ConversationTable.customer, CustomerDetailsTable.details_json)
     same_customer = CustomerDetailsTable.customer == ConversationTable.customer
     query = query.join(CustomerDetailsTable, peewee.JOIN.LEFT_OUTER, on=same_customer)
     query = query.where(ConversationTable.customer.in_(sorted(names)), visible(viewer))
@@ -127,16 +130,16 @@ def _details_words(encoded: str) -> set[str]:
     return extract_words(f"{details.email} {details.proven.email} {details.said.email}")
 
 
-NAMES = WordSource(
+NAME_SOURCE = WordSource(
     changed_at=UserTable.changed_at,
     columns=(UserTable.role, UserTable.display_name),
     extract_words=_user_words,
     word=UserWordTable,
     since=settings.USER_WORDS_SINCE,
 )
-ADDRESSES = WordSource(
+EMAIL_SOURCE = WordSource(
     changed_at=CustomerDetailsTable.changed_at,
-    columns=(CustomerDetailsTable.told,),
+    columns=(CustomerDetailsTable.details_json,),
     extract_words=_details_words,
     word=DetailsWordTable,
     since=settings.DETAILS_WORDS_SINCE,

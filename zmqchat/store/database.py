@@ -22,7 +22,7 @@ from zmqchat.store.erased_names import ErasedNames
 from zmqchat.store.events import Events, Receiver
 from zmqchat.store.ids import MessageIds
 from zmqchat.store.migrate import SchemaState
-from zmqchat.store.queue import Append, LogIn, Mark
+from zmqchat.store.queue import LoginJob, MessageJob, ReadMarkJob
 from zmqchat.store.records import (
     Draft,
     FoundNote,
@@ -54,7 +54,7 @@ class Store:
     """One database, with the threads that use it.
 
     ``clock`` returns milliseconds since 1970 and overrides the database clock. Each conversation's
-    files may total ``file_quota`` bytes, and uploads must leave ``reserved`` bytes of disk space
+    files may total ``file_quota`` bytes, and uploads must leave ``reserved_bytes`` of disk space
     free. Events are queued for the ``receivers`` (webhooks and the mailer).
     """
 
@@ -66,20 +66,20 @@ class Store:
         *,
         clock: Callable[[], int] | None = None,
         file_quota: int = sys.maxsize,
-        reserved: int = 0,
+        reserved_bytes: int = 0,
         receivers: Sequence[Receiver] = (),
         max_queued_jobs: int = MAX_QUEUED_JOBS,
         max_queued_bytes: int = MAX_QUEUED_BYTES,
     ) -> None:
-        self.where = dialect.where  # the address of the database, without its password
+        self.location = dialect.location  # the address of the database, without its password
         self._clock: Clock = dialect.statements.now_ms if clock is None else lambda _: clock()
-        self._full_disk = dialect.full_disk
+        self._full_disk_warning = dialect.full_disk_warning
         self._threads = DatabaseThreadPool(dialect)
         self._database = self._threads.database
         self._search = MessageSearch(self._database, dialect.search)
         self._search_lock = asyncio.Lock()  # concurrent searches would occupy all processors
         self._chunk_lock = asyncio.Lock()
-        self._file_limits = files.FileLimits(file_quota, reserved, dialect.free_bytes)
+        self._file_limits = files.FileLimits(file_quota, reserved_bytes, dialect.free_bytes)
         self._statements = dialect.statements
         events = Events(dialect.statements, receivers)
         self._writer = Writer(
@@ -180,9 +180,9 @@ class Store:
         problem = "migrations are pending" if state is SchemaState.PENDING else None
         return {"database": None, "schema": problem, "writes": self.counts.write_error}
 
-    def full_disk(self) -> str:
+    def full_disk_warning(self) -> str:
         """Return a warning if the disk is known to be full, otherwise an empty string."""
-        return self._full_disk()
+        return self._full_disk_warning()
 
     async def time_ms(self) -> int:
         """Return the database's time in ms since 1970. All timestamps come from this clock."""
@@ -206,7 +206,7 @@ class Store:
         - ``erased``: its author or its customer was erased
         - ``no_file``: its author did not upload the file to this conversation, or already sent it
         """
-        return self._writer.put(Append(draft, on_done, sys.getsizeof(draft.msg)))
+        return self._writer.put(MessageJob(draft, on_done, sys.getsizeof(draft.msg)))
 
     def mark_read(
         self, conversation: str, side: Side, seq: int, on_done: Callable[[int | None], None]
@@ -216,7 +216,7 @@ class Store:
         Returns False if the queue is full. ``on_done`` receives the new mark, or None if the mark
         did not advance or the conversation does not exist.
         """
-        return self._writer.put(Mark(conversation, side, seq, on_done))
+        return self._writer.put(ReadMarkJob(conversation, side, seq, on_done))
 
     async def log_in(
         self, user: str, session: str, *, continues: bool, node: int, incarnation: int
@@ -234,7 +234,7 @@ class Store:
             if not result.done():
                 result.set_result(login)
 
-        if not self._writer.put(LogIn(user, session, continues, node, incarnation, on_done)):
+        if not self._writer.put(LoginJob(user, session, continues, node, incarnation, on_done)):
             raise StoreUnavailable("the write queue is full")
         try:
             async with asyncio.timeout(WRITE_TIMEOUT_S):

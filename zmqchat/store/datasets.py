@@ -86,7 +86,7 @@ DATASETS = {
         models.CaseEntryTable,
         {
             **_same_names("id", "conversation", "kind", "author", "agent", "team", "reason", "msg"),
-            "to": "given_to",
+            "to": "assignee",
             "createTime": ("create_time", iso_time),
         },
     ),
@@ -124,7 +124,7 @@ DATASETS = {
         },
     ),
     "customer-details": Dataset(
-        models.CustomerDetailsTable, {"customer": "customer", "details": ("told", decode)}
+        models.CustomerDetailsTable, {"customer": "customer", "details": ("details_json", decode)}
     ),
     "team-members": Dataset(
         models.TeamMemberTable, {**_same_names("team", "agent"), "lead": ("is_lead", bool)}

@@ -43,12 +43,12 @@ def is_accepted(status: int | None) -> bool:
     return status is not None and 200 <= status < 300
 
 
-def file_receiver(url: str) -> str:
+def yaml_receiver_name(url: str) -> str:
     """Return the receiver name of a webhook in nodes.yaml. The name is stable across releases."""
     return f"webhook-{_digest(url)}"
 
 
-def stored_receiver(webhook_id: str) -> str:
+def stored_receiver_name(webhook_id: str) -> str:
     """Return the receiver name of a webhook in the database.
 
     The name does not depend on the URL, so queued events survive a URL change.
@@ -97,7 +97,7 @@ def delete_orphans(transactions: Transactions) -> None:
     webhooks = ShopSettingTable.select(ShopSettingTable.item)
     webhooks = webhooks.where(ShopSettingTable.section == "webhook")
     for name in names - {
-        stored_receiver(webhook_id) for (webhook_id,) in fetch_rows(reader, webhooks)
+        stored_receiver_name(webhook_id) for (webhook_id,) in fetch_rows(reader, webhooks)
     }:
         if name.startswith(_STORED_PREFIX):
             event_queue.delete_receiver(transactions, name)

@@ -14,13 +14,13 @@ from zmqchat.protocol.client_events import Message
 from zmqchat.store.dialects.base import HeadRow, HeadUpdate, NewMessageRow
 from zmqchat.store.ids import format_id
 from zmqchat.store.models import KIND_FILE, KIND_TEXT
-from zmqchat.store.queue import Append
+from zmqchat.store.queue import MessageJob
 from zmqchat.store.records import Draft
 from zmqchat.store.rows import FileRow, encode_file
 from zmqchat.store.thanks import may_be_thanks
 
 
-def build_message(job: Append, seq: int, create_time: str, file: FileRow | None) -> Message:
+def build_message(job: MessageJob, seq: int, create_time: str, file: FileRow | None) -> Message:
     """Build the client-facing message from a draft."""
     draft = job.draft
     msg, kind, attachment = draft.msg, KIND_TEXT, None
@@ -43,7 +43,7 @@ def build_message(job: Append, seq: int, create_time: str, file: FileRow | None)
     )
 
 
-def build_row(job: Append, message: Message, conversation: int, now_ms: int) -> NewMessageRow:
+def build_row(job: MessageJob, message: Message, conversation: int, now_ms: int) -> NewMessageRow:
     draft = job.draft
     return (
         job.id,
@@ -63,7 +63,7 @@ def build_row(job: Append, message: Message, conversation: int, now_ms: int) -> 
 
 
 def plan_head_updates(
-    jobs: Sequence[tuple[int, Append]],
+    jobs: Sequence[tuple[int, MessageJob]],
     message_counts: dict[str, list[int]],
     thanks_only: set[str],
     now_ms: int,

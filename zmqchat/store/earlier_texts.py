@@ -65,7 +65,7 @@ def edited_since(database: Database, since_ms: int, limit: int | None = None) ->
     return [EditRef(*row) for row in fetch_rows(database, query.limit(limit))]
 
 
-def edited_up_to(database: Database, conversation: str, seq: int, limit: int) -> list[int]:
+def list_edited_ids(database: Database, conversation: str, seq: int, limit: int) -> list[int]:
     """List the ids of a conversation's edited messages up to a seq, newest first.
 
     This runs for each client that reconnects, so it avoids the cost of building a peewee query.

@@ -16,7 +16,7 @@ from peewee import fn
 
 from zmqchat.protocol import webhooks
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.protocol.webhooks import EventKind, Rated
+from zmqchat.protocol.webhooks import EventKind, RatingDetails
 from zmqchat.store import audit_log, conversations, settings
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.leases import RECEIVER_PREFIX
@@ -130,14 +130,14 @@ def _read_messages(database: Database, ids: Sequence[int]) -> dict[int, Any]:
     return {row.id: row.to_message() for row in rows}
 
 
-def _read_ratings(database: Database, ids: Sequence[int]) -> dict[int, Rated]:
+def _read_ratings(database: Database, ids: Sequence[int]) -> dict[int, RatingDetails]:
     if not ids:
         return {}
     query = CaseEntryTable.select(
-        CaseEntryTable.id, CaseEntryTable.kind, CaseEntryTable.msg, CaseEntryTable.given_to
+        CaseEntryTable.id, CaseEntryTable.kind, CaseEntryTable.msg, CaseEntryTable.assignee
     )
     results = fetch_rows(database, query.where(CaseEntryTable.id.in_(ids)))
-    return {entry: Rated(rating, msg, agent) for entry, rating, msg, agent in results}
+    return {entry: RatingDetails(rating, msg, agent) for entry, rating, msg, agent in results}
 
 
 def record_results(

@@ -14,7 +14,7 @@ from typing import NamedTuple
 from zmqchat.protocol.cases import Case, Status
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.dialects.base import Cursor, HeadRow, NewEvent, Statements
-from zmqchat.store.queue import Append
+from zmqchat.store.queue import MessageJob
 from zmqchat.store.rows import MessageRow
 
 _CASE_CHANGE_KINDS = {EventKind.OPENED, EventKind.WAITING, EventKind.DONE}
@@ -64,7 +64,7 @@ class Events:
     def add_messages(
         self,
         cursor: Cursor,
-        jobs: Iterable[Append],
+        jobs: Iterable[MessageJob],
         before: dict[str, HeadRow],
         after: dict[str, HeadRow],
         now_ms: int,

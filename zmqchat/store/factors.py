@@ -20,7 +20,7 @@ from zmqchat.store.models import FactorTable, SignOutTable, UserTable
 from zmqchat.store.transactions import Transactions
 
 MAX_FACTORS = 20
-RECOVERY_CODES = 10
+RECOVERY_CODE_COUNT = 10
 MAX_ATTEMPTS = 5  # this many wrong codes cause a delay; each further wrong code doubles the delay
 INITIAL_DELAY_MS = 30_000
 MAX_DOUBLINGS = 7  # limits the delay to about an hour
@@ -51,13 +51,13 @@ class Factor(NamedTuple):
 _IS_RECOVERY_CODE = FactorTable.kind == FactorKind.RECOVERY_CODE
 
 
-def make_key(credential: str) -> str:
+def hash_credential(credential: str) -> str:
     return hashlib.sha256(credential.encode()).hexdigest()[:32]
 
 
 def recovery_key(user: str, code: str) -> str:
     """Hash a recovery code as typed. It has 79 random bits, so a fast hash is sufficient."""
-    return make_key(f"{user}\0{''.join(filter(str.isalnum, code.lower()))}")
+    return hash_credential(f"{user}\0{''.join(filter(str.isalnum, code.lower()))}")
 
 
 def find(database: Database, kind: FactorKind, key: str) -> Factor | None:
@@ -145,7 +145,7 @@ def renew_recovery_codes(transactions: Transactions, user: str) -> list[str]:
 def _replace_recovery_codes(database: Database, now_ms: int, user: str) -> list[str]:
     codes = [
         "-".join("".join(secrets.choice(_ALPHABET) for _ in range(4)) for _ in range(4))
-        for _ in range(RECOVERY_CODES)
+        for _ in range(RECOVERY_CODE_COUNT)
     ]
     _delete(database, user, _IS_RECOVERY_CODE)
     for code in codes:
@@ -167,7 +167,7 @@ def count_attempt(transactions: Transactions, key: str, now_ms: int) -> None:
             update.where(matches_key).execute(database)
 
 
-def use(transactions: Transactions, factor: Factor, challenge: str) -> None:
+def record_use(transactions: Transactions, factor: Factor, challenge: str) -> None:
     """Mark a challenge as used, and store the factor's new counter. Raises `Refused` on replay."""
     database, matches_key = transactions.database, FactorTable.key == factor.key
     with transactions.exclusive() as now_ms:

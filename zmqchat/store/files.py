@@ -39,13 +39,14 @@ class FileLimits(NamedTuple):
     """File storage limits; ``free_bytes`` returns the free disk space, if it is known."""
 
     per_conversation: int  # for all files of a conversation together
-    reserved: int  # bytes of disk space that uploads must leave free
+    reserved_bytes: int  # bytes of disk space that uploads must leave free
     free_bytes: Callable[[Database], int | None]
 
     def check(self, database: Database, conversation: str, size: int) -> None:
         free = self.free_bytes(database)
-        if free is not None and free - size < self.reserved:
-            text = f"{free} bytes are free on the disk; {self.reserved} are reserved for messages"
+        if free is not None and free - size < self.reserved_bytes:
+            reserved = self.reserved_bytes
+            text = f"{free} bytes are free on the disk; {reserved} are reserved for messages"
             raise Refused(ErrorCode.DISK_FULL, text)
         if _used_bytes(database, conversation) + size > self.per_conversation:
             text = f"a conversation's files are limited to {self.per_conversation} bytes"

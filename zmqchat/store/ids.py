@@ -23,19 +23,19 @@ _OFFSET_SLOTS = 8
 
 
 class MessageIds:
-    """Generates a node's message ids in ascending order, all greater than ``above``.
+    """Generates a node's message ids in ascending order, all greater than ``highest_id``.
 
-    ``above`` is the highest id stored when the node started. This keeps ids unique even if the
+    ``highest_id`` is the highest id stored when the node started. This keeps ids unique even if the
     clock has been set back since the previous run.
     """
 
-    def __init__(self, node: int, above: int = 0, incarnation: int = 0) -> None:
+    def __init__(self, node: int, highest_id: int = 0, incarnation: int = 0) -> None:
         if not 1 <= node <= MAX_NODE:
             raise ValueError(f"node number {node}; expected 1 to {MAX_NODE}")
         self._node = node << _COUNTER_BITS
         slot = 1 + incarnation % (_OFFSET_SLOTS - 1) if incarnation else 0
         self._offset = slot * (1 << _COUNTER_BITS) // _OFFSET_SLOTS
-        self._next_tick = ((above >> _NODE_BITS + _COUNTER_BITS) + 1) << _COUNTER_BITS
+        self._next_tick = ((highest_id >> _NODE_BITS + _COUNTER_BITS) + 1) << _COUNTER_BITS
 
     def take(self, now_ms: int, count: int) -> list[int]:
         """Generate ``count`` ids for a time in milliseconds since 1970, lowest first."""

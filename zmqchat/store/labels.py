@@ -19,7 +19,7 @@ from zmqchat.store.models import ConversationTable, LabelTable, TopicLabelTable,
 from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer
 
-COLOURS = 6
+COLOUR_COUNT = 6
 MAX_LABELS = 200  # kept small, because the browser loads all labels
 MAX_PER_TOPIC = 10
 MAX_CHARS = 32
@@ -47,7 +47,7 @@ def create(transactions: Transactions, name: str, colour: int | None = None) -> 
         used = [label.colour for label in read(database)]
         if len(used) >= MAX_LABELS:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"too many labels; at most {MAX_LABELS}")
-        colour = colour or min(range(1, COLOURS + 1), key=used.count)
+        colour = colour or min(range(1, COLOUR_COUNT + 1), key=used.count)
         label_id = LabelTable.insert(values, colour=colour).execute(database)
         return Label(label_id, values["name"], colour)
 

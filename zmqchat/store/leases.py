@@ -31,7 +31,7 @@ class Lease:
     def is_held(self) -> bool:
         return time.monotonic() < self._renewed_at + LEASE_MS / 1000
 
-    async def hold(self) -> bool:
+    async def acquire_or_renew(self) -> bool:
         """Take the lease, or renew it if that is due; return False while another node holds it."""
         now = time.monotonic()
         if now >= self._renewed_at + RENEW_AFTER_S:

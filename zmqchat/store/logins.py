@@ -12,7 +12,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from zmqchat.store.dialects.base import Cursor, Database, NewLogin, Statements
 from zmqchat.store.models import LoginTable, fetch_rows
 from zmqchat.store.paging import batched
-from zmqchat.store.queue import LogIn
+from zmqchat.store.queue import LoginJob
 from zmqchat.store.records import Login
 
 
@@ -23,7 +23,7 @@ def lock_latest(cursor: Cursor, statements: Statements, users: Iterable[str]) ->
 
 
 def assign_epochs(
-    cursor: Cursor, statements: Statements, jobs: Sequence[LogIn], previous: Mapping[str, Login]
+    cursor: Cursor, statements: Statements, jobs: Sequence[LoginJob], previous: Mapping[str, Login]
 ) -> list[Login]:
     """Process logins in order, and return the result of `Store.log_in` for each.
 

@@ -80,7 +80,7 @@ def _run(dialect: Dialect, database: Database, scripts: Path) -> list[str]:
     pending = [(script, runner) for script, runner in status if script.applied is None]
     if unknown:
         raise StartError(
-            f"database {dialect.where}: a newer zmqchat has changed its tables"
+            f"database {dialect.location}: a newer zmqchat has changed its tables"
             f" ({', '.join(unknown)}); install that version or a later one"
         )
     applied: list[str] = []
@@ -88,10 +88,10 @@ def _run(dialect: Dialect, database: Database, scripts: Path) -> list[str]:
         # The outer transaction lets a failed check roll back the script's changes.
         with runner.migrator.migration_context():
             applied += runner.up(script.name)
-            dialect.check(database)
+            dialect.check_foreign_keys(database)
     if applied:
         log.info(
-            "database %s: ran %d migrations, up to %s", dialect.where, len(applied), applied[-1]
+            "database %s: ran %d migrations, up to %s", dialect.location, len(applied), applied[-1]
         )
     return applied
 
@@ -135,7 +135,7 @@ def inspect_database(url: str) -> DatabaseOverview:
     """
     dialect = dialect_from_url(url)
     if not dialect.exists():
-        return DatabaseOverview(dialect.where, SchemaState.PENDING, {})
+        return DatabaseOverview(dialect.location, SchemaState.PENDING, {})
     database = dialect.database(for_writing=False, no_timeout=True)
     with as_start_error(dialect), database.connection_context():
         state = schema_state(database)
@@ -144,7 +144,7 @@ def inspect_database(url: str) -> DatabaseOverview:
         if rows and (unindexed := _count_unindexed(database)):
             rows["messages to index for search"] = unindexed
         return DatabaseOverview(
-            dialect.where, state, rows, dialect.warnings(database), dialect.full_disk()
+            dialect.location, state, rows, dialect.warnings(database), dialect.full_disk_warning()
         )
 
 

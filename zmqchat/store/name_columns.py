@@ -76,7 +76,7 @@ COLUMNS_WITHOUT_NAMES = frozenset(
         AlertStepTable.step,
         AlertThrottleTable.medium,
         AlertThrottleTable.target,
-        CustomerDetailsTable.told,
+        CustomerDetailsTable.details_json,
         SavedReplyTable.name,
         SavedReplyTable.en,
         SavedReplyTable.zh,

@@ -101,7 +101,7 @@ class SearchQuery(NamedTuple):
     runs: tuple[str, ...]
 
     @classmethod
-    def read(cls, text: str) -> SearchQuery:
+    def parse(cls, text: str) -> SearchQuery:
         """Parse a query as typed; raise `Refused` if it cannot be searched for."""
         if len(text) > MAX_CHARS:
             raise _query_error(f"{len(text)} characters; expected at most {MAX_CHARS}")

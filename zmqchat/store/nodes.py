@@ -77,7 +77,7 @@ def _try_write(database: Database, record: NodeRecord, previous: NodeTable | Non
         return False
 
 
-def announce(
+def update_addresses(
     transactions: Transactions, number: int, incarnation: int, *, http: str, mesh: str
 ) -> None:
     """Store the addresses of this incarnation of a node, unless there is a newer one."""

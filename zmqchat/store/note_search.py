@@ -67,7 +67,7 @@ def find(
     database: Database, q: str, limit: int, viewer: Viewer = UNRESTRICTED
 ) -> tuple[list[FoundNote], bool]:
     """Return the newest notes with all words of ``q``, and whether there may be more."""
-    terms, entry = SearchQuery.read(q), CaseEntryTable
+    terms, entry = SearchQuery.parse(q), CaseEntryTable
     longest = sorted(terms.selective_runs, key=len, reverse=True)[:MAX_LOOKUPS]
     prefixes = [run[:WORD_CHARS] for run in longest]
     lookups = (

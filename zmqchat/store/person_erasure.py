@@ -90,8 +90,8 @@ def erase_case_entries(database: Database, person: Person) -> int:
         .where(CaseEntryTable.author == person.name)
         .execute(database)
     )
-    assigned = CaseEntryTable.update(given_to=person.pseudonym).where(
-        CaseEntryTable.given_to == person.name
+    assigned = CaseEntryTable.update(assignee=person.pseudonym).where(
+        CaseEntryTable.assignee == person.name
     )
     row_count += assigned.execute(database)
     ConversationTable.update(assignee=None).where(

@@ -152,12 +152,12 @@ def export_case_entries(database: Database, name: str) -> Iterator[Record]:
         ConversationTable
     )
     involves_person = (ConversationTable.customer == name) | (CaseEntryTable.author == name)
-    for row in query.where(involves_person | (CaseEntryTable.given_to == name)).bind(database):
+    for row in query.where(involves_person | (CaseEntryTable.assignee == name)).bind(database):
         yield {
             "conversation": row.conversation.customer,
             "type": row.kind,
             "agent": row.author,
-            "to": row.given_to,
+            "to": row.assignee,
             "msg": row.msg,
             "createTime": iso_time(row.create_time),
         }
@@ -205,4 +205,4 @@ def export_login(database: Database, name: str) -> Iterator[Record]:
 
 def export_audit(database: Database, name: str) -> Iterator[Record]:
     for entry in audit_log.read(database, user=name):
-        yield audit_log.as_record(entry)
+        yield audit_log.to_export_record(entry)

@@ -24,10 +24,10 @@ from zmqchat.store.models import (
     AlertPreferenceTable,
     ConversationTable,
     CustomerDetailsTable,
+    DeskViewerTable,
     DeviceTable,
     FactorTable,
     LoginTable,
-    LookingTable,
     SsoSessionTable,
     TeamMemberTable,
     UserTable,
@@ -111,7 +111,7 @@ PERSONAL_DATA = (
     PersonalData(
         "single sign-on", sso_sessions.export_for_person, eraser_by_owner(SsoSessionTable)
     ),
-    PersonalData("open desk", looking.export_for_person, eraser_by_name(LookingTable.agent)),
+    PersonalData("open desk", looking.export_for_person, eraser_by_name(DeskViewerTable.agent)),
     PersonalData("login", export_login, eraser_by_name(LoginTable.user)),
     PersonalData("audit", export_audit, erase_audit),
 )

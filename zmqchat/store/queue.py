@@ -18,7 +18,7 @@ import msgspec
 from zmqchat.store.records import Draft, Side
 
 
-class Append(msgspec.Struct, gc=False):
+class MessageJob(msgspec.Struct, gc=False):
     """A new message waiting to be stored; retries reuse its ``id``."""
 
     draft: Draft
@@ -27,7 +27,7 @@ class Append(msgspec.Struct, gc=False):
     id: int = 0
 
 
-class Mark(msgspec.Struct, gc=False):
+class ReadMarkJob(msgspec.Struct, gc=False):
     """A read mark waiting to be stored: ``side`` has read the conversation up to ``seq``."""
 
     conversation: str
@@ -37,7 +37,7 @@ class Mark(msgspec.Struct, gc=False):
     size: int = 200  # approximate size in bytes
 
 
-class LogIn(msgspec.Struct, gc=False):
+class LoginJob(msgspec.Struct, gc=False):
     """A login waiting to be assigned its *epoch*, the number that orders a user's logins."""
 
     user: str
@@ -49,7 +49,7 @@ class LogIn(msgspec.Struct, gc=False):
     size: int = 300  # approximate size in bytes
 
 
-Job = Append | Mark | LogIn
+Job = MessageJob | ReadMarkJob | LoginJob
 
 
 class JobQueue:

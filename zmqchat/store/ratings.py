@@ -40,11 +40,11 @@ def read(
     entry, query = CaseEntryTable, statistics_sources.ratings().select(scope, days)
     by_kind = query.select(entry.kind, fn.COUNT(entry.id)).group_by(entry.kind)
     counts = dict(fetch_rows(database, by_kind))
-    agent = fn.COALESCE(UserTable.display_name, entry.given_to) if scope.per_agent else SQL("NULL")
+    agent = fn.COALESCE(UserTable.display_name, entry.assignee) if scope.per_agent else SQL("NULL")
     columns = entry.id, ConversationTable.customer, entry.agent, entry.kind, entry.msg, agent
     page = (
         query.select(entry.create_time, *columns)
-        .join(UserTable, JOIN.LEFT_OUTER, UserTable.name == entry.given_to)
+        .join(UserTable, JOIN.LEFT_OUTER, UserTable.name == entry.assignee)
         .order_by(entry.kind != str(Rating.BAD), entry.create_time.desc(), entry.id.desc())
         .offset(offset)
         .limit(limit)

@@ -11,10 +11,10 @@ from collections.abc import Sequence
 from zmqchat.store.dialects.base import (
     Cursor,
     HeadRow,
-    Marks,
+    MarkUpdate,
     Statements,
 )
-from zmqchat.store.queue import Mark
+from zmqchat.store.queue import ReadMarkJob
 from zmqchat.store.records import Side
 
 _FIELD_BY_SIDE = {Side.CUSTOMER: "customer_read_seq", Side.DESK: "desk_read_seq"}
@@ -23,7 +23,7 @@ _FIELD_BY_SIDE = {Side.CUSTOMER: "customer_read_seq", Side.DESK: "desk_read_seq"
 def advance_marks(
     cursor: Cursor,
     statements: Statements,
-    jobs: Sequence[tuple[int, Mark]],
+    jobs: Sequence[tuple[int, ReadMarkJob]],
     heads: dict[str, HeadRow],
     new_message_counts: dict[str, list[int]],
 ) -> dict[int, int]:
@@ -32,12 +32,12 @@ def advance_marks(
     ``new_message_counts`` has each conversation's messages in this batch: [total, from the desk].
     """
     seqs: dict[int, int] = {}
-    advanced: dict[str, Marks] = {}
+    advanced: dict[str, MarkUpdate] = {}
     for index, mark in jobs:
         head = heads.get(mark.conversation)
         if head is None:
             continue
-        marks = advanced.get(head.customer) or Marks(
+        marks = advanced.get(head.customer) or MarkUpdate(
             head.customer_read_seq, head.desk_read_seq, head.id
         )
         seq = _clamp(mark, head, new_message_counts)
@@ -46,11 +46,11 @@ def advance_marks(
             advanced[head.customer] = marks._replace(**{field: seq})
             seqs[index] = seq
     if advanced:
-        statements.set_marks(cursor, list(advanced.values()))
+        statements.set_read_marks(cursor, list(advanced.values()))
     return seqs
 
 
-def _clamp(mark: Mark, head: HeadRow, new_message_counts: dict[str, list[int]]) -> int:
+def _clamp(mark: ReadMarkJob, head: HeadRow, new_message_counts: dict[str, list[int]]) -> int:
     """Clamp a read mark to the last seq before this batch; the reader cannot have seen more.
 
     If the reader has read up to that seq and wrote all of the conversation's messages in this

@@ -62,7 +62,7 @@ class MessageSearch:
         Parts of words match, too. Case, compatibility forms, spaces and punctuation are ignored.
         All messages committed before the call are found. Raise `Refused` for an invalid query.
         """
-        terms = SearchQuery.read(q)
+        terms = SearchQuery.parse(q)
         before_id = MAX_NUMBER if before is None else _parse_cursor(before)
         unindexed_matches = self._scan_unindexed(terms, before_id)
         candidates = Candidates(self._database, self._statements, self._viewer, terms, limit + 1)

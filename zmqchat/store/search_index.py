@@ -25,7 +25,7 @@ from peewee import fn
 
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.store import settings
-from zmqchat.store.customer_search import ADDRESSES, NAMES
+from zmqchat.store.customer_search import EMAIL_SOURCE, NAME_SOURCE
 from zmqchat.store.dialects.base import Clock, Database, SearchStatements, expand_rows
 from zmqchat.store.ids import lowest_id
 from zmqchat.store.index_writer import IndexWriter
@@ -187,7 +187,7 @@ class Indexer:
         self._writer = IndexWriter(transactions)
         self._word_indexers = [
             WordIndexer(transactions, clock, self._writer, source)
-            for source in (NAMES, ADDRESSES, NOTES)
+            for source in (NAME_SOURCE, EMAIL_SOURCE, NOTES)
         ]
         # Conversation id reached by the startup sweep, or None when it is done.
         self._sweep_cursor: int | None = MAX_NUMBER

@@ -43,7 +43,7 @@ def read(database: Database) -> StoredSettings:
 
 def save(database: Database, card: CardId, row: CardRow) -> None:
     if not ShopSettingTable.update(row._asdict()).where(_matches(card)).execute(database):
-        key = {"section": card.section, "item": card.item}
+        key = {"section": card.section, "item": card.item_id}
         ShopSettingTable.insert(key | row._asdict()).execute(database)
 
 
@@ -68,4 +68,4 @@ def has_customers(database: Database, site: str) -> bool:
 
 
 def _matches(card: CardId) -> Any:
-    return (ShopSettingTable.section == card.section) & (ShopSettingTable.item == card.item)
+    return (ShopSettingTable.section == card.section) & (ShopSettingTable.item == card.item_id)

@@ -116,7 +116,7 @@ def remove_from_queue(database: Database, now_ms: int, conversation: str) -> Non
     _clear_snooze(database, row)
 
 
-def record_answer(database: Database, conversation: str) -> None:
+def record_reply_during_snooze(database: Database, conversation: str) -> None:
     """If the desk has replied during a snooze, record that a reply ended the customer's wait."""
     row = _lock_and_read(database, conversation)
     if row.snoozed_at is not None and row.woken_at is None and row.waiting_since is None:

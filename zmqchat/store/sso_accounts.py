@@ -153,7 +153,7 @@ class _AccountSync:
                 table.insert(team=team.id, agent=name).execute(database)
             else:
                 table.delete().where(table.team == team.id, table.agent == name).execute(database)
-            self._update_account(name)  # updates changed_at; see `LiveSettings.catch_up`
+            self._update_account(name)  # triggers `LiveSettings.reload_if_stale`
             action = "team_member_set" if is_member else "team_member_removed"
             self._audit(action, name, f"team/{team.id}")
 

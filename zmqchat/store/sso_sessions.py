@@ -143,7 +143,7 @@ def log_out(
         return True
 
 
-def use_state(transactions: Transactions, state: str, expires_at_ms: int) -> bool:
+def consume_state(transactions: Transactions, state: str, expires_at_ms: int) -> bool:
     """Mark an OAuth ``state`` value as used; return False if it was used before."""
     with transactions.exclusive() as now_ms:
         return _consume_nonce(transactions.database, now_ms, f"state {state}", expires_at_ms)

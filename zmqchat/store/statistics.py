@@ -44,7 +44,7 @@ class Figures(msgspec.Struct, rename="camel"):
     prompt: int = 0  # answers within two minutes
     late: int = 0  # waits longer than two minutes, including ongoing ones
     median_ms: int | None = None  # the median waiting time, including ongoing waits
-    most_ms: int | None = None  # the 90th percentile of the waiting time
+    p90_ms: int | None = msgspec.field(default=None, name="mostMs")  # the 90th percentile
     good: int = 0  # the number of good ratings
     bad: int = 0
 
@@ -55,7 +55,7 @@ class Numbers(msgspec.Struct, rename="camel"):
     waiting: int  # customers who are currently waiting
     longest_ms: int | None  # the longest current wait
     median_ms: int | None  # this and the next field repeat those of ``total``
-    most_ms: int | None
+    p90_ms: int | None = msgspec.field(name="mostMs")
     unanswered: int  # waits that ended without an answer, because the case was closed
     total: Figures
     per_agent: bool  # false if statistics per agent are switched off
@@ -86,7 +86,7 @@ def read(
         waiting=waiting,
         longest_ms=None if oldest is None else max(0, now_ms - oldest),
         median_ms=total.median_ms,
-        most_ms=total.most_ms,
+        p90_ms=total.p90_ms,
         unanswered=_count_unanswered(database, sources.ended_waits().select(scope, days)),
         total=total,
         per_agent=scope.per_agent,

@@ -130,7 +130,7 @@ def ratings() -> ReportSource:
     query = entry.select().join(ConversationTable).where(entry.kind.in_(list(map(str, Rating))))
     timestamp = entry.create_time
     return ReportSource(
-        query, timestamp, entry.given_to, _customer_site(), _latest_topic(timestamp)
+        query, timestamp, entry.assignee, _customer_site(), _latest_topic(timestamp)
     )
 
 

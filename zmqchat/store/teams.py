@@ -49,7 +49,7 @@ def read_staff(database: Database) -> dict[str, StaffMember]:
     return staff
 
 
-def in_use(database: Database) -> frozenset[str]:
+def read_teams_in_use(database: Database) -> frozenset[str]:
     """Return the teams that have conversations, including deleted teams.
 
     This takes one index lookup per team, whereas DISTINCT would scan the index on SQLite.
@@ -85,7 +85,7 @@ def set_member(
                 table.update(is_lead=lead).where(membership).execute(database)
         else:
             table.delete().where(membership).execute(database)
-        accounts.change(database, now_ms, name)  # updates changed_at; see `LiveSettings.catch_up`
+        accounts.change(database, now_ms, name)  # triggers `LiveSettings.reload_if_stale`
 
 
 def delete_members(database: Database, team: str) -> None:

@@ -59,7 +59,7 @@ class TimedWorker:
 
     async def _run(self, job: TimedJob) -> bool:
         try:
-            if await job.is_due() and await self._lease.hold():
+            if await job.is_due() and await self._lease.acquire_or_renew():
                 await job.step()
                 return True
         except StoreUnavailable:

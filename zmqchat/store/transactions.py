@@ -60,7 +60,7 @@ class Transactions:
 
     def exclusive(self) -> AbstractContextManager[int]:
         """Like `write`, but hold the name lock exclusively, which blocks every `write`."""
-        return self._transaction(self._statements.lock_names)
+        return self._transaction(self._statements.lock_names_exclusive)
 
     @contextlib.contextmanager
     def _transaction(self, lock: Callable[[Cursor], None]) -> Iterator[int]:
@@ -84,7 +84,7 @@ def open_database(url: str, *, may_create: bool = False) -> Iterator[Transaction
     if may_create:
         migrate.migrate(dialect)
     elif not dialect.exists():
-        raise StartError(f"database {dialect.where} does not exist yet")
+        raise StartError(f"database {dialect.location} does not exist yet")
     # CLI commands may scan the whole database, so they get no query timeout.
     database = dialect.database(for_writing=True, no_timeout=True)
     try:
@@ -92,7 +92,7 @@ def open_database(url: str, *, may_create: bool = False) -> Iterator[Transaction
             with database.connection_context():
                 state = migrate.schema_state(database)
             if state is not SchemaState.CURRENT:
-                raise StartError(f"database {dialect.where}: its schema is {state.value}")
+                raise StartError(f"database {dialect.location}: its schema is {state.value}")
             statements = dialect.statements
             yield Transactions(database, statements, statements.now_ms, ErasedNames.load(database))
     finally:

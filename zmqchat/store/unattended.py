@@ -41,7 +41,7 @@ class UnattendedCase(NamedTuple):
     team: str | None
     assignee: str | None
     waiting_since_ms: int
-    wrote_at_ms: int  # the time of the latest message
+    last_message_ms: int
     # Identifies the alert. Initially the start of the wait, this time advances when the case is
     # handed over or reopened, or when the customer writes again after an agent took the case.
     since_ms: int
@@ -99,11 +99,11 @@ def _read_last_actions(database: Database, waiting: Any) -> dict[int, tuple[int,
     entry, table = CaseEntryTable, ConversationTable
     in_this_wait = (entry.conversation == table.id) & (entry.create_time >= table.waiting_since)
     manual = in_this_wait & entry.reason.is_null()
-    columns = (entry.id, entry.kind, entry.create_time, entry.author, entry.given_to)
+    columns = (entry.id, entry.kind, entry.create_time, entry.author, entry.assignee)
     rows = _join_waiting(database, waiting, entry, manual, *columns)
     return {
-        row: (at_ms, author if kind == Act.TAKE or given_to == author else None)
-        for row, _, kind, at_ms, author, given_to in sorted(rows)
+        row: (at_ms, author if kind == Act.TAKE or assignee == author else None)
+        for row, _, kind, at_ms, author, assignee in sorted(rows)
         if kind in _ALERT_RESET_ACTIONS
     }
 

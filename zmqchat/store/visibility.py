@@ -23,7 +23,7 @@ class Viewer(NamedTuple):
     visible_teams: frozenset[str] | None = None
     auditor: bool = False
     teams: frozenset[str] = frozenset()  # the teams that the user is a member of
-    leads: frozenset[str] = frozenset()
+    led_teams: frozenset[str] = frozenset()
 
     @property
     def restricted(self) -> bool:

@@ -29,7 +29,7 @@ from zmqchat.store.closing import ThanksHandler
 from zmqchat.store.dialects.base import MAX_BACKOFF_S, Clock, Dialect, ErrorKind, retry_delays_s
 from zmqchat.store.events import Events
 from zmqchat.store.ids import MessageIds
-from zmqchat.store.queue import Append, Job, JobQueue
+from zmqchat.store.queue import Job, JobQueue, MessageJob
 from zmqchat.store.routing import Router
 
 log = logging.getLogger(__name__)
@@ -105,7 +105,7 @@ class Writer:
 
         The thread is woken once for all jobs of an event-loop iteration.
         """
-        if self.ids is None and isinstance(job, Append):
+        if self.ids is None and isinstance(job, MessageJob):
             raise RuntimeError("call register() before append(): message ids need the node number")
         if not self._queue.put(job):
             return False
@@ -129,7 +129,7 @@ class Writer:
         if self._thread.is_alive():
             log.error(
                 "database %s is not responding, abandoned %d writes",
-                self._dialect.where,
+                self._dialect.location,
                 len(self._queue),
             )
 
@@ -143,12 +143,12 @@ class Writer:
         self._disconnect()
 
     def _assign_ids(self, jobs: Sequence[Job]) -> None:
-        appends = [job for job in jobs if isinstance(job, Append)]
-        if appends and self.ids is not None:
+        message_jobs = [job for job in jobs if isinstance(job, MessageJob)]
+        if message_jobs and self.ids is not None:
             # This machine's clock is good enough, and needs no query: ids must be unique and
             # ascending, but are never used as timestamps.
-            ids = self.ids.take(time.time_ns() // 1_000_000, len(appends))
-            for job, message_id in zip(appends, ids, strict=True):
+            ids = self.ids.take(time.time_ns() // 1_000_000, len(message_jobs))
+            for job, message_id in zip(message_jobs, ids, strict=True):
                 job.id = message_id
 
     def _write(self, jobs: Sequence[Job], *, is_retry: bool = False) -> None:
@@ -161,7 +161,7 @@ class Writer:
                 self._write(jobs[middle:], is_retry=True)
                 return
             # This also catches bugs in this module, which must not stop the writer.
-            log.exception("database %s rejected a write, will not retry", self._dialect.where)
+            log.exception("database %s rejected a write, will not retry", self._dialect.location)
             results = _error_results(jobs, ErrorCode.NOT_STORED)
             self.counts.refused += 1
             self.counts.not_stored += 1
@@ -185,7 +185,7 @@ class Writer:
                 cause = self._dialect.explain(error)
                 if kind is ErrorKind.TRANSIENT and failures[kind] == 1:
                     log.warning(
-                        "cannot write to database %s, will retry: %s", self._dialect.where, cause
+                        "cannot write to database %s, will retry: %s", self._dialect.location, cause
                     )
                 self.counts.write_error = f"writes are failing, retrying: {cause}"
             else:
@@ -193,7 +193,7 @@ class Writer:
                     outage_s = time.monotonic() - started
                     log.info(
                         "database %s is accepting writes again after %.1f s",
-                        self._dialect.where,
+                        self._dialect.location,
                         outage_s,
                     )
                 self.counts.write_error = None
@@ -260,6 +260,6 @@ def _run_callbacks(jobs: Sequence[Job], results: Sequence[JobResult]) -> None:
 
 def _error_results(jobs: Sequence[Job], code: ErrorCode, detail: str = "") -> list[JobResult]:
     return [
-        Refused(code, detail, job.draft.client_id) if isinstance(job, Append) else None
+        Refused(code, detail, job.draft.client_id) if isinstance(job, MessageJob) else None
         for job in jobs
     ]

@@ -26,7 +26,7 @@ from zmqchat.errors import CloseCode, ErrorCode, Limited, Refused, StoreUnavaila
 from zmqchat.log import RateLimitedLog
 from zmqchat.protocol.client_events import PROTOCOL_V1, decode_event, extract_client_id
 from zmqchat.protocol.client_frames import Welcome, erased_frame, error_frame, welcome_frame
-from zmqchat.protocol.mesh_frames import State
+from zmqchat.protocol.mesh_frames import NodeState
 from zmqchat.protocol.names import name_problem
 from zmqchat.protocol.tokens import find_proof
 from zmqchat.tasks import retrieve_exception
@@ -103,8 +103,8 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             return self._reject_limited(limited)
         if name_problem(user) is not None:
             return True  # `open` closes the socket with the reason
-        if (state := self._services.cluster.state) is not State.UP:
-            phase = "starting" if state is State.JOINING else "stopping"
+        if (state := self._services.cluster.state) is not NodeState.UP:
+            phase = "starting" if state is NodeState.JOINING else "stopping"
             return self._reject(ErrorCode.UNAVAILABLE, f"this node is {phase}")
         try:
             identity = self._services.access.authenticator.identify_socket(
@@ -154,7 +154,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         audit_trail = self._services.access.audit_trail
         audit_trail.record_rejection("refused", self.request, code.text, user=session.user)
         if code is ErrorCode.UNAUTHENTICATED:
-            self._end_code = CloseCode.SIGN_IN_AGAIN if session.agent else CloseCode.UNKNOWN
+            self._end_code = CloseCode.SIGN_IN_AGAIN if session.is_agent else CloseCode.UNKNOWN
         else:
             self._end_code = CloseCode.BANNED
         if code is ErrorCode.ERASED and session.v1:
@@ -194,7 +194,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         self.set_nodelay(True)
         self._sockets.add(session.number, self)
         self._schedule_write()  # `Session.push` calls `wake` only if the outbox was empty
-        await self._services.chat.announce(session)
+        await self._services.chat.publish_session(session)
 
     def _build_welcome(self, session: Session, next_proof: str | None) -> bytes:
         peers = self._services.cluster.peers
@@ -210,9 +210,9 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             ping_interval_ms=PAGE_PING_MS,
             database_epoch=self._services.database_epoch,
             time=self._services.clock.now_ms(),
-            desk_here=bool(self._services.chat.availability.here),
+            desk_here=bool(self._services.chat.availability.present_agents),
             desk=session.identity.desk,
-            accepts_looking=session.agent,
+            accepts_looking=session.is_agent,
         )
         return welcome_frame(welcome)
 
@@ -234,7 +234,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             self._services.chat.on_event(session, decode_event(payload, self._message_bytes))
         except Refused as refused:
             if refused.code is ErrorCode.MESSAGE_TOO_LARGE:
-                self._limiter.counts["message_bytes"] += 1
+                self._limiter.rejection_counts["message_bytes"] += 1
             session.push(error_frame(refused))
 
     def allows_control_frame(self) -> bool:
@@ -242,13 +242,13 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         session, allowance = self._session, self._allowance
         if session is None or allowance is None or allowance.take():
             return True
-        if self._limiter.events.reject(allowance, agent=session.agent) is None:
+        if self._limiter.events.reject(allowance, agent=session.is_agent) is None:
             self._end_session(CloseCode.FLOODING)
         return False
 
     def _reject_event(self, session: Session, allowance: Allowance, payload: bytes) -> None:
         """Send an error for a rate-limited event, unless the client has stopped reading."""
-        error = self._limiter.events.reject(allowance, agent=session.agent)
+        error = self._limiter.events.reject(allowance, agent=session.is_agent)
         if error is None:
             self._end_session(CloseCode.FLOODING)
         elif session.outbox.has_room():

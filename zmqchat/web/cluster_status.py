@@ -101,7 +101,7 @@ class ClusterStatus(msgspec.Struct, frozen=True):
 
     cluster: str
     database: str
-    troubles: list[ClusterProblem]
+    problems: list[ClusterProblem] = msgspec.field(name="troubles")
     nodes: list[NodeReport]
 
 
@@ -110,7 +110,7 @@ async def collect_status(
     nodes: Iterable[NodeRecord],
     authorization: str,
     *,
-    within_s: float = TIMEOUT_S,
+    timeout_s: float = TIMEOUT_S,
     restore_hold: bool = False,
 ) -> ClusterStatus:
     """Request the status of each node in ``nodes``.
@@ -118,7 +118,7 @@ async def collect_status(
     Configured nodes that are missing from ``nodes`` are reported as not running. If
     ``restore_hold`` is true, an unconfirmed restore is listed even if no node reports it.
     """
-    responses = await request_all(nodes, PATH, authorization, within_s=within_s, tls=config.tls)
+    responses = await request_all(nodes, PATH, authorization, timeout_s=timeout_s, tls=config.tls)
     reports = sorted(map(_make_report, responses), key=lambda report: report.name)
     problems = [_request_problem(response) for response in responses if response.problem]
     missing = {node.name for node in config.nodes} - {report.name for report in reports}
@@ -150,7 +150,7 @@ def _make_report(response: NodeResponse) -> NodeReport:
 
 
 def _request_problem(response: NodeResponse) -> ClusterProblem:
-    kind = ProblemKind.NOT_RESPONDING if response.silent else ProblemKind.REQUEST_REJECTED
+    kind = ProblemKind.NOT_RESPONDING if response.unresponsive else ProblemKind.REQUEST_REJECTED
     if response.bad_certificate:
         kind = ProblemKind.CERTIFICATE
     return ClusterProblem.create(kind, response.node.name, response.problem)
@@ -168,13 +168,15 @@ def find_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
         if status.duplicate_instance:
             yield ClusterProblem.create(ProblemKind.DUPLICATE_NODE, name, status.duplicate_instance)
         if unreachable := [
-            other for other, health in status.hears.items() if health != "alive" and other in nodes
+            other
+            for other, health in status.peer_health.items()
+            if health != "alive" and other in nodes
         ]:
             yield ClusterProblem.create(
                 ProblemKind.MISSING_HEARTBEATS, name, ", ".join(sorted(unreachable))
             )
         for receiver, failing_s in status.failing.items():
-            error = status.answers.get(receiver, "")
+            error = status.last_errors.get(receiver, "")
             suffix = f"; last error on {name}: {error}" if error else ""
             yield ClusterProblem.create(
                 ProblemKind.OUTBOUND_FAILING, receiver, f"{failing_s / 60:.0f} min{suffix}"

@@ -108,7 +108,7 @@ class CaseActsHandler(ApiHandler):
         case, entry = await self._apply(conversation, body, mentions.recipients)
         if body.act is Act.BLOCK:
             self.services.chat.revocation.recheck.run_soon()  # other nodes poll for the block
-        self.respond(CaseResult(case, entry, bell.report(mentions, case)))
+        self.respond(CaseResult(case, entry, bell.build_mention_report(mentions, case)))
 
     async def _apply(
         self, conversation: str, body: CaseAct, mentioned: Mentioned
@@ -172,7 +172,7 @@ class CaseEntriesHandler(ApiHandler):
         case, entry = await chat.cases.note(
             self.caller, conversation, note.msg, note.client_id, mentions.recipients
         )
-        self.respond(CaseResult(case, entry, chat.bell.report(mentions, case)))
+        self.respond(CaseResult(case, entry, chat.bell.build_mention_report(mentions, case)))
 
 
 class ScheduledAnswersHandler(ApiHandler):

@@ -50,7 +50,7 @@ class MessageChangeHandler(SenderHandler):
         limiter = self.services.limiter
         size, limit = len(text.encode()), limiter.limits.message_bytes
         if size > limit:
-            limiter.counts["message_bytes"] += 1
+            limiter.rejection_counts["message_bytes"] += 1
             raise Refused(ErrorCode.MESSAGE_TOO_LARGE, f"{size} bytes; the limit is {limit}")
         return text
 

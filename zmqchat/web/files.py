@@ -82,7 +82,7 @@ class FileUploadHandler(ApiHandler):
 
     def refuse(self, code: ErrorCode, text: str, data: object = None) -> None:
         if code in _LIMIT_LABELS:
-            self.services.limiter.counts[_LIMIT_LABELS[code]] += 1
+            self.services.limiter.rejection_counts[_LIMIT_LABELS[code]] += 1
         super().refuse(code, text, data)
 
     async def _store_chunk(self, chunk: bytes) -> None:
@@ -126,7 +126,7 @@ class FileUploadHandler(ApiHandler):
         if incoming.file_type is None or upload is None:
             raise Refused(ErrorCode.FILE_TYPE, "the file contains only metadata")
         name = safe_file_name(self._requested_name(), incoming.file_type)
-        return File(upload.id, name, incoming.file_type.mime, incoming.bytes)
+        return File(upload.id, name, incoming.file_type.mime, incoming.output_bytes)
 
     def _requested_name(self) -> str:
         header = self.request.headers.get(NAME_HEADER)

@@ -137,7 +137,7 @@ class ApiHandler(ReadHandler):
         self._check_origin()
         if self.request.method == "OPTIONS":
             return
-        if self.is_monitoring and self.services.access.operators.includes(self.request):
+        if self.is_monitoring and self.services.access.operators.is_operator(self.request):
             await self._check_right()
             return
         limiter = self.services.limiter
@@ -163,7 +163,7 @@ class ApiHandler(ReadHandler):
 
     async def _check_right(self) -> None:
         services = self.services
-        is_operator = services.access.operators.includes(self.request)
+        is_operator = services.access.operators.is_operator(self.request)
         if self._right is Right.ANYBODY or (self._right is Right.OPERATOR and is_operator):
             return
         try:
@@ -261,7 +261,7 @@ class ApiHandler(ReadHandler):
 
     def is_operator(self) -> bool:
         is_admin = self.identity is not None and self.identity.role is Role.ADMIN
-        return is_admin or self.services.access.operators.includes(self.request)
+        return is_admin or self.services.access.operators.is_operator(self.request)
 
     def respond(self, data: object, **extra: object) -> None:
         self.finish(_encode({"code": 1, "msg": "ok", "data": data, **extra}))

@@ -9,7 +9,7 @@ from typing import Any
 import msgspec
 from tornado.template import Loader
 
-from zmqchat.config import Config, Look, Site
+from zmqchat.config import Appearance, Config, Site
 from zmqchat.config.site_hours import site_open_periods
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.i18n.catalogues import languages
@@ -68,11 +68,11 @@ class MovedHandler(LimitedHandler):
 
 def site_appearances(config: Config) -> dict[str, dict[str, Any]]:
     """Return each site's appearance settings that differ from the defaults."""
-    default = Look()
+    default = Appearance()
     return {
         site.name: {
             name: msgspec.to_builtins(value)
-            for name in Look.__struct_fields__
+            for name in Appearance.__struct_fields__
             if (value := getattr(site.look, name)) != getattr(default, name)
         }
         for site in config.auth.sites

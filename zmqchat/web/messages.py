@@ -93,7 +93,7 @@ class MessagesHandler(SenderHandler):
             self.respond(await self._send(body, identity))
         except Refused as refused:
             if refused.code in _LIMIT_LABELS:
-                self.services.limiter.counts[_LIMIT_LABELS[refused.code]] += 1
+                self.services.limiter.rejection_counts[_LIMIT_LABELS[refused.code]] += 1
             raise
 
     async def _send(self, body: NewMessage, identity: Identity) -> Receipt:

@@ -78,7 +78,9 @@ class NodeCollector(Collector):
         yield _counter("zmqchat_mesh_repaired_links", "Repaired mesh links", repaired)
         help_text = "Rejected connections to the mesh port"
         yield _counter("zmqchat_mesh_refused", help_text, refused, "reason")
-        yield _gauge("zmqchat_mesh_peers", "Other nodes that are alive", self._chat.cluster.alive)
+        yield _gauge(
+            "zmqchat_mesh_peers", "Other nodes that are alive", self._chat.cluster.active_peer_count
+        )
         up = {name: int(is_up) for name, is_up in self._monitor.forwarders.items()}
         yield _gauge("zmqchat_forwarder_up", "1 if the forwarder is connected", up, "forwarder")
 
@@ -94,14 +96,14 @@ class NodeCollector(Collector):
         yield _gauge("zmqchat_writes_waiting", "Writes in the queue", store.queue_length)
         yield _counter("zmqchat_commits", "Batches written", store.batches)
         yield _counter("zmqchat_commit_retries", "Batches retried", store.retries)
-        yield _counter("zmqchat_deliveries", "Events handed to sessions", chat.hub.delivered)
+        yield _counter("zmqchat_deliveries", "Events handed to sessions", chat.hub.delivered_count)
         yield _counter(
             "zmqchat_gap_reads", "Database reads to fill sequence gaps", chat.feeds.gap_reads
         )
         help_text = "Messages read from the store because no mesh frame delivered them"
-        yield _counter("zmqchat_recovered_messages", help_text, chat.feeds.recovered)
+        yield _counter("zmqchat_recovered_messages", help_text, chat.feeds.recovered_count)
         help_text = "Database checks for messages missed by the mesh"
-        yield _counter("zmqchat_rechecks", help_text, chat.recovery.rechecks)
+        yield _counter("zmqchat_rechecks", help_text, chat.recovery.recheck_count)
         help_text = "Resumed sessions; after an incomplete one the client loads the history"
         resumes = {"complete": 0, "incomplete": 0} | chat.resumes.response_counts
         yield _counter("zmqchat_resumes", help_text, resumes, "result")
@@ -122,7 +124,7 @@ class NodeCollector(Collector):
         )
         yield _gauge("zmqchat_connections", "Open client connections", limiter.connections)
         help_text = "Requests, events and connections rejected by a limit"
-        yield _counter("zmqchat_limited", help_text, limiter.counts, "limit")
+        yield _counter("zmqchat_limited", help_text, limiter.rejection_counts, "limit")
 
     def _collect_outbound(self) -> Iterator[Metric]:
         """Yield the metrics of webhooks, e-mails and alerts, labelled by receiver."""

@@ -27,7 +27,7 @@ class NodeResponse(NamedTuple):
     node: NodeRecord
     data: Any = None
     problem: str = ""  # "" on success
-    silent: bool = False  # True if the node did not respond
+    unresponsive: bool = False
     bad_certificate: bool = False  # the node's certificate is untrusted, so no request was sent
 
 
@@ -46,12 +46,12 @@ async def request_all(
     authorization: str,
     body: object = None,
     *,
-    within_s: float = TIMEOUT_S,
+    timeout_s: float = TIMEOUT_S,
     tls: Tls,
 ) -> list[NodeResponse]:
     """Send a request to all ``nodes`` in parallel: a POST if ``body`` is given, otherwise a GET.
 
-    ``authorization`` comes from `Tokens.command`; ``tls`` defines the trusted certificates.
+    ``authorization`` comes from `Tokens.command_header`; ``tls`` defines the trusted certificates.
     Responses are returned in the order of ``nodes``. Errors, including an invalid ``tls.ca``, are
     reported in the responses rather than raised.
     """
@@ -69,7 +69,7 @@ async def request_all(
 
         async def request_one(node: NodeRecord) -> NodeResponse:
             try:
-                async with asyncio.timeout(within_s):
+                async with asyncio.timeout(timeout_s):
                     url = node.url.rstrip("/") + path
                     async with session.request(method, url, data=data) as response:
                         text = await response.read()
@@ -77,11 +77,13 @@ async def request_all(
                             return NodeResponse(node, text.decode())
                         return _parse_response(node, response.status, text)
             except TimeoutError:
-                return NodeResponse(node, problem=f"timed out after {within_s:g} s", silent=True)
+                return NodeResponse(
+                    node, problem=f"timed out after {timeout_s:g} s", unresponsive=True
+                )
             except aiohttp.ClientConnectorCertificateError as error:
                 return NodeResponse(node, problem=_describe_error(error), bad_certificate=True)
             except (aiohttp.ClientError, OSError) as error:
-                return NodeResponse(node, problem=_describe_error(error), silent=True)
+                return NodeResponse(node, problem=_describe_error(error), unresponsive=True)
 
         return await asyncio.gather(*map(request_one, nodes))
 

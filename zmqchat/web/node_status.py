@@ -52,7 +52,8 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     delivery_p95: float | None
     messages_per_second: float
     writes_waiting: int
-    hears: dict[str, str]  # peer health: alive, suspect, down or unheard (no heartbeat yet)
+    # Each peer is "alive", "suspect", "down" or "unheard" (no heartbeat yet).
+    peer_health: dict[str, str] = msgspec.field(name="hears")
     forwarders: dict[str, bool]  # whether each forwarder is connected
     database: str | None  # the database error, if any
     clock_behind: float  # how far the system clock lags behind the database clock
@@ -61,7 +62,7 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     # The address of another instance that recently ran under this node's name.
     duplicate_instance: str = msgspec.field(default="", name="runsTwice")
     failing: dict[str, float] = {}  # webhook, channel or mail -> how long it has been failing
-    answers: dict[str, str] = {}  # failing receivers -> most recent error
+    last_errors: dict[str, str] = msgspec.field(default={}, name="answers")  # keyed as `failing`
     is_ready: bool = True  # the result of /readyz
     clock_jump: str = ""  # a recent jump of the system clock
     certificate: str = ""  # a warning if the certificate has expired or expires soon
@@ -145,7 +146,7 @@ class NodeMonitor:
 
     async def run_checks(self) -> dict[str, str | None]:
         """Run the readiness checks. Map each check to its problem, or to None if it passed."""
-        node = self._chat.cluster.problem()
+        node = self._chat.cluster.not_ready_reason()
         self.last_checks = {"node": node, **await self._database_problems(READY_TIMEOUT_S)}
         return self.last_checks
 
@@ -180,18 +181,18 @@ class NodeMonitor:
             delivery_p95=_p95(chat.delivery.latency_histogram, oldest.deliveries, now.deliveries),
             messages_per_second=round((now.messages - recent.messages) / elapsed, 1),
             writes_waiting=counts.queue_length,
-            hears=cluster.peers.health_by_name(),
+            peer_health=cluster.peers.health_by_name(),
             forwarders=self.forwarders,
             # A node whose database disk is full can still read, so it stays ready.
-            database=database_error or self._store.full_disk() or None,
+            database=database_error or self._store.full_disk_warning() or None,
             clock_behind=self.clock_behind_s,
             open_files=await asyncio.to_thread(count_open_files),
             file_limit=file_limit(),
             duplicate_instance=duplicate_instance,
             failing=failing,
-            answers={} if self._outbound is None else self._outbound.problems(failing),
-            is_ready=cluster.problem() is None and database_error is None,
-            clock_jump=self._clock_jumps.latest(time.monotonic()),
+            last_errors={} if self._outbound is None else self._outbound.problems(failing),
+            is_ready=cluster.not_ready_reason() is None and database_error is None,
+            clock_jump=self._clock_jumps.describe_last_jump(time.monotonic()),
             certificate="" if self._certificate is None else self._certificate.problem(),
             restore_hold=has_restore_hold,
             feature_level=nodes.FEATURE_LEVEL,

@@ -52,7 +52,8 @@ class Kicked(msgspec.Struct, frozen=True):
     """The number of closed sessions."""
 
     sessions: int
-    silent: list[str] = []  # nodes that did not respond, where sessions may still be open
+    # The user may still have sessions on these nodes.
+    unresponsive_nodes: list[str] = msgspec.field(default=[], name="silent")
 
 
 class DrainRequest(msgspec.Struct, frozen=True):
@@ -74,7 +75,7 @@ class OpsHandler(ApiHandler):
 
     def make_token(self) -> str:
         """Create a token that authenticates requests to nodes of this cluster."""
-        return self.services.tokens.command(self.services.clock.now_ms())
+        return self.services.tokens.command_header(self.services.clock.now_ms())
 
     async def forward(
         self, path: str, body: object = None, node: str | None = None
@@ -88,7 +89,7 @@ class OpsHandler(ApiHandler):
             path,
             self.make_token(),
             body,
-            within_s=NODE_TIMEOUT_S,
+            timeout_s=NODE_TIMEOUT_S,
             tls=self.services.config.tls,
         )
 
@@ -121,7 +122,7 @@ class ClusterStatusHandler(OpsHandler):
         config = self.services.config
         self.respond(
             await cluster_status.collect_status(
-                config, self.live_nodes(), self.make_token(), within_s=NODE_TIMEOUT_S
+                config, self.live_nodes(), self.make_token(), timeout_s=NODE_TIMEOUT_S
             )
         )
 

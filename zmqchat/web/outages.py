@@ -65,7 +65,7 @@ class ClockJumpDetector:
         )
         return True
 
-    def latest(self, now: float) -> str:
+    def describe_last_jump(self, now: float) -> str:
         """Describe the most recent jump; return "" if there was none in the last ten minutes."""
         if not self._last_jump_s or now - self._last_jump_at > JUMP_REPORT_WINDOW_S:
             return ""

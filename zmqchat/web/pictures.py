@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.file_types import FILE_TYPES, HEAD_BYTES, detect_format
+from zmqchat.protocol.file_types import FILE_TYPES, HEADER_BYTES, detect_format
 from zmqchat.store import pictures
 from zmqchat.store.records import PICTURE_PATH
 from zmqchat.web.auth.rights import Right
@@ -81,7 +81,7 @@ def _read_picture(body: bytes) -> pictures.Picture:
     """
     if len(body) > MAX_PICTURE_BYTES:
         raise Refused(ErrorCode.FILE_TOO_LARGE, f"expected at most {MAX_PICTURE_BYTES} bytes")
-    mime = _TYPES.get(detect_format(body[:HEAD_BYTES]))
+    mime = _TYPES.get(detect_format(body[:HEADER_BYTES]))
     if mime is None:
         raise Refused(ErrorCode.FILE_TYPE, "expected a PNG, JPEG, WebP or GIF picture")
     incoming = IncomingFile(mime, "", [mime], MAX_PICTURE_BYTES)

@@ -110,4 +110,4 @@ class PushTestHandler(ApiHandler):
         device = await services.store.read(devices.find, device_id, services.clock.now_ms())
         if device is None or device.user != self.caller.user:
             raise Refused(ErrorCode.NOT_FOUND, "unknown device")
-        self.respond(await services.outbound.test_push(device))
+        self.respond(await services.outbound.send_test_push(device))

@@ -78,7 +78,7 @@ class StaffHandler(ApiHandler):
         expires_at = await store.time_ms() + accounts.INVITATION_MINUTES * MINUTE_MS
         link = await store.write(accounts.invite, user, by=self.caller.user)
         self.services.chat.notify_account_changed()
-        await self.services.settings.changed()
+        await self.services.settings.propagate_change()
         self.respond(SignInLink(user, link, expires_at))
 
     def to_staff_account(self, account: AccountRecord, users_with_factor: set[str]) -> StaffAccount:
@@ -169,7 +169,7 @@ class AccountChangesHandler(StaffHandler):
             change = accounts.disable_user if body.disabled else accounts.enable_user
             account = await store.write(change, name, by=by)
             self.services.chat.notify_account_changed()
-        await self.services.settings.changed()
+        await self.services.settings.propagate_change()
         self.respond(self.to_staff_account(account, await store.read(factors.enrolled_users)))
 
 
@@ -201,7 +201,7 @@ class FactorResetHandler(StaffHandler):
         account = await self.get_team_member(user)
         await self.services.store.write(factors.reset, account.name, by=self.caller.user)
         self.services.chat.notify_account_changed()
-        await self.services.settings.changed()
+        await self.services.settings.propagate_change()
         self.respond(None)
 
 

@@ -67,10 +67,10 @@ class _ReportHandler(ApiHandler):
         may_see_all = self.caller.role is Role.ADMIN or self.caller.is_auditor
         team = self.get_query_argument("team", "")
         if not team:
-            return None if may_see_all else self.viewer.leads
+            return None if may_see_all else self.viewer.led_teams
         if team not in self.services.teams.by_id:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"team: unknown team {team[:40]!r}")
-        if not may_see_all and team not in self.viewer.leads:
+        if not may_see_all and team not in self.viewer.led_teams:
             raise Refused(ErrorCode.FORBIDDEN, f"you are not a lead of team {team!r}")
         return frozenset({team})
 

@@ -50,7 +50,7 @@ def to_csv(report: Numbers, team_names: Mapping[str, str], variant: CsvFormat) -
             else _escape_for_spreadsheet(names.get(grouping, {}).get(row.name, row.name))
         )
         counts = row.conversations, row.answers, row.good, row.bad
-        waits = row.median_ms, row.most_ms  # the median and the 90th percentile
+        waits = row.median_ms, row.p90_ms  # the median and the 90th percentile
         seconds = [None if ms is None else variant.format_seconds(ms / 1000) for ms in waits]
         done, still_open = topics.get((grouping, row.name), (None, None))
         writer.writerow([grouping, name, *counts, *seconds, row.prompt, row.late, done, still_open])

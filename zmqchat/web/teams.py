@@ -84,12 +84,12 @@ class TeamMembersHandler(ApiHandler):
         await services.store.write(
             teams.set_member, team, user, member=body.member, lead=body.lead, by=self.caller.user
         )
-        await services.settings.changed()
+        await services.settings.propagate_change()
         self.respond(_team_list(services.teams))
 
     def _check_lead(self, team: str, user: str, change: MembershipChange) -> None:
         directory = self.services.teams
-        if team not in directory.viewer(self.caller).leads:
+        if team not in directory.viewer(self.caller).led_teams:
             raise Refused(ErrorCode.FORBIDDEN, "you are not a lead of this team")
-        if change.lead or team in directory.viewer_for(user).leads:
+        if change.lead or team in directory.viewer_for(user).led_teams:
             raise Refused(ErrorCode.FORBIDDEN, "only admins can appoint or remove a lead")

@@ -17,7 +17,7 @@ from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler
 from zmqchat.web.operations import operation
 
-_Colour = Annotated[int, msgspec.Meta(ge=1, le=labels.COLOURS)]
+_Colour = Annotated[int, msgspec.Meta(ge=1, le=labels.COLOUR_COUNT)]
 _LabelIds = Annotated[list[Number], msgspec.Meta(max_length=labels.MAX_PER_TOPIC)]
 
 

@@ -87,6 +87,6 @@ class ShareOutHandler(ApiHandler):
     async def post(self) -> None:
         """Conversations stay within their teams. `routing.max_open` does not apply."""
         body, assigner = self.parse_body(ShareOutRequest), self.services.chat.assigner
-        recipients = await assigner.share_out(self.caller, body.assignee, dry_run=body.dry_run)
+        recipients = await assigner.distribute(self.caller, body.assignee, dry_run=body.dry_run)
         shares = collections.Counter(filter(None, recipients))
         self.respond(ShareOutResult(dict(shares), recipients.count(None)))

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from tests.support.accounts import Person
 from tests.support.client import DESK
 from tests.tools.attacks.connection import frame, get, post
-from zmqchat.web.server.frames import MAX_FRAMES
+from zmqchat.web.server.frames import MAX_FRAGMENTS
 from zmqchat.web.server.http import MAX_ARGUMENTS
 
 HEADERS = 15_000  # bytes; the limit is 16 KiB
@@ -173,7 +173,7 @@ ATTACKS = (
     Attack(
         "visitor",
         "an event of many frames",
-        lambda _: frame(b"", 0x01) + frame(b"", 0x00) * (MAX_FRAMES - 2) + frame(b"{}", 0x80),
+        lambda _: frame(b"", 0x01) + frame(b"", 0x00) * (MAX_FRAGMENTS - 2) + frame(b"{}", 0x80),
         b'"key":6',
     ),
     Attack("agent", "search", _agents(f"/api/search?limit=100&q={WORD}")),

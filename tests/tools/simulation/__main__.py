@@ -15,7 +15,7 @@ from tests.tools.simulation import plot
 from tests.tools.simulation.measure import Case, Row, convergence_time, crash, make_world, quiet
 from tests.tools.simulation.timeline import SimulationError
 from tests.tools.simulation.world import World
-from zmqchat.cluster.heartbeats import beat_interval_s
+from zmqchat.cluster.heartbeats import heartbeat_interval_s
 
 MAX_DIRECT_NODES = 50  # nodes in a direct mesh; above that forwarders are the better choice
 FAULTS_S = 30.0
@@ -72,7 +72,7 @@ def show(rows: list[Row], console: Console) -> None:
     for case, flow, found, converged_s in rows:
         table.add_row(
             str(case.nodes),
-            f"{beat_interval_s(case.nodes):g}",
+            f"{heartbeat_interval_s(case.nodes):g}",
             "direct" if case.direct else "forwarder",
             f"{case.loss:.0%}",
             f"{case.seconds:g} s",

@@ -12,7 +12,7 @@ import functools
 
 from tests.tools.simulation.timeline import Host, Watcher
 from tests.tools.simulation.world import World
-from zmqchat.cluster.heartbeats import beat_interval_s
+from zmqchat.cluster.heartbeats import heartbeat_interval_s
 from zmqchat.cluster.members import Health, MemberEvent, Transition
 from zmqchat.cluster.online import LINGER_S, OnlineChange, OnlineStatus
 from zmqchat.cluster.session_log import session_hash
@@ -145,7 +145,7 @@ def disagreement(world: World) -> str | None:
 def expect_agreement(world: World) -> None:
     """Run until all views are correct, for at most two intervals plus half a second."""
     running = sum(host.running for host in world.hosts.values())
-    within = 2 * beat_interval_s(running) + 0.5
+    within = 2 * heartbeat_interval_s(running) + 0.5
     start = world.now
     while problem := disagreement(world):
         if world.now - start > within:
@@ -155,4 +155,4 @@ def expect_agreement(world: World) -> None:
 
 @functools.lru_cache(maxsize=65536)
 def _hash(session: int, user: str) -> int:
-    return session_hash(SessionEntry(session, user, agent=False))
+    return session_hash(SessionEntry(session, user, is_agent=False))

@@ -15,10 +15,10 @@ from tests.tools.simulation.network import RECONNECT_S, Pipe, Source
 from tests.tools.simulation.timeline import Host
 from tests.tools.simulation.transport import Transport
 from zmqchat.cluster.engine import Engine
-from zmqchat.cluster.heartbeats import beat_interval_s
+from zmqchat.cluster.heartbeats import heartbeat_interval_s
 from zmqchat.cluster.members import RELAYS
 from zmqchat.protocol.mesh_codec import Codec
-from zmqchat.protocol.mesh_frames import Header, Heartbeat, SessionEntry, State
+from zmqchat.protocol.mesh_frames import Header, Heartbeat, NodeState, SessionEntry
 
 LOST_LINK_S = 0.0015  # until peers notice a killed process
 REFUSED_S = 0.25
@@ -58,7 +58,9 @@ class World(Transport):
 
     def _exchange_heartbeats(self) -> None:
         """Deliver one heartbeat from every node to every other."""
-        beat = Heartbeat(int(beat_interval_s(len(self.hosts)) * 1000), 0, 0, 0, State.UP, 0)
+        beat = Heartbeat(
+            int(heartbeat_interval_s(len(self.hosts)) * 1000), 0, 0, 0, NodeState.UP, 0
+        )
         headers = [
             Header(number, host.engine.incarnation, 0) for number, host in self.hosts.items()
         ]
@@ -66,7 +68,7 @@ class World(Transport):
             members = host.engine.members
             for header in headers:
                 if header.node != host.number:
-                    members.on_beat(header.node, header.incarnation, beat, self.now)
+                    members.on_heartbeat(header.node, header.incarnation, beat, self.now)
             members.events.clear()  # the initial membership is not a change
             self._schedule_wake(host)
 
@@ -188,7 +190,7 @@ class World(Transport):
         host.sessions[session] = user
         for watcher in self.watchers:
             watcher.on_own(host, session, user, opened=True)
-        entry = SessionEntry(session, user, agent=False)
+        entry = SessionEntry(session, user, is_agent=False)
         self._apply(host, host.engine.open(entry, self.clock(host)))
         self._schedule_wake(host)
         return session

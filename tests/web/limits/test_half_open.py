@@ -16,28 +16,28 @@ def full(*keys: str) -> HalfOpenConnections[int]:
     """Fill all slots with connections from these addresses, at time 0."""
     half_open = HalfOpenConnections[int](len(keys))
     for number, key in enumerate(keys):
-        assert not half_open.must_wait(0)
+        assert not half_open.must_pause_accepting(0)
         assert half_open.add(key, number, 0) is None
     return half_open
 
 
 def test_flood_evicts_its_own_oldest_connection() -> None:
     half_open = full("a", *["b"] * (BROWSER_CONNECTIONS + 3), "a")
-    assert not half_open.must_wait(0)
+    assert not half_open.must_pause_accepting(0)
     assert [half_open.add("b", 100 + number, 0) for number in range(3)] == [1, 2, 3]
     assert [half_open.add(key, 200 + ord(key), 0) for key in "cde"] == [4, 5, 6]
-    assert half_open.must_wait(0)
+    assert half_open.must_pause_accepting(0)
 
 
 def test_simultaneous_clients_wait_instead_of_evicting_each_other() -> None:
     half_open = full("a", "b", "c")
-    assert half_open.must_wait(GRACE_S - 0.1)
+    assert half_open.must_pause_accepting(GRACE_S - 0.1)
     half_open.remove(1)
-    assert not half_open.must_wait(GRACE_S - 0.1)
+    assert not half_open.must_pause_accepting(GRACE_S - 0.1)
     assert half_open.add("d", 3, GRACE_S - 0.1) is None
-    assert not half_open.must_wait(GRACE_S)
+    assert not half_open.must_pause_accepting(GRACE_S)
     assert [half_open.add(key, ord(key), GRACE_S) for key in "ef"] == [0, 2]
-    assert half_open.must_wait(GRACE_S)
+    assert half_open.must_pause_accepting(GRACE_S)
 
 
 Steps = st.lists(st.tuples(st.sampled_from("aaaabbc"), st.integers(0, 30)), max_size=200)
@@ -54,7 +54,9 @@ def test_eviction_matches_reference_model(steps: list[tuple[str, int]]) -> None:
             for _ in range(2):
                 half_open.remove(one)
         most = max(Counter(here.values()).values(), default=0)
-        assert half_open.must_wait(0) == (len(here) == LIMIT and most <= BROWSER_CONNECTIONS)
+        assert half_open.must_pause_accepting(0) == (
+            len(here) == LIMIT and most <= BROWSER_CONNECTIONS
+        )
         closed = half_open.add(key, number, 0)
         if len(here) < LIMIT:
             assert closed is None

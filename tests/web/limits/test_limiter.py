@@ -43,7 +43,7 @@ def test_new_visitors_are_limited_per_address(limiter: Limiter, clock: list[floa
     limiter.requests.check_new_identity(request(PROXY, X_Forwarded_For="192.0.2.3"))
     for _ in range(5):
         limiter.requests.check_new_identity(request(PROXY))  # no forwarded address
-    assert limiter.counts["identities_per_address_per_min"] == 1
+    assert limiter.rejection_counts["identities_per_address_per_min"] == 1
     clock[0] += 30
     limiter.requests.check_new_identity(HOME)
 
@@ -63,7 +63,7 @@ async def test_rest_requests_are_limited_per_address(tmp_path: Path) -> None:
         assert answer["msg"].endswith("more than 0.1 requests per second from one address")
         assert 9 <= int(refused.headers["Retry-After"]) <= 10
         assert refused.headers["Access-Control-Allow-Origin"] == url
-        assert node.services.limiter.counts["requests_per_address_per_s"] == 2
+        assert node.services.limiter.rejection_counts["requests_per_address_per_s"] == 2
     async with one_node(tmp_path, limits=few) as node:
         watched = [f"{node.record.url}/{path}" for path in ("livez", "readyz", "metrics")]
         assert {(await fetch(url)).code for url in 2 * watched} == {200}
@@ -82,7 +82,7 @@ async def test_page_requests_are_limited_per_address(tmp_path: Path) -> None:
             )
             assert 1 <= int(refused.headers["Retry-After"]) <= 10
         assert (await fetch(f"{url}/api/online")).code == 200
-        assert node.services.limiter.counts["pages_per_address_per_s"] == 5
+        assert node.services.limiter.rejection_counts["pages_per_address_per_s"] == 5
 
 
 def test_failed_sign_ins_delay_unknown_devices(limiter: Limiter, clock: list[float]) -> None:
@@ -93,7 +93,7 @@ def test_failed_sign_ins_delay_unknown_devices(limiter: Limiter, clock: list[flo
         limiter.sign_ins.check("ann", HOME)
     assert (no.value.code, no.value.retry_after_s) == (ErrorCode.RATE_LIMITED, 1)
     limiter.sign_ins.check("ann", HOME, "device")
-    assert limiter.counts["sign_in"] == 1
+    assert limiter.rejection_counts["sign_in"] == 1
     clock[0] += 1
     limiter.sign_ins.check("ann", HOME)
 

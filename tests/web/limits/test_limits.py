@@ -164,7 +164,7 @@ async def test_unread_refusals_do_not_fill_the_outbox(tmp_path: Path) -> None:
         one._is_writing = True  # type: ignore[attr-defined]  # simulate a client that does not read
         for _ in range(800):
             await client.send({"key": 77})
-        counts = node.services.limiter.counts
+        counts = node.services.limiter.rejection_counts
         await until("refusals", lambda: counts["messages_per_s"] > 600, lambda: counts)
         assert PAGE_EVENTS <= len(session.outbox) < 2 * PAGE_EVENTS
         await client.close()
@@ -186,7 +186,7 @@ async def test_slow_sockets_are_limited_per_address(
         for number in itertools.count(1):
             await writing.say("a" + "\x01" * 60_000, client_id=str(number))
             await writing.wait_for(5, number)
-            if node.services.limiter.counts["slow_per_address"]:
+            if node.services.limiter.rejection_counts["slow_per_address"]:
                 break
         await until("one is closed", lambda: len(node._sockets) < 3, lambda: len(node._sockets))
         await writing.close()
@@ -201,7 +201,7 @@ async def test_pings_and_pongs_count_as_events(tmp_path: Path) -> None:
         async with asyncio.timeout(PATIENCE_S):
             frames = await reader.readuntil(CloseCode.FLOODING.to_bytes(2, "big"))
         assert frames.count(b"\x8a\x01?") == 3
-        assert node.services.limiter.counts["messages_per_s"] == 50
+        assert node.services.limiter.rejection_counts["messages_per_s"] == 50
 
 
 async def test_configured_message_limit_counts_utf8_bytes(tmp_path: Path) -> None:
@@ -245,7 +245,7 @@ async def test_connections_are_limited_per_address(tmp_path: Path) -> None:
         for _ in range(5):
             async with raw_connection(node) as (reader, _):
                 assert await rest_of(reader) == b""
-        counts = node.services.limiter.counts
+        counts = node.services.limiter.rejection_counts
         assert counts["connections_per_address"] == 5
         assert node.services.limiter.connections == 3
         kept[0][1].close()
@@ -264,7 +264,7 @@ async def test_half_open_connections_are_limited_per_address(tmp_path: Path) -> 
             await stack.enter_async_context(raw_connection(node))
         async with raw_connection(node) as (reader, _):
             assert await rest_of(reader) == b""
-        assert node.services.limiter.counts["half_open_per_address"] == 1
+        assert node.services.limiter.rejection_counts["half_open_per_address"] == 1
         assert node.services.limiter.connections == 5
 
 
@@ -279,7 +279,7 @@ async def test_oldest_half_open_connection_is_evicted(tmp_path: Path) -> None:
         )
         assert (await fetch(f"{node.record.url}/livez")).code == 200
         assert await rest_of(silent[0][0]) == b""
-        assert node.services.limiter.counts["half_open"] == 1
+        assert node.services.limiter.rejection_counts["half_open"] == 1
         silent[1][1].write(b"GET /livez HTTP/1.1\r\nHost: h\r\n\r\n")
         assert b"200 OK" in await silent[1][0].readuntil(b"\r\n\r\n")
 
@@ -304,7 +304,7 @@ async def test_simultaneous_high_latency_clients_all_connect(
 
         answers = await asyncio.gather(*map(come, range(100)))
         assert set(answers) == {b"HTTP/1.1 200 OK"}
-        assert node.services.limiter.counts["half_open"] == 0
+        assert node.services.limiter.rejection_counts["half_open"] == 0
 
 
 async def test_accept_pauses_without_file_descriptors(
@@ -343,7 +343,7 @@ async def test_total_connections_are_limited(
         node.services.limiter.sockets._max_connections = 1
         async with raw_connection(node) as (reader, _):
             assert await rest_of(reader) == b""
-        assert node.services.limiter.counts["connections"] == 1
+        assert node.services.limiter.rejection_counts["connections"] == 1
     assert "127.0.0.1: reached the system's connection limit" in caplog.text
 
 
@@ -393,9 +393,9 @@ async def test_handshakes_are_limited_per_node(tmp_path: Path) -> None:
 
 async def test_every_limit_has_a_counter_from_the_start(tmp_path: Path) -> None:
     async with one_node(tmp_path) as node:
-        for limit in node.services.limiter.counts:
+        for limit in node.services.limiter.rejection_counts:
             assert await limited(node, limit) == 0
         names = {name for name in msgspec.structs.asdict(Limits()) if name != "idle_timeout_s"}
-        assert names - {"customer", "agent"} <= set(node.services.limiter.counts)
+        assert names - {"customer", "agent"} <= set(node.services.limiter.rejection_counts)
         ready = json.loads((await fetch(f"{node.record.url}/readyz")).body)
         assert ready["code"] == 1

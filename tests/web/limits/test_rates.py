@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from zmqchat.web.limits import rates
 from zmqchat.web.limits.rates import (
-    EVENT_BYTES,
+    EVENT_BYTES_PER_TOKEN,
     MAX_DELAY_S,
     Allowance,
     Allowances,
@@ -88,14 +88,14 @@ def test_rate_below_one_per_second() -> None:
 def test_long_event_counts_as_several() -> None:
     """Other events wait for it, and it costs at most one full burst."""
     allowance = Allowance(20, 60, 0.0)
-    assert [allowance.take(29 * EVENT_BYTES) for _ in range(3)] == [True, True, False]
+    assert [allowance.take(29 * EVENT_BYTES_PER_TOKEN) for _ in range(3)] == [True, True, False]
     allowance.refill(1.4)
     assert not allowance.take()
     allowance.refill(1.5)
-    assert allowance.take(29 * EVENT_BYTES)
+    assert allowance.take(29 * EVENT_BYTES_PER_TOKEN)
     assert not allowance.take()
     allowance.refill(4.5)
-    assert [allowance.take(99 * EVENT_BYTES), allowance.take()] == [True, False]
+    assert [allowance.take(99 * EVENT_BYTES_PER_TOKEN), allowance.take()] == [True, False]
 
 
 def test_refusal_count_resets_when_bucket_is_full() -> None:

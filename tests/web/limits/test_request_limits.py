@@ -71,7 +71,7 @@ async def test_idle_connection_is_closed_but_not_counted(tmp_path: Path) -> None
             writer.write(b"GET /livez HTTP/1.1\r\n")
             await skip_time(4 * TIMEOUT_S)
             assert await rest_of(reader) == b""
-        assert not +node.services.limiter.counts
+        assert not +node.services.limiter.rejection_counts
 
 
 async def test_unread_responses_are_limited_per_address(
@@ -90,7 +90,7 @@ async def test_unread_responses_are_limited_per_address(
         for _, writer in (first, second):
             writer.write(b"GET /chatMsg/getHistoryChat/u1 HTTP/1.1\r\nHost: h\r\n\r\n" * 50)
         limits = node.services.limiter
-        counts = limits.counts
+        counts = limits.rejection_counts
         await until("one is refused", lambda: counts["slow_per_address"] == 1, lambda: counts)
         await until("it is closed", lambda: limits.connections == 1, lambda: limits.connections)
 
@@ -105,7 +105,7 @@ async def test_unread_response_times_out(tmp_path: Path) -> None:
             await loop.sock_connect(asking, (parts.hostname, parts.port))
             request = b"GET /pages/i18n/zh.js HTTP/1.1\r\nHost: h\r\n\r\n"
             await loop.sock_sendall(asking, request * 400)
-            counts = node.services.limiter.counts
+            counts = node.services.limiter.rejection_counts
             await until("it is cut", lambda: counts["answer_timeout_s"] == 1, lambda: counts)
             await until("it ended", lambda: not node.services.limiter.connections, lambda: counts)
 
@@ -168,5 +168,5 @@ async def test_request_timeouts_do_not_apply_to_websockets(tmp_path: Path) -> No
         await skip_time(TIMEOUT_S + 1)
         await desk.send({"key": 13})
         await desk.wait_for(13)
-        assert not +node.services.limiter.counts
+        assert not +node.services.limiter.rejection_counts
         await desk.close()

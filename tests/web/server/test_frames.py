@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from zmqchat.errors import CloseCode
 from zmqchat.protocol.client_frames import text_frame
 from zmqchat.web.server.frames import (
-    MAX_FRAMES,
+    MAX_FRAGMENTS,
     PROTOCOL_ERROR,
     FrameReader,
     Opcode,
@@ -80,7 +80,7 @@ def test_fragments_are_reassembled_around_a_ping() -> None:
         (frame(b"x" * (MAX + 1)), CloseCode.TOO_BIG),
         (frame(b"x" * MAX, fin=False) + frame(b"x", 0x0), CloseCode.TOO_BIG),
         (b"\x81\xff\xff\xff\xff\xff\xff\xff\xff\xff", CloseCode.TOO_BIG),  # header alone
-        (frame(b"", fin=False) + frame(b"", 0x0, fin=False) * MAX_FRAMES, CloseCode.TOO_BIG),
+        (frame(b"", fin=False) + frame(b"", 0x0, fin=False) * MAX_FRAGMENTS, CloseCode.TOO_BIG),
         (frame(b"\x03", 0x8), PROTOCOL_ERROR),  # half a code
         (frame(b"\x03\xed", 0x8), PROTOCOL_ERROR),  # 1005 means "no code" and is never sent
         (frame(b"\x13\x88", 0x8), PROTOCOL_ERROR),  # 5000

@@ -140,7 +140,7 @@ def test_operator_detection(peer: str, headers: dict[str, str], included: bool) 
     """
     listed = [PROXY, "::1", "198.51.100.7"]
     operators = Operators(listed, PROXIES, lambda: ["https://chat.example.com"], TOKENS, lambda: 0)
-    assert operators.includes(request(peer, **headers)) is included
+    assert operators.is_operator(request(peer, **headers)) is included
 
 
 def test_a_command_is_an_operator_for_a_minute() -> None:
@@ -149,11 +149,11 @@ def test_a_command_is_an_operator_for_a_minute() -> None:
     operators = Operators([], PROXIES, list, TOKENS, lambda: now_ms[0])
 
     def includes(header: str) -> bool:
-        return operators.includes(request("198.51.100.9", Via="1.1 squid", Authorization=header))
+        return operators.is_operator(request("198.51.100.9", Via="1.1 squid", Authorization=header))
 
-    good = TOKENS.command(now_ms[0])
+    good = TOKENS.command_header(now_ms[0])
     assert includes(good)
-    assert not includes(Tokens(b"x" * 32, "test").command(now_ms[0]))
+    assert not includes(Tokens(b"x" * 32, "test").command_header(now_ms[0]))
     assert not includes(good.replace("Command", "Bearer"))
     now_ms[0] += 60_000
     assert not includes(good)

@@ -99,7 +99,7 @@ async def test_new_connections_are_limited_per_address(tmp_path: Path, tls: Tls)
         assert await served(node) == "server"
         with pytest.raises(OSError):  # noqa: PT011 - it is reset, or ends
             await served(node)
-        assert node.services.limiter.counts["tls_connections_per_address_per_s"] == 1
+        assert node.services.limiter.rejection_counts["tls_connections_per_address_per_s"] == 1
 
 
 async def test_plain_http_on_the_tls_port_is_logged_once(
@@ -133,7 +133,7 @@ async def test_stalled_handshake_times_out(tmp_path: Path, tls: Tls, sent: bytes
         writer.write(sent)
         async with asyncio.timeout(PATIENCE_S):
             assert await reader.read() == b""
-        assert node.services.limiter.counts["header_timeout_s"] == 1
+        assert node.services.limiter.rejection_counts["header_timeout_s"] == 1
         assert node.services.limiter.connections == 0
         writer.close()
 

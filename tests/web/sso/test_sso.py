@@ -21,7 +21,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.store import accounts, nodes, restore_hold, sign_in_rules, sso_sessions
 from zmqchat.web.sso import service
 from zmqchat.web.sso.provider import AuthorizationRequest, IdentityProvider
-from zmqchat.web.sso.tokens import GOOGLE, ProviderToken, SsoError
+from zmqchat.web.sso.tokens import GOOGLE_ISSUER, ProviderToken, SsoError
 
 pytestmark = pytest.mark.long
 
@@ -144,7 +144,7 @@ def test_a_short_lived_id_token_tolerates_skew_and_is_no_logout_token():
 @pytest.mark.parametrize(
     ("issuer", "expected"),
     [
-        (GOOGLE, {"access_type=offline", "prompt=consent"}),
+        (GOOGLE_ISSUER, {"access_type=offline", "prompt=consent"}),
         ("https://login.microsoftonline.com/tenant/v2.0", {"offline_access"}),
     ],
 )
@@ -156,7 +156,7 @@ async def test_vendor_parameters_for_a_refresh_token(issuer, expected):
 
 
 def test_only_google_may_omit_the_scheme():
-    ProviderToken("accounts.google.com", "chat", iat=0).check(GOOGLE, "chat", 0)
+    ProviderToken("accounts.google.com", "chat", iat=0).check(GOOGLE_ISSUER, "chat", 0)
     with pytest.raises(SsoError, match="issuer is"):
         ProviderToken("id.invalid", "chat", iat=0).check("https://id.invalid", "chat", 0)
 

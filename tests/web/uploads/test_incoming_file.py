@@ -15,7 +15,7 @@ from hypothesis import strategies as st
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.file_types import (
     FILE_TYPES,
-    HEAD_BYTES,
+    HEADER_BYTES,
     MAX_FILE_NAME_CHARS,
     FileFormat,
     check_file_type,
@@ -169,7 +169,7 @@ def test_picture_crafted_to_be_slow(start: bytes) -> None:
 )
 def test_files_are_recognised_by_their_first_bytes(head: bytes, file_format: FileFormat) -> None:
     """The inspected prefix is sufficient."""
-    assert detect_format(head[:HEAD_BYTES]) is file_format
+    assert detect_format(head[:HEADER_BYTES]) is file_format
 
 
 @pytest.mark.parametrize(
@@ -206,12 +206,12 @@ def test_files_are_recognised_by_their_first_bytes(head: bytes, file_format: Fil
 def test_the_type_of_a_file(told: str, name: str, head: bytes, mime: str | None) -> None:
     """The content decides; if it is ambiguous, the declared type or the name must pick one."""
     if mime is not None:
-        assert check_file_type(told, name, head[:HEAD_BYTES], FILE_TYPES).mime == mime
+        assert check_file_type(told, name, head[:HEADER_BYTES], FILE_TYPES).mime == mime
         with pytest.raises(Refused):
             check_file_type(told, name, head, frozenset())
         return
     with pytest.raises(Refused) as refused:
-        check_file_type(told, name, head[:HEAD_BYTES], FILE_TYPES)
+        check_file_type(told, name, head[:HEADER_BYTES], FILE_TYPES)
     assert refused.value.code is ErrorCode.FILE_TYPE
     assert len(refused.value.text) < 200
 
@@ -261,7 +261,7 @@ def taken(content: bytes, told: str, size: int, most: int = 10**6) -> list[bytes
     pieces = [content[start : start + size] for start in range(0, len(content), size)]
     chunks = list(itertools.chain.from_iterable(map(incoming.feed, pieces)))
     chunks += incoming.finish()
-    assert incoming.bytes == sum(map(len, chunks))
+    assert incoming.output_bytes == sum(map(len, chunks))
     return chunks
 
 
@@ -273,7 +273,7 @@ def test_file_is_emitted_in_chunks(text: str, size: int) -> None:
         try:
             chunks = taken(text.encode(), "text/plain", size)
         except Refused:
-            assert detect_format(text.encode()[:HEAD_BYTES]) is not FileFormat.TEXT
+            assert detect_format(text.encode()[:HEADER_BYTES]) is not FileFormat.TEXT
             return
         assert b"".join(chunks) == text.encode()
         assert all(len(chunk) == 7 for chunk in chunks[:-1])

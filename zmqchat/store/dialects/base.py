@@ -135,7 +135,7 @@ class HeadRow(NamedTuple):
 HEAD_COLUMNS = ", ".join(HeadRow._fields)
 
 
-class Marks(NamedTuple):
+class MarkUpdate(NamedTuple):
     """The new read marks of a conversation."""
 
     customer_read_seq: int
@@ -195,7 +195,7 @@ class Statements(Protocol):
     in key order, logins before conversations. Locks are held until the transaction ends.
 
     A transaction that writes user names must first call `lock_names_shared`, and an erasure must
-    call `lock_names`. An erasure therefore never misses a name that is being written.
+    call `lock_names_exclusive`. An erasure therefore never misses a name being written.
     """
 
     def now_ms(self, cursor: Cursor) -> int:
@@ -204,7 +204,7 @@ class Statements(Protocol):
     def lock_names_shared(self, cursor: Cursor) -> None:
         """Block erasures until the end of the transaction. Other writers are not blocked."""
 
-    def lock_names(self, cursor: Cursor) -> None:
+    def lock_names_exclusive(self, cursor: Cursor) -> None:
         """Wait for all transactions that write names, and block new ones."""
 
     def find_blocked_names(
@@ -245,7 +245,7 @@ class Statements(Protocol):
     def attach_files(self, cursor: Cursor, attachments: Sequence[FileAttachment]) -> None:
         """Assign files to messages; their rows are already locked."""
 
-    def set_marks(self, cursor: Cursor, marks: Sequence[Marks]) -> None:
+    def set_read_marks(self, cursor: Cursor, marks: Sequence[MarkUpdate]) -> None:
         """Set read marks."""
 
     def insert_ended_waits(self, cursor: Cursor, waits: Sequence[NewWait]) -> None:
@@ -284,7 +284,7 @@ class SearchStatements(Protocol):
 class Dialect(Protocol):
     """Backend-specific access to one database."""
 
-    where: str  # database location for logs and error messages, without the password
+    location: str  # the path or URL for logs and error messages, without the password
     statements: Statements
     search: SearchStatements
     errors: tuple[type[Exception], ...]  # the driver's exception types
@@ -313,7 +313,7 @@ class Dialect(Protocol):
     def exclusive(self) -> AbstractContextManager[None]:
         """Keep nodes from starting; raise `StartError` if the database is in use."""
 
-    def check(self, database: Database) -> None:
+    def check_foreign_keys(self, database: Database) -> None:
         """Raise `StartError` if a foreign key constraint is violated."""
 
     def warnings(self, database: Database) -> list[str]:
@@ -322,7 +322,7 @@ class Dialect(Protocol):
     def free_bytes(self, database: Database) -> int | None:
         """Return the free disk space, or None for a database server."""
 
-    def full_disk(self) -> str:
+    def full_disk_warning(self) -> str:
         """Return a message if the disk is known to be full, otherwise ""."""
 
     def explain(self, error: Exception) -> str:
@@ -354,7 +354,7 @@ def as_start_error(dialect: Dialect) -> Iterator[None]:
     try:
         yield
     except errors as error:
-        raise StartError(f"database {dialect.where}: {dialect.explain(error)}") from error
+        raise StartError(f"database {dialect.location}: {dialect.explain(error)}") from error
 
 
 def error_text(error: Exception) -> str:

@@ -113,7 +113,7 @@ class MysqlDialect:
         except ValueError as error:
             raise StartError(f"database: {error}") from None
         self._password = password.encode(errors="surrogateescape")
-        self.where = str(self._url)
+        self.location = str(self._url)
         self.statements: Statements = MysqlStatements()
         self.search: SearchStatements = MysqlSearch()
         self.errors: tuple[type[Exception], ...] = (pymysql.Error,)
@@ -151,15 +151,15 @@ class MysqlDialect:
         if tuple(map(int, re.findall(r"\d+", version)[:2])) < minimum:
             expected = ".".join(map(str, minimum))
             raise StartError(
-                f"database {self.where}: {product} {version}; expected {expected} or later"
+                f"database {self.location}: {product} {version}; expected {expected} or later"
             )
         if packet_bytes < MIN_PACKET_BYTES:
             raise StartError(
-                f"database {self.where}: max_allowed_packet is {packet_bytes}; expected at least"
+                f"database {self.location}: max_allowed_packet is {packet_bytes}; expected at least"
                 f" {MIN_PACKET_BYTES}"
             )
         for warning in warnings:
-            log.warning("%s: %s", self.where, warning)
+            log.warning("%s: %s", self.location, warning)
 
     @contextlib.contextmanager
     def migration_lock(self) -> Iterator[None]:
@@ -176,7 +176,7 @@ class MysqlDialect:
             )
             if query.fetchone() != (1,):
                 raise StartError(
-                    f"another process has held the lock {name} on {self.where} for"
+                    f"another process has held the lock {name} on {self.location} for"
                     f" {MIGRATION_LOCK_TIMEOUT_S} s"
                 )
             yield database
@@ -189,7 +189,7 @@ class MysqlDialect:
             while users := self._other_connections(database):
                 if time.monotonic() > deadline:
                     raise StartError(
-                        f"database {self.where} is in use by {', '.join(users)}; stop all nodes"
+                        f"database {self.location} is in use by {', '.join(users)}; stop all nodes"
                         " first"
                     )
                 time.sleep(0.1)
@@ -213,9 +213,9 @@ class MysqlDialect:
                 yield database
         except _ERRORS as error:
             error_type = DatabaseDown if self.is_disconnect(error) else StartError
-            raise error_type(f"database {self.where}: {self.explain(error)}") from error
+            raise error_type(f"database {self.location}: {self.explain(error)}") from error
 
-    def check(self, database: Database) -> None:
+    def check_foreign_keys(self, database: Database) -> None:
         """Do nothing: the server always enforces foreign keys."""
 
     def warnings(self, database: Database) -> list[str]:
@@ -227,7 +227,7 @@ class MysqlDialect:
         """Return None: the server's free disk space is unknown."""
         return None
 
-    def full_disk(self) -> str:
+    def full_disk_warning(self) -> str:
         return ""
 
     def explain(self, error: Exception) -> str:
@@ -243,7 +243,7 @@ class MysqlDialect:
 
     def compact(self) -> int:
         raise StartError(
-            f"database {self.where}: only SQLite can be compacted; use OPTIMIZE TABLE instead"
+            f"database {self.location}: only SQLite can be compacted; use OPTIMIZE TABLE instead"
         )
 
     def error_kind(self, error: Exception) -> ErrorKind:

@@ -20,7 +20,7 @@ from zmqchat.store.dialects.base import (
     FileAttachment,
     HeadRow,
     HeadUpdate,
-    Marks,
+    MarkUpdate,
     MessageKey,
     NewEvent,
     NewLogin,
@@ -50,7 +50,7 @@ class MysqlStatements:
         """Take a shared lock on the `ERASE_KEY` setting row, which erasures lock exclusively."""
         cursor.execute(f"{_SELECT_NAME_LOCK} LOCK IN SHARE MODE", (ERASE_KEY,))
 
-    def lock_names(self, cursor: Cursor) -> None:
+    def lock_names_exclusive(self, cursor: Cursor) -> None:
         """Lock the `ERASE_KEY` row exclusively, blocking all transactions that write names."""
         cursor.execute(f"{_SELECT_NAME_LOCK} FOR UPDATE", (ERASE_KEY,))
 
@@ -166,7 +166,7 @@ class MysqlStatements:
         )
         _execute(cursor, sql, attachments, " UNION ALL ")
 
-    def set_marks(self, cursor: Cursor, marks: Sequence[Marks]) -> None:
+    def set_read_marks(self, cursor: Cursor, marks: Sequence[MarkUpdate]) -> None:
         sql = (
             "UPDATE ([SELECT %s AS customer_read_seq, %s AS desk_read_seq, %s AS id]) marks"
             " STRAIGHT_JOIN conversation c FORCE INDEX (PRIMARY) ON c.id = marks.id"

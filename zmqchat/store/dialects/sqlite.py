@@ -124,7 +124,7 @@ class SqliteDialect:
         if database == ":memory:":
             raise StartError("database sqlite: expected a file path, such as sqlite:////path")
         self.path = Path(database)
-        self.where = str(self.path)
+        self.location = str(self.path)
         self.statements: Statements = SqliteStatements()
         self.search: SearchStatements = SqliteSearch()
         self.errors: tuple[type[Exception], ...] = (sqlite3.Error,)
@@ -135,7 +135,7 @@ class SqliteDialect:
         except (FileNotFoundError, NotADirectoryError):
             return False
         except OSError as error:
-            raise StartError(f"database {self.where}: {describe_os_error(error)}") from error
+            raise StartError(f"database {self.location}: {describe_os_error(error)}") from error
         return True
 
     def database(self, *, for_writing: bool, no_timeout: bool = False) -> Database:
@@ -159,10 +159,10 @@ class SqliteDialect:
         except FileExistsError:  # don't open it: closing it would release this process's locks
             pass
         except OSError as error:
-            raise StartError(f"database {self.where}: {describe_os_error(error)}") from error
+            raise StartError(f"database {self.location}: {describe_os_error(error)}") from error
         # SQLite silently opens unwritable files read-only, and only fails on the first write.
         if problem := self._access_problem():
-            raise StartError(f"database {self.where}: {problem}")
+            raise StartError(f"database {self.location}: {problem}")
         database = FairDatabase(str(self.path), no_timeout=True, pragmas=_PRAGMAS)
         with as_start_error(self), database.connection_context():
             database.pragma("journal_mode", "WAL")
@@ -178,7 +178,7 @@ class SqliteDialect:
             lock = path.open("a")
         except OSError as error:
             raise StartError(
-                f"database {self.where}: {path}: {describe_os_error(error)}"
+                f"database {self.location}: {path}: {describe_os_error(error)}"
             ) from error
         with lock:
             _acquire_file_lock(lock.fileno(), path)
@@ -194,7 +194,7 @@ class SqliteDialect:
                         connection.execute("PRAGMA journal_mode = DELETE")
                     except sqlite3.OperationalError as error:
                         raise StartError(
-                            f"database {self.where} is in use ({error}); stop all nodes first"
+                            f"database {self.location} is in use ({error}); stop all nodes first"
                         ) from error
             yield
 
@@ -203,17 +203,17 @@ class SqliteDialect:
         if fs_type is not None:
             verb = "may be" if fs_type.startswith("fuse") else "is"
             raise StartError(
-                f"database {self.where} {verb} on a network file system ({fs_type}), where"
+                f"database {self.location} {verb} on a network file system ({fs_type}), where"
                 " SQLite can lose data; use a local disk or a mysql: database"
             )
 
-    def check(self, database: Database) -> None:
+    def check_foreign_keys(self, database: Database) -> None:
         rows = database.execute_sql("PRAGMA foreign_key_check")
         violation = rows.fetchone()
         if violation is not None:
             table, row, parent, _ = violation
             raise StartError(
-                f"database {self.where}: row {row} of {table} refers to a row of {parent} that "
+                f"database {self.location}: row {row} of {table} refers to a row of {parent} that "
                 "does not exist"
             )
 
@@ -226,7 +226,7 @@ class SqliteDialect:
         unused = self.unused_bytes(database)
         return shutil.disk_usage(self.path.parent).free + unused
 
-    def full_disk(self) -> str:
+    def full_disk_warning(self) -> str:
         with contextlib.suppress(OSError):  # the directory may not exist
             free = shutil.disk_usage(self.path.resolve().parent).free
             if free < MIN_FREE_BYTES:
@@ -235,7 +235,7 @@ class SqliteDialect:
 
     def explain(self, error: Exception) -> str:
         """Add causes that SQLite does not report: missing file permissions, and a full disk."""
-        causes = (error_text(error), self._access_problem(), self.full_disk())
+        causes = (error_text(error), self._access_problem(), self.full_disk_warning())
         return "; ".join(filter(None, causes))
 
     def _access_problem(self) -> str:
@@ -255,7 +255,7 @@ class SqliteDialect:
     def compact(self) -> int:
         """Run VACUUM, which requires all nodes to be stopped. A crash leaves the file intact."""
         if not self.exists():
-            raise StartError(f"database {self.where} does not exist yet")
+            raise StartError(f"database {self.location} does not exist yet")
         size = self.path.stat().st_size
         # SQLite would make its copy in /tmp, which is often small.
         os.environ.setdefault("SQLITE_TMPDIR", str(self.path.resolve().parent))
@@ -266,7 +266,7 @@ class SqliteDialect:
                 free = shutil.disk_usage(self.path.parent).free
                 if free < needed:
                     raise StartError(
-                        f"database {self.where} needs {needed / 1e6:,.0f} MB of free disk space;"
+                        f"database {self.location} needs {needed / 1e6:,.0f} MB of free disk space;"
                         f" {free / 1e6:,.0f} MB free"
                     )
                 database.execute_sql("VACUUM")

@@ -26,7 +26,7 @@ from zmqchat.store.dialects.base import (
     FileAttachment,
     HeadRow,
     HeadUpdate,
-    Marks,
+    MarkUpdate,
     MessageKey,
     NewEvent,
     NewLogin,
@@ -60,7 +60,7 @@ class SqliteStatements:
     def lock_names_shared(self, cursor: Cursor) -> None:
         """Do nothing: the transaction locks the whole file."""
 
-    def lock_names(self, cursor: Cursor) -> None:
+    def lock_names_exclusive(self, cursor: Cursor) -> None:
         """Do nothing: the transaction locks the whole file."""
 
     def find_blocked_names(
@@ -157,7 +157,7 @@ class SqliteStatements:
         )
         _execute(cursor, sql, attachments)
 
-    def set_marks(self, cursor: Cursor, marks: Sequence[Marks]) -> None:
+    def set_read_marks(self, cursor: Cursor, marks: Sequence[MarkUpdate]) -> None:
         sql = (
             "WITH marks(customer_read_seq, desk_read_seq, id) AS (VALUES [(?,?,?)])"
             " UPDATE conversation SET customer_read_seq = marks.customer_read_seq,"

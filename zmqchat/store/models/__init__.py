@@ -40,7 +40,7 @@ from zmqchat.store.models.desk import (
     ReplyTranslationTable,
     SavedReplyTable,
 )
-from zmqchat.store.models.devices import AlertPreferenceTable, DeviceTable, LookingTable
+from zmqchat.store.models.devices import AlertPreferenceTable, DeskViewerTable, DeviceTable
 from zmqchat.store.models.factors import FactorTable
 from zmqchat.store.models.outbound import EventTable, WebhookDeliveryTable
 from zmqchat.store.models.search import (
@@ -72,6 +72,7 @@ __all__ = [
     "CaseEntryTable",
     "ConversationTable",
     "CustomerDetailsTable",
+    "DeskViewerTable",
     "DetailsWordTable",
     "DeviceTable",
     "EndedWaitTable",
@@ -83,7 +84,6 @@ __all__ = [
     "IndexProgressTable",
     "LabelTable",
     "LoginTable",
-    "LookingTable",
     "MessageEditTable",
     "MessageTable",
     "NodeTable",

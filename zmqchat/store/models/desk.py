@@ -29,7 +29,8 @@ class CaseEntryTable(Table):
     kind = peewee.CharField(16)
     author = peewee.CharField(64, index=True)
     agent = peewee.CharField(64)  # the author's display name
-    given_to = peewee.CharField(64, null=True, index=True)
+    # The agent that the case was assigned to, or for a rating, the agent who was rated.
+    assignee = peewee.CharField(64, null=True, index=True, column_name="given_to")
     msg = peewee.TextField()
     client_id = peewee.CharField(64, null=True)
     create_time = peewee.BigIntegerField(index=True)
@@ -47,7 +48,7 @@ class CustomerDetailsTable(Table):
 
     id = peewee.BigAutoField()
     customer = peewee.CharField(64, unique=True)
-    told = peewee.TextField()  # the JSON-encoded details
+    details_json = peewee.TextField(column_name="told")
     changed_at = peewee.BigIntegerField(index=True)
 
 

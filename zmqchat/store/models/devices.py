@@ -38,7 +38,7 @@ class AlertPreferenceTable(Table):
     language = peewee.CharField(32, default="")
 
 
-class LookingTable(Table):
+class DeskViewerTable(Table):
     """An agent who is viewing the desk page, and the node that the page is connected to."""
 
     id = peewee.BigAutoField()

@@ -146,7 +146,7 @@ class AuthHandler(ApiHandler):
     def respond_with_account(self, identity: Identity, xsrf: str | None) -> None:
         fields = (identity.user, identity.role, identity.display_name, identity.has_password)
         viewer = self.services.teams.viewer(identity)
-        teams, leads = sorted(viewer.teams), sorted(viewer.leads)
+        teams, leads = sorted(viewer.teams), sorted(viewer.led_teams)
         self.respond(
             SignedIn(
                 *fields,

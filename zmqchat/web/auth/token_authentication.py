@@ -198,7 +198,7 @@ class TokenAuthenticator:
             text = "this session was signed out"
             raise AccountRefused(ErrorCode.UNAUTHENTICATED, account.name, text)
         if account.role.is_agent:
-            await self._settings.catch_up(account)
+            await self._settings.reload_if_stale(account)
         return self.make_identity(account)._replace(sign_in=token.jti)
 
     def _verify_missing_account(self, token: UserToken, *, is_erased: bool) -> Identity:
@@ -224,7 +224,7 @@ class TokenAuthenticator:
             has_password=account.password_hash is not None,
             picture=account.picture_url,
             is_auditor=account.auditor,
-            is_team_lead=bool(viewer.leads),
+            is_team_lead=bool(viewer.led_teams),
             is_sso_linked=account.sso_issuer == self._settings.config.sso.active_issuer,
         )
 

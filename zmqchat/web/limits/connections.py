@@ -93,9 +93,9 @@ class ConnectionLimiter:
         return False
 
     @property
-    def must_wait(self) -> bool:
+    def must_pause_accepting(self) -> bool:
         """Whether new connections must wait until others have sent a request."""
-        return self._half_open.must_wait(self._context.now())
+        return self._half_open.must_pause_accepting(self._context.now())
 
     def add_half_open(self, peer: str, connection: IOStream) -> None:
         """Count a connection as half-open until `remove_half_open`.
@@ -163,5 +163,5 @@ class ConnectionLimiter:
         return None
 
     def _raise_too_many(self, limit: str, text: str) -> NoReturn:
-        self._context.counts[limit] += 1
+        self._context.rejection_counts[limit] += 1
         raise Limited(ErrorCode.TOO_MANY_CONNECTIONS, text, RETRY_AFTER_S)

@@ -41,7 +41,7 @@ class LimitContext:
     def __init__(self, limits: Limits, proxies: Proxies, now: Callable[[], float]) -> None:
         self.limits = limits
         self.now = now
-        self.counts = collections.Counter(dict.fromkeys(LIMIT_NAMES, 0))  # rejections, by limit
+        self.rejection_counts = collections.Counter(dict.fromkeys(LIMIT_NAMES, 0))  # by limit
         self.proxies = proxies
         self._throttled_log = RateLimitedLog(log)
 
@@ -70,9 +70,9 @@ class LimitContext:
 
     def take(self, key: str, buckets: Buckets, limit: str, text: str) -> None:
         if not buckets.take(key, self.now()):
-            self.counts[limit] += 1
+            self.rejection_counts[limit] += 1
             raise Limited(ErrorCode.RATE_LIMITED, text, buckets.wait_s(key))
 
     def record_rejection(self, limit: str, text: str, address: str) -> None:
-        self.counts[limit] += 1
+        self.rejection_counts[limit] += 1
         self._throttled_log.warn(text, address)

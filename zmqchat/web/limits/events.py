@@ -42,7 +42,7 @@ class EventLimiter:
             raise self._count_rejection(agent=agent)
 
     def _count_rejection(self, *, agent: bool) -> Limited:
-        self._context.counts["messages_per_s"] += 1
+        self._context.rejection_counts["messages_per_s"] += 1
         rate = self._context.role_limits(agent=agent).messages_per_s
         text = f"more than {rate:g} events per second; try again later"
         return Limited(ErrorCode.RATE_LIMITED, text, 1.0)

@@ -29,7 +29,7 @@ class HalfOpenConnections(Generic[T]):
     def __len__(self) -> int:
         return len(self._open)
 
-    def must_wait(self, now: float) -> bool:
+    def must_pause_accepting(self, now: float) -> bool:
         """Whether accepting new connections must be paused."""
         if len(self._open) < self._limit or self._busiest_address()[1] > BROWSER_CONNECTIONS:
             return False

@@ -25,7 +25,7 @@ class Limiter:
         context = LimitContext(limits, proxies, now)
         self.limits = limits
         self.now = now
-        self.counts = context.counts  # rejections, by limit
+        self.rejection_counts = context.rejection_counts  # by limit
         self.sockets = ConnectionLimiter(context, max_connections)
         self.events = EventLimiter(context)
         self.requests = RequestLimiter(context)

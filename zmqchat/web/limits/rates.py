@@ -12,7 +12,7 @@ from collections import OrderedDict
 MAX_KEYS = 10_000
 PAUSE_S = 1.0  # a rate-limited session resumes once it has regained this many seconds of tokens
 MAX_DELAY_S = 2.0  # must stay below the web UI's 4 s request timeout
-EVENT_BYTES = 8 * 1024  # an event costs one extra token per this many bytes
+EVENT_BYTES_PER_TOKEN = 8 * 1024  # an event costs one extra token per this many bytes
 
 
 class Bucket:
@@ -120,7 +120,7 @@ class Allowance:
 
     def take(self, size: int = 0) -> bool:
         """Return False for an event over the limit, and count it as rejected."""
-        cost = min(1 + size // EVENT_BYTES, self._burst)
+        cost = min(1 + size // EVENT_BYTES_PER_TOKEN, self._burst)
         if self._tokens < self._required or self._tokens < cost:
             self._required = max(self._required, self._resume_threshold, cost)
             self.rejected_count += 1

@@ -32,7 +32,7 @@ class SignInLimiter:
         keys = self._keys(account, request, device)
         wait_s = self._failed_sign_ins.wait_s(*keys, self._context.now())
         if wait_s > 0:
-            self._context.counts["sign_in"] += 1
+            self._context.rejection_counts["sign_in"] += 1
             text = f"too many failed sign-ins; try again in {wait_s:.0f} s"
             raise Limited(ErrorCode.RATE_LIMITED, text, wait_s)
 

@@ -16,7 +16,15 @@ import { KEY } from "./net/protocol.js";
 import { confirmDialog } from "./ui/confirm.js";
 import { Refused } from "./net/rest.js";
 import { activateMessageActions } from "./chat/message-actions.js";
-import { accounts, api, credentials, desk, identityMode, names, startSession } from "./chat/session.js";
+import {
+  api,
+  credentials,
+  desk,
+  identityMode,
+  names,
+  startSession,
+  usesAccounts,
+} from "./chat/session.js";
 import { activatePreferencesMenu, closePreferencesMenu } from "./ui/preferences-menu.js";
 import { tabStorage } from "./ui/storage.js";
 import { showToast } from "./ui/toasts.js";
@@ -48,7 +56,7 @@ const makeErasedNotice = () => ({
 const form = byId("sign-in", HTMLFormElement);
 const field = byId("name", HTMLInputElement);
 const errorLabel = byId("name-problem", HTMLElement);
-const signIn = accounts
+const signIn = usesAccounts
   ? new VisitorSignIn(api, credentials, (user) => {
       if (user) clearLocalData(user);
       location.reload();
@@ -68,8 +76,8 @@ form.addEventListener("submit", async (event) => {
 if (signIn instanceof VisitorSignIn) await signIn.restore();
 const returningUser = signIn.current;
 if (returningUser) await resumeChat(returningUser);
-else if (accounts && identityMode === "required") byId("elsewhere", HTMLElement).hidden = false;
-else if (accounts) await startAnonymously();
+else if (usesAccounts && identityMode === "required") byId("elsewhere", HTMLElement).hidden = false;
+else if (usesAccounts) await startAnonymously();
 else askForName();
 
 /** Start the chat for a new visitor without asking for a name. */
@@ -143,7 +151,7 @@ function startChat({ user, displayName }, chosenName = "") {
   });
   const visit = new VisitReporter(api, user, (email) => contactForm.setEmail(email));
   watchLanguage(() => visit.onLanguageChanged());
-  const routing = new Routing(() => api.readState(user));
+  const routing = new Routing(() => api.getReadState(user));
   const queue = new QueuePosition();
   hostPage.onChanged = () => {
     routing.updatePage();

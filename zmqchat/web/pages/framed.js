@@ -11,7 +11,7 @@
 // host's storage is not available that early.
 import { hostPage } from "./customer/visit.js";
 import { byId, make, metaContent } from "./ui/dom.js";
-import { Host, isHosted } from "./customer/host.js";
+import { Host, isInWidget } from "./customer/host.js";
 import { watchComposition } from "./ui/ime.js";
 import { languageSettings } from "./ui/language-choice.js";
 import { setFrameVisible } from "./ui/visibility.js";
@@ -23,7 +23,7 @@ const FIELD_IDS = ["text", "rating-line", "name", "reach-name", "reach-email"];
 const OVERLAY_SELECTOR =
   "dialog[open], [aria-expanded='true'], :focus-within > .reply-bar:not([hidden])";
 
-if (isHosted()) {
+if (isInWidget()) {
   await runHosted(await Host.connect());
 } else {
   await applySiteSettings({});
@@ -54,7 +54,7 @@ async function runHosted(host) {
   await applySiteSettings(appearance ?? {});
   host.post("filled"); // the frame is no longer blank
   // Imported late, because these modules read storage when they load.
-  const { accounts, api, desk, observers } = await import("./chat/session.js");
+  const { usesAccounts, api, desk, observers } = await import("./chat/session.js");
   const { HostEvents } = await import("./customer/host-events.js");
   const { hasSiteIdentity, identifyWithSite } = await import("./customer/site-identity.js");
   hostPage.user = hostUser;
@@ -76,7 +76,7 @@ async function runHosted(host) {
     };
   }
   const identify = (/** @type {HostUser} */ user) =>
-    identifyWithSite(user, { accounts, api, host });
+    identifyWithSite(user, { usesAccounts, api, host });
   let [isExpired, isRenewing] = [false, false];
   hostPage.onExpired = async () => {
     if (isRenewing) return;

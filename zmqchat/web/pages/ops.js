@@ -19,7 +19,7 @@ import { byId, make, setText } from "./ui/dom.js";
 import { formatAsMs, recordSamples, showCharts } from "./ops/cluster-charts.js";
 import { KeyedList } from "./ui/keyed-list.js";
 import { confirmDialog } from "./ui/confirm.js";
-import { matcher } from "./ui/search-text.js";
+import { makeMatcher } from "./ui/search-text.js";
 import { activateAppHeader } from "./ui/app-header.js";
 import { t, watchLanguage } from "./i18n.js";
 
@@ -267,7 +267,7 @@ function updateNode(row, { name, since, status }) {
 }
 
 function showSessions() {
-  const matches = matcher(filter.value);
+  const matches = makeMatcher(filter.value);
   const matching = openSessions.filter(({ user }) => matches(user));
   /** @type {Map<string, number>} */
   const counts = new Map();

@@ -33,8 +33,8 @@ const availability = new Availability(noop);
 const thread = new Thread({
   log: byId("log", HTMLElement),
   newest: byId("newest", HTMLButtonElement),
-  onRead: noop,
-  onOlder: noop,
+  onReachedEnd: noop,
+  onLoadOlder: noop,
   actions: {},
 });
 const intro = new Intro(noop);

@@ -69,15 +69,15 @@ function start(site) {
 function makeSteps(site) {
   const name = new Setting(site, "look.name", t("website.name"), textControl(), {
     help: t("welcome.name_hint"),
-    isManual: true,
+    isManualSave: true,
   });
   const address = new Setting(site, "origins", t("website.address"), addressesControl(), {
     help: t("welcome.address_hint"),
-    isManual: true,
+    isManualSave: true,
   });
   const colour = new Setting(site, "look.colour", t("website.colour"), colourControl(), {
     help: t("welcome.colour_hint"),
-    isManual: true,
+    isManualSave: true,
   });
   return [
     [t("welcome.name"), name],

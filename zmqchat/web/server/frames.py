@@ -33,7 +33,7 @@ class Violation(NamedTuple):
     text: str
 
 
-MAX_FRAMES = 256  # maximum fragments per message; each costs as much to parse as a short message
+MAX_FRAGMENTS = 256  # per message; each costs as much to parse as a short message
 _CLOSE_CODES = frozenset({1000, 1001, 1002, 1003, *range(1007, 1015), *range(3000, 5000)})
 
 ReceivedMessage = bytes | tuple[Opcode, bytes] | Violation
@@ -139,8 +139,8 @@ class FrameReader:
             self._fragments, self._fragment_count = bytearray(), 0
         self._fragments += payload
         self._fragment_count += 1
-        if self._fragment_count > MAX_FRAMES:
-            return Violation(CloseCode.TOO_BIG, f"message has more than {MAX_FRAMES} frames")
+        if self._fragment_count > MAX_FRAGMENTS:
+            return Violation(CloseCode.TOO_BIG, f"message has more than {MAX_FRAGMENTS} frames")
         if not first_byte & _FIN:
             return None
         message, self._fragments = bytes(self._fragments), None

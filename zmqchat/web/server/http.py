@@ -105,7 +105,7 @@ class ClientStream(CallbackStream):
         if connection.stream is not self:  # a WebSocket has taken over
             return
         if limit != IDLE_LIMIT:
-            self.limiter.counts[limit] += 1
+            self.limiter.rejection_counts[limit] += 1
         if limit in ("body_timeout_s", "upload_timeout_s"):
             self._send_final_response("408 Request Timeout")
         self.close()
@@ -113,7 +113,7 @@ class ClientStream(CallbackStream):
     def close(self, exc_info: Any = False) -> None:
         """Close the stream, first responding with 431 if the headers exceeded a limit."""
         if isinstance(exc_info, UnsatisfiableReadError) and not self.closed():
-            self.limiter.counts["header_bytes"] += 1
+            self.limiter.rejection_counts["header_bytes"] += 1
             self._send_final_response("431 Request Header Fields Too Large")
         super().close(exc_info)
 
@@ -174,7 +174,7 @@ class Server(HTTPServer):
 
     def _accept(self, listener: socket.socket) -> None:
         for _ in range(ACCEPT_BATCH_SIZE):
-            if self._limiter.sockets.must_wait:
+            if self._limiter.sockets.must_pause_accepting:
                 self._pause(listener, HALF_OPEN_PAUSE_S)
                 return
             try:
@@ -270,7 +270,7 @@ class _Request(HTTPMessageDelegate):
             )
             self._connection.set_max_body_size(max_bytes)
             if content_length(headers) > max_bytes:
-                self._limiter.counts["body_bytes"] += 1
+                self._limiter.rejection_counts["body_bytes"] += 1
                 return self._reject(
                     ErrorCode.MESSAGE_TOO_LARGE, f"the body can be at most {max_bytes:,} bytes"
                 )

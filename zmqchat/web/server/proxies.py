@@ -113,7 +113,7 @@ class Operators:
         """Whether a request carries a CLI token; raise `BadToken` if the token is invalid."""
         return self._tokens.check_command(request.headers.get("Authorization", ""), self._now_ms())
 
-    def includes(self, request: HTTPServerRequest) -> bool:
+    def is_operator(self, request: HTTPServerRequest) -> bool:
         with contextlib.suppress(BadToken):
             if self.has_command_token(request):
                 return True

@@ -22,7 +22,7 @@ from zmqchat.protocol.mesh_codec import MAX_FRAME_BYTES
 from zmqchat.web.server.frames import FrameReader, Opcode, ReceivedMessage, Violation
 from zmqchat.web.server.stream import READ_BYTES, CallbackStream
 
-DISCARD_S = 1.0  # time for the client to read the close frame after a violation
+LINGER_S = 1.0  # time for the client to read the close frame after a violation
 
 
 class TextWebSocketHandler(WebSocketHandler):
@@ -135,13 +135,13 @@ class WebSocketConnection(WebSocketProtocol13):
 
         Closing a socket with unread bytes resets the connection, and the client would lose the
         close frame. So only the sending direction is closed, and incoming data is discarded until
-        the client closes, for at most `DISCARD_S`.
+        the client closes, for at most `LINGER_S`.
         """
         self.close_code = violation.code
         self.close(violation.code, violation.text)
         self.stream.end_writing()
         try:
-            async with asyncio.timeout(DISCARD_S):
+            async with asyncio.timeout(LINGER_S):
                 while True:
                     await self.stream.read_bytes(READ_BYTES, partial=True)
         except TimeoutError:

@@ -14,7 +14,7 @@ import msgspec
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.settings import editing
 from zmqchat.settings.merging import Card, SecretState
-from zmqchat.settings.parsing import check_id
+from zmqchat.settings.parsing import parse_card_id
 from zmqchat.store import accounts
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler
@@ -76,7 +76,7 @@ class CardsHandler(ApiHandler):
         return [
             SettingsCard(
                 section=card.id.section,
-                item=card.id.item,
+                item=card.id.item_id,
                 version=card.row.version,
                 values=card.values,
                 locked=card.locked,
@@ -131,12 +131,16 @@ class SettingsCardHandler(CardsHandler):
         body = self.parse_body(CardChange)
         try:
             card = await self.services.store.write(
-                editing.change, self.editor, check_id(section, item), body.changes, body.expected
+                editing.change,
+                self.editor,
+                parse_card_id(section, item),
+                body.changes,
+                body.expected,
             )
         except editing.SettingConflict as conflict:
             await self.respond_with_conflict(conflict)
             return
-        await self.services.settings.changed()
+        await self.services.settings.propagate_change()
         (saved,) = await self.describe(card)
         self.respond(saved)
 
@@ -153,8 +157,8 @@ class SettingsDeleteHandler(CardsHandler):
     )
     async def post(self, section: str, item: str) -> None:
         """Items defined in nodes.yaml, and sites with customers, cannot be deleted."""
-        await self.services.store.write(editing.delete, self.editor, check_id(section, item))
-        await self.services.settings.changed()
+        await self.services.store.write(editing.delete, self.editor, parse_card_id(section, item))
+        await self.services.settings.propagate_change()
         self.respond(None)
 
 
@@ -176,7 +180,7 @@ class SettingsSecretHandler(CardsHandler):
         A generated secret is returned only this once. If `expected` differs from the card's
         `secret`, the error is `setting_conflict`, with the current `card` in `data`.
         """
-        card_id, body = check_id(section, item), self.parse_body(SecretChange)
+        card_id, body = parse_card_id(section, item), self.parse_body(SecretChange)
         secret, generated = body.value, None
         if section in ("site", "webhook") and secret is None:
             secret = generated = secrets.token_hex(32)
@@ -193,6 +197,6 @@ class SettingsSecretHandler(CardsHandler):
         except editing.SettingConflict as conflict:
             await self.respond_with_conflict(conflict)
             return
-        await self.services.settings.changed()
+        await self.services.settings.propagate_change()
         (saved,) = await self.describe(card)
         self.respond(ChangedSecret(saved, generated))

@@ -40,7 +40,7 @@ class MailTestHandler(ApiHandler):
             to = ""
         if not to:
             raise Refused(ErrorCode.BAD_ARGUMENT, "to: expected an e-mail address")
-        self.respond(await self.services.outbound.test_mail(smtp_address(to), body.language))
+        self.respond(await self.services.outbound.send_test_mail(smtp_address(to), body.language))
 
 
 class ChannelTestHandler(ApiHandler):
@@ -56,7 +56,7 @@ class ChannelTestHandler(ApiHandler):
     async def post(self, card_id: str) -> None:
         """Returns the start of the response, or the `reason` why the service was not contacted."""
         await self.services.settings.reload()  # another node may have just saved the channel
-        self.respond(await self.services.outbound.test_channel(card_id))
+        self.respond(await self.services.outbound.send_test_channel(card_id))
 
 
 class WebhookTestHandler(ApiHandler):
@@ -71,7 +71,7 @@ class WebhookTestHandler(ApiHandler):
     )
     async def post(self, card_id: str) -> None:
         """Returns the start of the response, or the `reason` why the webhook was not contacted."""
-        self.respond(await self.services.outbound.test_webhook(card_id))
+        self.respond(await self.services.outbound.send_test_webhook(card_id))
 
 
 class WebhookDeliveriesHandler(ApiHandler):

@@ -20,7 +20,7 @@ from zmqchat.outbound.outbound import CheckedHttpClient
 from zmqchat.protocol.customer_profile import is_email
 from zmqchat.store.sso_accounts import ProviderUser
 from zmqchat.web.sso.tokens import (
-    GOOGLE,
+    GOOGLE_ISSUER,
     Claims,
     ProviderToken,
     SigningKeyError,
@@ -139,7 +139,7 @@ class IdentityProvider:
             "code_challenge": base64.urlsafe_b64encode(challenge).decode().rstrip("="),
             "code_challenge_method": "S256",
         }
-        if self.issuer == GOOGLE:  # Google uses other parameters to request a refresh token
+        if self.issuer == GOOGLE_ISSUER:  # Google uses other parameters to request a refresh token
             scopes.pop("offline_access", None)
             query |= {"access_type": "offline", "prompt": "consent"}
         elif "offline_access" in scopes and not self.issuer.startswith(ENTRA_PREFIX):

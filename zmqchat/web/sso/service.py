@@ -70,7 +70,7 @@ class SingleSignOn:
         self._now_ms = now_ms
         self._on_change = on_change
         self._cipher = settings.sources.cipher
-        self._http = CheckedHttpClient(internal=settings.file.sso.internal)
+        self._http = CheckedHttpClient(internal=settings.file_config.sso.internal)
         self._provider: IdentityProvider | None = None
         self.check_task = PeriodicTask(
             "check single sign-on sessions", self.check_sessions, lambda: POLL_INTERVAL_S
@@ -115,7 +115,7 @@ class SingleSignOn:
             raise SsoError("the sign-in has expired, or was started in another browser")
         if not secrets.compare_digest(attempt.request.state.encode(), state.encode()):
             raise SsoError("the response's state belongs to another sign-in")
-        if not await self._store.write(sso_sessions.use_state, state, attempt.expires_at_ms):
+        if not await self._store.write(sso_sessions.consume_state, state, attempt.expires_at_ms):
             raise SsoError("replay: this response was already used")
         return attempt
 
@@ -142,7 +142,7 @@ class SingleSignOn:
             sso_accounts.sign_in, self._settings.config, user, session, link_to
         )
         self._on_change()
-        await self._settings.catch_up(account)
+        await self._settings.reload_if_stale(account)
         return account, session.sign_in
 
     # Ending sessions.

@@ -13,7 +13,7 @@ from zmqchat.errors import ErrorCode, Refused
 CLOCK_LEEWAY_S = 180
 LOGOUT_LIFETIME_S = 600  # some providers send no expiry
 LOGOUT_EVENT = "http://schemas.openid.net/event/backchannel-logout"
-GOOGLE = "https://accounts.google.com"  # Google's tokens may omit "https://" from the issuer
+GOOGLE_ISSUER = "https://accounts.google.com"  # Google's tokens may omit "https://" from the issuer
 # HMAC algorithms are excluded: anyone could sign a token with the provider's published keys.
 ALGORITHMS = {f"{kind}{bits}" for kind in ("RS", "PS", "ES") for bits in (256, 384, 512)} | {
     "EdDSA"
@@ -54,7 +54,7 @@ class ProviderToken(msgspec.Struct):
         return self.iat + LOGOUT_LIFETIME_S
 
     def check(self, issuer: str, client_id: str, now_s: float) -> None:
-        if self.iss != issuer and not issuer == f"https://{self.iss}" == GOOGLE:
+        if self.iss != issuer and not issuer == f"https://{self.iss}" == GOOGLE_ISSUER:
             raise SsoError(f"the token's issuer is {self.iss!r:.100}, expected {issuer!r}")
         audience = [self.aud] if isinstance(self.aud, str) else self.aud
         if client_id not in audience or self.azp not in (None, client_id):

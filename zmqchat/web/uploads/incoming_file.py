@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.file_types import HEAD_BYTES, FileFormat, FileType, check_file_type
+from zmqchat.protocol.file_types import HEADER_BYTES, FileFormat, FileType, check_file_type
 from zmqchat.store.files import CHUNK_BYTES
 from zmqchat.web.uploads.heif import AvifFilter, HeifFilter
 from zmqchat.web.uploads.jpeg import JpegFilter
@@ -24,7 +24,7 @@ class IncomingFile:
         self, content_type: str, name: str, allowed: Collection[str], max_bytes: int
     ) -> None:
         self.file_type: FileType | None = None  # detected from the first bytes
-        self.bytes = 0  # total size of the chunks yielded so far
+        self.output_bytes = 0  # total size of the chunks yielded so far
         self._content_type = content_type
         self._name = name
         self._allowed = allowed
@@ -43,7 +43,7 @@ class IncomingFile:
             self._output += self._filter.feed(data)
         else:
             self._first_bytes += data
-            if len(self._first_bytes) < HEAD_BYTES:
+            if len(self._first_bytes) < HEADER_BYTES:
                 return
             self._start_filter()
         while len(self._output) >= CHUNK_BYTES:
@@ -60,7 +60,7 @@ class IncomingFile:
 
     def _start_filter(self) -> Filter:
         self.file_type = check_file_type(
-            self._content_type, self._name, self._first_bytes[:HEAD_BYTES], self._allowed
+            self._content_type, self._name, self._first_bytes[:HEADER_BYTES], self._allowed
         )
         self._filter = file_filter = _FILTERS.get(self.file_type.file_format, Filter)()
         self._output += file_filter.feed(self._first_bytes)
@@ -70,7 +70,7 @@ class IncomingFile:
     def _take(self, size: int) -> bytes:
         chunk = bytes(self._output[:size])
         del self._output[:size]
-        self.bytes += len(chunk)
+        self.output_bytes += len(chunk)
         return chunk
 
 

@@ -132,7 +132,7 @@ class SecondFactors:
         setup = await asyncio.to_thread(totp.make_setup, user, party.domain or request.host_name)
         encrypted_secret = self._cipher.encrypt(setup.secret, factors.secret_purpose(user))
         nonce, token = self._issue_challenge(purpose, identity, encrypted_secret)
-        handle = factors.make_key(self._store.name_hash(user))  # must not reveal the name
+        handle = factors.hash_credential(self._store.name_hash(user))  # must not reveal the name
         options = party.creation_options(nonce, identity, handle, enrolled)
         return FactorChallenge(token, options, setup=setup)
 
@@ -193,7 +193,7 @@ class SecondFactors:
                 factor = await self._check_app_code(token.sub, answer.code)
             else:
                 factor = await self._check_recovery_code(token.sub, answer.code)
-            await self._store.write(factors.use, factor, token.jti)
+            await self._store.write(factors.record_use, factor, token.jti)
         self._audit_trail.record(f"sign_in_by_{factor.kind}", token.sub, request)
         return identity
 
@@ -207,7 +207,7 @@ class SecondFactors:
             # Read the account first, before `use` confirms that the factor still exists. A reset
             # of the factors after that invalidates the password version in this record.
             account = await self._store.read(accounts.get, factor.user)
-            await self._store.write(factors.use, factor, token.jti)
+            await self._store.write(factors.record_use, factor, token.jti)
         return account
 
     async def add(
@@ -247,7 +247,7 @@ class SecondFactors:
     async def _check_passkey(
         self, user: str | None, nonce: str, credential: WebAuthnJson, request: HTTPServerRequest
     ) -> Factor:
-        key = factors.make_key(str(credential.get("id")))
+        key = factors.hash_credential(str(credential.get("id")))
         factor = await self._store.read(factors.find, FactorKind.PASSKEY, key)
         if factor is None or user not in (None, factor.user):
             raise Refused(ErrorCode.SIGN_IN_FAILED, "unknown passkey")

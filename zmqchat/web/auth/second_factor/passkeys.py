@@ -14,7 +14,7 @@ import msgspec
 
 from zmqchat.chat.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.store.factors import Factor, FactorKind, make_key
+from zmqchat.store.factors import Factor, FactorKind, hash_credential
 
 ALGORITHMS = (-8, -7, -257)  # EdDSA, ES256, RS256
 TIMEOUT_MS = 300_000
@@ -97,7 +97,9 @@ class RelyingParty(NamedTuple):
         verifier = msgspec.json.encode(stored).decode()
         if len(verifier) > MAX_STORED_CHARS:
             raise Refused(ErrorCode.BAD_ARGUMENT, "the passkey is too large")
-        return Factor(user, FactorKind.PASSKEY, make_key(key_id), verifier, result.sign_count)
+        return Factor(
+            user, FactorKind.PASSKEY, hash_credential(key_id), verifier, result.sign_count
+        )
 
     def verify(
         self, factor: Factor, challenge: str, credential: WebAuthnJson, *, is_only_factor: bool

@@ -116,8 +116,8 @@ export class Chat {
     this.#thread = new Thread({
       log: byId("log", HTMLElement),
       newest: byId("newest", HTMLButtonElement),
-      onRead: () => this.#readReporter.report(),
-      onOlder: () => this.#current?.loadOlder(),
+      onReachedEnd: () => this.#readReporter.report(),
+      onLoadOlder: () => this.#current?.loadOlder(),
       actions: unsentActions(this, this.#outgoing, this.#attachments),
     });
     this.composer = new Composer({
@@ -188,8 +188,8 @@ export class Chat {
   /** @param {number} seq a message in the open conversation to scroll to */
   goTo(seq) {
     if (this.#current === null) return;
-    const { name, isLoaded, oldest, upTo } = this.#current.state;
-    if (!isLoaded || seq < oldest || seq > upTo) return this.open(name, seq);
+    const { name, isLoaded, oldestSeq, contiguousSeq } = this.#current.state;
+    if (!isLoaded || seq < oldestSeq || seq > contiguousSeq) return this.open(name, seq);
     this.#thread.seek(seq);
     this.#scheduleRender();
   }
@@ -346,11 +346,11 @@ export class Chat {
   #renderNow() {
     this.replyBar.render();
     if (this.#current === null) return;
-    const { name, messages, isLoaded, hasOlder, newest } = this.#current.state;
+    const { name, messages, isLoaded, hasOlder, newestSeq } = this.#current.state;
     const view = { ...this.view, otherReadSeq: this.#readMarks.otherReadSeq };
     const stored = messages.map((message) => storedEntry(message, view));
     addReceipts(stored);
-    if (isLoaded) this.#outgoing.pinStalled(name, newest);
+    if (isLoaded) this.#outgoing.pinStalled(name, newestSeq);
     const [first] = hasOlder ? stored : [];
     const unsent = this.#outgoing
       .messagesIn(name)
@@ -369,11 +369,11 @@ export class Chat {
 
   /** Return the newest message that can be marked as read, or null while loading. */
   #getReadPosition() {
-    const { name, isLoaded, upTo } = this.#current?.state ?? {};
-    if (!name || !isLoaded || !upTo) return null;
+    const { name, isLoaded, contiguousSeq } = this.#current?.state ?? {};
+    if (!name || !isLoaded || !contiguousSeq) return null;
     // Wait for the initial scroll position, or opening a conversation would mark it all as read.
     if (this.#readMarks.unread === null || !this.#thread.isPositioned) return null;
-    return { conversation: name, seq: upTo };
+    return { conversation: name, seq: contiguousSeq };
   }
 }
 

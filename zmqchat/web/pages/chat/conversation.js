@@ -2,7 +2,7 @@
  * The loaded messages of one conversation, merged by seq.
  *
  * No network or DOM access. Once `isLoaded` is true, no message is missing between the oldest one
- * and the seq `upTo`.
+ * and the seq `contiguousSeq`.
  *
  * A seq is a message's sequence number in its conversation.
  *
@@ -11,7 +11,7 @@
 
 export class Conversation {
   name;
-  upTo = 0;
+  contiguousSeq = 0;
   isLoaded = false; // whether the first page of history has been merged
   hasOlder = false;
   /** @type {Map<number, Message>} */
@@ -55,7 +55,7 @@ export class Conversation {
    * @param {number} lastSeq
    */
   markResumed(lastSeq) {
-    this.upTo = Math.max(this.upTo, lastSeq);
+    this.contiguousSeq = Math.max(this.contiguousSeq, lastSeq);
     this.#extendContiguousRange();
   }
 
@@ -65,7 +65,7 @@ export class Conversation {
    */
   invalidate() {
     this.isLoaded = false;
-    this.upTo = 0;
+    this.contiguousSeq = 0;
     this.#updates.clear();
   }
 
@@ -85,8 +85,8 @@ export class Conversation {
   }
 
   /**
-   * Merge the history page after `upTo`. The last page is authoritative: any seq up to `knownSeq`
-   * that is still missing does not exist.
+   * Merge the history page after `contiguousSeq`. The last page is authoritative: any seq up to
+   * `knownSeq` that is still missing does not exist.
    * @param {Message[]} page
    * @param {boolean} hasNewer
    * @param {number} knownSeq the newest seq known before the request
@@ -97,7 +97,7 @@ export class Conversation {
   }
 
   /**
-   * Merge the page of history before `oldest`.
+   * Merge the page of history before `oldestSeq`.
    * @param {Message[]} page
    * @param {boolean} hasOlder
    */
@@ -108,14 +108,14 @@ export class Conversation {
 
   /** Whether a message arrived after a gap. */
   get hasGap() {
-    return this.newest > this.upTo;
+    return this.newestSeq > this.contiguousSeq;
   }
 
-  get oldest() {
+  get oldestSeq() {
     return this.messages[0]?.seq ?? 0;
   }
 
-  get newest() {
+  get newestSeq() {
     return this.messages[this.messages.length - 1]?.seq ?? 0;
   }
 
@@ -138,13 +138,13 @@ export class Conversation {
    * @param {number} minSeq the range is complete at least up to this seq
    */
   #markContiguous(page, minSeq) {
-    this.upTo = Math.max(this.upTo, minSeq, page[page.length - 1]?.seq ?? 0);
+    this.contiguousSeq = Math.max(this.contiguousSeq, minSeq, page[page.length - 1]?.seq ?? 0);
     this.#extendContiguousRange();
   }
 
   #extendContiguousRange() {
     if (!this.isLoaded) return; // the starting point is unknown until a page is loaded
-    while (this.#bySeq.has(this.upTo + 1)) this.upTo += 1;
+    while (this.#bySeq.has(this.contiguousSeq + 1)) this.contiguousSeq += 1;
   }
 }
 

@@ -58,13 +58,13 @@ export class History {
   /** Load the page before the oldest message. */
   async loadOlder() {
     const conversation = this.#conversation;
-    const { oldest, isLoaded } = conversation;
+    const { oldestSeq, isLoaded } = conversation;
     if (this.#isLoadingOlder || !isLoaded || !conversation.hasOlder) return;
     this.#isLoadingOlder = true;
     try {
-      const page = await this.#api.history(conversation.name, { before: oldest });
+      const page = await this.#api.history(conversation.name, { before: oldestSeq });
       // If the newest page was reloaded in the meantime, merging this page would leave a gap.
-      if (this.#isClosed || conversation.oldest !== oldest) return;
+      if (this.#isClosed || conversation.oldestSeq !== oldestSeq) return;
       conversation.addOlder(page.messages, page.hasMore);
       this.#onPage(page.messages);
     } finally {
@@ -81,14 +81,14 @@ export class History {
   }
 
   async #loadToEnd() {
-    const { isLoaded, oldest } = this.#conversation;
+    const { isLoaded, oldestSeq } = this.#conversation;
     const reloads = this.#pendingReloads; // reloads requested after this point need another load
     const startSeq = this.#startSeq;
     this.#startSeq = 0;
     if (startSeq && !isLoaded) await this.#loadAround(startSeq);
     /** @type {number | null} */
-    let afterSeq = this.#conversation.upTo;
-    if (isLoaded && oldest > 0 && reloads > 0) afterSeq = Math.min(afterSeq, oldest - 1);
+    let afterSeq = this.#conversation.contiguousSeq;
+    if (isLoaded && oldestSeq > 0 && reloads > 0) afterSeq = Math.min(afterSeq, oldestSeq - 1);
     while (!this.#isClosed && afterSeq !== null) afterSeq = await this.#loadNextPage(afterSeq);
     this.#pendingReloads -= reloads;
   }
@@ -100,14 +100,14 @@ export class History {
    */
   async #loadAround(seq) {
     const conversation = this.#conversation;
-    const { name, newest } = conversation;
+    const { name, newestSeq } = conversation;
     const [older, newer] = await Promise.all([
       this.#api.history(name, { before: seq + 1 }),
       this.#api.history(name, { after: seq }),
     ]);
     if (this.#isClosed) return;
     conversation.addNewest(older.messages, older.hasMore, 0);
-    conversation.addMissed(newer.messages, newer.hasMore, newest);
+    conversation.addMissed(newer.messages, newer.hasMore, newestSeq);
     this.#onPage([...older.messages, ...newer.messages]);
   }
 
@@ -117,11 +117,11 @@ export class History {
    */
   async #loadNextPage(afterSeq) {
     const conversation = this.#conversation;
-    const { isLoaded, newest } = conversation;
+    const { isLoaded, newestSeq } = conversation;
     const page = await this.#api.history(conversation.name, isLoaded ? { after: afterSeq } : {});
     if (this.#isClosed) return null;
-    if (isLoaded) conversation.addMissed(page.messages, page.hasMore, newest);
-    else conversation.addNewest(page.messages, page.hasMore, newest);
+    if (isLoaded) conversation.addMissed(page.messages, page.hasMore, newestSeq);
+    else conversation.addNewest(page.messages, page.hasMore, newestSeq);
     this.#onPage(page.messages);
     return isLoaded && page.hasMore ? page.messages[page.messages.length - 1].seq : null;
   }

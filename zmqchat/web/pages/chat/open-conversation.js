@@ -65,8 +65,8 @@ export class OpenConversation {
   }
 
   connected() {
-    const { name, isLoaded, upTo } = this.#conversation;
-    const resume = { key: KEY.RESUME, data: { conversation: name, after: upTo } };
+    const { name, isLoaded, contiguousSeq } = this.#conversation;
+    const resume = { key: KEY.RESUME, data: { conversation: name, after: contiguousSeq } };
     if (!isLoaded || !this.#pendingResume.send(resume)) this.#reload();
   }
 
@@ -112,8 +112,8 @@ export class OpenConversation {
    */
   findQuoted(seq) {
     const message = this.#conversation.get(seq);
-    const { hasOlder, oldest } = this.#conversation;
-    if (!message && hasOlder && seq < oldest && !this.#requestedQuotes.has(seq)) {
+    const { hasOlder, oldestSeq } = this.#conversation;
+    if (!message && hasOlder && seq < oldestSeq && !this.#requestedQuotes.has(seq)) {
       this.#requestedQuotes.add(seq);
       this.#reportErrors(this.#history.loadOne(seq));
     }

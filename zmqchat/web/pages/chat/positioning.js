@@ -17,9 +17,9 @@ const MAX_UNREAD = 500; // with more unread messages, open at the end instead
  * @param {import("./bubble.js").Entry[]} stored the loaded messages
  */
 export function scrollToUnread(thread, conversation, unread, stored) {
-  const { isLoaded, hasOlder, oldest } = conversation.state;
+  const { isLoaded, hasOlder, oldestSeq } = conversation.state;
   if (!isLoaded || unread === null || thread.isPositioned) return;
-  const isFirstUnreadLoaded = !hasOlder || oldest <= unread.afterSeq + 1;
+  const isFirstUnreadLoaded = !hasOlder || oldestSeq <= unread.afterSeq + 1;
   const hasFewUnread = unread.afterSeq > 0 && unread.lastSeq - unread.afterSeq <= MAX_UNREAD;
   if (isFirstUnreadLoaded) thread.initPosition(findFirstUnread(unread, stored)?.seq);
   else if (hasFewUnread) conversation.loadOlder();

@@ -79,7 +79,7 @@ export class ReadMarks {
   /** @param {string} conversation */
   async #fetchReadState(conversation) {
     try {
-      return await this.#api.readState(conversation);
+      return await this.#api.getReadState(conversation);
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
       // The history request fails too, and reports the reason.

@@ -22,13 +22,13 @@ import { t } from "../i18n.js";
 export const desk = metaContent("zmqchat-desk");
 
 /** Whether the cluster uses accounts. If false (open mode), every name is trusted. */
-export const accounts = metaContent("zmqchat-auth") === "accounts";
+export const usesAccounts = metaContent("zmqchat-auth") === "accounts";
 
 /** Whether customers need an identity signed by their site: "off", "optional" or "required". */
 export const identityMode = metaContent("zmqchat-identity");
 
 export const nodes = new NodeList([location.origin, ...splitWords(metaContent("zmqchat-nodes"))]);
-export const credentials = new Credentials(accounts);
+export const credentials = new Credentials(usesAccounts);
 export const api = new Api(nodes, credentials);
 export const names = new DisplayNames();
 

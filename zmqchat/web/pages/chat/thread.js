@@ -43,16 +43,16 @@ export class Thread {
    * @param {object} options
    * @param {HTMLElement} options.log the scrolling element
    * @param {HTMLButtonElement} options.newest jumps to the end; shown if there are unseen messages
-   * @param {() => void} options.onRead called when the newest message becomes visible
-   * @param {() => void} options.onOlder called when the user requests older messages
+   * @param {() => void} options.onReachedEnd called when the newest message becomes visible
+   * @param {() => void} options.onLoadOlder called when the user requests older messages
    * @param {Record<string, (clientId: string) => void>} options.actions handlers for the buttons of
    *   unsent messages, by action name
    */
-  constructor({ log, newest, onRead, onOlder, actions }) {
+  constructor({ log, newest, onReachedEnd, onLoadOlder, actions }) {
     this.#log = log;
     this.#newestButton = newest;
-    this.#onReachedEnd = onRead;
-    this.#onLoadOlder = onOlder;
+    this.#onReachedEnd = onReachedEnd;
+    this.#onLoadOlder = onLoadOlder;
     /** @type {KeyedList<Row>} */
     this.#rows = new KeyedList(this.#list, {
       getKey: (row) => row.key,

@@ -109,7 +109,7 @@ export class HostEvents {
   /** Load the customer's read mark and unread messages. */
   async #loadUnread() {
     try {
-      const { lastSeq, customerReadSeq } = await this.#api.readState(this.#user);
+      const { lastSeq, customerReadSeq } = await this.#api.getReadState(this.#user);
       this.#markRead(customerReadSeq);
       if (lastSeq > this.#unread.readSeq) {
         const range = { after: this.#unread.readSeq };

@@ -30,7 +30,7 @@ const PROTOCOL_VERSION = 1;
 const WIDGET_HASH = "#widget"; // the widget adds this to the frame's URL
 
 /** Whether the widget embedded this page, so that a handshake will follow. */
-export function isHosted() {
+export function isInWidget() {
   return parent !== window && location.hash === WIDGET_HASH;
 }
 

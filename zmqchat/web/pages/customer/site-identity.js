@@ -23,11 +23,11 @@ export function hasSiteIdentity() {
 
 /**
  * @param {HostUser} user
- * @param {{accounts: boolean, api: import("../net/api.js").Api, host: Host}} options
+ * @param {{usesAccounts: boolean, api: import("../net/api.js").Api, host: Host}} options
  * @returns {Promise<boolean>} whether a new identity was stored; errors are reported to the host
  */
-export async function identifyWithSite({ token }, { accounts, api, host }) {
-  if (token === "" || !accounts) return false;
+export async function identifyWithSite({ token }, { usesAccounts, api, host }) {
+  if (token === "" || !usesAccounts) return false;
   try {
     storeIdentity(await api.exchangeSiteToken(token));
     return true;

@@ -12,7 +12,7 @@ import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { icon, make, setText } from "../ui/dom.js";
 import { hasTouchKeyboard } from "../ui/enter-key.js";
 import { Listbox } from "../ui/listbox.js";
-import { fold, matcher } from "../ui/search-text.js";
+import { fold, makeMatcher } from "../ui/search-text.js";
 import { ActionPanel, makeField } from "./action-panel.js";
 import { entries } from "./components.js";
 
@@ -69,7 +69,7 @@ export function openAssignPanel(options) {
   let workload = [];
   /** @param {string} [selectedKey] */
   const render = (selectedKey) => {
-    const matches = matcher(search.value);
+    const matches = makeMatcher(search.value);
     // The workload omits accounts that were disabled after the page had loaded.
     const active = new Set(workload.map(({ user }) => user));
     const colleagues = team.others.filter(({ user }) => active.size === 0 || active.has(user));

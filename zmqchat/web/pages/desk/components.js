@@ -22,7 +22,7 @@ import { CaseEntries } from "./entries.js";
 import { Inbox } from "./inbox.js";
 import { Lists } from "./lists.js";
 import { AttentionReporter } from "./attention.js";
-import { describeItem } from "../ui/bell-text.js";
+import { describeBellItem } from "../ui/bell-text.js";
 import { Mentions } from "./mentions.js";
 import { focusComposer, Navigation } from "./navigation.js";
 import { MessageAlerts } from "../ui/notices.js";
@@ -34,7 +34,7 @@ import { RemovalHandler } from "./removal.js";
 import { ReplyPicker } from "./replies.js";
 import { Roster } from "./roster.js";
 import { Search } from "./search.js";
-import { accounts, api, credentials, desk, names, startSession } from "../chat/session.js";
+import { api, credentials, desk, names, startSession, usesAccounts } from "../chat/session.js";
 import { SetupStatus } from "../ui/setup-status.js";
 import { recordActivity } from "../ui/visibility.js";
 import { NoteForm } from "./note-form.js";
@@ -51,7 +51,7 @@ export const renderers = [];
 export const render = coalesce(() => {
   for (const renderer of renderers) renderer();
 });
-export const account = accounts ? await requireSignIn() : null;
+export const account = usesAccounts ? await requireSignIn() : null;
 if (account) credentials.useCookie(account.xsrf);
 export const isReadOnly = account?.auditor ?? false;
 byId("desk", HTMLElement).classList.toggle("read-only", isReadOnly);
@@ -75,7 +75,7 @@ export const mentions =
   account && !isReadOnly
     ? new Mentions(api, {
         onOpen: openNotification,
-        onNew: (item) => alerts.onBellItem(item, describeItem(item)),
+        onNew: (item) => alerts.onBellItem(item, describeBellItem(item)),
         shown: () => (log.clientHeight > 0 ? chat.name : null),
         onChanged: render,
       })
@@ -100,7 +100,7 @@ export const replies = new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
   setText: (text) => chat.composer.replaceText(text),
   names: () => {
     const customer = chat.name ?? "";
-    const name = accounts && !names.has(customer) ? "" : names.get(customer);
+    const name = usesAccounts && !names.has(customer) ? "" : names.get(customer);
     return { name, agent: account?.displayName ?? desk };
   },
   customer: () => ({ message: chat.lastReceivedText, language: details.language }),
@@ -202,7 +202,7 @@ export const removal = new RemovalHandler(
  * @param {string[]} conversations the conversations named in an event
  */
 export function catchUp(conversations) {
-  const unnamed = accounts ? conversations.filter((name) => !names.has(name)) : [];
+  const unnamed = usesAccounts ? conversations.filter((name) => !names.has(name)) : [];
   const missing = unnamed.filter((name) => !requestedNames.has(name)); // request only once
   for (const name of missing) requestedNames.add(name);
   if (missing.length > 0 || roster.hasGaps) reportErrors(inbox.catchUp());
@@ -235,7 +235,7 @@ function showTakeover({ conversation, entry }) {
   showToast(text, "good", TAKEOVER_TOAST_MS);
 }
 
-/** @type {import("../ui/bell.js").OpenItem} */
+/** @type {import("../ui/bell.js").OpenHandler} */
 function openNotification({ conversation, entry, authorName, kind }, isReply) {
   navigation.jump(conversation, 0, entry);
   if (kind === "mention") noteForm.mode.show(true);

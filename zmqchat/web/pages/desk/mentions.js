@@ -33,7 +33,7 @@ export class Mentions {
    * @param {import("../net/api.js").Api} api
    * @param {object} options
    * @param {() => string | null} options.shown the conversation on the screen
-   * @param {import("../ui/bell.js").OpenItem} options.onOpen
+   * @param {import("../ui/bell.js").OpenHandler} options.onOpen
    * @param {(item: BellItem) => void} options.onNew
    * @param {() => void} options.onChanged
    */

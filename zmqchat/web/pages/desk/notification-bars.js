@@ -6,7 +6,7 @@
  * @typedef {import("./mentions.js").Mentions} Mentions
  */
 
-import { describeItem } from "../ui/bell-text.js";
+import { describeBellItem } from "../ui/bell-text.js";
 import { byId, icon, make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { chat, navigation, noteForm, render, renderers } from "./components.js";
@@ -39,7 +39,7 @@ class NotificationBar {
    */
   show(item, action) {
     this.element.hidden = !item;
-    setText(this.#title, item ? describeItem(item) : "");
+    setText(this.#title, item ? describeBellItem(item) : "");
     setText(this.#quote, item?.text ? t("bell.quote", { text: item.text }) : "");
     setText(this.#button, action);
     this.#button.hidden = action === "";

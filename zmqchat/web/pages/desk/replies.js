@@ -11,7 +11,7 @@ import { byId, make } from "../ui/dom.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { watchComposition } from "../ui/ime.js";
 import { onDemand } from "../ui/on-demand.js";
-import { matcher } from "../ui/search-text.js";
+import { makeMatcher } from "../ui/search-text.js";
 import { t } from "../i18n.js";
 import { fillPlaceholders } from "./placeholders.js";
 import { chooseText } from "./reply-language.js";
@@ -80,7 +80,7 @@ export class ReplyPicker {
    */
   endsWithSearch(text) {
     const query = TRAILING_SEARCH.exec(text)?.[1];
-    return query !== undefined && this.#replies.some(({ name }) => matcher(query)(name));
+    return query !== undefined && this.#replies.some(({ name }) => makeMatcher(query)(name));
   }
 
   async #open() {
@@ -109,7 +109,7 @@ export class ReplyPicker {
   #applyFilter() {
     if (!SLASH.test(this.#field.value)) return this.#hide();
     const query = this.#field.value.slice(1).trim();
-    const matches = matcher(query);
+    const matches = makeMatcher(query);
     this.#matches = this.#replies.filter(
       ({ name, texts }) => matches(name, ...Object.values(texts)),
     );

@@ -36,7 +36,7 @@ import { displayText } from "../chat/quote.js";
 import { t } from "../i18n.js";
 import { make } from "../ui/dom.js";
 import { labelChip } from "../ui/label-chip.js";
-import { fold, matcher, tokenize } from "../ui/search-text.js";
+import { fold, makeMatcher, tokenize } from "../ui/search-text.js";
 import { excerpt } from "./highlight.js";
 import { showTime } from "./relative-time.js";
 
@@ -70,7 +70,7 @@ export function buildGroups(request, sources, removed) {
 /** @type {Finder} */
 const findCustomers = ({ query, customers }, sources) => {
   const { names, roster, presence } = sources;
-  const matches = matcher(query);
+  const matches = makeMatcher(query);
   const emails = new Map(customers.map(({ user, email }) => [user, email]));
   // Search generated account names only for hex-like queries, not for order numbers or words.
   const isAccountId = /^(?=.*\d)(?=.*[a-f])\w{4,}$/.test(query);
@@ -113,7 +113,7 @@ const findNotes = ({ query, notes }, { names, onJump }) =>
 /** @type {Finder} */
 const findLabels = ({ query }, { labels }) => {
   if (!labels) return [];
-  const matches = matcher(query);
+  const matches = makeMatcher(query);
   const hits = labels.list().filter(({ name }) => matches(name));
   return hits.map((label) => ({
     key: String(label.id),
@@ -125,7 +125,7 @@ const findLabels = ({ query }, { labels }) => {
 /** @type {Finder} */
 const findByTeam = ({ query }, sources) => {
   const { roster, directory } = sources;
-  const matches = matcher(query);
+  const matches = makeMatcher(query);
   return roster.names.flatMap((name) => {
     const team = directory?.getName(roster.summary(name).case?.team);
     return team && matches(team) ? [customerResult(name, team, query, sources)] : [];

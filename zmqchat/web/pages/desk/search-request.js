@@ -1,7 +1,7 @@
 /** The server's results for one query, loaded page by page. */
 
 import { describeError } from "../net/failures.js";
-import { matcher, tokenize } from "../ui/search-text.js";
+import { makeMatcher, tokenize } from "../ui/search-text.js";
 
 export class SearchRequest {
   /** @type {import("../net/protocol.js").FoundCustomer[]} */
@@ -27,7 +27,7 @@ export class SearchRequest {
     this.isSpecific = tokenize(query).some((word) => !/^\w$/.test(word));
     this.isPending = this.isSpecific;
     if (!previous || !this.isSpecific) return;
-    const matches = matcher(query);
+    const matches = makeMatcher(query);
     this.customers = previous.customers.filter(({ email }) => matches(email));
     this.hits = previous.hits.filter(({ message }) => matches(message.msg));
     this.notes = previous.notes.filter(({ msg }) => matches(msg));

@@ -4,7 +4,7 @@ import { watchTime } from "./relative-time.js";
 import { closeStaleNotifications } from "./handled-notifications.js";
 import { byId, setText } from "../ui/dom.js";
 import { showEmptyPane } from "./empty-pane.js";
-import { accounts, names } from "../chat/session.js";
+import { names, usesAccounts } from "../chat/session.js";
 import { showChatHeading } from "./conversation-head.js";
 import { t, watchLanguage } from "../i18n.js";
 import {
@@ -56,7 +56,7 @@ function renderNow() {
 function showSelected(name) {
   const summary = roster.summary(name ?? "");
   const caseState = name === null ? null : (summary.case ?? entries.case);
-  const isLoading = accounts && name !== null && !names.has(name) && !inbox.isLoaded;
+  const isLoading = usesAccounts && name !== null && !names.has(name) && !inbox.isLoaded;
   showChatHeading(name, caseState, isLoading);
   customer.show(isLoading ? null : name);
   if (name === null || isLoading) return;

@@ -137,7 +137,7 @@ export class Api {
    * @param {string} conversation
    * @returns {Promise<import("./protocol.js").ReadState>}
    */
-  async readState(conversation) {
+  async getReadState(conversation) {
     return (await this.#request({ path: conversationPath(conversation) })).data;
   }
 

@@ -8,7 +8,7 @@
  *
  * @typedef {object} Options
  * @property {string | Node} [help]
- * @property {boolean} [isManual] save only when `save` is called
+ * @property {boolean} [isManualSave] save only when `save` is called
  * @property {(value: any) => Promise<boolean>} [confirm] runs before a save; false cancels it
  * @property {(value: any) => Values} [relatedChanges] other changes to save with this one
  * @property {(value: any) => any} [suggest] returns a correction of a rejected value
@@ -101,7 +101,7 @@ export class Setting {
   setValue(value) {
     this.#control.set(value);
     this.#onInput();
-    if (!this.#options.isManual) this.save();
+    if (!this.#options.isManualSave) this.save();
   }
 
   /** @returns {Promise<boolean>} whether the field's value is now stored */
@@ -130,7 +130,7 @@ export class Setting {
   /** @param {HTMLElement} element */
   #addListeners(element) {
     element.addEventListener("input", () => this.#onInput());
-    if (this.#options.isManual) return;
+    if (this.#options.isManualSave) return;
     element.addEventListener("change", () => this.save());
     element.addEventListener("focusout", ({ relatedTarget }) => {
       if (!element.contains(/** @type {Node | null} */ (relatedTarget))) this.save();

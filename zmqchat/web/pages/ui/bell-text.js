@@ -3,7 +3,7 @@
 import { t } from "../i18n.js";
 
 /** @param {import("../net/protocol.js").BellItem} item */
-export function describeItem({ kind, author, authorName, customerName, team }) {
+export function describeBellItem({ kind, author, authorName, customerName, team }) {
   const keys = /** @type {const} */ ({
     assigned: author ? "desk.assigned" : "desk.auto_assigned",
     mention: team ? "bell.team_mention" : "desk.mentioned",

@@ -7,7 +7,7 @@
 import { showTime } from "../desk/relative-time.js";
 import { t } from "../i18n.js";
 import { makeAvatar, updateAvatar } from "./avatar.js";
-import { describeItem } from "./bell-text.js";
+import { describeBellItem } from "./bell-text.js";
 import { byId, icon, make } from "./dom.js";
 import { loadStyles } from "./on-demand.js";
 import { Popover } from "./popover.js";
@@ -30,7 +30,7 @@ export class BellView {
   /**
    * @param {import("./bell.js").Bell} bell
    * @param {HTMLElement} toasts
-   * @param {{onOpen: import("./bell.js").OpenItem, shown?: () => string | null}} callbacks
+   * @param {{onOpen: import("./bell.js").OpenHandler, shown?: () => string | null}} callbacks
    */
   constructor(bell, toasts, callbacks) {
     this.#bell = bell;
@@ -141,7 +141,7 @@ export class BellView {
     next?.querySelector("button")?.focus();
   }
 
-  /** @type {import("./bell.js").OpenItem} */
+  /** @type {import("./bell.js").OpenHandler} */
   #open(item, isReply) {
     this.#panel?.close();
     document.getElementById(toastId(item))?.remove();
@@ -168,7 +168,7 @@ function makeButton(className, onClick, ...children) {
 /** @param {BellItem} item */
 function makeText(item) {
   const quote = item.text && make("span", "bell-quote", t("bell.quote", { text: item.text }));
-  return make("span", "bell-text", make("span", "bell-title", describeItem(item)), quote);
+  return make("span", "bell-text", make("span", "bell-title", describeBellItem(item)), quote);
 }
 
 /** @param {BellItem} item */

@@ -3,7 +3,7 @@
  * property is its id.
  *
  * @typedef {import("../net/protocol.js").BellItem} BellItem
- * @typedef {(item: BellItem, isReply: boolean) => void} OpenItem
+ * @typedef {(item: BellItem, isReply: boolean) => void} OpenHandler
  *
  * @typedef {object} BellSource
  * @property {() => Promise<BellItem[]>} listNotifications
@@ -42,7 +42,7 @@ export class Bell {
   /**
    * @param {BellSource} source
    * @param {object} callbacks
-   * @param {OpenItem} callbacks.onOpen
+   * @param {OpenHandler} callbacks.onOpen
    * @param {() => void} [callbacks.onChanged]
    * @param {(item: BellItem) => void} [callbacks.onNew]
    * @param {() => string | null} [callbacks.shown] the conversation on the screen

@@ -58,7 +58,7 @@ export function tokenize(query) {
  * @param {string} query
  * @returns {(...texts: string[]) => boolean} whether any one text contains every word of the query
  */
-export function matcher(query) {
+export function makeMatcher(query) {
   const words = tokenize(query);
   return (...texts) => texts.map(fold).some((text) => words.every((word) => text.includes(word)));
 }
