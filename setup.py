@@ -28,6 +28,7 @@ COMPILED_MODULES = (
     "store/dialects/sqlite_sql.py",
     "store/drafts.py",
     "store/events.py",
+    "store/heads.py",
     "store/ids.py",
     "store/thanks.py",
     "store/writer.py",

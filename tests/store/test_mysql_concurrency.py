@@ -34,7 +34,7 @@ def db(server: Server) -> TempMysql:
 
 
 class RendezvousCursor:
-    """A cursor that briefly waits for another one after advancing the heads."""
+    """A cursor that briefly waits for another one after locking conversations."""
 
     def __init__(self, cursor: Any, meeting: threading.Barrier) -> None:
         self._cursor = cursor
@@ -42,7 +42,7 @@ class RendezvousCursor:
 
     def execute(self, sql: str, values: Any = ()) -> None:
         self._cursor.execute(sql, values)
-        if sql.startswith("INSERT INTO conversation"):
+        if "FROM conversation" in sql:
             with contextlib.suppress(threading.BrokenBarrierError):
                 self._meeting.wait(0.3)
 

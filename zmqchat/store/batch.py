@@ -11,42 +11,37 @@ valid after the commit.
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Callable, Sequence
 from typing import cast
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Message, iso_time
-from zmqchat.protocol.names import get_customer_site
-from zmqchat.store.closing import ThanksHandler
+from zmqchat.store.closing import ThanksFinder
 from zmqchat.store.dialects.base import (
     Cursor,
     FileAttachment,
     HeadRow,
-    MessageKey,
     NewMessageRow,
-    NewWait,
     Statements,
 )
 from zmqchat.store.drafts import (
     build_message,
     build_row,
-    depends_on_case,
     has_same_content,
     is_outdated,
     may_attach,
-    plan_head_updates,
     reply_problem,
 )
 from zmqchat.store.events import Events
+from zmqchat.store.heads import Heads
 from zmqchat.store.logins import assign_epochs, lock_latest
 from zmqchat.store.queue import Job, LoginJob, MessageJob, ReadMarkJob
-from zmqchat.store.read_marks import advance_marks
 from zmqchat.store.records import Draft, Login, Outcome, Stored
 from zmqchat.store.routing import Router
 from zmqchat.store.rows import FileRow
 
 JobResult = Outcome | Login | int | None
+DraftKey = tuple[str, str, str]  # conversation, author and client id: identifies a resent draft
 
 
 class Batch:
@@ -54,7 +49,7 @@ class Batch:
 
     ``name_hash`` hashes a name to check whether it was erased. ``events``, if set, queues webhook
     and e-mail events. ``renumber`` assigns new ids to drafts whose ids are already in use.
-    ``router``, if set, selects the teams of new conversations. ``handle_thanks``, if set, selects
+    ``router``, if set, selects the teams of new conversations. ``find_thanks``, if set, selects
     the cases that stay closed or snoozed because the customer only said thanks.
     """
 
@@ -65,7 +60,7 @@ class Batch:
         events: Events | None = None,
         renumber: Callable[[Sequence[MessageJob]], None] = lambda _: None,
         router: Router | None = None,
-        handle_thanks: ThanksHandler | None = None,
+        find_thanks: ThanksFinder | None = None,
     ) -> None:
         self.results: list[JobResult] = [None] * len(jobs)
         self.stored = 0
@@ -75,18 +70,16 @@ class Batch:
         self._events = events
         self._renumber = renumber
         self._router = router
-        self._handle_thanks = handle_thanks
+        self._find_thanks = find_thanks
         # Each job is paired with its index in ``results``.
         self._pending: list[tuple[int, MessageJob]] = []
         # Drafts with the same key as an earlier draft in this batch.
-        self._batch_duplicates: list[tuple[int, MessageJob, MessageKey]] = []
+        self._batch_duplicates: list[tuple[int, MessageJob, DraftKey]] = []
         self._marks: list[tuple[int, ReadMarkJob]] = []
         self._logins: list[tuple[int, LoginJob]] = []
-        self._first_index: dict[MessageKey, int] = {}  # key -> index of the first job with that key
-        self._existing: dict[MessageKey, Message] = {}  # messages already stored under these keys
+        self._first_index: dict[DraftKey, int] = {}  # key -> index of the first job with that key
+        self._existing: dict[DraftKey, Message] = {}  # messages already stored under these keys
         self._files: dict[int, FileRow] = {}  # job index -> attached file
-        # Conversation -> [number of new messages, how many of them are from the desk].
-        self._message_counts: dict[str, list[int]] = {}
         for index, job in enumerate(jobs):
             if isinstance(job, MessageJob):
                 self._pending.append((index, job))
@@ -103,39 +96,18 @@ class Batch:
             statements.lock_names_shared(cursor)
             self._refuse_disabled(cursor, statements)
         self._process_logins(cursor, statements)
+        if not (self._pending or self._marks):
+            return
+        heads = Heads(cursor, statements, self._router, now_ms)
+        customers = {job.draft.conversation for _, job in self._pending}
+        heads.lock(customers.union([mark.conversation for _, mark in self._marks]))
         self._split_duplicates()
-        if self._first_index:
-            self._resolve_existing(cursor, statements)
-        if any(job.draft.file for _, job in self._pending):
-            self._claim_files(cursor, statements)
-        thanks_only = self._check_cases(cursor, statements, now_ms)
-        updates = plan_head_updates(self._pending, self._message_counts, thanks_only, now_ms)
-        customers = sorted(
-            {mark.conversation for _, mark in self._marks} | self._message_counts.keys()
-        )
-        if self._marks:
-            statements.lock_conversations(cursor, customers)
-        heads_before: dict[str, HeadRow] = {}
-        if updates:
-            heads_before = (
-                {} if self._events is None else self._events.lock_heads(cursor, customers)
-            )
-            if self._router is not None:
-                self._router.requeue_reopened(cursor, statements, updates)
-            statements.advance_heads(cursor, updates)
-        heads = {head.customer: head for head in statements.read_heads(cursor, customers)}
-        self._refuse_erased(cursor, statements, heads)
-        self._assign_teams(cursor, statements, heads)
-        self._insert(cursor, statements, heads, now_ms)
-        self._record_ended_waits(cursor, statements, heads, now_ms)
-        if self._events is not None:
-            jobs = [job for _, job in self._pending]
-            self._events.add_messages(cursor, jobs, heads_before, heads, now_ms)
-        self._attach_cases(heads, now_ms)
-        if self._marks:
-            seqs = advance_marks(cursor, statements, self._marks, heads, self._message_counts)
-            for index, seq in seqs.items():
-                self.results[index] = seq
+        self._resolve_existing(cursor, statements, heads.by_customer)
+        self._claim_files(cursor, statements)
+        self._refuse_outdated(heads.by_customer)
+        if not customers <= heads.by_customer.keys():
+            self._create_conversations(cursor, statements, heads)
+        self._apply(cursor, statements, heads, now_ms)
         for index, job, key in self._batch_duplicates:
             first = self.results[self._first_index[key]]
             if isinstance(first, Refused) and key not in self._existing:
@@ -171,14 +143,14 @@ class Batch:
     def _refuse_disabled(self, cursor: Cursor, statements: Statements) -> None:
         """Refuse jobs from disabled or erased users.
 
-        `_refuse_erased` handles the messages of erased customers. It needs to check only new
-        conversations, because an erasure deletes the customer's conversation.
+        `_create_conversations` handles erased customers. Only new conversations need that check,
+        because an erasure deletes the customer's conversation.
         """
         authors = {job.draft.author for _, job in self._pending}
         agents = {job.draft.author for _, job in self._pending if job.draft.by_desk}
         users = {job.user for _, job in self._logins}
         hashes = {self._name_hash(name): name for name in agents | users}
-        blocked = statements.find_blocked_names(cursor, sorted(authors | users), sorted(hashes))
+        blocked = statements.find_blocked_names(cursor, list(authors | users), list(hashes))
         if not blocked:
             return
         codes = {hashes[digest]: ErrorCode.ERASED for digest in blocked & hashes.keys()}
@@ -191,43 +163,18 @@ class Batch:
                 self.results[index] = Refused(code, repr(login.user))
         self._drop_resolved()
 
-    def _new_conversations(self, heads: dict[str, HeadRow]) -> set[str]:
-        """Return the conversations that this batch creates."""
-        return {
-            name
-            for name, (count, _) in self._message_counts.items()
-            if heads[name].last_seq == count
-        }
-
-    def _assign_teams(
-        self, cursor: Cursor, statements: Statements, heads: dict[str, HeadRow]
-    ) -> None:
-        if self._router is not None and (created := self._new_conversations(heads)):
-            drafts = [job.draft for _, job in self._pending if job.draft.conversation in created]
-            self._router.set_teams(cursor, statements, drafts, heads)
-
-    def _refuse_erased(
-        self, cursor: Cursor, statements: Statements, heads: dict[str, HeadRow]
-    ) -> None:
-        """Delete new conversations whose customer was erased, and refuse their messages."""
-        created = self._new_conversations(heads)
-        if not created:
-            return
-        hashes = {self._name_hash(customer): customer for customer in created}
-        blocked = statements.find_blocked_names(cursor, (), sorted(hashes))
-        if not blocked:
-            return
+    def _create_conversations(self, cursor: Cursor, statements: Statements, heads: Heads) -> None:
+        """Create the missing conversations, but refuse messages to and from erased customers."""
+        missing = {job.draft.conversation for _, job in self._pending} - heads.by_customer.keys()
+        hashes = {self._name_hash(customer): customer for customer in missing}
+        blocked = statements.find_blocked_names(cursor, (), list(hashes))
         erased = {hashes[digest] for digest in blocked}
-        statements.delete_empty_conversations(
-            cursor, [heads.pop(customer).id for customer in erased]
-        )
-        for customer in erased:
-            del self._message_counts[customer]
         for index, job in self._pending:
             customer = job.draft.conversation
             if customer in erased:
                 self._refuse(index, job.draft, ErrorCode.ERASED, repr(customer))
         self._drop_resolved()
+        heads.create(missing - erased)
 
     def _refuse(self, index: int, draft: Draft, code: ErrorCode, text: str) -> None:
         self.results[index] = Refused(code, text, draft.client_id)
@@ -265,8 +212,16 @@ class Batch:
                     continue
             self._pending.append((index, job))
 
-    def _resolve_existing(self, cursor: Cursor, statements: Statements) -> None:
-        rows = statements.messages_by_key(cursor, list(self._first_index))
+    def _resolve_existing(
+        self, cursor: Cursor, statements: Statements, heads: dict[str, HeadRow]
+    ) -> None:
+        """Find the drafts that are already stored, because a client has sent them again."""
+        keys = [
+            (client_id, heads[customer].id, author)
+            for customer, author, client_id in self._first_index
+            if customer in heads
+        ]
+        rows = statements.messages_by_key(cursor, keys)
         if not rows:
             return
         for row in rows:
@@ -280,6 +235,8 @@ class Batch:
 
     def _claim_files(self, cursor: Cursor, statements: Statements) -> None:
         keys = sorted({job.draft.file for _, job in self._pending if job.draft.file is not None})
+        if not keys:
+            return
         files_by_key = {row.key: row for row in statements.lock_files(cursor, keys)}
         for index, job in self._pending:
             draft = job.draft
@@ -299,16 +256,11 @@ class Batch:
         self._pending = [(index, job) for index, job in self._pending if results[index] is None]
         self._logins = [(index, job) for index, job in self._logins if results[index] is None]
 
-    def _check_cases(self, cursor: Cursor, statements: Statements, now_ms: int) -> set[str]:
-        """Refuse invalid drafts; return the conversations whose customers only say thanks."""
-        names = {job.draft.conversation for _, job in self._pending if depends_on_case(job.draft)}
-        if not names:
-            return names
+    def _refuse_outdated(self, heads: dict[str, HeadRow]) -> None:
+        """Refuse drafts that require another state of their conversation, or quote no message."""
+        if all(job.draft.requires is None and not job.draft.reply_to for _, job in self._pending):
+            return
         drafts = [job.draft for _, job in self._pending]
-        # Lock all of the batch's rows, to preserve the lock order.
-        marked = {mark.conversation for _, mark in self._marks}
-        statements.lock_conversations(cursor, sorted(marked | {d.conversation for d in drafts}))
-        heads = {head.customer: head for head in statements.read_heads(cursor, sorted(names))}
         for index, job in self._pending:
             head = heads.get(job.draft.conversation)
             if is_outdated(job.draft, drafts, heads):
@@ -316,26 +268,41 @@ class Batch:
             elif problem := reply_problem(job.draft, head.last_seq if head else 0):
                 self._refuse(index, job.draft, ErrorCode.BAD_EVENT, problem)
         self._drop_resolved()
-        return set() if self._handle_thanks is None else self._handle_thanks(drafts, heads, now_ms)
 
-    def _insert(
-        self, cursor: Cursor, statements: Statements, heads: dict[str, HeadRow], now_ms: int
-    ) -> None:
-        """Store each pending draft as the next message of its conversation, and set its result."""
-        if not self._pending:
-            return
-        seqs = {
-            customer: itertools.count(heads[customer].last_seq - count + 1)
-            for customer, (count, _) in self._message_counts.items()
+    def _apply(self, cursor: Cursor, statements: Statements, heads: Heads, now_ms: int) -> None:
+        """Store the read marks and the remaining drafts, and set their results."""
+        # Marks come first, since a reader cannot have seen the messages of this batch.
+        for index, mark in self._marks:
+            self.results[index] = heads.mark_read(mark.conversation, mark.side, mark.seq)
+        latest_marks = {
+            (mark.conversation, mark.side): index
+            for index, mark in self._marks
+            if self.results[index] is not None
         }
+        if self._pending:
+            self._insert(cursor, statements, heads, now_ms)
+        heads.save()
+        for (customer, side), index in latest_marks.items():  # own messages may have advanced them
+            self.results[index] = heads.get_read_seq(customer, side)
+        if self._events is not None:
+            jobs = [job for _, job in self._pending]
+            self._events.add_messages(cursor, jobs, heads.by_customer, heads.previous_cases, now_ms)
+        self._attach_cases(heads)
+
+    def _insert(self, cursor: Cursor, statements: Statements, heads: Heads, now_ms: int) -> None:
+        """Store each pending draft as the next message of its conversation."""
+        thanks_only: set[str] = set()
+        if self._find_thanks is not None:
+            drafts = [job.draft for _, job in self._pending]
+            thanks_only = self._find_thanks(drafts, heads.by_customer)
         create_time = iso_time(now_ms)
         rows: list[NewMessageRow] = []
         attachments: list[FileAttachment] = []
         for index, job in self._pending:
-            customer = job.draft.conversation
-            file = self._files.get(index)
-            message = build_message(job, next(seqs[customer]), create_time, file)
-            rows.append(build_row(job, message, heads[customer].id, now_ms))
+            draft, file = job.draft, self._files.get(index)
+            head = heads.add_message(draft, is_thanks=draft.conversation in thanks_only)
+            message = build_message(job, head.last_seq, create_time, file)
+            rows.append(build_row(job, message, head.id, now_ms))
             if file is not None:
                 attachments.append(FileAttachment(job.id, file.id))
             self.results[index] = Stored(message, False)
@@ -343,40 +310,19 @@ class Batch:
         statements.attach_files(cursor, attachments)
         self.stored += len(self._pending)
 
-    def _record_ended_waits(
-        self, cursor: Cursor, statements: Statements, heads: dict[str, HeadRow], now_ms: int
-    ) -> None:
-        """Store the wait times of customers whose wait ends with this batch."""
-        ended = {
-            name
-            for name, (_, desk_count) in self._message_counts.items()
-            if desk_count and heads[name].waited_since
-        }
-        if not ended:
-            return
-        waits = []
-        for _, job in self._pending:
-            draft = job.draft
-            if draft.by_desk and draft.conversation in ended:
-                ended.remove(draft.conversation)
-                head = heads[draft.conversation]
-                since, site = cast("int", head.waited_since), get_customer_site(head.customer)
-                waits.append(NewWait(head.id, site, since, now_ms, draft.author))
-        statements.insert_ended_waits(cursor, waits)
-
-    def _attach_cases(self, heads: dict[str, HeadRow], now_ms: int) -> None:
+    def _attach_cases(self, heads: Heads) -> None:
         """Attach each changed case to the result of its conversation's last message."""
-        changed = {name for name in self._message_counts if heads[name].case_version >= now_ms}
+        changed = set(heads.previous_cases)
         for index, job in reversed(self._pending):
             if not changed:
                 return
             customer = job.draft.conversation
             if customer in changed:
                 changed.remove(customer)
-                stored = cast("Stored", self.results[index])
-                self.results[index] = Stored(stored.message, False, heads[customer].to_case())
+                message = cast("Stored", self.results[index]).message
+                self.results[index] = Stored(message, False, heads.by_customer[customer].to_case())
 
-    def _stored_message(self, key: MessageKey) -> Message:
+    def _stored_message(self, key: DraftKey) -> Message:
         if key in self._existing:
             return self._existing[key]
         # It was not in the database before, so this batch has stored it.

@@ -8,18 +8,17 @@ from typing import Any, NamedTuple
 import peewee
 
 from zmqchat.protocol.cases import Act, ClosingReason
-from zmqchat.store.case_entries import SYSTEM_AUTHOR, update_case
+from zmqchat.store.case_entries import SYSTEM_AUTHOR
 from zmqchat.store.dialects.base import Database, HeadRow
 from zmqchat.store.models import CaseEntryTable, ConversationTable, MessageTable, fetch_rows
 from zmqchat.store.records import Draft, Revision
-from zmqchat.store.thanks import is_thanks
+from zmqchat.store.thanks import is_thanks, may_be_thanks
 
 MAX_CASES_PER_STEP = 20
 _RECENT_MESSAGES = 20  # how many messages are searched for the latest answer
 _QUESTION_MARKS = frozenset("?？\u061f")
 
-# See `handle_thanks`.
-ThanksHandler = Callable[[Sequence[Draft], Mapping[str, HeadRow], int], set[str]]
+ThanksFinder = Callable[[Sequence[Draft], Mapping[str, HeadRow]], set[str]]  # see `find_thanks`
 
 
 class InactiveCase(NamedTuple):
@@ -29,34 +28,31 @@ class InactiveCase(NamedTuple):
     revision: Revision
 
 
-def handle_thanks(
-    database: Database, drafts: Sequence[Draft], heads: Mapping[str, HeadRow], now_ms: int
+def find_thanks(
+    database: Database, drafts: Sequence[Draft], heads: Mapping[str, HeadRow]
 ) -> set[str]:
-    """Return the closed or snoozed cases whose customers only say thanks.
+    """Return the customers of closed or snoozed cases whose drafts only say thanks.
 
-    ``heads`` are the locked conversation rows. The version of each returned case is incremented.
-    This updates the desk pages, and prevents `cases.mark_waiting` from queueing the customer, even
-    on nodes of older releases.
+    ``heads`` are the locked conversation rows, by customer.
     """
-    senders = {draft.conversation for draft in drafts if not draft.by_desk}
     thanks_only = {
-        name for name, head in heads.items() if name in senders and _is_closed_or_snoozed(head)
+        draft.conversation
+        for draft in drafts
+        if not draft.by_desk
+        and (head := heads.get(draft.conversation)) is not None
+        and _is_closed_or_snoozed(head)
+        and may_be_thanks(draft.msg)
     }
-    agents = _find_last_agents(database, thanks_only) if thanks_only else {}
+    if not thanks_only:
+        return thanks_only
+    agents = _find_last_agents(database, thanks_only)
     for draft in drafts:
         name = draft.conversation
         if name not in thanks_only or draft.by_desk:
             continue
         if draft.file or not is_thanks(draft.msg, agents[name] or ""):
             thanks_only.remove(name)
-    thanks_only = {
-        name for name in thanks_only if not _may_have_open_question(database, heads[name])
-    }
-    if thanks_only:
-        update_case(
-            database, now_ms, ConversationTable.customer.in_(thanks_only), {}, new_entries=0
-        )
-    return thanks_only
+    return {name for name in thanks_only if not _may_have_open_question(database, heads[name])}
 
 
 def _is_closed_or_snoozed(head: HeadRow) -> bool:

@@ -15,7 +15,7 @@ from typing import Any, Concatenate, ParamSpec, TypeVar
 from zmqchat.config import Routing, TeamConfig
 from zmqchat.errors import ErrorCode, QueryTimeout, Refused, StoreUnavailable
 from zmqchat.store import files, migrate, nodes, note_search, scheduled
-from zmqchat.store.closing import handle_thanks
+from zmqchat.store.closing import find_thanks
 from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.dialects.base import Clock, Database, Dialect
 from zmqchat.store.erased_names import ErasedNames
@@ -166,9 +166,7 @@ class Store:
     def set_keep_done_on_thanks(self, *, enabled: bool) -> None:
         """Set whether a closed or snoozed case stays so when the customer only says thanks."""
         writer = self._writer
-        writer.handle_thanks = (
-            functools.partial(handle_thanks, writer.database) if enabled else None
-        )
+        writer.find_thanks = functools.partial(find_thanks, writer.database) if enabled else None
 
     async def problems(self) -> dict[str, str | None]:
         """Run the database health checks, and map each to its error, or to None if it passed."""

@@ -17,6 +17,7 @@ from zmqchat.store.dialects.base import Cursor, HeadRow, NewEvent, Statements
 from zmqchat.store.queue import MessageJob
 from zmqchat.store.rows import MessageRow
 
+_MESSAGE, _ANSWER = EventKind.MESSAGE, EventKind.ANSWER  # cached, since enum lookups are slow
 _CASE_CHANGE_KINDS = {EventKind.OPENED, EventKind.WAITING, EventKind.DONE}
 
 
@@ -58,34 +59,32 @@ class Events:
         """
         if not self._change_receivers:
             return {}
-        self._statements.lock_conversations(cursor, customers)
-        return {head.customer: head for head in self._statements.read_heads(cursor, customers)}
+        return {head.customer: head for head in self._statements.lock_heads(cursor, customers)}
 
     def add_messages(
         self,
         cursor: Cursor,
         jobs: Iterable[MessageJob],
-        before: dict[str, HeadRow],
-        after: dict[str, HeadRow],
+        heads: dict[str, HeadRow],
+        previous_cases: dict[str, Case | None],
         now_ms: int,
     ) -> None:
-        """Queue events for stored messages, preceded by events for the case changes they caused."""
+        """Queue events for stored messages, preceded by events for the case changes they caused.
+
+        ``previous_cases`` has the earlier state of each changed case, or None for a new one.
+        """
         rows: list[NewEvent] = []
-        seen: set[str] = set()
-        reports_messages = bool(self._receivers[EventKind.MESSAGE])
+        if self._change_receivers:
+            for customer, before in previous_cases.items():
+                head = heads[customer]
+                rows += self._case_change_rows(head.id, before, head.to_case(), now_ms)
+        reports_messages = bool(self._receivers[_MESSAGE])
         for job in jobs:
-            customer = job.draft.conversation
-            head = after[customer]
-            if self._change_receivers and customer not in seen:
-                seen.add(customer)
-                old = before.get(customer)
-                if old is None or old.is_done or old.waiting_since != head.waiting_since:
-                    old_case = None if old is None else old.to_case()
-                    rows += self._case_change_rows(head.id, old_case, head.to_case(), now_ms)
+            draft = job.draft
             if reports_messages:
-                rows += self._event_rows(EventKind.MESSAGE, head, now_ms, job.id)
-            if job.draft.by_desk:
-                rows += self._event_rows(EventKind.ANSWER, head, now_ms, job.id)
+                rows += self._event_rows(_MESSAGE, heads[draft.conversation], now_ms, job.id)
+            if draft.by_desk:
+                rows += self._event_rows(_ANSWER, heads[draft.conversation], now_ms, job.id)
         self._statements.add_events(cursor, rows)
 
     def add_change(

@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from urllib.parse import unquote
 
 from zmqchat.config import Routing, TeamConfig
 from zmqchat.protocol.cases import Route
 from zmqchat.protocol.names import get_customer_site
-from zmqchat.store.dialects.base import Cursor, HeadRow, HeadUpdate, Statements
-from zmqchat.store.records import Draft
 
 
 class Router:
@@ -18,9 +16,11 @@ class Router:
     def __init__(self, teams: Sequence[TeamConfig], routing: Routing) -> None:
         self._teams = {team.id: team for team in sorted(teams, key=lambda team: team.id)}
         self._routing = routing
+        self.auto_assign = routing.auto_assign
 
-    def select_team(self, customer: str, route: Route) -> str | None:
+    def select_team(self, customer: str, route: Route | None) -> str | None:
         """Return the team that the customer chose, else the best match, else the default team."""
+        route = route or Route()
         chosen = self._teams.get(route.team)
         if chosen is not None and chosen.offered and self._routing.ask_customer:
             return chosen.id
@@ -32,39 +32,6 @@ class Router:
         }
         best = max(matches, key=lambda team: matches[team], default=self._routing.default_team)
         return best if best in self._teams else None
-
-    def set_teams(
-        self,
-        cursor: Cursor,
-        statements: Statements,
-        drafts: Iterable[Draft],
-        heads: dict[str, HeadRow],
-    ) -> None:
-        """Route new conversations by their first message, and update their rows in ``heads``."""
-        routes: dict[str, Route] = {}
-        for draft in drafts:
-            routes.setdefault(draft.conversation, draft.route or Route())
-        rows = []
-        for customer, route in routes.items():
-            if (team := self.select_team(customer, route)) is not None:
-                heads[customer] = heads[customer]._replace(team=team)
-                rows.append((team, heads[customer].id))
-        statements.set_teams(cursor, rows)
-
-    def requeue_reopened(
-        self, cursor: Cursor, statements: Statements, updates: Sequence[HeadUpdate]
-    ) -> None:
-        """Unassign the closed cases that these updates will reopen, if assignment is automatic.
-
-        Otherwise, a returning customer could push their previous agent over the limit of open
-        cases.
-        """
-        if not self._routing.auto_assign:
-            return
-        if customers := [update.customer for update in updates if update.waiting_since is not None]:
-            # Lock all of the batch's rows first, to preserve the lock order.
-            statements.lock_conversations(cursor, [update.customer for update in updates])
-            statements.unassign_closed(cursor, customers)
 
 
 def _specificity(team: TeamConfig, site: str, route: Route) -> tuple[int, int, int] | None:

@@ -25,7 +25,7 @@ import prometheus_client
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store.batch import Batch, JobResult
-from zmqchat.store.closing import ThanksHandler
+from zmqchat.store.closing import ThanksFinder
 from zmqchat.store.dialects.base import MAX_BACKOFF_S, Clock, Dialect, ErrorKind, retry_delays_s
 from zmqchat.store.events import Events
 from zmqchat.store.ids import MessageIds
@@ -91,7 +91,7 @@ class Writer:
         self._name_hash = name_hash
         self.events = events
         self.router: Router | None = None
-        self.handle_thanks: ThanksHandler | None = None
+        self.find_thanks: ThanksFinder | None = None
         self._now_ms = 0
         self._queue = JobQueue(max_jobs, max_bytes)
         self._is_wake_scheduled = False
@@ -205,7 +205,7 @@ class Writer:
 
     def _attempt(self, jobs: Sequence[Job], *, is_retry: bool) -> list[JobResult]:
         batch = Batch(
-            jobs, self._name_hash, self.events, self._assign_ids, self.router, self.handle_thanks
+            jobs, self._name_hash, self.events, self._assign_ids, self.router, self.find_thanks
         )
         database, in_transaction = self.database, False
         try:

@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager
 from typing import Any, NamedTuple, Protocol
 
+import msgspec
 import peewee
 
 from zmqchat.errors import StartError
@@ -46,8 +47,8 @@ def retry_delays_s() -> Iterator[float]:
         wait_s = min(wait_s * 2, MAX_BACKOFF_S)
 
 
-# The deduplication key for resent messages: conversation, author, client id.
-MessageKey = tuple[str, str, str]
+# The deduplication key for resent messages: client id, conversation id, author.
+MessageKey = tuple[str, int, str]
 
 # A row for the ``message`` table; a plain tuple for speed.
 NewMessageRow = tuple[
@@ -88,25 +89,7 @@ class FileAttachment(NamedTuple):
     file: int
 
 
-class HeadUpdate(NamedTuple):
-    """A batch's update to a conversation head. Creates the conversation if necessary.
-
-    A read mark that is at the newest message advances by ``customer_read_delta`` or
-    ``desk_read_delta``, so that an up-to-date reader's own messages don't count as unread.
-    """
-
-    customer: str
-    message_count: int  # the new messages are all from the same side (customer or desk)
-    customer_read_delta: int
-    desk_read_delta: int
-    now_ms: int
-    waiting_since: int | None  # None if the messages are from the desk, or need no answer
-    assignee: str | None
-    case_version: int
-    waited_since: int | None  # 0 for the desk's first reply in the batch, which ends any wait
-
-
-class HeadRow(NamedTuple):
+class HeadRow(msgspec.Struct, array_like=True, gc=False):
     """A conversation row, as seen inside the transaction."""
 
     id: int
@@ -114,7 +97,8 @@ class HeadRow(NamedTuple):
     last_seq: int
     customer_read_seq: int
     desk_read_seq: int
-    is_done: int
+    updated_at: int
+    is_done: int  # this and the following fields are the arguments of `make_case`
     waiting_since: int | None
     assignee: str | None
     case_version: int
@@ -125,22 +109,16 @@ class HeadRow(NamedTuple):
     is_topic_ended: int
     snoozed_until: int | None
     reminder: str | None
-    back_since: int | None
-    waited_since: int | None  # start of the most recently ended wait, or 0 if there was none
+    back_since: int | None  # when the latest snooze ended
 
     def to_case(self) -> Case:
-        return make_case(*self[5:-1])
+        return make_case(*msgspec.structs.astuple(self)[len(SEQ_COLUMNS) :])
 
 
-HEAD_COLUMNS = ", ".join(HeadRow._fields)
-
-
-class MarkUpdate(NamedTuple):
-    """The new read marks of a conversation."""
-
-    customer_read_seq: int
-    desk_read_seq: int
-    conversation: int
+HEAD_COLUMNS = ", ".join(HeadRow.__struct_fields__)
+# The columns that a batch writes if a case is unchanged, and if it has changed.
+SEQ_COLUMNS = ("id", "customer", "last_seq", "customer_read_seq", "desk_read_seq", "updated_at")
+CASE_COLUMNS = (*SEQ_COLUMNS, "is_done", "waiting_since", "assignee", "case_version", "team")
 
 
 class NewWait(NamedTuple):
@@ -173,6 +151,11 @@ class NewLogin(NamedTuple):
     incarnation: int
 
 
+def conversation_insert_sql(placeholder: str) -> str:
+    """Build the INSERT template for empty conversations; see `message_insert_sql`."""
+    return f"INTO conversation ({', '.join(SEQ_COLUMNS[1:])}) VALUES [({placeholder},0,0,0,0)]"
+
+
 def wait_insert_sql(placeholder: str) -> str:
     """Build the INSERT template for ended waits; see `message_insert_sql`."""
     values = ",".join([placeholder] * len(NewWait._fields))
@@ -192,7 +175,8 @@ class Statements(Protocol):
     server, and logarithmic in the batch size on SQLite.
 
     On a server, batches from several nodes run concurrently. To prevent deadlocks, rows are locked
-    in key order, logins before conversations. Locks are held until the transaction ends.
+    in key order, first logins, then conversations, then files. Locks are held until the transaction
+    ends.
 
     A transaction that writes user names must first call `lock_names_shared`, and an erasure must
     call `lock_names_exclusive`. An erasure therefore never misses a name being written.
@@ -218,23 +202,19 @@ class Statements(Protocol):
     def messages_by_key(self, cursor: Cursor, keys: Sequence[MessageKey]) -> list[MessageRow]:
         """Return the messages with these keys."""
 
-    def lock_conversations(self, cursor: Cursor, customers: Sequence[str]) -> None:
-        """Lock these customers' conversations in the given order."""
-
-    def advance_heads(self, cursor: Cursor, updates: Sequence[HeadUpdate]) -> None:
-        """Advance the heads in the given order, locking their rows."""
-
     def read_heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
         """Return the existing conversations of these customers."""
 
-    def set_teams(self, cursor: Cursor, teams: Sequence[tuple[str, int]]) -> None:
-        """Set the teams of new conversations, given as (team, conversation id) pairs."""
+    def lock_heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
+        """Lock the existing conversations of these customers in name order, and return them."""
 
-    def unassign_closed(self, cursor: Cursor, customers: Sequence[str]) -> None:
-        """Clear the assignee of these customers' closed cases; their rows are already locked."""
+    def create_conversations(self, cursor: Cursor, customers: Sequence[str]) -> None:
+        """Insert empty conversations, except those that another transaction has just inserted."""
 
-    def delete_empty_conversations(self, cursor: Cursor, conversations: Sequence[int]) -> None:
-        """Delete new conversations without messages, by id."""
+    def update_heads(
+        self, cursor: Cursor, columns: tuple[str, ...], rows: Sequence[Iterable[Any]]
+    ) -> None:
+        """Write `SEQ_COLUMNS` or `CASE_COLUMNS` of conversations that are already locked."""
 
     def insert_messages(self, cursor: Cursor, rows: Sequence[NewMessageRow]) -> None:
         """Store messages."""
@@ -244,9 +224,6 @@ class Statements(Protocol):
 
     def attach_files(self, cursor: Cursor, attachments: Sequence[FileAttachment]) -> None:
         """Assign files to messages; their rows are already locked."""
-
-    def set_read_marks(self, cursor: Cursor, marks: Sequence[MarkUpdate]) -> None:
-        """Set read marks."""
 
     def insert_ended_waits(self, cursor: Cursor, waits: Sequence[NewWait]) -> None:
         """Store finished waits."""

@@ -19,13 +19,12 @@ from zmqchat.store.dialects.base import (
     Cursor,
     FileAttachment,
     HeadRow,
-    HeadUpdate,
-    MarkUpdate,
     MessageKey,
     NewEvent,
     NewLogin,
     NewMessageRow,
     NewWait,
+    conversation_insert_sql,
     event_insert_sql,
     expand_rows,
     message_insert_sql,
@@ -81,72 +80,37 @@ class MysqlStatements:
         return [MessageRow._make(row) for row in _execute(cursor, sql, one_column(ids))]
 
     def messages_by_key(self, cursor: Cursor, keys: Sequence[MessageKey]) -> list[MessageRow]:
-        """Return the messages with these keys.
-
-        The conversation ids are read first, because the index is on ids, not on customer names.
-        """
-        conversation_ids = {
-            head.customer: head.id for head in self.read_heads(cursor, [k[0] for k in keys])
-        }
-        index_keys = [
-            (client_id, conversation_ids[customer], author)
-            for customer, author, client_id in keys
-            if customer in conversation_ids
-        ]
         sql = (
             f"SELECT {MESSAGE_COLUMNS}"  # nosec B608
             " FROM message m FORCE INDEX (message_client_id_conversation_id_author)"
             " STRAIGHT_JOIN conversation c ON c.id = m.conversation_id"
             " WHERE (m.client_id, m.conversation_id, m.author) IN ([(%s,%s,%s)])"
         )
-        return [MessageRow._make(row) for row in _execute(cursor, sql, index_keys)]
-
-    def lock_conversations(self, cursor: Cursor, customers: Sequence[str]) -> None:
-        """Lock the existing rows; the index returns them in name order."""
-        _execute(cursor, f"{_SELECT_HEADS} FOR UPDATE", one_column(customers))
-
-    def advance_heads(self, cursor: Cursor, updates: Sequence[HeadUpdate]) -> None:
-        sql = (
-            "INSERT INTO conversation"
-            " (customer, last_seq, customer_read_seq, desk_read_seq, updated_at,"
-            " waiting_since, assignee, case_version, waited_since)"
-            " VALUES [(%s,%s,%s,%s,%s,%s,%s,%s,%s)]"
-            " ON DUPLICATE KEY UPDATE"  # evaluated in order: last_seq is unchanged until assigned
-            " customer_read_seq = customer_read_seq"
-            " + VALUES(customer_read_seq) * (customer_read_seq = last_seq),"
-            " desk_read_seq = desk_read_seq + VALUES(desk_read_seq) * (desk_read_seq = last_seq),"
-            " last_seq = last_seq + VALUES(last_seq),"
-            " updated_at = GREATEST(updated_at, VALUES(updated_at)),"
-            " case_version = IF((waiting_since IS NULL) = (VALUES(waiting_since) IS NULL)"
-            " AND (assignee IS NOT NULL OR VALUES(assignee) IS NULL),"
-            " case_version, GREATEST(case_version + 1, VALUES(case_version))),"
-            " waited_since = IF(VALUES(waited_since) IS NULL, waited_since, waiting_since),"
-            " is_done = is_done AND VALUES(waiting_since) IS NULL,"
-            " waiting_since = IF(VALUES(waiting_since) IS NULL, NULL,"
-            " COALESCE(waiting_since, VALUES(waiting_since))),"
-            " assignee = COALESCE(assignee, VALUES(assignee))"
-        )
-        _execute(cursor, sql, updates)
+        return [MessageRow._make(row) for row in _execute(cursor, sql, keys)]
 
     def read_heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
-        return [
-            HeadRow._make(row) for row in _execute(cursor, _SELECT_HEADS, one_column(customers))
-        ]
+        return [HeadRow(*row) for row in _execute(cursor, _SELECT_HEADS, one_column(customers))]
 
-    def set_teams(self, cursor: Cursor, teams: Sequence[tuple[str, int]]) -> None:
-        sql = (
-            "UPDATE ([SELECT %s AS team, %s AS id]) teams"
-            " STRAIGHT_JOIN conversation c FORCE INDEX (PRIMARY) ON c.id = teams.id"
-            " SET c.team = teams.team"
-        )
-        _execute(cursor, sql, teams, " UNION ALL ")
+    def lock_heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
+        """The index returns the rows in name order, so the server locks them in that order."""
+        sql = f"{_SELECT_HEADS} FOR UPDATE"
+        return [HeadRow(*row) for row in _execute(cursor, sql, one_column(customers))]
 
-    def unassign_closed(self, cursor: Cursor, customers: Sequence[str]) -> None:
-        sql = "UPDATE conversation SET assignee = NULL WHERE is_done AND customer IN ([%s])"
+    def create_conversations(self, cursor: Cursor, customers: Sequence[str]) -> None:
+        sql = f"INSERT {conversation_insert_sql('%s')} ON DUPLICATE KEY UPDATE id = id"
         _execute(cursor, sql, one_column(customers))
 
-    def delete_empty_conversations(self, cursor: Cursor, conversations: Sequence[int]) -> None:
-        _execute(cursor, "DELETE FROM conversation WHERE id IN ([%s])", one_column(conversations))
+    def update_heads(
+        self, cursor: Cursor, columns: tuple[str, ...], rows: Sequence[Iterable[Any]]
+    ) -> None:
+        """Use an upsert whose rows always exist, since UPDATE takes only one set of values."""
+        values = ",".join(["%s"] * len(columns))
+        changes = ", ".join(f"{name} = VALUES({name})" for name in columns[2:])
+        sql = (
+            f"INSERT INTO conversation ({', '.join(columns)}) VALUES [({values})]"  # nosec B608
+            f" ON DUPLICATE KEY UPDATE {changes}"
+        )
+        _execute(cursor, sql, rows)
 
     def insert_messages(self, cursor: Cursor, rows: Sequence[NewMessageRow]) -> None:
         _execute(cursor, f"INSERT {message_insert_sql('%s')}", rows)
@@ -165,15 +129,6 @@ class MysqlStatements:
             " SET f.message = sent.message"
         )
         _execute(cursor, sql, attachments, " UNION ALL ")
-
-    def set_read_marks(self, cursor: Cursor, marks: Sequence[MarkUpdate]) -> None:
-        sql = (
-            "UPDATE ([SELECT %s AS customer_read_seq, %s AS desk_read_seq, %s AS id]) marks"
-            " STRAIGHT_JOIN conversation c FORCE INDEX (PRIMARY) ON c.id = marks.id"
-            " SET c.customer_read_seq = marks.customer_read_seq,"
-            " c.desk_read_seq = marks.desk_read_seq"
-        )
-        _execute(cursor, sql, marks, " UNION ALL ")
 
     def insert_ended_waits(self, cursor: Cursor, waits: Sequence[NewWait]) -> None:
         _execute(cursor, f"INSERT {wait_insert_sql('%s')}", waits)

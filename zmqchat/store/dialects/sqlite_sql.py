@@ -13,7 +13,7 @@ The search expression contains only generated tokens, never user input.
 from __future__ import annotations
 
 import functools
-import itertools
+import math
 import time
 from collections.abc import Iterable, Sequence
 from typing import Any
@@ -25,13 +25,12 @@ from zmqchat.store.dialects.base import (
     Cursor,
     FileAttachment,
     HeadRow,
-    HeadUpdate,
-    MarkUpdate,
     MessageKey,
     NewEvent,
     NewLogin,
     NewMessageRow,
     NewWait,
+    conversation_insert_sql,
     event_insert_sql,
     expand_rows,
     message_insert_sql,
@@ -44,8 +43,19 @@ from zmqchat.store.rows import FILE_COLUMNS, MESSAGE_COLUMNS, FileRow, MessageRo
 
 _MAX_ROWS = 256  # per statement; uses up to 3,328 of the 32,766 parameters that SQLite allows
 
+_NULL = math.nan  # SQLite stores NaN as NULL, and Python binds it ten times faster than None
+
+# OR FAIL avoids the statement journal that SQLite keeps to undo a failed statement. The whole batch
+# is rolled back on failure anyway.
+_INSERT_MESSAGES = f"INSERT OR FAIL {message_insert_sql('?')}"
+_INSERT_WAITS = f"INSERT {wait_insert_sql('?')}"
+_INSERT_EVENTS = f"INSERT {event_insert_sql('?')}"
+_SELECT_HEADS = (
+    f"SELECT json_group_array(json_array({HEAD_COLUMNS}))"  # nosec B608
+    " FROM (SELECT value FROM json_each(?)) CROSS JOIN conversation ON customer = value"
+)
+
 _cached_sql = functools.cache(expand_rows)
-_encode = msgspec.json.Encoder().encode
 _decode_heads = msgspec.json.Decoder(list[HeadRow]).decode
 _decode_logins = msgspec.json.Decoder(list[tuple[str, int, str, int]]).decode
 
@@ -68,10 +78,9 @@ class SqliteStatements:
     ) -> set[str]:
         # All names are passed as one JSON value, so that this is always the same statement.
         cursor.execute(
-            "SELECT name FROM user WHERE name IN (SELECT value FROM json_each(?))"
-            " AND disabled_at > 0 UNION ALL"
-            " SELECT name_hash FROM erasure WHERE name_hash IN (SELECT value FROM json_each(?))",
-            (_encode(names), _encode(hashes)),
+            "SELECT name FROM json_each(?) CROSS JOIN user ON name = value WHERE disabled_at > 0"
+            " UNION ALL SELECT name_hash FROM json_each(?) CROSS JOIN erasure ON name_hash = value",
+            (_to_json(names), _to_json(hashes)),
         )
         return {text for (text,) in cursor.fetchall()}
 
@@ -85,66 +94,31 @@ class SqliteStatements:
     def messages_by_key(self, cursor: Cursor, keys: Sequence[MessageKey]) -> list[MessageRow]:
         # CROSS JOIN fixes the join order. A tuple with IN would scan the whole table.
         sql = (
-            "WITH sent(customer, author, client_id) AS (VALUES [(?,?,?)])"  # nosec B608
+            "WITH sent(client_id, conversation_id, author) AS (VALUES [(?,?,?)])"  # nosec B608
             f" SELECT {MESSAGE_COLUMNS} FROM sent"
-            " CROSS JOIN conversation c ON c.customer = sent.customer"
-            " CROSS JOIN message m ON m.conversation_id = c.id"
-            " AND m.author = sent.author AND m.client_id = sent.client_id"
+            " CROSS JOIN message m USING (client_id, conversation_id, author)"
+            " CROSS JOIN conversation c ON c.id = m.conversation_id"
         )
         return [MessageRow._make(row) for row in _execute(cursor, sql, keys)]
 
-    def lock_conversations(self, cursor: Cursor, customers: Sequence[str]) -> None:
-        """Do nothing: the transaction locks the whole file."""
-
-    def advance_heads(self, cursor: Cursor, updates: Sequence[HeadUpdate]) -> None:
-        sql = (
-            "INSERT INTO conversation"
-            "(customer, last_seq, customer_read_seq, desk_read_seq, updated_at,"
-            " waiting_since, assignee, case_version, waited_since)"
-            " VALUES [(?,?,?,?,?,?,?,?,?)]"
-            " ON CONFLICT(customer) DO UPDATE SET"
-            " customer_read_seq = customer_read_seq"
-            " + excluded.customer_read_seq * (customer_read_seq = last_seq),"
-            " desk_read_seq = desk_read_seq + excluded.desk_read_seq * (desk_read_seq = last_seq),"
-            " last_seq = last_seq + excluded.last_seq,"
-            " updated_at = max(updated_at, excluded.updated_at),"
-            " waited_since = iif(excluded.waited_since IS NULL, waited_since, waiting_since),"
-            " is_done = is_done AND excluded.waiting_since IS NULL,"
-            " waiting_since = iif(excluded.waiting_since IS NULL, NULL,"
-            " coalesce(waiting_since, excluded.waiting_since)),"
-            " assignee = coalesce(assignee, excluded.assignee),"
-            " case_version = iif((waiting_since IS NULL) = (excluded.waiting_since IS NULL)"
-            " AND (assignee IS NOT NULL OR excluded.assignee IS NULL),"
-            " case_version, max(case_version + 1, excluded.case_version))"
-        )
-        _execute(cursor, sql, updates)
-
     def read_heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
-        sql = (
-            f"SELECT json_group_array(json_array({HEAD_COLUMNS}))"  # nosec B608
-            " FROM conversation WHERE customer IN ([?])"
-        )
-        results = _execute(cursor, sql, one_column(customers))
-        return [row for (text,) in results for row in _decode_heads(text)]
+        cursor.execute(_SELECT_HEADS, (_to_json(customers),))
+        return _decode_heads(cursor.fetchall()[0][0])
 
-    def set_teams(self, cursor: Cursor, teams: Sequence[tuple[str, int]]) -> None:
-        sql = (
-            "WITH teams(team, id) AS (VALUES [(?,?)])"
-            " UPDATE conversation SET team = teams.team FROM teams WHERE conversation.id = teams.id"
-        )
-        _execute(cursor, sql, teams)
+    def lock_heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
+        """Only read the rows: the transaction locks the whole file."""
+        return self.read_heads(cursor, customers)
 
-    def unassign_closed(self, cursor: Cursor, customers: Sequence[str]) -> None:
-        sql = "UPDATE conversation SET assignee = NULL WHERE is_done AND customer IN ([?])"
-        _execute(cursor, sql, one_column(customers))
+    def create_conversations(self, cursor: Cursor, customers: Sequence[str]) -> None:
+        _execute(cursor, f"INSERT {conversation_insert_sql('?')}", one_column(customers))
 
-    def delete_empty_conversations(self, cursor: Cursor, conversations: Sequence[int]) -> None:
-        _execute(cursor, "DELETE FROM conversation WHERE id IN ([?])", one_column(conversations))
+    def update_heads(
+        self, cursor: Cursor, columns: tuple[str, ...], rows: Sequence[Iterable[Any]]
+    ) -> None:
+        _execute(cursor, _head_update_sql(columns), rows)
 
     def insert_messages(self, cursor: Cursor, rows: Sequence[NewMessageRow]) -> None:
-        # OR FAIL avoids the statement journal that SQLite keeps to undo a failed statement. The
-        # whole batch is rolled back on failure anyway.
-        _execute(cursor, f"INSERT OR FAIL {message_insert_sql('?')}", rows)
+        _execute(cursor, _INSERT_MESSAGES, rows)
 
     def lock_files(self, cursor: Cursor, keys: Sequence[str]) -> list[FileRow]:
         sql = f"SELECT {FILE_COLUMNS} FROM file WHERE key IN ([?])"  # nosec B608
@@ -157,19 +131,11 @@ class SqliteStatements:
         )
         _execute(cursor, sql, attachments)
 
-    def set_read_marks(self, cursor: Cursor, marks: Sequence[MarkUpdate]) -> None:
-        sql = (
-            "WITH marks(customer_read_seq, desk_read_seq, id) AS (VALUES [(?,?,?)])"
-            " UPDATE conversation SET customer_read_seq = marks.customer_read_seq,"
-            " desk_read_seq = marks.desk_read_seq FROM marks WHERE conversation.id = marks.id"
-        )
-        _execute(cursor, sql, marks)
-
     def insert_ended_waits(self, cursor: Cursor, waits: Sequence[NewWait]) -> None:
-        _execute(cursor, f"INSERT {wait_insert_sql('?')}", waits)
+        _execute(cursor, _INSERT_WAITS, waits)
 
     def add_events(self, cursor: Cursor, events: Sequence[NewEvent]) -> None:
-        _execute(cursor, f"INSERT {event_insert_sql('?')}", events)
+        _execute(cursor, _INSERT_EVENTS, events)
 
     def lock_logins(self, cursor: Cursor, users: Sequence[str]) -> list[Login]:
         sql = (
@@ -189,13 +155,28 @@ class SqliteStatements:
         _execute(cursor, sql, rows)
 
 
+def _to_json(names: Sequence[str]) -> str:
+    return msgspec.json.encode(names).decode()
+
+
+@functools.cache
+def _head_update_sql(columns: tuple[str, ...]) -> str:
+    """Build an upsert whose rows always exist, since that is faster than UPDATE … FROM."""
+    values = ",".join("?" * len(columns))
+    changes = ", ".join(f"{name} = excluded.{name}" for name in columns[2:])
+    return (
+        f"INSERT OR FAIL INTO conversation ({', '.join(columns)}) VALUES [({values})]"  # nosec B608
+        f" ON CONFLICT(id) DO UPDATE SET {changes}"
+    )
+
+
 def _execute(cursor: Cursor, sql: str, rows: Sequence[Iterable[Any]]) -> list[tuple[Any, ...]]:
     """Run a statement over all rows, in chunks whose size is a power of two."""
     results: list[tuple[Any, ...]] = []
     start = 0
     while start < len(rows):
         size = min(_MAX_ROWS, 1 << (len(rows) - start).bit_length() - 1)
-        values = list(itertools.chain.from_iterable(rows[start : start + size]))
+        values = [_NULL if x is None else x for row in rows[start : start + size] for x in row]
         cursor.execute(_cached_sql(sql, size), values)
         results += cursor.fetchall()
         start += size

@@ -26,8 +26,7 @@ class ConversationTable(Table):
     case_version = peewee.BigIntegerField(default=0)
     entries = peewee.BigIntegerField(default=0)  # the number of case entries
     is_urgent = peewee.BooleanField(default=False)
-    # The value of ``waiting_since`` before the desk's latest reply; null or 0 if it was not set.
-    waited_since = peewee.BigIntegerField(null=True)
+    waited_since = peewee.BigIntegerField(null=True)  # used only by nodes of version 0.2
     team = peewee.CharField(32, null=True, index=True)  # the team may have been deleted
     # Copied from the newest stored topic: its label ids, such as ",3,7,", and whether it has ended.
     labels = peewee.CharField(255, null=True)
