@@ -210,6 +210,7 @@ class _ClientId(msgspec.Struct, rename="camel", gc=False):
     data: _ClientId | None = None
 
 
+_MESSAGE = int(Key.MESSAGE)  # cached, since enum lookups are slow
 _decode_client_id = msgspec.json.Decoder(_ClientId).decode
 _decode_incoming = msgspec.json.Decoder(_IncomingEvent).decode
 _decode_send = msgspec.json.Decoder(Send).decode
@@ -232,7 +233,7 @@ def decode_event(text: bytes | str, max_message_bytes: int = MAX_MESSAGE_BYTES) 
         event = _decode_incoming(text)
         if event.key is msgspec.UNSET:
             return validate_send(_parse_legacy_send(event), max_message_bytes)
-        if event.key == Key.MESSAGE:
+        if event.key == _MESSAGE:
             return validate_send(_decode_send(_require_data(event)), max_message_bytes)
         if event.key == Key.READ:
             read = _decode_read(_require_data(event))

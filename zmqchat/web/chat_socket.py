@@ -174,7 +174,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             next(self._sockets.session_numbers),
             identity,
             v1=self._offers_v1(),
-            wake=self._schedule_write,
+            wake=functools.partial(self._sockets.schedule_write, self),
             drain=self._drain_outbox,
             end=self._end_session,
             since_ms=self._services.clock.now_ms(),
@@ -193,7 +193,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             return
         self.set_nodelay(True)
         self._sockets.add(session.number, self)
-        self._schedule_write()  # `Session.push` calls `wake` only if the outbox was empty
+        session.wake()  # `Session.push` does that only if the outbox was empty
         await self._services.chat.publish_session(session)
 
     def _build_welcome(self, session: Session, next_proof: str | None) -> bytes:
@@ -274,10 +274,6 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
     def push(self, event: bytes) -> None:
         if self._session is not None:
             self._session.push(event)
-
-    def _schedule_write(self) -> None:
-        if not self._is_writing:
-            self._sockets.schedule_write(self)
 
     def _drain_outbox(self) -> None:
         """Empty a full outbox.

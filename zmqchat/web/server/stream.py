@@ -11,7 +11,6 @@ import contextlib
 import socket
 import ssl
 from collections.abc import Callable
-from typing import Any
 
 from tornado.ioloop import IOLoop
 from tornado.iostream import IOStream, SSLIOStream, StreamClosedError
@@ -20,8 +19,7 @@ from tornado.iostream import IOStream, SSLIOStream, StreamClosedError
 # hundreds of empty frames, which take 1 to 2 ms to process.
 READ_BYTES = 4 * 1024
 
-_READ = IOLoop.READ
-_buffer = memoryview(bytearray(READ_BYTES))  # shared: data is copied out before the next read
+_WOULD_BLOCK = (BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError)
 
 
 class CallbackStream(IOStream):
@@ -38,8 +36,10 @@ class CallbackStream(IOStream):
         self._on_data = on_data
         if self._read_buffer_size:
             on_data(self._consume(self._read_buffer_size))
-        if self._on_data is not None:
-            self._add_io_state(_READ)
+        if self._on_data is not None and not self.closed():
+            self._add_io_state(IOLoop.READ)
+            # Replace Tornado's reader, to skip its bookkeeping. Tornado removes this one on close.
+            asyncio.get_running_loop().add_reader(self.socket.fileno(), self._on_readable)
 
     def stop_reading(self) -> None:
         """Return to reading with `IOStream`'s methods."""
@@ -54,8 +54,8 @@ class CallbackStream(IOStream):
         if self._closed or self._write_futures:
             return self.write(data)
         try:
-            sent = self.write_to_fd(memoryview(data))
-        except BlockingIOError:
+            sent = self.socket.send(data)
+        except _WOULD_BLOCK:
             sent = 0
         except OSError as error:
             self.close(exc_info=error)
@@ -78,31 +78,26 @@ class CallbackStream(IOStream):
     def reading(self) -> bool:
         return self._on_data is not None or super().reading()
 
-    def _handle_events(self, fd: Any, events: int) -> None:
-        """Skip Tornado's bookkeeping for a read into the callback, which changes no state."""
-        if events != _READ or self._on_data is None or self._closed:
-            super()._handle_events(fd, events)
-            return
-        try:
-            self._handle_read()
-        except Exception as error:
-            self.close(exc_info=error)
-            raise
-
-    def _handle_read(self) -> None:
+    def _on_readable(self) -> None:
         on_data = self._on_data
         if on_data is None:
-            super()._handle_read()
+            self._handle_events(self.socket, IOLoop.READ)
             return
         try:
-            size = self.read_from_fd(_buffer)
+            data = self.socket.recv(READ_BYTES)
+        except _WOULD_BLOCK:
+            return
         except OSError as error:
             self.close(exc_info=error)
             return
-        if size:
-            on_data(bytes(_buffer[:size]))
-        elif size == 0:
+        if not data:
             self.close()
+            return
+        try:
+            on_data(data)
+        except Exception as error:
+            self.close(exc_info=error)
+            raise
 
 
 class CallbackTlsStream(CallbackStream, SSLIOStream):
@@ -117,11 +112,11 @@ class CallbackTlsStream(CallbackStream, SSLIOStream):
         """
         self.socket.unwrap()
 
-    def _handle_read(self) -> None:
-        super()._handle_read()
+    def _on_readable(self) -> None:
+        super()._on_readable()
         if self._on_data is not None and not self.closed() and self.socket.pending():
             self.io_loop.add_callback(self._continue_reading)
 
     def _continue_reading(self) -> None:
         if self._on_data is not None and not self.closed():
-            self._handle_read()
+            self._on_readable()
