@@ -25,6 +25,7 @@ from zmqchat.protocol.client_events import (
     Typing,
 )
 from zmqchat.protocol.client_frames import PING_FRAME
+from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
 from zmqchat.store import accounts, bots, conversations, privacy, teams
 from zmqchat.store.models import ReadLogTable, fetch_rows
 
@@ -358,3 +359,14 @@ async def test_full_queue_disconnects_restricted_agents(tmp_path):
         assert (refused.value.code, refused.value.client_id) == (ErrorCode.BUSY, "c1")
         shop.second.hub.broadcast("zoe", PING_FRAME)
         assert (seller.ended_with, seller.events) == (CloseCode.TOO_SLOW, [])
+
+
+async def test_each_message_takes_one_place_in_the_queue(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        supporter = await shop.agent("supporter")
+        await shop.customer("zoe", "sales")
+        deliver = shop.second.feeds.on_message
+        for seq in range(2, MAX_QUEUED):
+            deliver(ChatFrame(ChatKind.MESSAGE, Audience.ALL, "zoe", seq, b""), PING_FRAME)
+        await shop.settle()
+        assert (supporter.ended_with, received(supporter, Key.PING)) == (None, [])

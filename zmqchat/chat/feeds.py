@@ -16,7 +16,6 @@ from __future__ import annotations
 import asyncio
 import functools
 import logging
-import operator
 import random
 from collections.abc import Callable, Iterable, Sequence
 
@@ -35,8 +34,6 @@ from zmqchat.store.records import Access, ConversationState
 from zmqchat.tasks import Tasks
 
 log = logging.getLogger(__name__)
-
-_get_number = operator.attrgetter("number")
 
 
 class Feeds:
@@ -184,20 +181,31 @@ class Feeds:
         self, conversation: str, first_seq: int, last_seq: int, events: Sequence[bytes]
     ) -> None:
         """Deliver the available messages from ``first_seq`` to ``last_seq``."""
-        if events:
-            sessions = self._hub.session_numbers(conversation)
-            self._trace((self._now(), DELIVERED, conversation, first_seq, last_seq, sessions))
-            if self._hub.restricted:
-                record = functools.partial(self._trace_filtered, conversation, first_seq, last_seq)
-                self._hub.push_filtered(conversation, record)
+        if not events:
+            return
+        hub = self._hub
+        sessions = hub.session_numbers(conversation)
+        self._trace((self._now(), DELIVERED, conversation, first_seq, last_seq, sessions))
         for event in events:
-            self._hub.deliver(conversation, event)
+            hub.deliver(conversation, event)
+        if hub.restricted:
+            push = functools.partial(self._deliver_to, conversation, first_seq, last_seq, events)
+            hub.push_filtered(conversation, push)
 
-    def _trace_filtered(
-        self, conversation: str, first_seq: int, last_seq: int, sessions: Sequence[Session]
+    def _deliver_to(
+        self,
+        conversation: str,
+        first_seq: int,
+        last_seq: int,
+        events: Sequence[bytes],
+        sessions: Sequence[Session],
     ) -> None:
-        if numbers := tuple(map(_get_number, sessions)):
+        """Deliver messages to the restricted agents who may see them."""
+        if sessions:
+            numbers = tuple([session.number for session in sessions])
             self._trace((self._now(), DELIVERED, conversation, first_seq, last_seq, (numbers,)))
+            for event in events:
+                self._hub.deliver_to(conversation, event, sessions)
 
     # Starting a feed.
 

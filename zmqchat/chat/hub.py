@@ -8,7 +8,6 @@ full. This leaves half of the capacity for live events.
 from __future__ import annotations
 
 import dataclasses
-import functools
 import itertools
 from collections.abc import Callable, Collection, Sequence
 
@@ -235,14 +234,12 @@ class Hub:
         return agents, customers
 
     def deliver(self, conversation: str, event: bytes) -> None:
-        """Push a message, but not to sessions that are still getting missed messages."""
-        # `send` is inlined for speed, since this method runs for every message.
+        """Push a message to its customer and to the unrestricted agents."""
         recipients = [*self.unrestricted, *self._customers.get(conversation, ())]
-        self._deliver(conversation, event, recipients)
-        if self.restricted:
-            self.push_filtered(conversation, functools.partial(self._deliver, conversation, event))
+        self.deliver_to(conversation, event, recipients)
 
-    def _deliver(self, conversation: str, event: bytes, recipients: Sequence[Session]) -> None:
+    def deliver_to(self, conversation: str, event: bytes, recipients: Sequence[Session]) -> None:
+        """Push a message, but not to sessions that are still getting missed messages."""
         for session in recipients:
             if session.resuming and conversation in session.resuming:
                 session.resuming[conversation] = True  # the resume will read it from the store
