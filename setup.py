@@ -30,7 +30,7 @@ COMPILED_MODULES = (
     "store/events.py",
     "store/heads.py",
     "store/ids.py",
-    "store/thanks.py",
+    "store/queue.py",
     "store/writer.py",
     "web/limits/rates.py",
     "web/open_sockets.py",

@@ -62,7 +62,7 @@ from zmqchat.store.database import Store
 from zmqchat.tasks import PeriodicTask
 
 # Cached, because an enum lookup per frame would cost more than the comparison.
-_TYPING, _MESSAGE = ChatKind.TYPING, ChatKind.MESSAGE
+_TYPING, _MESSAGE, _CASE = ChatKind.TYPING, ChatKind.MESSAGE, ChatKind.CASE
 
 
 class Chat:
@@ -291,7 +291,7 @@ class Chat:
             self.typing.on_chat(header, frame)
             return
         self.recovery.on_frame(header.node, header.incarnation, header.oseq)
-        if frame.kind is ChatKind.CASE:
+        if frame.kind is _CASE:
             self.cases.on_chat(frame)
             return
         if frame.kind is _MESSAGE:

@@ -9,25 +9,30 @@ iteration, and only if it is waiting.
 from __future__ import annotations
 
 import collections
+import dataclasses
 import queue
 from collections.abc import Callable, Sequence
 from typing import Any
 
-import msgspec
-
 from zmqchat.store.records import Draft, Side
 
 
-class MessageJob(msgspec.Struct, gc=False):
+class MessageJob:  # not a dataclass, since mypyc does not compile a generated constructor
     """A new message waiting to be stored; retries reuse its ``id``."""
 
-    draft: Draft
-    on_done: Callable[[Any], None]  # called with an Outcome
-    size: int  # size in bytes
-    id: int = 0
+    __slots__ = ("draft", "id", "on_done", "size")
+
+    def __init__(
+        self, draft: Draft, on_done: Callable[[Any], None], size: int, message_id: int = 0
+    ) -> None:
+        self.draft = draft
+        self.on_done = on_done  # called with an Outcome
+        self.size = size  # in bytes
+        self.id = message_id
 
 
-class ReadMarkJob(msgspec.Struct, gc=False):
+@dataclasses.dataclass(slots=True)
+class ReadMarkJob:
     """A read mark waiting to be stored: ``side`` has read the conversation up to ``seq``."""
 
     conversation: str
@@ -37,7 +42,8 @@ class ReadMarkJob(msgspec.Struct, gc=False):
     size: int = 200  # approximate size in bytes
 
 
-class LoginJob(msgspec.Struct, gc=False):
+@dataclasses.dataclass(slots=True)
+class LoginJob:
     """A login waiting to be assigned its *epoch*, the number that orders a user's logins."""
 
     user: str
