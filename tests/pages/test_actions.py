@@ -22,6 +22,11 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 MAX_INPUTS = 2
 UNNOTICED_MS = 15_000  # as in desk/answer-guard.js
+COLLECT_TIMERS = """(delayMs) => {
+    const start = setTimeout;
+    window.timers = [];
+    window.setTimeout = (run, ms) => (ms === delayMs ? timers.push(run) : start(run, ms));
+}"""
 # A key with its modifiers counts once. Inserted text causes no key events.
 RECORD_INPUTS = """() => {
     window.inputs = [];
@@ -177,6 +182,22 @@ def test_new_messages_and_drafts_hold_back_an_action_once(windows, staff, queue)
     expect(desk.page.locator("#addressed")).to_contain_text("assigned Cem to you")
     desk.say("not held back")
     cem.sees("not held back")
+
+    desk.page.evaluate(COLLECT_TIMERS, UNNOTICED_MS)
+    for number in (1, 2, 3):
+        cem.say(f"question {number}")
+        desk.sees(f"question {number}")
+        colleague.say(f"answer {number}", to=cem.user)
+        desk.sees(f"answer {number}")
+        if number == 2:  # the first answer's timer must not release the second
+            desk.page.evaluate("timers[0]()")
+            desk.box.fill("late")
+            desk.box.press("Enter")
+            expect(notice).to_contain_text("has just answered:answer 2")
+            desk.box.fill("")
+    desk.page.evaluate("timers.at(-1)()")
+    desk.say("after a while")
+    cem.sees("after a while")
 
 
 @pytest.mark.usefixtures("queue")

@@ -44,7 +44,8 @@ export class AnswerGuard {
     if (this.#hasDraft(conversation) || answersOpenChat) {
       const unseen = receiver === conversation ? this.#unseenAnswers : this.#unseenQuestions;
       unseen.set(conversation, message);
-      setTimeout(expire, UNNOTICED_MS);
+      const isLatestAnswer = () => this.#unseenAnswers.get(conversation) === message;
+      setTimeout(() => isLatestAnswer() && expire(), UNNOTICED_MS);
     } else if (receiver !== conversation) expire(); // the answer predates this new question
   }
 
