@@ -31,6 +31,7 @@ from xdist.scheduler import LoadFileScheduling
 from tests.support import mysql
 from tests.support.databases import MISSING, MariaServer, MysqlServer, Server, is_installed
 from tests.support.processes import PATIENCE_S, read_thread_files, shared_pids
+from tests.support.scheduling import prefer_throughput
 
 T = TypeVar("T")
 
@@ -54,6 +55,8 @@ asyncio.constants.DEBUG_STACK_DEPTH = 1  # type: ignore[attr-defined]  # it is n
 # In the background or under nohup, child processes would ignore the signals that tests send.
 signal.signal(signal.SIGHUP, signal.SIG_DFL)
 signal.signal(signal.SIGINT, signal.default_int_handler)
+
+prefer_throughput()
 
 # -- leak checks --------------------------------------------------------------------------------
 
