@@ -17,7 +17,6 @@ ARGUMENTS = (
     "--process-per-site",  # new tabs use a running renderer, see `contexts`
     "--renderer-process-limit=1",  # a soft limit: it only prevents spare renderers
     "--disable-audio-output",
-    "--audio-buffer-size=8192",
     "--disable-quic",
     "--no-first-run",
     "--disable-background-networking",

@@ -6,19 +6,32 @@ scripts again. A reused context keeps its HTTP cache, and an idle tab keeps its 
 
 from __future__ import annotations
 
+from typing import Any
 from urllib.parse import urlsplit
 
-from playwright.sync_api import Browser, Frame
+from playwright.sync_api import Browser, BrowserContext, Frame
 
 MAX_USES = 20  # a renderer's memory grows with each page
 IDLE_URL = "http://127.0.0.1/idle"  # the same site as all nodes; the request is intercepted
+# With the default output and buffer, an idle AudioContext takes 4 % of a core.
+SILENT_AUDIO = """window.AudioContext = class extends AudioContext {
+    constructor(options) {
+        super({ sinkId: { type: "none" }, latencyHint: 1, ...options });
+    }
+}"""
+
+
+def new_context(browser: Browser, **options: Any) -> BrowserContext:
+    context = browser.new_context(**options)
+    context.add_init_script(SILENT_AUDIO)
+    return context
 
 
 class ReusableContext:
     """A browser context with default options that can be reset."""
 
     def __init__(self, browser: Browser) -> None:
-        self.context = browser.new_context()
+        self.context = new_context(browser)
         self._uses = 0
         self._origins: set[str] = set()
         self._idle_tab = self.context.new_page()

@@ -19,7 +19,7 @@ from playwright.sync_api import (
     expect,
 )
 
-from tests.support.browser.contexts import ContextPool, ReusableContext
+from tests.support.browser.contexts import ContextPool, ReusableContext, new_context
 from tests.support.browser.peers import Peers
 from tests.support.processes import PATIENCE_S
 
@@ -244,7 +244,7 @@ class Windows:
 
     def _new_context(self, address: str) -> BrowserContext:
         if self.pool is None or self.context or urlsplit(address).hostname != "127.0.0.1":
-            return self._browser.new_context(**self.context)
+            return new_context(self._browser, **self.context)
         reusable = self.pool.acquire()
         self._reused[reusable.context] = reusable
         return reusable.context
