@@ -176,7 +176,8 @@ class Statements(Protocol):
 
     On a server, batches from several nodes run concurrently. To prevent deadlocks, rows are locked
     in key order, first logins, then conversations, then files. Locks are held until the transaction
-    ends.
+    ends. New conversations are locked after the existing ones, so a batch can still deadlock if
+    another node creates the same conversation at that moment. The writer then retries it.
 
     A transaction that writes user names must first call `lock_names_shared`, and an erasure must
     call `lock_names_exclusive`. An erasure therefore never misses a name being written.
