@@ -14,6 +14,7 @@ from zmqchat.store import (
     cases,
     customer_profile,
     customer_search,
+    edits,
     named_messages,
     privacy,
 )
@@ -141,3 +142,20 @@ async def test_messages_are_found_by_a_name_and_a_word(db: TempDatabase) -> None
         await store.write(cases.act, "u1", Act.GIVE, ("ben", "Ben"), team="sales")
         outsider = Viewer("cleo", frozenset())
         assert await store.read(named_messages.find, "becker tent", 10, outsider) == []
+
+
+async def test_name_and_word_search_matches_whole_words_despite_punctuation(
+    db: TempDatabase,
+) -> None:
+    async with opened(db) as store:
+        for name, shown in (("u1", "Meier-Roth, Eva"), ("u2", "Ann Li")):
+            await add_customer(store, name, shown)
+        for number in range(customer_search.MAX_RESULTS):
+            await add_customer(store, f"x{number}", "Lisa")
+        await index(store)
+        for q, expected in (("meier-roth hello?", "u1"), ("roth, hello", "u1"), ("li hello", "u2")):
+            assert [hit.conversation for hit in await store.read(named_messages.find, q, 10)] == [
+                expected
+            ]
+        await store.write(edits.change, "u2", 1, "u2", None)
+        assert await store.read(named_messages.find, "li withdrawn", 10) == []

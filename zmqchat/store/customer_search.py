@@ -84,6 +84,15 @@ def find(database: Database, q: str, viewer: Viewer = UNRESTRICTED) -> list[Foun
     return [FoundCustomer(name, _decode(details or "{}").preferred_email) for name, details in rows]
 
 
+def find_by_name_word(database: Database, word: str, viewer: Viewer) -> list[str]:
+    """Find customers with this whole, normalised word in their name, most recent first."""
+    names = _by_words(database, NAME_SOURCE, UserTable.name, [word], viewer, is_whole_word=True)
+    table = ConversationTable
+    query = table.select(table.customer).where(table.customer.in_(names), visible(viewer))
+    query = query.order_by(table.updated_at.desc()).limit(MAX_RESULTS)
+    return [name for (name,) in fetch_rows(database, query)]
+
+
 def _strip_separators(chunk: str) -> str:
     """Strip punctuation and other unsearchable characters from both ends."""
     return chunk.strip("".join(char for char in chunk if not is_searchable(char)))[:MAX_WORD_CHARS]
@@ -97,12 +106,20 @@ def _by_account_name(database: Database, q: str, viewer: Viewer) -> list[tuple[s
 
 
 def _by_words(
-    database: Database, source: WordSource, customer: Any, prefixes: list[str], viewer: Viewer
+    database: Database,
+    source: WordSource,
+    customer: Any,
+    prefixes: list[str],
+    viewer: Viewer,
+    *,
+    is_whole_word: bool = False,
 ) -> list[str]:
     """Find customers by prefixes of words, all of which must match."""
     first, *others = prefixes  # start with the longest word, which is the most selective
     word: Any = source.word
     first_matches = word.select(word.owner).where(has_prefix(word, first))
+    if is_whole_word:  # only punctuation may follow, and that sorts before digits and letters
+        first_matches = first_matches.where(word.word < first + "0")
     first_matches = (
         first_matches.order_by(word.word, word.owner).limit(MAX_FIRST_MATCHES).alias("first")
     )

@@ -8,6 +8,7 @@ from zmqchat.store.conversations import message_rows
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.ids import format_id
 from zmqchat.store.models import ConversationTable, MessageTable
+from zmqchat.store.ngrams import split_runs
 from zmqchat.store.records import Hit
 from zmqchat.store.visibility import UNRESTRICTED, Viewer
 
@@ -19,7 +20,7 @@ def find(database: Database, query: str, limit: int, viewer: Viewer = UNRESTRICT
     """Return the newest matches. The query must start or end with a word of the customer's name."""
     hits = []
     for customer, words in list(_find_customers(database, query, viewer).items())[:MAX_CUSTOMERS]:
-        where = ConversationTable.customer == customer
+        where = (ConversationTable.customer == customer) & ~MessageTable.is_withdrawn
         for row in message_rows(database, where, MessageTable.seq.desc(), MAX_MESSAGES):
             text = fold(row.msg)
             if all(word in text for word in words):
@@ -29,13 +30,13 @@ def find(database: Database, query: str, limit: int, viewer: Viewer = UNRESTRICT
 
 def _find_customers(database: Database, query: str, viewer: Viewer) -> dict[str, set[str]]:
     """Find the customers named in ``query``, and map each to the query's remaining words."""
-    words = fold(query).split()
+    words = split_runs(fold(query))
     remaining_words = {}
     for word in (words[0], words[-1]) if len(words) > 1 else ():
-        users = [customer.user for customer in customer_search.find(database, word, viewer)]
+        users = customer_search.find_by_name_word(database, word, viewer)
         names = accounts.display_names(database, set(users))
         for user in users:
-            name_words = set(fold(names.get(user, "")).replace("-", " ").split())
+            name_words = set(split_runs(fold(names.get(user, ""))))
             if word in name_words and (others := set(words) - name_words):
                 remaining_words[user] = others
     return remaining_words
