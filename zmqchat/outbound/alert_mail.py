@@ -44,13 +44,13 @@ class AlertMailer:
             mailer.branding(alert.customers[0].site if alert.total == 1 else ""),
             sender=mailer.server.sender,
             to=to,
-            message_id=f"alert-{alert.id}-{alert.at_ms}",  # the same in every attempt
+            message_id=f"alert-{alert.id}-{alert.at_ms}",  # the same for every attempt
         )
         is_sent = await mailer.deliver(OutgoingMail(to, mail.as_bytes()))
         return SendResult(ok=is_sent, status=None, response="" if is_sent else mailer.problem)
 
     def _unsubscribe_token(self, alert: Alert) -> str:
-        """Return an unsubscribe token, or "" so that one member cannot unsubscribe a team."""
+        """Return an unsubscribe token, or "" for a team, which no single member may unsubscribe."""
         if alert.agent is None:
             return ""
         at_s = alert.at_ms // 1000
@@ -66,7 +66,7 @@ def _team_address(config: Config, team_id: str) -> str | None:
 def describe_alert(
     alert: Alert, t: Translator, config: Config, base_url: str, unsubscribe_token: str
 ) -> MailContent:
-    """Describe the waiting customers; the button opens the desk if there are several."""
+    """Describe the waiting customers. If there are several, the button opens the desk."""
     first, is_list = alert.customers[0], alert.total > 1
     values = {"name": first.name, "count": alert.total}
     kind = "morning" if alert.kind is NotificationKind.MORNING else "waiting"

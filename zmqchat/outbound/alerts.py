@@ -33,7 +33,7 @@ from zmqchat.tasks import PeriodicTask, Tasks
 log = logging.getLogger(__name__)
 
 POLL_INTERVAL_S = 0.5
-# The node that queues an alert wakes its senders; other nodes poll only in case it crashes.
+# The node that queues an alert wakes its senders; other nodes poll only as a fallback.
 IDLE_INTERVAL_S = 10.0
 
 

@@ -67,7 +67,7 @@ def is_accepted(service: ChatService, status: int | None, response: str) -> bool
         fields = {}
     if service in _ERROR_CODE_FIELDS:
         return fields.get(_ERROR_CODE_FIELDS[service]) == 0
-    is_web_page = response.startswith("<")  # the channel's URL was entered, not the webhook's
+    is_web_page = response.startswith("<")  # the URL points to the channel, not its webhook
     return not is_web_page and False not in (fields.get("ok"), fields.get("success"))
 
 

@@ -24,7 +24,7 @@ _MIN_CONTRAST = 4.5  # contrast ratio, as defined by WCAG 2
 _LINE_CHARS = 76
 _POLICY = SMTP.clone(max_line_length=_LINE_CHARS, cte_type="7bit", refold_source="none")
 
-# Mail clients drop the attributes of <html>, and many lack logical CSS properties.
+# Mail clients drop the attributes of <html>, and many don't support CSS logical properties.
 _HTML = """\
 <!doctype html>
 <html lang="{language}" dir="{direction}">
@@ -160,7 +160,7 @@ def render_email(
 
 def _new_mail(name: str, sender: str, to: str, subject: str, message_id: str) -> EmailMessage:
     mail = EmailMessage(_POLICY)
-    # Set raw, because Python would encode long addresses and links when folding, and drop quotes.
+    # Use raw headers: when folding, Python would encode long addresses and links, and drop quotes.
     mail.set_raw("From", f"{_encode_display_name(name)}\r\n <{sender}>")
     mail.set_raw("To", to)
     mail.set_raw("Message-ID", f"<{message_id}@{sender.rpartition('@')[2]}>")

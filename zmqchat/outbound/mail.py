@@ -37,8 +37,9 @@ RECEIVER = "mail"
 OPEN_LINK_LIFETIME_S = 7 * 24 * 3600
 UNSUBSCRIBE_LINK_LIFETIME_S = 365 * 24 * 3600
 
-# RFC 3463 status codes that reject only one recipient, or only one message. Other codes indicate
-# a problem with the sender or this node, and are retried: for example 5.1.8 or 5.7.1 after RCPT TO.
+# RFC 3463 status codes that reject only one recipient, or only one message. Other codes, such as
+# 5.1.8 or 5.7.1 after RCPT TO, indicate a problem with the sender or this node, so the e-mail is
+# retried.
 _RECIPIENT_ERROR = re.compile(r"5\.(1\.([1-46]|10)|2\.\d+)\b")
 _MESSAGE_ERROR = re.compile(
     rf"{_RECIPIENT_ERROR.pattern}|5\.(3\.4|6\.\d+|7\.[01])\b|(?!5\.\d+\.\d)"
@@ -73,7 +74,8 @@ class Mailer:
     def server(self) -> MailServer:
         """The current SMTP server.
 
-        A server set in the browser must have a public address, unless ``mail.internal`` is set.
+        A server configured on the settings page must have a public address, unless
+        ``mail.internal`` is set.
         """
         mail = self._settings.config.mail
         internal = mail.internal or self._settings.is_locked("mail", "-", "server")
@@ -105,7 +107,7 @@ class Mailer:
         )
 
     async def send(self, events: Sequence[QueuedEvent]) -> int:
-        """Send a single e-mail with the unread replies, once it is due."""
+        """Send all unread replies in one e-mail, once the oldest is due."""
         payloads = [event.event for event in events if event.event is not None]
         answers = await self._unread_answers(payloads)
         if not answers:
@@ -166,7 +168,7 @@ class Mailer:
         fallbacks = config.site_languages(get_customer_site(customer) or profile.visit.site)
         language = profile.visit.used_language
         t = Translator(language, *fallbacks, custom=config.phrases)
-        # If the customer's language is unknown, omit it, so that the page uses the browser's.
+        # If the customer's language is unknown, the page falls back to the browser's language.
         page = f"{self.base_url}/mail" + (f"?lang={t.language}" if language else "")
         mail = build_answer_email(
             answers,

@@ -29,7 +29,7 @@ from zmqchat.tasks import PeriodicTask
 
 __all__ = ["CheckedHttpClient", "Outbound", "SendResult"]
 
-# Other nodes may still queue events for a deleted webhook, so the cleanup repeats.
+# Other nodes may still queue events for a deleted webhook, so the cleanup runs periodically.
 CLEANUP_INTERVAL_S = 300.0
 DELIVERY_LOG_INTERVAL_S = 1.0
 

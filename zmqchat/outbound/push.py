@@ -86,7 +86,7 @@ class PushTransport:
         body = web_push.encrypt(msgspec.json.encode(message), to.p256dh, to.auth)
         result = await self._client.post(to.endpoint, body, headers)
         if result.status == HTTPStatus.BAD_REQUEST:
-            del headers["Topic"]  # it is optional, and Apple is reported to reject valid ones
+            del headers["Topic"]  # it is optional, and Apple reportedly rejects valid topics
             result = await self._client.post(to.endpoint, body, headers)
         if result.reason is NotSent.NOT_PUBLIC:  # do not reveal internal addresses to agents
             return SendResult.not_sent(NotSent.NOT_PUBLIC, _NOT_PUBLIC_ERROR)

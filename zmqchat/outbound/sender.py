@@ -83,7 +83,7 @@ class EventTransport(Protocol):
 
 
 class DeliveryStats:
-    """A sender's statistics for the metrics and the node status."""
+    """A sender's counters, which appear in the metrics and the node status."""
 
     def __init__(self) -> None:
         self.sent = 0

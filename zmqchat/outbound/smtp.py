@@ -30,7 +30,7 @@ class OutgoingMail(NamedTuple):
 
 
 class MailServer(NamedTuple):
-    """A server's settings and password, read together so that no other server gets the password."""
+    """A server's settings and password, read together so the password can't go to another host."""
 
     settings: Mail
     password: str | None
@@ -69,7 +69,7 @@ class MailServer(NamedTuple):
             _, reply = await client.sendmail(
                 self.sender, [mail.to], mail.text, timeout=DATA_TIMEOUT_S
             )
-            with contextlib.suppress(aiosmtplib.SMTPException):  # the mail is accepted
+            with contextlib.suppress(aiosmtplib.SMTPException):  # the mail was already accepted
                 await client.quit(timeout=QUIT_TIMEOUT_S)
         except aiosmtplib.SMTPConnectError as error:
             # aiosmtplib does not know the port of a socket that it was given.

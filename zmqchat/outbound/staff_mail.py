@@ -1,7 +1,7 @@
 """E-mails to team members: the test e-mail and password reset links.
 
-They bypass the event queue: they belong to no conversation, a person is waiting for them, and a
-reset link must not be stored.
+They bypass the event queue: they belong to no conversation, the recipient is waiting for them, and
+a reset link must not be stored.
 """
 
 from __future__ import annotations

@@ -59,7 +59,7 @@ class WebhookClient:
         self._client = CheckedHttpClient(internal=webhook.internal)
 
     def update(self, webhook: Webhook, secret: bytes) -> bool:
-        """Use these settings for further requests; return whether they have changed."""
+        """Use these settings for subsequent requests; return whether they have changed."""
         if (webhook, secret) == (self._webhook, self._secret):
             return False
         self.close()
