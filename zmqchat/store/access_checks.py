@@ -1,6 +1,6 @@
-"""Queries that check whether a user still has access, and the revocation of sign-ins.
+"""Checks whether a user still has access, and revokes sign-ins.
 
-``sign_in`` is the id of a login session, which its cookies and tokens carry.
+The ``sign_in`` parameter is the id of a login session, as found in its cookies and tokens.
 """
 
 from __future__ import annotations
@@ -75,7 +75,7 @@ def revoke(database: Database, now_ms: int, sign_in: str, *, until_ms: int = 0) 
     """Revoke a sign-in, inside a transaction.
 
     ``until_ms`` is the expiry of a long-lived cookie. Nodes of all releases delete revocations
-    after `SIGN_OUT_RETENTION_MS`, so the row gets that time as its timestamp to outlive the cookie.
+    after `SIGN_OUT_RETENTION_MS`, so the row is dated ``until_ms`` to make it outlive the cookie.
     """
     table = SignOutTable
     table.insert(sign_in=sign_in, at=now_ms).on_conflict_ignore().execute(database)

@@ -1,8 +1,8 @@
-"""Accounts of agents, admins and customers, and their one-time sign-in links.
+"""Agent, admin and customer accounts, and their one-time sign-in links.
 
 Every account change advances ``changed_at``, which all nodes poll. Changes by an operator or admin
-are stored in the same transaction as their audit entry; ``by`` is the admin, or None for a CLI
-command. Passwords are passed in as plain text; only their hashes are stored.
+are stored in the same transaction as their audit entry; the ``by`` parameter names the admin, or is
+None for a CLI command. Passwords are passed in as plain text; only their hashes are stored.
 """
 
 from __future__ import annotations
@@ -139,13 +139,13 @@ def set_role(
 
 
 def create_link(transactions: Transactions, name: str) -> str:
-    """Create the token of a one-time sign-in link, valid for `LINK_MINUTES`."""
+    """Create a token for a one-time sign-in link, valid for `LINK_MINUTES`."""
     with audited(transactions, "link_made", name) as now_ms:
         return _store_new_link(transactions.database, now_ms, name, LINK_MINUTES)
 
 
 def invite(transactions: Transactions, name: str, *, by: str) -> str:
-    """Create the token of a one-time link for signing in and setting a password.
+    """Create a token for a one-time link that lets the user sign in and set a password.
 
     The token is valid for `INVITATION_MINUTES`. The account's password, its single sign-on identity
     and all its sign-ins are revoked immediately.
@@ -243,7 +243,7 @@ def find(database: Database, name: str) -> AccountRecord | None:
 
 
 def find_for_sign_in(database: Database, name: str) -> AccountRecord | None:
-    """Find an account by a name as typed; agents' names ignore case and character width.
+    """Find an account by a typed name. For agents, case and character width are ignored.
 
     If several names differ only in case or width, the exact name is required. The lookup time does
     not reveal which accounts exist.

@@ -35,7 +35,7 @@ class QuietHours(msgspec.Struct, frozen=True, rename="camel"):
             raise Refused(ErrorCode.BAD_ARGUMENT, "timeZone: expected a name such as Europe/Berlin")
 
     def next_allowed_ms(self, at_ms: int) -> int:
-        """Return the first time from ``at_ms`` on that is outside the quiet hours."""
+        """Return the earliest time at or after ``at_ms`` that is outside the quiet hours."""
         moment = datetime.datetime.fromtimestamp(at_ms // 1000, datetime.UTC)
         week = [f"{self.start}-{self.end}"] * 7
         start_ms, end_ms = open_periods(week, self.time_zone, (), moment)[0]

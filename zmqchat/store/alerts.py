@@ -95,11 +95,11 @@ def load(
 def _list_still_waiting(
     database: Database, notification: Any, viewer: Viewer
 ) -> list[UnattendedCase]:
-    if notification.kind == NotificationKind.WAITING:  # ``about`` holds the alert's start time
+    if notification.kind == NotificationKind.WAITING:  # column ``about`` is the alert's start
         where = visible(viewer) & (ConversationTable.id == notification.conversation_id)
         cases = unattended.read(database, notification.at, where)
         return [case for case in cases if case.since_ms == notification.about]
-    teams = json.loads(notification.text)  # a summary's text lists the teams that it covers
+    teams = json.loads(notification.text)  # for a summary, the teams that it covers
     cases = unattended.read(database, notification.at, visible(viewer))
     return [case for case in cases if case.steps and case.team in teams]
 

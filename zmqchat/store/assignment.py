@@ -36,7 +36,7 @@ class WaitingCase(NamedTuple):
     assignee: str | None
     version: int  # also the time of the last change to the case, in milliseconds
     previous_agent: str | None = None  # the last person who answered this customer
-    past_assignees: Sequence[str] = ()  # during the current wait
+    past_assignees: Sequence[str] = ()  # earlier assignees during the current wait
 
 
 class Assignment(NamedTuple):
@@ -83,7 +83,7 @@ def waiting_cases(database: Database) -> list[WaitingCase]:
 def _read_past_assignees(database: Database) -> dict[str, list[str]]:
     entry, table = CaseEntryTable, ConversationTable
     in_this_wait = (entry.conversation == table.id) & (entry.create_time >= table.waiting_since)
-    # The outer join makes the database start with the few waiting cases.
+    # The outer join makes the database start with the waiting cases, of which there are few.
     query = (
         table.select(table.customer, entry.kind, entry.assignee, entry.author)
         .join(entry, JOIN.LEFT_OUTER, on=in_this_wait)

@@ -124,7 +124,7 @@ def _copy_from_server(dialect: Dialect, file: Path, report: ProgressCallback) ->
 
 
 def _add_manifest(file: Path, made_at: str, report: ProgressCallback) -> Manifest:
-    """Add the manifest to a backup, and disable its write-ahead log to leave a single file."""
+    """Add the manifest, and disable the write-ahead log so that the backup is a single file."""
     with contextlib.closing(sqlite3.connect(file, isolation_level=None)) as connection:
         names = [str(model._meta.table_name) for model in tables()]  # noqa: SLF001 - public in peewee
         checksums = {name: _checksum(connection, name, report) for name in names}
@@ -331,7 +331,7 @@ def _reapply_erasures(transactions: Transactions, revocations: _Revocations, des
 
 
 def _collect_names(database: Database) -> set[str]:
-    """Find all names of people, in all tables."""
+    """Collect the account names that appear in any table."""
     names: set[str] = set()
     for model in tables():
         for column in columns_with_names(model):

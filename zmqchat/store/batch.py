@@ -257,7 +257,7 @@ class Batch:
         self._logins = [(index, job) for index, job in self._logins if results[index] is None]
 
     def _refuse_outdated(self, heads: dict[str, HeadRow]) -> None:
-        """Refuse drafts that require another state of their conversation, or quote no message."""
+        """Refuse drafts that are based on an outdated revision, or that quote a missing message."""
         if all(job.draft.requires is None and not job.draft.reply_to for _, job in self._pending):
             return
         drafts = [job.draft for _, job in self._pending]
@@ -271,7 +271,7 @@ class Batch:
 
     def _apply(self, cursor: Cursor, statements: Statements, heads: Heads, now_ms: int) -> None:
         """Store the read marks and the remaining drafts, and set their results."""
-        # Marks come first, since a reader cannot have seen the messages of this batch.
+        # Read marks come first, since a reader cannot have seen the messages of this batch.
         for index, mark in self._marks:
             self.results[index] = heads.mark_read(mark.conversation, mark.side, mark.seq)
         latest_marks = {
@@ -282,7 +282,7 @@ class Batch:
         if self._pending:
             self._insert(cursor, statements, heads, now_ms)
         heads.save()
-        for (customer, side), index in latest_marks.items():  # own messages may have advanced them
+        for (customer, side), index in latest_marks.items():  # sending may have advanced the mark
             self.results[index] = heads.get_read_seq(customer, side)
         if self._events is not None:
             jobs = [job for _, job in self._pending]

@@ -82,7 +82,7 @@ def on_entry(
 
     def notify(agent: str | None, kind: NotificationKind, team: str = "") -> None:
         if agent is not None and agent != entry.author and _receives_notifications(database, agent):
-            # Automatic assignments need no push, since the usual waiting alert reaches the agent.
+            # Automatic assignments need no push, since the agent gets the regular alert anyway.
             is_automatic = kind is NotificationKind.ASSIGNED and not entry.author
             targets = [] if is_automatic else _push_targets(database, now_ms, agent)
             notification = Notification(agent, kind, conversation_id, entry.id, text=team)
@@ -142,7 +142,7 @@ def _matches_kinds(conversation_id: int, *kinds: NotificationKind) -> Any:
 def _mark_rating_unread(
     database: Database, now_ms: int, conversation_id: int, rating: Entry
 ) -> bool:
-    """Mark a changed rating's notification as unread, without a push. False if there is none."""
+    """Mark a changed rating's notification as unread, without a push; return False if none."""
     table = NotificationTable
     ids = _find_ids(
         database,
@@ -233,7 +233,7 @@ def find_unread(database: Database, viewer: Viewer, notification: int) -> BellIt
 
 
 def _quoted_text() -> Any:
-    """Select the entry's text; for an assignment without a note, the customer's last message."""
+    """Select the entry's text, or the customer's last message if an assignment has no note."""
     message, entry = MessageTable, CaseEntryTable
     customer_messages = message.select(message.msg).where(
         entry.kind == str(Act.GIVE),

@@ -65,11 +65,11 @@ def list_entries(database: Database, conversation: str, after_id: int = 0) -> li
 def list_addressed_to(
     database: Database, agent: str, since_ms: int, visible: Any = None
 ) -> list[tuple[str, Entry]]:
-    """List entries for an agent since a time, each with its conversation, oldest first.
+    """List an agent's entries since ``since_ms``, each with its conversation, oldest first.
 
-    These are colleagues' assignments to the agent, and all notes that contain a mention. The caller
-    checks who is mentioned. An entry is omitted if the agent has since acted on the same case.
-    ``visible`` is an optional condition on the conversation.
+    These are the cases that colleagues assigned to the agent, and all notes that contain a mention.
+    The caller checks who is mentioned. An entry is omitted if the agent has since acted on the same
+    case. ``visible`` is an optional condition on the conversation.
     """
     later = CaseEntryTable.alias()
     own_later_entries = later.select().where(

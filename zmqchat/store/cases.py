@@ -61,12 +61,12 @@ def act(
     """Apply an agent's action to a case. ``agent`` is an (account, display name) pair.
 
     - ``seen`` is the assignee that the agent last saw. If the assignee has changed since, an
-      assignment is refused with ``taken``, so two agents cannot both take a case.
+      assignment is refused with the error code ``taken``, so two agents cannot both take a case.
     - ``seq`` is the newest message that the agent has seen. Closing the case is refused with
-      ``unread`` if the customer is waiting and has written since.
+      the error code ``unread`` if the customer is waiting and has written since.
     - ``to``, ``team`` and ``msg`` apply only to a handover: the new assignee, the new team ("" for
       no team, None to keep the current one), and a note for the recipient.
-    - ``requires`` is the revision that the case must still be at, if any.
+    - ``requires``, if given, is the revision that the case must still have.
     """
     if act is not Act.GIVE:
         to, team, msg = None, None, ""
@@ -272,7 +272,7 @@ def find_rating(database: Database, customer: str) -> Entry | None:
 
 
 def _handover_values(database: Database, to: str | None, team: str | None) -> dict[Any, Any]:
-    """Validate the recipient of ``give``, and return the column update for its team."""
+    """Validate the recipient of a handover, and return the update for the team column."""
     if to is not None or team is None:
         _check_agent(database, to)
     return {} if team is None else {ConversationTable.team: team or None}

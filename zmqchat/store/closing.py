@@ -96,7 +96,7 @@ def _find_last_agents(database: Database, customers: Collection[str]) -> dict[st
 def find_inactive(
     database: Database, from_ms: int, to_ms: int, *, is_reminded: bool
 ) -> list[InactiveCase]:
-    """List cases that wait for the customer, and whose last activity was between these times.
+    """List cases that are awaiting the customer's reply and were last active in this period.
 
     Messages and case changes count as activity; reading does not. ``is_reminded`` selects whether
     the last message is the automatic reminder or an ordinary reply.
@@ -114,7 +114,7 @@ def find_inactive(
     query = table.select(table.customer, table.last_seq, table.case_version).where(
         table.updated_at >= from_ms,
         ~table.is_done & ~table.is_urgent,
-        # A plain IS NULL would select an index that matches nearly every row.
+        # A plain IS NULL would make the database use an index that matches nearly every row.
         peewee.fn.COALESCE(table.waiting_since, table.snoozed_at).is_null(),
         table.case_version <= to_ms,
         peewee.fn.EXISTS(last_answer),

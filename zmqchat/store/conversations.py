@@ -125,7 +125,7 @@ def _last_seq_before(database: Database, conversation: str, before_ms: int) -> i
 
 
 def changed_since(database: Database, since_ms: int, limit: int) -> list[ConversationState]:
-    """List conversations that have changed since a time, the oldest change first.
+    """List conversations that have changed since ``since_ms``, oldest change first.
 
     A change becomes visible some time after its timestamp, so callers that poll must look back by
     `LOOK_BACK_MS`.

@@ -56,7 +56,7 @@ def update(
 
 
 def address_key(name_hash: Callable[[str], str], address: str) -> str:
-    """Return the setting key that marks an address as unsubscribed."""
+    """Return the settings key that marks an address as unsubscribed."""
     return f"no_mail_{name_hash(address.lower())[:48]}"  # not casefold: straße.de is not strasse.de
 
 

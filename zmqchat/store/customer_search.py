@@ -142,9 +142,10 @@ def _user_words(role: str, display_name: str) -> set[str]:
 
 
 def _details_words(encoded: str) -> set[str]:
-    """Return the words of all addresses: typed, signed by the site, and sent by the page."""
+    """Return the words of all e-mail addresses that are known for a customer."""
     details = _decode(encoded)
-    return extract_words(f"{details.email} {details.proven.email} {details.said.email}")
+    verified, unverified = details.proven, details.said
+    return extract_words(f"{details.email} {verified.email} {unverified.email}")
 
 
 NAME_SOURCE = WordSource(

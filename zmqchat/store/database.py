@@ -53,9 +53,9 @@ _Result = TypeVar("_Result")
 class Store:
     """One database, with the threads that use it.
 
-    ``clock`` returns milliseconds since 1970 and overrides the database clock. Each conversation's
-    files may total ``file_quota`` bytes, and uploads must leave ``reserved_bytes`` of disk space
-    free. Events are queued for the ``receivers`` (webhooks and the mailer).
+    ``clock`` returns milliseconds since 1970 and overrides the database clock. Each conversation
+    may store up to ``file_quota`` bytes of files, and uploads must leave ``reserved_bytes`` of disk
+    space free. Events are queued for the ``receivers`` (webhooks and the mailer).
     """
 
     def __init__(
@@ -124,7 +124,7 @@ class Store:
         *args: _Args.args,
         **kwargs: _Args.kwargs,
     ) -> _Result:
-        """Run a function that reads; its first argument is the database.
+        """Run a read-only function, passing the database as its first argument.
 
         Raise `StoreUnavailable` if the database does not respond. The function is called again
         after a lost connection, so its arguments must not be iterators.
@@ -137,7 +137,7 @@ class Store:
         *args: _Args.args,
         **kwargs: _Args.kwargs,
     ) -> _Result:
-        """Run a function that writes; its first argument is `Transactions`. See also `read`.
+        """Run a function that writes, passing `Transactions` as its first argument; see `read`.
 
         The function is retried for `WRITE_TIMEOUT_S` while the database rejects writes, for example
         during a failover.
@@ -164,7 +164,7 @@ class Store:
         self._writer.router = Router(teams, routing) if teams or routing.auto_assign else None
 
     def set_keep_done_on_thanks(self, *, enabled: bool) -> None:
-        """Set whether a closed or snoozed case stays so when the customer only says thanks."""
+        """Set whether a case stays closed or snoozed when the customer only says thanks."""
         writer = self._writer
         writer.find_thanks = functools.partial(find_thanks, writer.database) if enabled else None
 
@@ -195,7 +195,8 @@ class Store:
         commits. Client ids are unique per author and conversation: if a client id is sent again,
         the result is the original message, marked as a duplicate.
 
-        A refused message does not affect the others. Its result is `Refused`, with one of these:
+        A refused message does not affect the others. Its result is `Refused`, with one of these
+        codes:
 
         - ``client_id_reused``: the earlier message with this client id has different content
         - ``not_stored``: the database rejected the message
@@ -282,7 +283,7 @@ class Store:
     async def add_chunk(self, upload: Upload, number: int, data: bytes) -> None:
         """Store one upload chunk at a time.
 
-        Each write is followed by an equally long pause, so that other writes can run.
+        After each write, pause for as long as it took, so that other writers get a turn.
         """
         async with self._chunk_lock:
             started = time.monotonic()

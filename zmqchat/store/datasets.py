@@ -18,7 +18,7 @@ from zmqchat.store.ids import format_id
 from zmqchat.store.models import ConversationTable, Table, fetch_rows
 from zmqchat.store.person_export import Record
 
-# A column name, optionally with a function that converts values other than null.
+# A column name, optionally with a function that converts its non-null values.
 ColumnSpec = str | tuple[str, Callable[[Any], object]]
 
 

@@ -30,7 +30,7 @@ _NO_SUBSCRIPTION = {"endpoint": None, "p256dh": None, "auth": None}
 
 
 class PushSubscription(NamedTuple):
-    """A browser's push URL, and its keys in base64url."""
+    """A browser's push URL and its base64url-encoded keys."""
 
     endpoint: str
     p256dh: str
@@ -178,9 +178,9 @@ def _list_unchecked(database: Database, checked_ms: int, since_ms: int) -> list[
 
 
 def _list_unverifiable(database: Database, now_ms: int, checked_ms: int) -> list[Device]:
-    """List the devices whose revocation may have been lost while only older nodes ran.
+    """List devices whose revocation may have been lost while only older nodes were running.
 
-    Older nodes delete revocations after one day, whenever a user signs out.
+    Whenever a user signs out, older nodes delete all revocations that are more than a day old.
     """
     latest = SignOutTable.select(fn.MAX(SignOutTable.at)).where(SignOutTable.at <= now_ms)
     complete_since_ms = (latest.scalar(database) or 0) - access_checks.SIGN_OUT_RETENTION_MS
@@ -204,7 +204,7 @@ def _remove(database: Database, now_ms: int, devices: list[Device]) -> None:
 
 
 def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
-    """Yield the person's devices, without the credentials for sending to them."""
+    """Yield the person's devices, without their push credentials."""
     for device in _read(database, UserTable.name == name):
         yield {
             "label": device.label,

@@ -59,7 +59,7 @@ def build_row(job: MessageJob, message: Message, conversation: int, now_ms: int)
 
 
 def is_outdated(draft: Draft, batch: Sequence[Draft], heads: Mapping[str, HeadRow]) -> bool:
-    """Whether the conversation differs from the required revision, or changes in this batch."""
+    """Whether the conversation is past the required revision, or has other drafts pending."""
     if draft.requires is None:
         return False
     head = heads.get(draft.conversation)
@@ -68,7 +68,7 @@ def is_outdated(draft: Draft, batch: Sequence[Draft], heads: Mapping[str, HeadRo
 
 
 def reply_problem(draft: Draft, last_seq: int) -> str | None:
-    """Return an error text if a draft quotes a message that was never sent."""
+    """Return an error message if a draft quotes a message that was never sent."""
     if draft.reply_to is None or draft.reply_to <= last_seq:
         return None
     return f"replyTo: there is no message {draft.reply_to} in this conversation"

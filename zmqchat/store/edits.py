@@ -34,7 +34,7 @@ _CHANGED_COLUMNS = ("msg", "kind", "file", "version", "edit_time", "is_withdrawn
 
 
 class EditResult(NamedTuple):
-    """The current message, and the case change if the edit put the customer in the queue."""
+    """The edited message. If the edit put the customer in the queue, ``case_change`` is set."""
 
     message: Message
     case_change: tuple[Case, Entry] | None = None
@@ -117,7 +117,7 @@ def _replace(database: Database, old: MessageRow, new: MessageRow) -> None:
 def _start_wait(
     transactions: Transactions, now_ms: int, customer: str
 ) -> tuple[Case, Entry] | None:
-    """Put a customer into the queue, unless they are waiting already."""
+    """Put a customer into the queue, unless they are already waiting."""
     database, events, table = transactions.database, transactions.events, ConversationTable
     before = events.lock_heads(database.cursor(), [customer])
     where = (table.customer == customer) & table.waiting_since.is_null()

@@ -1,9 +1,9 @@
 """The queue of events for webhooks and e-mail.
 
 A *receiver* is a webhook or the mailer. Only the node that holds a receiver's lease delivers to it.
-Each conversation's events are delivered in order, so a failure delays its later events. Retries use
-exponential backoff. Events that keep failing for `MAX_AGE_MS` are discarded; that period restarts
-when a paused receiver resumes.
+Each conversation's events are delivered in order, so a failure delays that conversation's later
+events. Retries use exponential backoff. Events that keep failing for `MAX_AGE_MS` are discarded;
+that period restarts when a paused receiver resumes.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ class QueuedEvent(NamedTuple):
     row: int  # the id in the event table
     at_ms: int
     tries: int  # failed attempts
-    event: webhooks.Event | None  # None if its message or rating was deleted since
+    event: webhooks.Event | None  # None if its message or rating has since been deleted
 
 
 class DeliveryFailure(NamedTuple):

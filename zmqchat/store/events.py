@@ -1,4 +1,4 @@
-"""Queues events for webhooks and e-mail, in the transaction of the change that they report.
+"""Queues events for webhooks and e-mail, in the same transaction as the change they report.
 
 An event is queued if and only if its change is committed. Each event has one row per receiver
 until it is delivered (see `event_queue`). If there are no receivers, no SQL is run.
@@ -71,7 +71,7 @@ class Events:
     ) -> None:
         """Queue events for stored messages, preceded by events for the case changes they caused.
 
-        ``previous_cases`` has the earlier state of each changed case, or None for a new one.
+        ``previous_cases`` has the earlier state of each changed case, or None if the case is new.
         """
         rows: list[NewEvent] = []
         if self._change_receivers:
@@ -133,7 +133,7 @@ class Events:
 
 
 def case_change_events(before: Case | None, after: Case) -> Iterator[EventKind]:
-    """Yield the events between two states of a case; ``before`` is None for a new one."""
+    """Yield the events that a case change triggers; ``before`` is None for a new case."""
     was_open = before is not None and before.status is Status.OPEN
     is_open = after.status is Status.OPEN
     if was_open != is_open:

@@ -1,7 +1,7 @@
 """Second factors: passkeys, authenticator apps and recovery codes.
 
 Challenges, counters and recovery codes are consumed in exclusive transactions, so each is accepted
-once in the whole cluster. Used challenges are recorded in the table of revoked sign-ins.
+only once across the cluster. Used challenges are recorded in the table of revoked sign-ins.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ def hash_credential(credential: str) -> str:
 
 
 def recovery_key(user: str, code: str) -> str:
-    """Hash a recovery code as typed. It has 79 random bits, so a fast hash is sufficient."""
+    """Normalize and hash a recovery code. It has 79 random bits, so a fast hash is sufficient."""
     return hash_credential(f"{user}\0{''.join(filter(str.isalnum, code.lower()))}")
 
 

@@ -1,4 +1,4 @@
-"""File storage, in chunks, so that a large file is never in memory as a whole.
+"""File storage, in chunks, so that a large file is never fully loaded into memory.
 
 A file's row is created with its first chunk, and has no size until the upload is complete. The file
 is deleted after an hour unless it is attached to a sent or scheduled message.
@@ -32,7 +32,7 @@ log = logging.getLogger(__name__)
 CHUNK_BYTES = 256 * 1024
 UNSENT_RETENTION_MS = 3600 * 1000  # how long an unattached upload is kept
 BATCH_ROWS = 20  # kept small, since files may be large
-MIN_BYTES = 4096  # the minimum size that a file counts towards the quota, to limit the file count
+MIN_BYTES = 4096  # smaller files count as this size towards the quota, which limits their number
 
 
 class FileLimits(NamedTuple):

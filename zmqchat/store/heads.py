@@ -47,7 +47,7 @@ class Heads:
         self._ended_waits: list[NewWait] = []
 
     def lock(self, customers: Collection[str]) -> None:
-        """Lock and read the conversations of these customers, as far as they exist."""
+        """Lock and read the conversations of these customers, skipping any that don't exist."""
         for head in self._statements.lock_heads(self._cursor, list(customers)):
             self.by_customer[head.customer] = head
 
@@ -57,10 +57,11 @@ class Heads:
         self.lock(customers)
 
     def add_message(self, draft: Draft, *, is_thanks: bool) -> HeadRow:
-        """Advance a conversation by one message, whose seq is the returned head's ``last_seq``.
+        """Add a message to a conversation. The returned head's ``last_seq`` is the message's seq.
 
-        Authors who have read all earlier messages have read their own message too. A message that
-        ``is_thanks`` needs no answer, so it neither reopens the case nor starts a wait.
+        If the author has read all earlier messages, the new one is marked as read too. If
+        ``is_thanks`` is set, the message needs no answer, so it neither reopens the case nor starts
+        a wait.
         """
         head = self._changed[draft.conversation] = self.by_customer[draft.conversation]
         last_seq = head.last_seq
@@ -76,8 +77,8 @@ class Heads:
             if head.customer_read_seq == last_seq:
                 head.customer_read_seq = last_seq + 1
             if is_thanks:
-                # The new version updates the desk pages. It also stops `cases.mark_waiting` from
-                # queueing the customer, even on nodes of older releases.
+                # Incrementing the case version refreshes the desk pages. It also stops
+                # `cases.mark_waiting` from queueing the customer, even on nodes of older releases.
                 self._change_case(head)
             elif head.waiting_since is None or head.is_done:
                 self._start_wait(head)

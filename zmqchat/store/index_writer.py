@@ -29,7 +29,7 @@ class IndexWriter:
 
     def close(self) -> None:
         """Wait for the current transaction to finish."""
-        with contextlib.suppress(RuntimeError):  # closed already
+        with contextlib.suppress(RuntimeError):  # already closed
             self._thread.submit(self._disconnect)
         self._thread.shutdown()
 

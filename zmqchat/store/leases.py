@@ -32,7 +32,7 @@ class Lease:
         return time.monotonic() < self._renewed_at + LEASE_MS / 1000
 
     async def acquire_or_renew(self) -> bool:
-        """Take the lease, or renew it if that is due; return False while another node holds it."""
+        """Take the lease, or renew it when due; return False while another node holds it."""
         now = time.monotonic()
         if now >= self._renewed_at + RENEW_AFTER_S:
             acquired = await self._store.write(acquire, self._key, self._owner)

@@ -39,7 +39,7 @@ def assign_epochs(
     rows = [NewLogin(job.user, job.session, job.node, job.incarnation) for job in granted]
     statements.log_in(cursor, sorted(rows, key=lambda row: row.user))
     stored = lock_latest(cursor, statements, (job.user for job in jobs))
-    # The stored epoch is that of the user's last login. Derive the earlier epochs from it.
+    # The stored epoch belongs to the user's last login. Derive the earlier epochs from it.
     later_logins: Counter[str] = Counter()
     epochs = {}
     for job in reversed(granted):

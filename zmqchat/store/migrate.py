@@ -1,8 +1,8 @@
 """Schema migrations: numbered scripts, each run once by one process.
 
-The scripts are in ``migrations``, and the database records which have run. Processes that start at
-the same time are serialised by a lock rather than a transaction: SQLite cannot disable foreign keys
-inside a transaction, so rebuilding a table would delete the rows that refer to it.
+The scripts are in ``migrations``, and the database records which ones have run. Processes that
+start at the same time are serialised by a lock rather than a transaction: SQLite cannot disable
+foreign keys inside a transaction, so rebuilding a table would delete the rows that refer to it.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ class SchemaState(enum.Enum):
     """The state of a database's schema, compared to this program."""
 
     CURRENT = "current"
-    PENDING = "pending"  # scripts have not run yet
+    PENDING = "pending"  # some scripts have not run yet
     NEWER = "newer"  # a newer release has run migrations that this release does not know
 
 

@@ -1,4 +1,4 @@
-"""Finds messages by the customer's name combined with words of the text, as in ``becker tent``."""
+"""Finds messages by customer name plus search words, such as ``miller refund``."""
 
 from __future__ import annotations
 

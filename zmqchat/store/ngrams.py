@@ -51,7 +51,7 @@ def is_searchable(char: str) -> bool:
 
 
 def _encode(char: str) -> str:
-    """Encode a character so that no code is the prefix of another."""
+    """Encode a character as ASCII, such that no encoding is a prefix of another."""
     if char.isascii():
         return char
     return f"_{ord(char):04x}" if char <= "\uffff" else f"__{ord(char):05x}"
@@ -102,7 +102,7 @@ class SearchQuery(NamedTuple):
 
     @classmethod
     def parse(cls, text: str) -> SearchQuery:
-        """Parse a query as typed; raise `Refused` if it cannot be searched for."""
+        """Parse a user's query; raise `Refused` if it is too long or too broad."""
         if len(text) > MAX_CHARS:
             raise _query_error(f"{len(text)} characters; expected at most {MAX_CHARS}")
         runs = tuple(dict.fromkeys(split_runs(fold_letters(text))))

@@ -1,4 +1,4 @@
-"""Registration of nodes, with their numbers, incarnations and addresses, and the cluster's secrets.
+"""Registers nodes with their numbers, incarnations and addresses; also stores cluster secrets.
 
 An *incarnation* is one run of a node, identified by a value that only increases. A node keeps its
 number across restarts, unless the numbers run out.
@@ -107,7 +107,7 @@ class ReplacedInstance(msgspec.Struct, frozen=True):
 
 
 def record_replaced(transactions: Transactions, record: NodeRecord, host: str) -> None:
-    """Record that this incarnation was replaced while it ran, for `last_replaced`."""
+    """Record that this incarnation was replaced while it was running; see `last_replaced`."""
     value = msgspec.json.encode(ReplacedInstance(transactions.now_ms(), record.http, host)).decode()
     key = _replaced_key(record.name)
     settings.set_default(transactions.database, key, value)

@@ -18,11 +18,11 @@ class NotificationKind(enum.StrEnum):
 
     WAITING = "waiting"  # one customer; ``about`` is `UnattendedCase.since_ms`
     SUMMARY = "summary"  # a list of waiting customers
-    MORNING = "morning"  # the same list, at opening time
+    MORNING = "morning"  # the same list, sent when business hours begin
     # Shown in the desk's notification list (`zmqchat.store.bell`); ``about`` is a case entry id.
     ASSIGNED = "assigned"
     MENTION = "mention"  # ``text`` is the name of the mentioned team, if any
-    NOTE = "note"  # for the assignee, who was not mentioned
+    NOTE = "note"  # tells the assignee about a note that does not mention them
     RATING = "rating"
     SNOOZE = "snooze"
 

@@ -1,4 +1,4 @@
-"""Reads the *owner* of conversations, meaning their team and assignee, to filter live events."""
+"""Reads each conversation's *owner* (its team and assignee), to filter live events."""
 
 from __future__ import annotations
 

@@ -16,9 +16,9 @@ Row = TypeVar("Row")
 
 
 def first_page(rows: Iterable[Row], limit: int) -> tuple[list[Row], bool]:
-    """Take at most ``limit`` rows and `PAGE_BYTES` of JSON, but at least one row if there is any.
+    """Take at most ``limit`` rows and `PAGE_BYTES` of JSON, but always at least one, if available.
 
-    Also return whether there are more; at most one further row is read from the iterator.
+    Also return whether there are more rows; at most one further row is read from the iterator.
     """
     page: list[Row] = []
     size = 0

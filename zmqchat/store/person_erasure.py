@@ -57,7 +57,8 @@ def erase_read_log(database: Database, person: Person) -> int:
         row_count += anonymized.where(column == person.name).execute(database)
     account = accounts.find(database, person.name)
     details = customer_profile.find(database, person.name)
-    terms = [person.name, details.email, details.said.email, details.proven.email]
+    unverified, verified = details.said, details.proven
+    terms = [person.name, details.email, unverified.email, verified.email]
     terms += [account.display_name, account.email] if account else []
     for term in filter(None, terms):
         # Not a substring match: a customer named "e" would clear most of the log.

@@ -140,7 +140,7 @@ def _message_record(database: Database, row: MessageRow) -> Record:
 
 
 def find_sent_messages(database: Database, name: str) -> list[int]:
-    """Find the messages of a person in other conversations; scans all messages."""
+    """Find the messages that a person wrote in other conversations; scans all messages."""
     query = MessageTable.select(MessageTable.id).join(ConversationTable)
     query = query.where(MessageTable.author == name, ConversationTable.customer != name)
     return [message_id for (message_id,) in fetch_rows(database, query.order_by(MessageTable.id))]

@@ -26,7 +26,7 @@ class Picture(NamedTuple):
 
 
 def key_from_url(url: str | None) -> str | None:
-    """Return the key of an uploaded picture, None for any other URL."""
+    """Return the key of an uploaded picture, or None for any other URL."""
     return url.removeprefix(PICTURE_PATH) if url and url.startswith(PICTURE_PATH) else None
 
 

@@ -73,7 +73,7 @@ def erase(transactions: Transactions, name: str, *, desk: str) -> dict[str, int]
     """Erase a person; return the number of rows by kind.
 
     Raise `Refused` if no data is stored about the person, if the person was already erased, or if
-    ``name`` is ``desk``, the shared account that agents send messages as.
+    ``name`` equals ``desk``, the name of the shared account that agents send messages as.
     """
     if name == desk:
         raise Refused(ErrorCode.FORBIDDEN, f"{name!r} is the desk's account and cannot be erased")

@@ -82,7 +82,7 @@ def find_by_name_or_email(database: Database, text: str) -> AccountRecord | None
 
 
 def find_for_reset(database: Database, text: str) -> list[AccountRecord]:
-    """Find the accounts that can get a reset link, by name or e-mail address as typed."""
+    """Find the accounts with this name or e-mail address that are eligible for a reset link."""
     by_name = None if name_problem(text) else accounts.find_for_sign_in(database, text)
     return [
         account

@@ -1,7 +1,8 @@
 """Deletes old data: messages, audit log entries, customers who never wrote, and more.
 
-Rows are deleted in small transactions, each followed by an equally long pause so that nodes can
-write. Conversation rows are never deleted, so that sequence numbers are never reused.
+Rows are deleted in small transactions. After each one, the purge pauses for as long as it took, so
+that nodes can write. Conversation rows are never deleted, so that sequence numbers are never
+reused.
 """
 
 from __future__ import annotations
@@ -47,8 +48,8 @@ class PurgeRule(NamedTuple):
     """A kind of row to delete, and the condition that selects those older than a cutoff.
 
     Both hooks run in the deleting transaction: ``before_delete`` receives the condition that
-    selects the rows, and ``after_delete`` their keys. ``chars`` is the length of a row's text, and
-    is used to limit the transaction size.
+    selects the rows, and ``after_delete`` receives their keys. ``chars`` is the length of a row's
+    text, and is used to limit the transaction size.
     """
 
     kind: str
@@ -197,7 +198,7 @@ def _delete(
 
 
 def next_batch(database: Database, rule: PurgeRule, where: Any, limit: int) -> list[int]:
-    """Return the first keys that match a condition, as many as one transaction may delete."""
+    """Return the first matching keys, limited to what one transaction may delete."""
     query = rule.model.select(rule.key, rule.chars).where(where).order_by(rule.key).limit(limit)
     batch: list[int] = []
     chars = 0

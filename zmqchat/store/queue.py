@@ -1,9 +1,9 @@
 """The writer's jobs, and the queue between the event loop and the writer's thread.
 
-The queue is bounded by job count and total size. Each thread updates its own counters and only
-reads the other's, so no lock is needed. Waking the writer is expensive, and waking it for the first
-of many jobs would commit that job alone. The writer is therefore woken once per event-loop
-iteration, and only if it is waiting.
+The queue is bounded by job count and total size. Each counter is written by only one of the two
+threads, so no lock is needed. Waking the writer is expensive, and waking it for the first of many
+jobs would commit that job alone. The writer is therefore woken once per event-loop iteration, and
+only if it is waiting.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ class MessageJob:  # not a dataclass, since mypyc does not compile a generated c
 
 @dataclasses.dataclass(slots=True)
 class ReadMarkJob:
-    """A read mark waiting to be stored: ``side`` has read the conversation up to ``seq``."""
+    """A read mark waiting to be stored: one side has read the conversation up to ``seq``."""
 
     conversation: str
     side: Side
@@ -97,7 +97,7 @@ class JobQueue:
             self._wakeups.put(None)
 
     def close(self) -> None:
-        """Accept no more jobs; queued ones can still be taken."""
+        """Accept no more jobs; queued jobs can still be taken."""
         self._is_closed = True
         self._wakeups.put(None)
 

@@ -22,7 +22,7 @@ class ListedRating(msgspec.Struct, rename="camel"):
     customer_name: str
     rating: str  # good or bad
     msg: str
-    agent_name: str | None  # null without an assignee, or if statistics per agent are off
+    agent_name: str | None  # null if unassigned, or if per-agent statistics are disabled
 
 
 class RatingPage(msgspec.Struct):

@@ -171,14 +171,14 @@ class AccountRecord(msgspec.Struct, frozen=True):
     name: str
     role: Role
     display_name: str
-    password_hash: str | None  # None: no sign-in by password
+    password_hash: str | None  # None if password sign-in is not possible
     password_version: int  # incremented by each new password; 0 if none was ever set
     disabled: bool
     changed_at_ms: int  # the last change of any field
     email: str = ""  # team members only; used for password resets
     picture: str | None = None  # the picture's key
     auditor: bool = False  # an agent with read-only access to all conversations
-    is_public: bool = False  # the agent agrees to show first name and picture to customers
+    is_public: bool = False  # customers may see the agent's first name and picture
     sso_issuer: str = ""  # the identity provider that the account is linked to
 
     @property
@@ -207,7 +207,7 @@ class TokenStatus(msgspec.Struct, frozen=True):
 class Access(NamedTuple):
     """Whether a user may connect."""
 
-    display_name: str | None = None  # None without an account
+    display_name: str | None = None  # None if the user has no account
     password_version: int = 0
     error_code: ErrorCode | None = None  # set if the account is disabled, or its name was erased
 
@@ -223,7 +223,7 @@ class AuditEntry(msgspec.Struct, frozen=True):
     subject: str | None = None  # the affected account, if not the actor's own
     address: str | None = None  # the client's IP address
     detail: str | None = None  # free text, which must not contain names of people
-    at_ms: int = 0  # set by the store, as is `node`
+    at_ms: int = 0  # the store sets this field and `node`
     node: str = ""  # "" for a CLI command
     before: dict[str, Any] | None = None  # previous values of the changed settings, keyed by path
     after: dict[str, Any] | None = None

@@ -1,9 +1,9 @@
 """The agents' saved replies and their translations.
 
-``saved_reply`` has the English and Chinese texts. Nodes of the previous release replace that row
-when they save. The other languages are therefore in ``reply_translation``, along with a copy of the
-English and Chinese texts. If an older node renames a reply, that copy is used to match the reply to
-its translations.
+The ``saved_reply`` table holds the English and Chinese texts. Nodes of the previous release replace
+that row when they save. The other languages are therefore in ``reply_translation``, along with a
+copy of the English and Chinese texts. If an older node renames a reply, that copy is used to match
+the reply to its translations.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import ReplyTranslationTable, SavedReplyTable, fetch_rows
 from zmqchat.store.transactions import Transactions
 
-MAX_REPLIES = 200  # pages load all of them
+MAX_REPLIES = 200  # kept small, because the browser loads all replies
 
 Texts = dict[str, str]  # language tag -> text
 
@@ -41,7 +41,7 @@ def read(database: Database) -> list[Reply]:
 
 
 def _read_by_translation_name(database: Database) -> dict[str, Reply]:
-    """Read all replies, by the name under which their translations are stored."""
+    """Read all replies, keyed by the name under which their translations are stored."""
     query = SavedReplyTable.select(SavedReplyTable.name, SavedReplyTable.en, SavedReplyTable.zh)
     rows = fetch_rows(database, query.order_by(SavedReplyTable.id))
     stored = ReplyTranslationTable.select(ReplyTranslationTable.name, ReplyTranslationTable.texts)
@@ -69,7 +69,7 @@ def save(
     replaces: str | None = None,
     keep_other_languages: bool = False,
 ) -> Reply:
-    """Save a reply, or replace the one called ``replaces``; a reply without text is deleted."""
+    """Save a reply, or delete it if it has no text. Set ``replaces`` to overwrite a reply."""
     database = transactions.database
     with transactions.write():
         stored = _read_by_translation_name(database)

@@ -86,7 +86,7 @@ def step(transactions: Transactions, periods: Retention) -> None:
 
 
 def _cutoff_ms(rule: PurgeRule, periods: Retention, now_ms: int) -> int:
-    """Return the time before which the rows of a rule expire, 0 if they never do."""
+    """Return the cutoff time for a rule's rows, or 0 if they never expire."""
     days = [periods.audit_days if rule is purge.AUDIT_ENTRIES else periods.conversations_days]
     if rule is purge.FILES:
         days.append(periods.files_days)

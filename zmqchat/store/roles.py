@@ -17,7 +17,8 @@ def role_columns(
 ) -> dict[str, Any]:
     """Return the column values that give an account a role.
 
-    Raises `Refused` if ``auditor`` is set and the role is not agent or a node is outdated.
+    Raises `Refused` for an auditor whose role is not agent, or for a new auditor while any node is
+    outdated.
     """
     if auditor and role is not Role.AGENT:
         raise Refused(ErrorCode.BAD_ARGUMENT, f"auditors must have the agent role, got {role}")

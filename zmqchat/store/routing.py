@@ -1,4 +1,4 @@
-"""Routing: selects the team in the transaction that creates a conversation; see docs/teams.md."""
+"""Selects a new conversation's team, in the transaction that creates it; see docs/teams.md."""
 
 from __future__ import annotations
 

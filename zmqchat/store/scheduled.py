@@ -215,7 +215,7 @@ def claim_due(
 
 
 def release(transactions: Transactions, author: str, client_id: str) -> DueMessage | Message:
-    """Claim a message for immediate delivery, or return it if it was delivered already.
+    """Claim a message for immediate delivery, or return it if it was already delivered.
 
     Raise `Refused` if there is no such message.
     """
@@ -291,7 +291,7 @@ def _delete(database: Database, ids: Collection[int], where: Any) -> None:
 def _find_delivered(
     database: Database, author: str, client_id: str | None, conversation: str | None = None
 ) -> list[Message]:
-    """Find the stored message with a client id, the newest if an agent has several."""
+    """Find the stored message with this client id. If there are several, return the newest."""
     where = (MessageTable.client_id == client_id) & (MessageTable.author == author)
     if conversation is not None:
         where &= ConversationTable.customer == conversation

@@ -1,7 +1,7 @@
 """Full-text search of messages, newest first.
 
-Indexed messages are candidates if they have the query's tokens, and are then checked against the
-query. Messages that have not been indexed yet are scanned directly.
+The index returns the messages that contain the query's tokens, and each of these candidates is then
+checked against the query. Messages that have not been indexed yet are scanned directly.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ class MessageSearch:
         return MessageSearch(self._database, self._statements, viewer)
 
     def page(self, q: str, before: str | None, limit: int) -> SearchPage:
-        """Find the newest messages before a cursor that contain all words of ``q``.
+        """Find the newest messages that contain all words of ``q``, starting at a cursor.
 
         Parts of words match, too. Case, compatibility forms, spaces and punctuation are ignored.
         All messages committed before the call are found. Raise `Refused` for an invalid query.

@@ -3,8 +3,8 @@
 
 Scanning the newest messages fills a page quickly if the words are common. The full-text index is
 quick only for rare words, since a lookup reads every message that contains the token. A search
-therefore first counts each token (n-gram) in a sample of messages. The scan then continues for as
-long as an index lookup is estimated to take. Finally, only the rarest tokens are looked up.
+therefore first counts each token (n-gram) in a sample of messages. It then keeps scanning for the
+estimated duration of an index lookup. Finally, only the rarest tokens are looked up.
 
 Hidden messages are excluded in SQL. If they were filtered afterwards, an empty page with a cursor
 would reveal hidden matches.
@@ -30,14 +30,14 @@ MAX_SCAN_ROWS = 400_000
 SCAN_GROWTH = 3  # growth factor from one chunk of a scan to the next
 MAX_FREQUENCY_RATIO = 8  # look up tokens up to this many times as common as the rarest
 FEW_CONVERSATIONS = 500  # if a viewer sees fewer conversations, only those are scanned
-FEW_MESSAGES = 50_000  # maximum total of messages in those conversations
+FEW_MESSAGES = 50_000  # maximum number of messages across those conversations
 BATCH_CANDIDATES = 200
 
 
 class Candidates:
     """The candidates for one result page, which needs ``wanted`` matches. All methods block.
 
-    If the search ended early, ``stopped_at`` is the id below which the next page continues.
+    If the search ended early, ``stopped_at`` is set, and the next page continues below that id.
     """
 
     def __init__(
@@ -80,7 +80,7 @@ class Candidates:
             yield from self._look_up(_rarest(self._grams, counts), lowest_id)
 
     def _scan(self, before_id: int, rows: int) -> Generator[list[int], None, int | None]:
-        """Scan ``rows`` messages; return the id to continue below, or None if none are left."""
+        """Scan up to ``rows`` messages; return the lowest id reached, or None at the end."""
         table, param = SearchTextTable, self._database.param
         sql = (
             f"SELECT message FROM search_text WHERE {self._condition}"  # nosec B608
@@ -133,7 +133,7 @@ class Candidates:
         yield from self._read_pages(sql, conversations, before_id)
 
     def _read_pages(self, sql: str, values: Sequence[Any], before_id: int) -> Iterator[list[int]]:
-        """Page through a query whose parameters are the filter's, ``values``, an id and a limit."""
+        """Page through a query that takes the filter values, ``values``, an id and a limit."""
         while True:
             limit = self._batch_size
             cursor = self._database.execute_sql(sql, (*self._values, *values, before_id, limit))

@@ -99,14 +99,14 @@ def newest_change_ms(database: Database) -> int:
 def list_recent_spans(
     database: Database, since_ms: int, limit: int, viewer: Viewer = UNRESTRICTED
 ) -> list[Span]:
-    """List the conversations that changed since a time, newest first, indexed or not."""
+    """List conversations changed since ``since_ms``, newest first, whether indexed or not."""
     changed = ConversationTable.updated_at
     where = (changed >= since_ms - LOOK_BACK_MS) & visible(viewer)
     return _read_spans(database, where, changed.desc(), limit)
 
 
 def list_unindexed_spans(database: Database, since_ms: int, limit: int) -> list[Span]:
-    """List the unindexed spans of conversations that changed since a time, oldest change first."""
+    """List the unindexed spans of conversations changed since ``since_ms``, oldest first."""
     changed = ConversationTable.updated_at
     is_behind = (changed >= since_ms - LOOK_BACK_MS) & (ConversationTable.last_seq > _INDEXED_SEQ)
     return _read_spans(database, is_behind, changed, limit)
@@ -155,7 +155,7 @@ def _any_of(conditions: Sequence[Any]) -> Any:
 
 
 def replace_text(database: Database, message_id: int, text: str) -> None:
-    """Update the index for an edited message, whose row is locked; skip it if it is unindexed."""
+    """Reindex an edited message, unless it is not indexed yet. Its row must be locked."""
     table = SearchTextTable
     # SQLite's triggers maintain the full-text index on DELETE and INSERT only.
     if table.delete().where(table.message == message_id).execute(database):
@@ -173,7 +173,7 @@ BUSY_MS = 1000
 IDLE_MS = 2000  # the cluster is idle after this long without a message
 IDLE_DUTY_CYCLE = 0.5  # fraction of time spent indexing while idle
 IDLE_BATCH_FACTOR = 4
-BUSY_PAUSE_FACTOR = 4.0  # on a busy machine, pause this many times as long as a step took
+BUSY_PAUSE_FACTOR = 4.0  # on a busy machine, the pause is this multiple of a step's duration
 MAX_WAIT_S = 20.0  # longest pause under load, since a search scans only 5,000 unindexed messages
 POLL_INTERVAL_S = 1.0  # polling interval while the index is up to date
 
@@ -261,8 +261,8 @@ class Indexer:
     def _index(self, reader: Database, spans: list[Span]) -> int:
         """Index one batch from the start of ``spans``; return the number of completed spans.
 
-        With SQLite the transaction blocks all other writes, so everything possible is prepared
-        before it. If anything has changed by then, the next step tries again.
+        With SQLite the transaction blocks all other writes, so as much as possible is prepared in
+        advance. If anything has changed by then, the next step tries again.
         """
         if not spans:
             return 0

@@ -1,4 +1,4 @@
-"""Rows of the settings that admins change, and of their encrypted secrets.
+"""Stores the settings that admins can change, and their encrypted secrets.
 
 Each row holds one *card*: a section of the settings, such as a site, a webhook or the mail server.
 Functions that write must run inside a transaction. `zmqchat.settings` validates the values.
@@ -23,7 +23,7 @@ class CardRow(NamedTuple):
 
 
 class StoredSettings(NamedTuple):
-    """All cards, oldest first, and the encrypted secrets by the name of their card."""
+    """All cards, oldest first, and the encrypted secrets, keyed by card name."""
 
     cards: dict[CardId, CardRow]
     secrets: dict[str, str]

@@ -16,7 +16,7 @@ from zmqchat.store.models import DeviceTable, UserTable, fetch_rows
 from zmqchat.store.roles import role_name
 from zmqchat.store.transactions import Transactions
 
-GRACE_MS = devices.SHORT_TTL_MS  # counted from the sign-in
+GRACE_MS = devices.SHORT_TTL_MS  # measured from the time of sign-in
 RULES_RECHECK_S = 300.0
 
 

@@ -64,7 +64,7 @@ def start(
     seq: int | None = None,
     viewer: Viewer = UNRESTRICTED,
 ) -> tuple[Case, Entry]:
-    """Snooze a case until the customer writes, or until a time if that comes first.
+    """Snooze a case until the customer writes or ``until_ms``, whichever comes first.
 
     Raise `Refused` if the customer is waiting and has written since ``seq``, the last message that
     the agent has seen. ``agent`` is the account name and the display name.
@@ -93,7 +93,7 @@ def cancel(
     agent: tuple[str, str],
     viewer: Viewer = UNRESTRICTED,
 ) -> tuple[Case, Entry]:
-    """Undo a snooze. A customer who is still unanswered regains their queue position."""
+    """Undo a snooze. A customer who has not been answered regains their queue position."""
     database, events, table = transactions.database, transactions.events, ConversationTable
     with transactions.write() as now_ms:
         row = _lock_and_read(database, conversation, viewer)

@@ -2,7 +2,8 @@
 
 In this module, a *session* is a single sign-on (SSO) session, not a WebSocket. Sessions are stored
 separately from devices, because tokens can outlive a device's row. Deleting a session always
-revokes its sign-in. A user's newest session is kept after signing out, for `alert_address`.
+revokes its sign-in. A user's newest session is kept after sign-out, because `alert_address` needs
+it.
 """
 
 from __future__ import annotations
@@ -133,7 +134,7 @@ def _end(transactions: Transactions, now_ms: int, session: SsoSession, reason: s
 def log_out(
     transactions: Transactions, *, subject: str, sid: str, token_id: str, expires_at_ms: int
 ) -> bool:
-    """End the sessions that a logout token names; return False if the token was used before."""
+    """End the sessions identified by a logout token; return False if the token was used before."""
     with transactions.exclusive() as now_ms:
         if not _consume_nonce(transactions.database, now_ms, f"logout {token_id}", expires_at_ms):
             return False

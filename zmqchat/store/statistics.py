@@ -1,4 +1,4 @@
-"""Team statistics: the waits, answers and ratings of a range of days; see docs/statistics.md.
+"""Team statistics: waits, answers and ratings over a date range; see docs/statistics.md.
 
 A *wait* is a period in which a customer is waiting for an answer. An *answer* is a message that
 ends a wait, so consecutive replies count once. The median and the 90th percentile are observed
@@ -54,11 +54,11 @@ class Numbers(msgspec.Struct, rename="camel"):
 
     waiting: int  # customers who are currently waiting
     longest_ms: int | None  # the longest current wait
-    median_ms: int | None  # this and the next field repeat those of ``total``
+    median_ms: int | None  # this field and the next are copied from ``total``
     p90_ms: int | None = msgspec.field(name="mostMs")
     unanswered: int  # waits that ended without an answer, because the case was closed
     total: Figures
-    per_agent: bool  # false if statistics per agent are switched off
+    per_agent: bool  # false if per-agent statistics are disabled
     agents: list[Figures]
     sites: list[Figures]
     teams: list[Figures]
@@ -71,7 +71,7 @@ class Numbers(msgspec.Struct, rename="camel"):
 def read(
     database: Database, days: DayRange, now_ms: int, scope: ReportScope = UNFILTERED
 ) -> Numbers:
-    """Compute the statistics of these days, and of the customers who are currently waiting."""
+    """Compute statistics for these days and for the customers who are currently waiting."""
     queue, since = sources.current_waits(now_ms).select(scope), ConversationTable.waiting_since
     ((waiting, oldest),) = fetch_rows(database, queue.select(fn.COUNT(since), fn.MIN(since)))
     group_by = _Aggregator(database, days, now_ms, scope).group_by
@@ -105,7 +105,7 @@ def read(
 
 @dataclasses.dataclass
 class _Aggregator:
-    """Groups waits and ratings in the database, so that long ranges need no memory on the node."""
+    """Groups waits and ratings in the database, so that long ranges use little memory."""
 
     database: Database
     days: DayRange
@@ -123,7 +123,7 @@ class _Aggregator:
         return groups
 
     def _waits(self, by: _Grouping) -> Any:
-        """Select each wait's group, duration and, if it was answered, conversation."""
+        """Select each wait's group and duration, plus its conversation if it was answered."""
         wait, since = EndedWaitTable, ConversationTable.waiting_since
         columns = (wait.ended_at - wait.since).alias("waited"), wait.conversation.alias("answered")
         ended = self._select(sources.ended_waits(), by, *columns).where(wait.agent.is_null(False))

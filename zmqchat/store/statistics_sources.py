@@ -1,4 +1,4 @@
-"""The rows that statistics count: answers, current waits and ratings, with the same filters.
+"""Data sources for the statistics (answers, current waits and ratings), and their filters.
 
 A *wait* is a period in which a customer is waiting for an answer.
 """
@@ -95,7 +95,7 @@ UNFILTERED = ReportScope()
 
 
 class ReportSource(NamedTuple):
-    """A query that includes `ConversationTable`, and SQL for the properties of its rows."""
+    """A query that includes `ConversationTable`, plus SQL expressions for its rows' properties."""
 
     query: Any
     timestamp: Any
@@ -145,7 +145,7 @@ def _topic_open_at(timestamp: Any) -> Any:
 
 
 def _customer_site() -> Any:
-    """Return `names.get_customer_site` as SQL."""
+    """Return the SQL equivalent of `names.get_customer_site`."""
     name = ConversationTable.customer
     colon, at_sign = fn.INSTR(name, ":"), fn.INSTR(name, "@")
     user_site = (colon > 0, fn.SUBSTR(name, 1, colon - 1))

@@ -34,12 +34,12 @@ def is_thanks(text: str, agent: str = "") -> bool:
 
 
 def may_be_thanks(text: str) -> bool:
-    """Whether `is_thanks` is true for some agent name. Usually the first word decides this."""
+    """Whether `is_thanks` could be true for some agent name. Most texts fail on the first word."""
     return _unknown_words(text) is not None
 
 
 def _unknown_words(text: str) -> set[str] | None:
-    """Return the unknown words, which may be a name, or None if the text cannot be thanks."""
+    """Return the unknown words, which may be a name, or None if this is not a thank-you."""
     first = _TOKEN.search(text) if len(text) <= MAX_THANKS_CHARS else None
     if first is None or not _starts_phrase(first[0]):
         return None

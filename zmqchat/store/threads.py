@@ -1,4 +1,4 @@
-"""Thread pools with one database connection per thread, which keep the event loop free.
+"""Thread pools that keep database calls off the event loop, with one connection per thread.
 
 Reads run at low priority, so that a flood of requests hardly delays messages. Writes run at normal
 priority: on a saturated machine, a low-priority write would be starved inside its transaction, and

@@ -50,7 +50,10 @@ class TimedWorker:
         self._retry_at: dict[str, float] = {}  # time.monotonic(), by job name
 
     async def poll(self) -> None:
-        """Run one step of each due job, then pause equally long, so that others can write."""
+        """Run one step of each due job.
+
+        The next poll is delayed for as long as the steps took, so that other writers get a turn.
+        """
         self._pause_s, started = POLL_INTERVAL_S, time.monotonic()
         ready = [job for job in self._jobs if started >= self._retry_at.get(job.name, 0)]
         ran = [await self._run(job) for job in ready]

@@ -41,9 +41,9 @@ def split_topics(
     *,
     is_done: bool,
 ) -> list[TopicSpan]:
-    """Return the topics from ``first`` on, oldest first.
+    """Return ``first`` and all later topics, oldest first.
 
-    ``find_next(seq)`` returns the first topic-starting message after ``seq``.
+    ``find_next(seq)`` returns the next topic that starts after message ``seq``, if any.
     """
     topics = [first]
     next_topic: TopicSpan | None = None  # starts unless an agent reopens the case first
@@ -56,7 +56,7 @@ def split_topics(
             topics[-1], next_topic = topics[-1]._replace(end=None), None
             continue
         if is_new and entry.reason == ClosingReason.THANKS:
-            topics.pop()  # an agent's correction: the message only said thanks
+            topics.pop()  # the agent closed it as a mere thank-you, so it is not a topic
         elif topics[-1].end is None:
             topics[-1] = topics[-1]._replace(end=entry)
         next_topic, is_new = find_next(entry.seq), False

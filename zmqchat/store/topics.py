@@ -35,7 +35,7 @@ from zmqchat.store.topic_rules import (
     split_topics,
 )
 
-MAX_TOPICS = 200  # per conversation; the newest are listed
+MAX_TOPICS = 200  # per conversation; only the newest are listed
 MAX_SKIPPED_THANKS = 10  # maximum thank-you messages between two topics, to bound the query
 _MUTABLE_TOPICS = 2  # the newest topic can still be merged into the one before it
 
@@ -64,7 +64,7 @@ def on_entry(database: Database, conversation: ConversationTable, kind: str) -> 
 
 
 def sync(database: Database, conversation: ConversationTable) -> int | None:
-    """Update the topics of a locked conversation; return the newest one's id, if there is any."""
+    """Update the topics of a locked conversation; return the newest topic's id, if any."""
     CaseEntryTable.update(seq=_entry_seq()).where(
         CaseEntryTable.conversation == conversation.id, CaseEntryTable.seq.is_null()
     ).execute(database)
@@ -221,7 +221,7 @@ def _add_outcomes(
 
 
 def _labels_by_seq(database: Database, customer: str, column: Any) -> dict[int, list[Any]]:
-    """Map the first seq of each of a customer's topics to its labels' ``column`` values."""
+    """Return the ``column`` values of a customer's topic labels, keyed by first seq."""
     query = LabelTable.select(TopicTable.first_seq, column).join(TopicLabelTable).join(TopicTable)
     query = query.join(ConversationTable).where(ConversationTable.customer == customer)
     labels: dict[int, list[Any]] = {}
@@ -253,7 +253,7 @@ def delete_for_person(database: Database, name: str) -> int:
 
 
 def older_than(cutoff_ms: int) -> Any:
-    """Match topics that ended before a time, or whose conversation has been idle since."""
+    """Match topics that ended, or whose conversation was last active, before the cutoff."""
     idle = ConversationTable.select(ConversationTable.id).where(
         ConversationTable.id == TopicTable.conversation, ConversationTable.updated_at < cutoff_ms
     )

@@ -1,4 +1,4 @@
-"""Provides write transactions to nodes and CLI commands. They never overlap an erasure."""
+"""Write transactions for nodes and CLI commands. A transaction never overlaps an erasure."""
 
 from __future__ import annotations
 

@@ -42,8 +42,9 @@ class UnattendedCase(NamedTuple):
     assignee: str | None
     waiting_since_ms: int
     last_message_ms: int
-    # Identifies the alert. Initially the start of the wait, this time advances when the case is
-    # handed over or reopened, or when the customer writes again after an agent took the case.
+    # Identifies the alert. This timestamp is initially the start of the wait. It advances when the
+    # case is handed over or reopened, or when the customer writes again after an agent took the
+    # case.
     since_ms: int
     steps: dict[EscalationStep, int]  # the time at which each step was triggered
 
@@ -53,7 +54,7 @@ def has_waiting_cases(database: Database, now_ms: int) -> bool:
 
 
 def fingerprint(database: Database, now_ms: int) -> object:
-    """Return a value that changes with the waiting cases, and is much cheaper than `read`."""
+    """Return a value that changes whenever the waiting cases do. Much cheaper than `read`."""
     table = ConversationTable
     columns = (table.id, table.waiting_since, table.last_seq, table.case_version)
     return fetch_rows(database, table.select(*map(fn.SUM, columns)).where(_is_waiting(now_ms)))

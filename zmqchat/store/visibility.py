@@ -44,7 +44,7 @@ def may_change(viewer: Viewer, team: str | None, assignee: str | None) -> bool:
 
 
 def visible(viewer: Viewer) -> Any:
-    """Return `may_see` as a condition on `ConversationTable`."""
+    """Return the equivalent of `may_see` as a condition on `ConversationTable`."""
     if viewer.visible_teams is None:
         return peewee.SQL("1 = 1")
     team, assignee = ConversationTable.team, ConversationTable.assignee

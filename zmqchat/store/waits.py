@@ -75,7 +75,7 @@ def is_answered(database: Database, last: LastWait | None, act: Act) -> bool:
 def resume_unanswered_wait(
     database: Database, customer: str, answer_seq: int, after_seq: int
 ) -> int | None:
-    """Return the start of the wait for a question that a scheduled answer did not address.
+    """If a scheduled answer left a question unaddressed, return when the customer began waiting.
 
     The answer was written when ``after_seq`` was the last message, so it cannot address later
     questions. If the answer ended a wait, that wait stays recorded only if it began before those

@@ -52,7 +52,7 @@ class WordIndexer:
         self._position: tuple[int, int] | None = None  # time and id of the last row that was read
 
     def step(self) -> bool:
-        """Index some rows, the oldest change first; return whether there may be more."""
+        """Index some rows, oldest change first; return whether there may be more."""
         reader, model = self._transactions.reader, self._source.model
         changed, key = self._source.changed_at, model.id
         if self._position is None:
@@ -76,7 +76,7 @@ class WordIndexer:
         return False
 
     def _extract_batch(self, rows: list[tuple[Any, ...]]) -> dict[int, set[str]]:
-        """Return the words of the first rows, by row id."""
+        """Return each row's words, keyed by row id, stopping after about `BATCH_WORDS` words."""
         words, count = {}, 0
         for row_id, _, *values in rows:
             words[row_id] = self._source.extract_words(*values)

@@ -1,7 +1,7 @@
 """The writer: a thread that stores messages, read marks and logins in batched transactions.
 
 A *read mark* records how far a conversation has been read. A *login* records the current session of
-a user who may have only one. Database errors are handled according to their kind:
+a user who is limited to one session. Database errors are handled according to their kind:
 
 - temporary (busy, a deadlock, a lost connection, a full disk): the batch is rolled back and retried
   with backoff, while the queue fills up;
@@ -119,7 +119,7 @@ class Writer:
         self._queue.wake()
 
     def close(self, deadline_s: float) -> None:
-        """Finish the queued writes, and refuse the rest as busy at the deadline. Blocking.
+        """Finish the queued writes; any left at the deadline are refused as busy. Blocking.
 
         Don't call this in the event loop's thread, which must receive the results.
         """

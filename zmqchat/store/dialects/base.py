@@ -116,7 +116,7 @@ class HeadRow(msgspec.Struct, array_like=True, gc=False):
 
 
 HEAD_COLUMNS = ", ".join(HeadRow.__struct_fields__)
-# The columns that a batch writes if a case is unchanged, and if it has changed.
+# A batch writes `SEQ_COLUMNS` if the case is unchanged, and `CASE_COLUMNS` otherwise.
 SEQ_COLUMNS = ("id", "customer", "last_seq", "customer_read_seq", "desk_read_seq", "updated_at")
 CASE_COLUMNS = (*SEQ_COLUMNS, "is_done", "waiting_since", "assignee", "case_version", "team")
 
@@ -143,7 +143,7 @@ class NewEvent(NamedTuple):
 
 
 class NewLogin(NamedTuple):
-    """A login to be assigned the user's next epoch."""
+    """A login that is about to get the user's next epoch (login number)."""
 
     user: str
     session: str
@@ -175,7 +175,7 @@ class Statements(Protocol):
     server, and logarithmic in the batch size on SQLite.
 
     On a server, batches from several nodes run concurrently. To prevent deadlocks, rows are locked
-    in key order, first logins, then conversations, then files. Locks are held until the transaction
+    in key order: first logins, then conversations, then files. Locks are held until the transaction
     ends. New conversations are locked after the existing ones, so a batch can still deadlock if
     another node creates the same conversation at that moment. The writer then retries it.
 
@@ -184,7 +184,7 @@ class Statements(Protocol):
     """
 
     def now_ms(self, cursor: Cursor) -> int:
-        """Return the Unix time in milliseconds, using the database server's clock if any."""
+        """Return the Unix time in milliseconds, from the database server if there is one."""
 
     def lock_names_shared(self, cursor: Cursor) -> None:
         """Block erasures until the end of the transaction. Other writers are not blocked."""
@@ -195,7 +195,7 @@ class Statements(Protocol):
     def find_blocked_names(
         self, cursor: Cursor, names: Sequence[str], hashes: Sequence[str]
     ) -> set[str]:
-        """Return which of these names are disabled, and which of these hashes are erased."""
+        """Return the ``names`` of disabled accounts and the ``hashes`` of erased ones."""
 
     def messages_by_id(self, cursor: Cursor, ids: Sequence[int]) -> list[MessageRow]:
         """Return the messages with these ids."""
@@ -275,8 +275,8 @@ class Dialect(Protocol):
 
         By default, long queries are cancelled, and the connection is considered lost if the server
         does not respond within seconds. ``no_timeout`` lifts these limits, for example to alter
-        a large table, as long as the server still responds on other connections. Transactions need
-        ``for_writing``, and wait briefly for the write lock.
+        a large table, as long as the server still responds on other connections. Set
+        ``for_writing`` to use transactions; they wait briefly for the write lock.
         """
 
     def prepare(self) -> None:

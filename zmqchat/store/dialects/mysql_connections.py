@@ -85,13 +85,14 @@ def _query_timeout_sql(version: str, query_timeout_s: float) -> str:
 class ConnectionWatchdog:
     """Disables a connection's timeout, and closes the connection if the server stops responding.
 
-    From the waiting connection, a slow statement is indistinguishable from a hung server. A thread
-    therefore opens separate connections to check that the watched one still exists.
+    To a client that is waiting for a result, a slow statement is indistinguishable from a hung
+    server. A thread therefore opens separate connections to check that the watched one still
+    exists.
     """
 
     def __init__(self, connection: Any, connect: Callable[[], Any]) -> None:
         with connection.cursor() as cursor:
-            # Query the id, because the id in a proxy's handshake may not be the server's.
+            # Query the id, because the id in a proxy's handshake may differ from the server's.
             cursor.execute("SELECT CONNECTION_ID()")
             (self._connection_id,) = cursor.fetchone()
         # PyMySQL has no public way to change timeouts, or to interrupt a reading thread.

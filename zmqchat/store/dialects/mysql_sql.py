@@ -5,7 +5,7 @@ Each statement handles all rows at once. Every table has an index hint: for a sm
 old statistics, the server would scan all rows, and a locking statement would then lock them all.
 
 Searches use FULLTEXT in boolean mode. The server collects all matching rows before it returns the
-newest, so the index suits rare tokens only; see `zmqchat.store.search_candidates`.
+newest, so the index is only useful for rare tokens; see `zmqchat.store.search_candidates`.
 """
 
 from __future__ import annotations
@@ -103,7 +103,7 @@ class MysqlStatements:
     def update_heads(
         self, cursor: Cursor, columns: tuple[str, ...], rows: Sequence[Iterable[Any]]
     ) -> None:
-        """Use an upsert whose rows always exist, since UPDATE takes only one set of values."""
+        """Update existing rows with an upsert, since UPDATE takes only one set of values."""
         values = ",".join(["%s"] * len(columns))
         changes = ", ".join(f"{name} = VALUES({name})" for name in columns[2:])
         sql = (

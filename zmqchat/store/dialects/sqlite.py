@@ -49,7 +49,7 @@ _PRAGMAS = {
 }
 # Data deleted by CLI commands is overwritten, so that it cannot be recovered from unused pages.
 _COMMAND_PRAGMAS = {"secure_delete": "ON"}
-# See `bulk_mode`. Other connections run a checkpoint at 1,000 pages.
+# See `bulk_mode`. Other connections run a checkpoint every 1,000 pages.
 _BULK_PRAGMAS = {"synchronous": "NORMAL", "wal_autocheckpoint": 250}
 _TRANSIENT_CODES = frozenset(
     {
@@ -234,7 +234,7 @@ class SqliteDialect:
         return ""
 
     def explain(self, error: Exception) -> str:
-        """Add causes that SQLite does not report: missing file permissions, and a full disk."""
+        """Describe an error, adding causes that SQLite omits: file permissions or a full disk."""
         causes = (error_text(error), self._access_problem(), self.full_disk_warning())
         return "; ".join(filter(None, causes))
 

@@ -6,7 +6,7 @@ it back. On a busy node, writing or fetching a batch of 200 rows one by one take
 are therefore inserted with multi-row statements, and conversation rows are fetched as one JSON
 value. Statements have 1, 2, 4 … 256 rows, so that all variants fit in the statement cache.
 
-Searches use FTS5, which reads the matches of a token lazily, but those of a prefix all at once.
+Searches use FTS5, which reads exact matches lazily, but prefix matches all at once.
 The search expression contains only generated tokens, never user input.
 """
 
@@ -92,7 +92,7 @@ class SqliteStatements:
         return [MessageRow._make(row) for row in _execute(cursor, sql, one_column(ids))]
 
     def messages_by_key(self, cursor: Cursor, keys: Sequence[MessageKey]) -> list[MessageRow]:
-        # CROSS JOIN fixes the join order. A tuple with IN would scan the whole table.
+        # CROSS JOIN fixes the join order. IN with a list of tuples would scan the whole table.
         sql = (
             "WITH sent(client_id, conversation_id, author) AS (VALUES [(?,?,?)])"  # nosec B608
             f" SELECT {MESSAGE_COLUMNS} FROM sent"
@@ -161,7 +161,7 @@ def _to_json(names: Sequence[str]) -> str:
 
 @functools.cache
 def _head_update_sql(columns: tuple[str, ...]) -> str:
-    """Build an upsert whose rows always exist, since that is faster than UPDATE … FROM."""
+    """Build an upsert to update existing rows, which is faster than UPDATE … FROM."""
     values = ",".join("?" * len(columns))
     changes = ", ".join(f"{name} = excluded.{name}" for name in columns[2:])
     return (

@@ -1,6 +1,6 @@
 """Numbered scripts that create and alter the tables; each runs once per database.
 
-Each script's classes are frozen copies of the models from when the script was written.
+Each script's classes are frozen copies of the models as they were when it was written.
 
 On a MySQL server every table and every index is committed separately. A script that was
 interrupted may already have created some of them, and must skip those when it is run again.

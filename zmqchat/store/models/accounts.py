@@ -30,7 +30,7 @@ class UserTable(Table):
     email = peewee.CharField(254, null=True)
     picture = peewee.CharField(32, null=True)  # the picture's key
     is_auditor = peewee.BooleanField(default=False)  # see `AUDITOR_DISABLED_AT`
-    is_public = peewee.BooleanField(default=False)  # customers may see first name and picture
+    is_public = peewee.BooleanField(default=False)  # show first name and picture to customers
     sso_issuer = peewee.CharField(255, null=True)  # issuer and subject identify an SSO user
     sso_subject = peewee.CharField(255, null=True)
 

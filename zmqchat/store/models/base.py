@@ -13,7 +13,7 @@ def _table_name(model: type) -> str:
 
 
 class Table(peewee.Model):
-    """The direct base class of every model. By default, ``SearchTextTable`` is ``search_text``."""
+    """The direct base class of every model. ``SearchTextTable`` maps to table ``search_text``."""
 
     class Meta:
         legacy_table_names = False  # index names start with the table name
@@ -21,7 +21,7 @@ class Table(peewee.Model):
 
 
 def tables() -> list[type[Table]]:
-    """Return all models, each after those that its foreign keys refer to."""
+    """Return all models in dependency order: referenced tables come first."""
     return Table.__subclasses__()
 
 

@@ -18,7 +18,7 @@ class EndedWaitTable(Table):
     site = peewee.CharField(64)  # "" if none is known
     since = peewee.BigIntegerField()
     ended_at = peewee.BigIntegerField(index=True)
-    agent = peewee.CharField(64, null=True, index=True)  # who answered; null without an answer
+    agent = peewee.CharField(64, null=True, index=True)  # who answered; null if unanswered
 
 
 class CaseEntryTable(Table):
@@ -48,7 +48,7 @@ class CustomerDetailsTable(Table):
 
     id = peewee.BigAutoField()
     customer = peewee.CharField(64, unique=True)
-    details_json = peewee.TextField(column_name="told")
+    details_json = peewee.TextField(column_name="told")  # the column keeps its legacy name
     changed_at = peewee.BigIntegerField(index=True)
 
 
@@ -75,4 +75,4 @@ class ReplyTranslationTable(Table):
 
     id = peewee.BigAutoField()
     name = peewee.CharField(64, unique=True)
-    texts = peewee.TextField()  # a JSON object, by language tag
+    texts = peewee.TextField()  # a JSON object, keyed by language tag

@@ -37,6 +37,6 @@ class WebhookDeliveryTable(Table):
     receiver = peewee.CharField(32, index=True)
     at = peewee.BigIntegerField()
     kind = peewee.CharField(16)
-    status = peewee.BigIntegerField(null=True)  # null without an HTTP response
+    status = peewee.BigIntegerField(null=True)  # null if there was no HTTP response
     response = peewee.TextField()
     duration_ms = peewee.BigIntegerField()

@@ -22,7 +22,7 @@ class SearchTextTable(Table):
 
 
 class IndexProgressTable(Table):
-    """The sequence number of a conversation's last message that is indexed for search."""
+    """The sequence number of the last indexed message in a conversation."""
 
     conversation = peewee.BigIntegerField(primary_key=True)
     seq = peewee.BigIntegerField()

@@ -13,7 +13,7 @@ class ShopSettingTable(Table):
     id = peewee.BigAutoField()
     section = peewee.CharField(32)
     item = peewee.CharField(64)  # identifies the card among those of its section
-    value = peewee.TextField()  # a JSON object, by dotted path
+    value = peewee.TextField()  # a JSON object, keyed by dotted path
     version = peewee.BigIntegerField()
     changed_at = peewee.BigIntegerField()
     changed_by = peewee.CharField(64)  # an account; "" for a CLI command

@@ -22,7 +22,7 @@ class LabelTable(Table):
 
 
 class TopicTable(Table):
-    """A topic. One that is still open may have no row yet; see `topics`."""
+    """A stored topic. A topic that is still open may have no row yet; see `topics`."""
 
     id = peewee.BigAutoField()
     conversation = peewee.ForeignKeyField(ConversationTable, index=False, on_delete="CASCADE")
