@@ -1,8 +1,8 @@
 """Validates and applies changes to the stored settings, and writes the audit log.
 
 A *card* is a group of settings that are edited together; see `config.cards`. A value that is set in
-nodes.yaml is *locked*, and cannot be changed here. All functions block. Each runs one exclusive
-transaction, since validation rules can span several cards.
+nodes.yaml is *locked*, and cannot be changed here. All functions are blocking. Each runs in one
+exclusive transaction, since validation rules can span several cards.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ _LOCKED_MESSAGE = "is set in nodes.yaml"
 
 
 class Editor(NamedTuple):
-    """The author of a change, and the settings sources of the process applying it."""
+    """The author of a change, and the sources that this process reads its settings from."""
 
     sources: SettingsSources
     account: str = ""  # empty for CLI commands
@@ -192,7 +192,7 @@ def reencrypt_secrets(transactions: Transactions, sources: SettingsSources) -> N
 
 @contextlib.contextmanager
 def _edit_transaction(transactions: Transactions, editor: Editor) -> Iterator[_Edit]:
-    """Run a transaction; roll it back if it introduces a rule violation."""
+    """Run a transaction, and roll it back if its changes break a validation rule."""
     with transactions.exclusive() as now_ms:
         edit = _Edit(transactions, editor, now_ms)
         existing_violations = list(edit.merged.violations.values())

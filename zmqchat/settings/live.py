@@ -25,7 +25,7 @@ POLL_INTERVAL_S = 3.0  # polling picks up CLI changes and changes whose mesh fra
 class LiveSettings:
     """The configuration and secrets in effect.
 
-    ``announce`` asks the other nodes to reload their settings.
+    The ``announce`` callback asks the other nodes to reload their settings.
     """
 
     def __init__(

@@ -1,4 +1,4 @@
-"""Merges nodes.yaml, stored settings and defaults, from highest to lowest precedence.
+"""Merges nodes.yaml, stored settings and defaults, in that order of precedence.
 
 A *card* is a group of settings that are edited together; see `config.cards`. Invalid stored values
 are reported and ignored, so they cannot stop a node.
@@ -70,7 +70,7 @@ class SecretState(enum.StrEnum):
 
 @dataclasses.dataclass(frozen=True, repr=False)
 class SettingsSources:
-    """The inputs of a merge that do not change while a process runs."""
+    """The inputs to the merge that stay constant while the process runs."""
 
     file_config: Config
     file_secrets: dict[CardId, bytes]
@@ -162,8 +162,8 @@ def decode_values(row: CardRow) -> Values | None:
 class MergedSettings:
     """A snapshot of the cards, with the configuration and secrets that result from them.
 
-    ``config`` omits webhooks, channels and a mail server that are incomplete or violate a rule.
-    ``problems`` describes all stored values that cannot be used, without secrets.
+    A webhook, channel or mail server that is incomplete or breaks a rule is left out of ``config``.
+    ``problems`` describes each stored value that cannot be used, and never contains a secret.
     """
 
     def __init__(self, sources: SettingsSources, stored: StoredSettings) -> None:

@@ -27,7 +27,7 @@ from zmqchat.config.loading import find_errors, normalize
 from zmqchat.config.opening_hours import parse_shifts
 from zmqchat.errors import ErrorCode, Refused
 
-MAX_ITEMS = 400  # maximum entries in a list, or translations of a text
+MAX_ITEMS = 400  # the maximum number of list entries, or of translations of one text
 _MAX_CHARS = {formats.TITLE: 60, formats.ORIGIN: 255, formats.HOST_PORT: 255}
 _DEFAULT_MAX_CHARS = 1000
 _ADDRESS_FORMATS = (
@@ -122,7 +122,7 @@ def check_value(card_id: CardId, path: str, value: object) -> SettingProblem | N
 
 
 def _has_valid_host(address: str) -> bool:
-    """Detect hosts such as ``shop..example``, which resolvers and URL parsers raise errors for."""
+    """Return False for hosts that resolvers and URL parsers reject, such as ``shop..example``."""
     try:
         (urlsplit(address if "/" in address else f"//{address}").hostname or "").encode("idna")
     except ValueError:

@@ -19,7 +19,7 @@ log = logging.getLogger(__name__)
 
 
 def get_or_create(transactions: Transactions, cipher: SecretCipher) -> str:
-    """Return the key. Re-encrypt the key if it was stored before ``ZMQCHAT_SECRET`` was set."""
+    """Return the key, re-encrypting it if it was stored before ``ZMQCHAT_SECRET`` was set."""
     _, key = _find_key(transactions.reader, cipher)
     if key:
         return key

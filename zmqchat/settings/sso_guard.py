@@ -15,7 +15,7 @@ from zmqchat.store.dialects.base import Database
 def sso_problems(
     database: Database, editor: str, old: SsoConfig, new: SsoConfig
 ) -> Iterator[SettingProblem]:
-    """Check a change by the account ``editor``; "" is the CLI, which cannot be locked out."""
+    """Check a change by the account ``editor``, which is empty for the CLI (never locked out)."""
     if new.enabled and not old.enabled and (outdated := nodes.list_outdated(database)):
         yield make_problem(SSO, "enabled", "old_nodes", f"upgrade {', '.join(outdated)} first")
     if not editor or old == new or (new.allows_passwords and _has_admin_with_password(database)):

@@ -20,7 +20,7 @@ log = logging.getLogger(__name__)
 
 
 class _Caller(Protocol):
-    """The required fields of `chat.permissions.Identity`, which this layer cannot import."""
+    """The fields needed from `chat.permissions.Identity`, a class this layer cannot import."""
 
     @property
     def user(self) -> str: ...
@@ -92,8 +92,8 @@ class TeamDirectory:
         if account.auditor:
             return Viewer(name, auditor=True)
         teams = frozenset(account.teams.keys() & self.by_id.keys())
-        leads = frozenset(team for team in teams if account.teams[team])  # the teams it leads
-        return Viewer(name, self._visible_teams(account.role, teams), teams=teams, led_teams=leads)
+        led = frozenset(team for team in teams if account.teams[team])  # true for a team lead
+        return Viewer(name, self._visible_teams(account.role, teams), teams=teams, led_teams=led)
 
     def _visible_teams(self, role: Role, own_teams: frozenset[str]) -> frozenset[str] | None:
         return (
