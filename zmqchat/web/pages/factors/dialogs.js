@@ -1,6 +1,6 @@
 /**
  * Dialogs for using and adding a second factor, shared by the sign-in and profile pages. Each
- * resolves to the result of `send`, or to null if the user cancels.
+ * one resolves to the result of the `send` callback, or to null if the user cancels.
  *
  * @typedef {object} Challenge
  * @property {string} challenge

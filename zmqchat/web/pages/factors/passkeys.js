@@ -1,6 +1,6 @@
 /**
- * Converts between the server's JSON and WebAuthn's binary values. Only recent browsers have
- * built-in functions for this.
+ * Converts between the server's JSON and WebAuthn's binary values. The built-in functions for this
+ * are missing in older browsers.
  */
 
 const IP_ADDRESS = /^([\d.]+|\[.*\])$/;

@@ -13,7 +13,7 @@ import { getPasskey, SUPPORTS_PASSKEYS } from "./passkeys.js";
 /**
  * Finish a sign-in that requires a second factor.
  * @param {unknown} error the sign-in error; rethrown unless it contains a challenge
- * @param {import("./dialogs.js").Send} [send] submits an existing factor
+ * @param {import("./dialogs.js").Send} [send] submits the user's code or passkey
  * @returns {Promise<Account | null>} null if the user cancels
  */
 export async function runSecondStep(error, send = (body) => post("second-factor", body)) {

@@ -61,7 +61,7 @@ function showTopology(reports) {
     }
   }
   for (const { name, status } of reports) {
-    const peerStates = status?.hears ?? {};
+    const peerStates = status?.hears ?? {}; // `hears` maps each peer to its health
     for (const [peer, peerState] of Object.entries(peerStates)) {
       const isHealthy = peerState === "alive";
       if (forwarders.size === 0 || !isHealthy) edges.push({ from: name, to: peer, isHealthy });

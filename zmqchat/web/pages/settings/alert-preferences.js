@@ -110,7 +110,7 @@ export class PreferencesCard {
       const period = toggle.get() ? { start: start.value, end: end.value, timeZone } : null;
       const isValid = !period || (period.start && period.end && period.start !== period.end);
       if (isValid) this.#save(field, { quietHours: period });
-      else enqueue(async () => field.showError(t("my_alerts.bad_times"))); // after earlier saves
+      else enqueue(async () => field.showError(t("my_alerts.bad_times"))); // after pending saves
     });
     toggle.set(quietHours !== null);
     show();

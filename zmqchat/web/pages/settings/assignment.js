@@ -1,4 +1,4 @@
-/** The "Assignment" page: automatic assignment and the customer's place in the queue. */
+/** The "Assignment" page: automatic assignment, and showing customers their queue position. */
 
 import { menuControl, switchControl, textControl } from "../forms/controls.js";
 import { formCard } from "../forms/parts.js";

@@ -34,7 +34,7 @@ function channelName(card) {
 }
 
 /**
- * A channel's URL is stored as the card's secret, because the URL alone allows posting.
+ * A channel's URL is stored as the card's secret, because anyone who has it can post.
  * @param {Card} card
  */
 function hasUrl(card) {

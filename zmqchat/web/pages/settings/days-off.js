@@ -1,4 +1,4 @@
-/** A control for days off. Its value lists ISO dates; consecutive ones are shown as a range. */
+/** A control for days off. The value is a list of ISO dates. Runs of days are shown as ranges. */
 
 import { input, notifyChange } from "../forms/controls.js";
 import { Field } from "../forms/field.js";

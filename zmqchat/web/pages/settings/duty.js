@@ -11,7 +11,7 @@
  * @property {boolean} hasEmail
  *
  * @typedef {object} Duty
- * @property {boolean} open whether it is within opening hours
+ * @property {boolean} open whether any site is within its opening hours
  * @property {AgentDuty[]} agents
  * @property {string[]} failing the delivery methods that keep failing
  */

@@ -28,7 +28,7 @@ export function formatDuration(count, unit, unitDisplay = "long") {
 }
 
 /**
- * Format a duration in the largest unit that divides it.
+ * Format a duration in the largest unit that gives a whole number.
  * @param {number} seconds
  * @param {"long" | "short"} [unitDisplay]
  */

@@ -125,7 +125,7 @@ function makeTimeZoneField(card) {
     return name === BROWSER_ZONE ? t("hours.own_zone", { zone }) : zone;
   });
   const field = settingField(card, TIME_ZONE_PATH, t("hours.zone"), menu);
-  card.watch(() => (field.hidden = !hasHours(card))); // saving hours sets the time zone
+  card.watch(() => (field.hidden = !hasHours(card))); // the first save sets the time zone
   return field;
 }
 

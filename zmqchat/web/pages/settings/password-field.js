@@ -25,7 +25,7 @@ export function makePasswordField(card, serverPath, label, help) {
   );
   guardUnload(() => passwordInput.value !== "");
   passwordInput.addEventListener("change", () => save(passwordInput.value));
-  let pendingPassword = ""; // a password that was rejected because there is no server yet
+  let pendingPassword = ""; // a password that was rejected because no server is set yet
   card.watch(() => {
     if (!pendingPassword || !card.values[serverPath]) return;
     save(pendingPassword);

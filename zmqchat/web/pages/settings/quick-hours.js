@@ -43,7 +43,7 @@ export function makeQuickHours(card) {
 
   async function save() {
     if (hasHours(card) && !isEdited) return true;
-    const { hours } = parseDay(shift.get() || "-"); // "" would be accepted as closed
+    const { hours } = parseDay(shift.get() || "-"); // an empty text would mean "closed"
     const week = DAYS.map((day) => [day, days.get().includes(day) ? hours : CLOSED]);
     try {
       await card.save({ ...initialZone(card), ...Object.fromEntries(week) });

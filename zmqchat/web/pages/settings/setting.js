@@ -11,7 +11,7 @@
  * @property {boolean} [isManualSave] save only when `save` is called
  * @property {(value: any) => Promise<boolean>} [confirm] runs before a save; false cancels it
  * @property {(value: any) => Values} [relatedChanges] other changes to save with this one
- * @property {(value: any) => any} [suggest] returns a correction of a rejected value
+ * @property {(value: any) => any} [suggest] suggests a correction for a rejected value
  */
 
 import { allowUnload, guardUnload } from "../compose/unload-guard.js";
@@ -67,7 +67,7 @@ export class Setting {
   #draftKey;
   /** @type {unknown} the stored value that the user's edit is based on */
   #baseValue;
-  #isRejected = false; // prevents resending rejected input on blur
+  #isRejected = false; // prevents rejected input from being sent again on blur
   /** @type {number | undefined} */
   #retryTimer;
 
@@ -229,7 +229,7 @@ export class Setting {
   }
 
   /**
-   * Create a button that returns the focus to the field, because the button is removed on click.
+   * Create a button that moves the focus to the field, because a click removes the button.
    * @param {string} label
    * @param {() => void} action
    * @param {"light" | "quiet"} style

@@ -92,7 +92,7 @@ function parsePeriod(text, earliest) {
 }
 
 /**
- * Guess whether an ambiguous start time is PM. The comments below show inputs where it is.
+ * Guess whether an ambiguous start time is PM. The comments below give examples of PM starts.
  * @param {Time} from
  * @param {Time} to
  * @param {Period} [earliest]

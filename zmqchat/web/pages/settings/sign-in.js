@@ -142,7 +142,7 @@ function makeUrlsCard() {
 function makeTestCard(card) {
   const result = liveRegion("form-stack");
   const errorLabel = liveRegion("problem", "alert");
-  card.watch(() => result.replaceChildren()); // the result applies to the previous settings
+  card.watch(() => result.replaceChildren()); // a change makes the result outdated
   const test = async () => {
     if (!(await saveAll())) return setText(result, t("test.unsaved"));
     result.replaceChildren();

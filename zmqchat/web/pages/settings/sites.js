@@ -72,7 +72,7 @@ export function siteName({ section, values, item }) {
 /**
  * @param {Card} current
  * @param {Card[]} choices
- * @returns {Node[]} a menu, if there is a choice
+ * @returns {Node[]} a menu, or nothing if there is only one choice
  */
 export function makeSiteMenu(current, choices = getCards("site")) {
   if (choices.length < 2) return [];

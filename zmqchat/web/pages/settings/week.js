@@ -43,7 +43,7 @@ export function initialZone(card) {
   return isConfigured ? {} : { [TIME_ZONE_PATH]: BROWSER_ZONE };
 }
 
-/** Create the start and end fields of a shift (an open period). Either accepts a whole range. */
+/** Create the start and end fields of a shift (opening period). Either also accepts "9-17". */
 export function shiftControl() {
   const inputs = [t("hours.from"), t("hours.to")].map(
     (label) => setAriaLabel(input(NO_AUTOCORRECT), label),

@@ -10,7 +10,7 @@ import { dateFormatter, t } from "../i18n.js";
 import { durationUnit, formatMetric, MEDIAN_WAIT } from "./metrics.js";
 import { formatPeriod } from "./periods.js";
 
-const MAX_LABELS = 7; // maximum number of date labels and value labels
+const MAX_LABELS = 7; // maximum number of days that get a label
 const MAX_COMPARED_DAYS = 31; // longer periods are shown without the previous period
 const MAX_GRID_LINES = 5;
 

@@ -10,8 +10,8 @@
  * @property {(counts: Counts) => number | null} getValue null if there is no data
  * @property {(value: number) => string} format
  * @property {(change: number) => string} describeChange
- * @property {(change: number, previousValue: number) => number} getTrend returns 1 if better, -1 if
- *   worse, or else 0
+ * @property {(change: number, previousValue: number) => number} getTrend 1 if the metric improved,
+ *   -1 if it got worse, and 0 otherwise
  */
 
 import { make } from "../ui/dom.js";

@@ -1,6 +1,6 @@
 /**
- * The "Over time" view: compares a period with the previous one in a summary, tiles, a chart and
- * tables.
+ * The "Over time" view: compares a period with the previous one, and shows the result as a summary,
+ * tiles, a chart and tables.
  *
  * @typedef {import("../net/protocol.js").Statistics} Statistics
  * @typedef {{current: Statistics, previous: Statistics, isLastWeek: boolean}} Comparison

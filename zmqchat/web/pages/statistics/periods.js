@@ -13,7 +13,7 @@ const YEAR_FIRST_DATE = /^(\d{4})[-/.]?(\d{1,2})[-/.]?(\d{1,2})$/;
 
 /**
  * @param {number} count
- * @returns {Period} ending today
+ * @returns {Period} that many days, ending today
  */
 export function lastDays(count, now = new Date()) {
   const to = toIsoDate(Date.UTC(now.getFullYear(), now.getMonth(), now.getDate()));
@@ -22,7 +22,7 @@ export function lastDays(count, now = new Date()) {
 
 /**
  * @param {string} name
- * @returns {Period} last week, if the name is unknown
+ * @returns {Period} the period with this name; an unknown name means last week
  */
 export function getNamedPeriod(name, now = new Date()) {
   const thisWeek = lastDays(now.getDay() || 7, now);
@@ -33,7 +33,7 @@ export function getNamedPeriod(name, now = new Date()) {
 }
 
 /**
- * Return the latest earlier period with the same length and the same weekdays.
+ * Return the closest preceding period with the same length and the same weekdays.
  * @param {Period} period
  */
 export function getPreviousPeriod({ from, to }) {

@@ -1,5 +1,6 @@
 /**
- * The list of customer ratings and comments, with negative ratings first.
+ * The list of customer ratings and comments, with negative ratings first. The section is titled
+ * "What customers said", so its element ids and i18n keys start with `said`.
  *
  * @typedef {import("./requests.js").Filters} Filters
  * @typedef {{filters: Filters, good: number, bad: number, ratings: ListedRating[]}} RatingPage

@@ -91,7 +91,7 @@ export class ReportView {
     this.render();
   }
 
-  /** @param {number} intervalMs refresh now, and this often while the page is visible */
+  /** @param {number} intervalMs refreshes now, then at this interval while the page is visible */
   poll(intervalMs) {
     const refreshIfIdle = () => document.hidden || this.#pending || this.refresh();
     setInterval(refreshIfIdle, intervalMs);

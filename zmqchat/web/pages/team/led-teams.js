@@ -1,4 +1,4 @@
-/** Shows a team lead one member editor for each team that they lead. */
+/** Shows a member editor for each team that the signed-in user leads. */
 
 import { formCard } from "../forms/parts.js";
 import { KeyedList } from "../ui/keyed-list.js";
