@@ -42,7 +42,7 @@ PAGE_SCRIPT = _PAGES + r"(page|lazy)-([a-z-]+\.js)"
 APP_FILE = r"/(notification-worker\.js|desk\.webmanifest)"
 
 _DESK = "/desk(?:/c/[^/]+)?"
-# Pages by path. Auth mode "open" has no sign-in; mode "accounts" authenticates users.
+# Pages by path, for each auth mode: "open" has no sign-in, and "accounts" authenticates users.
 OPEN_MODE_PAGES = {_DESK: "desk.html", "/look": "look.html"}
 _SETTINGS_PAGES = "website|texts|hours|mail|webhooks|data|teams|assignment|desk|alerts|sign-in"
 ACCOUNTS_MODE_PAGES = {

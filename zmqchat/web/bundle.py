@@ -1,11 +1,11 @@
 """Minifies page files, and bundles all modules of a page into one script.
 
 Both happen when a file is first requested, so there is no build step. Without a bundle, a browser
-would load about ninety modules, six per round trip.
+would load about ninety modules, six at a time.
 
 Each module becomes a function that is called on first import and returns the exports, so
-modules run once and in order. The bundler supports only named imports by a relative path, and
-functions, classes and constants that are exported where they are declared. Circular imports are
+modules run once and in order. The bundler supports only named imports from relative paths, and only
+exports of the form ``export function``, ``export class`` or ``export const``. Circular imports are
 rejected. Translations are separate modules, so that a browser loads only its own language.
 
 A module that is only imported as ``() => import("./module.js")`` is lazy. The lazy modules of a
@@ -96,7 +96,7 @@ def catalogue_script(language: str, catalogue: str) -> bytes:
 
 
 def bundle(entry: str, read: Callable[[str], str]) -> PageScripts:
-    """Bundle a module and all its imports; ``read`` returns a minified module."""
+    """Bundle a module and all its imports; the ``read`` callback returns minified source."""
     main = _collect_modules(entry, read, with_lazy=False)
     lazy = [name for name in _collect_modules(entry, read, with_lazy=True) if name not in main]
     ids = {name: number for number, name in enumerate(main + lazy)}  # shorter than the names

@@ -3,9 +3,9 @@
 An invalid event is answered with an ERROR, and the connection stays open; only a violation of the
 WebSocket protocol closes it.
 
-A *session* is one WebSocket, and its *outbox* is the queue of events to send. A user who may have
-only one session claims it by storing a *login*. A reconnecting client resumes its login with the
-*proof* from its last WELCOME. ``v1`` marks clients that use protocol version 1.
+A *session* is one WebSocket, and its *outbox* is the queue of events to send. If a user is limited
+to one session, a *login* in the database records which one it is. A reconnecting client resumes its
+login with the *proof* token from its last WELCOME. The ``v1`` flag means protocol version 1.
 """
 
 from __future__ import annotations
@@ -136,7 +136,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         try:
             next_proof = await chat.open(session, proof, self._has_ended)
         except Refused as refused:
-            slot.release()  # a valid sign-in of this user may need the slot right away
+            slot.release()  # the user's next attempt may need the slot right away
             self._reject_session(session, refused.code)
             return
         if self._has_ended():
@@ -193,7 +193,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             return
         self.set_nodelay(True)
         self._sockets.add(session.number, self)
-        session.wake()  # `Session.push` does that only if the outbox was empty
+        session.wake()  # `Session.push` wakes the session only if the outbox was empty
         await self._services.chat.publish_session(session)
 
     def _build_welcome(self, session: Session, next_proof: str | None) -> bytes:
@@ -238,7 +238,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             session.push(error_frame(refused))
 
     def allows_control_frame(self) -> bool:
-        """Count pings and pongs as events, to limit floods of them."""
+        """Count pings and pongs as events, so that floods of them are rate-limited too."""
         session, allowance = self._session, self._allowance
         if session is None or allowance is None or allowance.take():
             return True
@@ -278,9 +278,9 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
     def _drain_outbox(self) -> None:
         """Empty a full outbox.
 
-        Before WELCOME nothing can be written, and a busy node may fill the outbox while the login
-        is being stored. The events are then dropped, as if the session had subscribed later: a
-        client loads the history, or resumes, after WELCOME.
+        Nothing can be written before WELCOME, but a busy node may fill the outbox while the login
+        is being stored. Those events are dropped. This is safe, because a client loads the history
+        or resumes after it receives WELCOME.
         """
         if self._pending_session is not None:
             self._pending_session.outbox.take()
@@ -344,7 +344,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             connection.stream.write(data).add_done_callback(retrieve_exception)
 
     def end(self, code: CloseCode, reason: str | None = None) -> None:
-        """Close the WebSocket with a `CloseCode` and a reason text."""
+        """Close the WebSocket with a `CloseCode` and a reason."""
         self._end_code = code
         text = (reason or code.reason).encode()[:MAX_REASON_BYTES]
         self.close(code, text.decode(errors="ignore"))

@@ -127,8 +127,8 @@ async def collect_status(
         for name in missing
     ]
     statuses = {report.name: report.status for report in reports if report.status is not None}
-    # If versions or settings are split evenly, those of the most recently started node count as
-    # correct, since the other nodes have probably not been restarted yet.
+    # If the nodes are evenly split over a version or setting, the most recently started node is
+    # taken to be right, since the others have probably not been restarted yet.
     newest_first = sorted(statuses, key=lambda name: _incarnation(responses, name), reverse=True)
     problems += find_problems({name: statuses[name] for name in newest_first})
     if restore_hold or any(status.restore_hold for status in statuses.values()):

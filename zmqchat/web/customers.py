@@ -42,7 +42,7 @@ class ProfileUpdateResult(msgspec.Struct, omit_defaults=True):
     """The customer's contact address, and the values that were ignored."""
 
     email: str  # "" if there is none
-    ignored: list[str] = []  # one reason for each ignored value in `said` and `token`
+    ignored: list[str] = []  # one reason for each detail that was ignored
 
 
 class CustomerHandler(ApiHandler):

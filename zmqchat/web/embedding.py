@@ -37,7 +37,7 @@ def www_alias(origin: str) -> str:
 
 
 class SiteOrigins:
-    """The origins that may embed each site's chat, and when each last loaded the widget."""
+    """The origins that may embed each site's chat, and when each one last loaded the widget."""
 
     def __init__(self, services: Services) -> None:
         self._services = services
@@ -47,7 +47,7 @@ class SiteOrigins:
         self._reload()
 
     def allowed_origins(self, site: str) -> list[str] | None:
-        """Return the origins that may embed a site's chat, None if there is no such site."""
+        """Return the origins that may embed a site's chat, or None if there is no such site."""
         origins = self._origins_by_site.get(site) or self._services.access.frame_ancestors.for_site(
             site
         )
@@ -100,7 +100,8 @@ class _SiteScriptHandler(FileHandler):
 class WidgetHandler(_SiteScriptHandler):
     """``/widget.js``: the widget, with the appearance of all sites and the URLs of all nodes.
 
-    The script's texts are in the browser's language. They apply until ``/widget-look.js`` loads.
+    The script includes texts in the browser's language, which are used until
+    ``/widget-look.js`` has loaded.
     """
 
     async def get(self) -> None:
@@ -120,7 +121,7 @@ class WidgetCardHandler(_SiteScriptHandler):
 
 
 class WidgetLookHandler(_SiteScriptHandler):
-    """``/widget-look.js?site=NAME&host=ORIGIN&lang=TAGS``: appearance and texts, per page view."""
+    """``/widget-look.js?site=NAME&host=ORIGIN&lang=TAGS``: the current appearance and texts."""
 
     async def get(self) -> None:
         site = self.get_query_argument("site", NO_SITE)
@@ -140,8 +141,8 @@ class WidgetLookHandler(_SiteScriptHandler):
 class SitePageHandler(PageHandler):
     """``/chat?site=NAME``: the customer's page, embedded in a site.
 
-    The widget sends the origin of its page as ``host``, so that an origin that is not allowed gets
-    an error page. Otherwise the browser would block the frame and show nothing.
+    The widget sends its page's origin as ``host``. If that origin is not allowed, the response is
+    an error page, rather than a frame that the browser blocks and leaves empty.
     """
 
     async def get(self) -> None:

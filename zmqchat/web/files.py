@@ -1,4 +1,4 @@
-"""REST API for uploads and downloads, streamed so that no file is held in memory in full.
+"""REST API for uploads and downloads, streamed so that a whole file is never held in memory.
 
 After rejecting an upload, the server reads and discards the rest of the body so that the client
 receives the response.
@@ -142,7 +142,7 @@ class FileUploadHandler(ApiHandler):
         upload, self._upload = self._upload, None
         if upload is None:
             return
-        with contextlib.suppress(StoreUnavailable):  # the upload is purged later, as unattached
+        with contextlib.suppress(StoreUnavailable):  # unattached uploads are purged later
             await self.services.store.abort_upload(upload)
 
 

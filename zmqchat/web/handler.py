@@ -43,7 +43,7 @@ MAX_DIGITS = 19  # the length of the largest BIGINT
 
 _SURROGATE = re.compile(rb"\\u[dD][89a-fA-F]")  # one half of a surrogate pair
 ASSET_HEADERS = {"X-Content-Type-Options": "nosniff"}
-# Responses other than pages load nothing, cannot be framed, and send no referrer.
+# Unless it is a page, a response must not load anything, be framed, or send a referrer.
 SECURITY_HEADERS = ASSET_HEADERS | {
     "Server": "zmqchat",  # omits the version number
     "Cross-Origin-Resource-Policy": "same-origin",  # does not affect CORS requests
@@ -60,7 +60,7 @@ Body = TypeVar("Body")
 
 
 def set_security_headers(handler: RequestHandler) -> None:
-    """Set the security headers of every response; pages set their own policy."""
+    """Set the default security headers. HTML pages then replace the CSP with their own."""
     for name, value in SECURITY_HEADERS.items():
         handler.set_header(name, value)
 
@@ -149,7 +149,7 @@ class ApiHandler(ReadHandler):
                 await limiter.requests.throttle(self.request)
 
     def _check_origin(self) -> None:
-        """Allow pages of other nodes to read the response, without cookies."""
+        """Let pages served by other nodes read the response (CORS, without cookies)."""
         origin = self.request.headers.get("Origin")
         if origin is None:
             return
@@ -216,7 +216,7 @@ class ApiHandler(ReadHandler):
 
     @property
     def caller(self) -> Identity:
-        """The caller's identity; raise `Refused` if there is none."""
+        """The caller's identity. Raises `Refused` if there is none."""
         if self.identity is None:
             raise Refused(ErrorCode.UNAUTHENTICATED, f"requires {Right.SIGNED_IN.value}")
         return self.identity
@@ -230,7 +230,7 @@ class ApiHandler(ReadHandler):
         """Return the conversation's name if the caller may access it, or raise `Refused`.
 
         A conversation is named after its customer, ``user``. An agent who is restricted to teams
-        gets the same error for hidden and missing conversations.
+        gets the same error for a hidden conversation as for one that does not exist.
         """
         name, viewer, store = check_user_name(user), self.viewer, self.services.store
         check_may_read(name, self.caller)

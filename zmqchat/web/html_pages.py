@@ -28,7 +28,7 @@ _templates = Loader(str(PAGES_DIR))
 
 
 class PageHandler(LimitedHandler):
-    """One HTML page; ``embeddable`` allows the configured sites to embed it."""
+    """One HTML page. If ``embeddable`` is set, the configured sites may embed it."""
 
     def initialize(self, services: Services, page: str, *, embeddable: bool = False) -> None:
         self.services = services
@@ -47,7 +47,7 @@ class PageHandler(LimitedHandler):
 
 
 class PreviewHandler(PageHandler):
-    """``/preview``: the chat without a connection, which the settings pages show in a frame."""
+    """``/preview``: an offline copy of the chat, which the settings pages show in a frame."""
 
     async def get(self) -> None:
         await render_page(self, self._page, frame_ancestors=["'self'"])
@@ -100,7 +100,7 @@ async def render_page(
     frame_ancestors: Sequence[str],
     hosts: Sequence[str] = (),
 ) -> None:
-    """Render a page; ``hosts`` are the origins that may embed it and use postMessage with it.
+    """Render a page. The origins in ``hosts`` may embed it and exchange messages with it.
 
     The page may also load images from these origins.
     """

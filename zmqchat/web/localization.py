@@ -1,4 +1,4 @@
-"""Chooses the language of a page or the widget's launcher button."""
+"""Chooses the language for a page or for the widget's launcher button."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ class PageLanguage(NamedTuple):
 class Localizer(NamedTuple):
     """Chooses a language for a request. The first three fields are in order of precedence."""
 
-    requested: Sequence[str]  # explicit choices: user, widget tag, host page, site settings
+    requested: Sequence[str]  # chosen by the user, widget tag, host page or site's settings
     browser: Sequence[str]
     fallback: str
     custom: CustomPhrases  # translations that the configuration overrides

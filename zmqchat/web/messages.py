@@ -63,7 +63,7 @@ class SenderHandler(ApiHandler):
     """Base class of handlers that send or change messages, under the WebSocket rate limits."""
 
     def sender_identity(self, sender: str | None) -> Identity:
-        """Return the sender's identity. Open mode trusts the given name, as on a WebSocket.
+        """Return the sender's identity. In open mode, the given name is trusted.
 
         Raises `Limited` if the sender has exceeded the event rate limit.
         """

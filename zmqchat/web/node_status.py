@@ -34,7 +34,7 @@ RATE_WINDOW_S = 5
 LATENCY_WINDOW_S = 60
 DATABASE_TIMEOUT_S = 1.0  # shorter than the timeout for status requests
 READY_TIMEOUT_S = 2.0
-FAILURE_GRACE_S = 60.0  # long enough to ignore a receiver restart
+FAILURE_GRACE_S = 60.0  # long enough to ignore the restart of a webhook or mail server
 
 
 class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
@@ -62,13 +62,14 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     # The address of another instance that recently ran under this node's name.
     duplicate_instance: str = msgspec.field(default="", name="runsTwice")
     failing: dict[str, float] = {}  # webhook, channel or mail -> how long it has been failing
-    last_errors: dict[str, str] = msgspec.field(default={}, name="answers")  # keyed as `failing`
+    # The most recent error for each entry in `failing`.
+    last_errors: dict[str, str] = msgspec.field(default={}, name="answers")
     is_ready: bool = True  # the result of /readyz
     clock_jump: str = ""  # a recent jump of the system clock
     certificate: str = ""  # a warning if the certificate has expired or expires soon
     restore_hold: bool = False  # a restore is waiting for confirmation
     feature_level: int = 0  # the `FEATURE_LEVEL` of the node's release
-    restricted: bool | None = None  # whether teams limit visibility; None from older nodes
+    restricted: bool | None = None  # whether visibility is limited by team; None on older nodes
     compiled: bool = False  # whether the node runs the compiled build
 
 
@@ -183,7 +184,7 @@ class NodeMonitor:
             writes_waiting=counts.queue_length,
             peer_health=cluster.peers.health_by_name(),
             forwarders=self.forwarders,
-            # A node whose database disk is full can still read, so it stays ready.
+            # If the database disk is full, the node can still read, so it remains ready.
             database=database_error or self._store.full_disk_warning() or None,
             clock_behind=self.clock_behind_s,
             open_files=await asyncio.to_thread(count_open_files),

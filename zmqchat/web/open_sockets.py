@@ -61,7 +61,7 @@ class OpenSockets:
             self._all_closed.set()
 
     def count_close(self, code: int) -> None:
-        """Count a close by its code; unknown codes are counted as "other"."""
+        """Count a closed socket by its close code; unknown codes are counted as "other"."""
         is_known = code in set(CloseCode) or 1000 <= code < 1016
         self.close_counts[str(code) if is_known else "other"] += 1
 

@@ -67,11 +67,11 @@ def operation(
     """Declare the ``get`` or ``post`` method of an `ApiHandler` as a REST operation.
 
     Each ``{parameter}`` in ``path`` becomes an argument of the method. ``right`` is checked before
-    the method runs. An operation that is ``accounts_only`` does not exist in open mode.
+    the method runs. If ``accounts_only`` is set, the operation does not exist in open mode.
 
     ``request`` is the type of the request body and ``response`` the type of ``data``; `bytes`
-    stands for a body that is not JSON. ``extra`` has the types of the response fields next to
-    ``data``, and ``query`` those of the query parameters.
+    stands for a body that is not JSON. ``extra`` gives the types of any response fields other than
+    ``data``, and ``query`` gives the types of the query parameters.
 
     The method's docstring is published as Markdown. The class name is public too:
     ``HistoryHandler.get`` has the operation id ``getHistory``.

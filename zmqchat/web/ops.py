@@ -1,4 +1,4 @@
-"""REST API for operators: status, sessions and draining of a node, or of the whole cluster.
+"""REST API for operators: the status and sessions of a node or the cluster, and draining.
 
 To *drain* a node is to move its clients to other nodes and then stop it.
 """

@@ -2,8 +2,8 @@
 
 A load balancer may route a page request to one node, and the requests for its scripts and styles to
 a node running a different version. The second node then fetches the files from a peer with the
-requested version. Each peer's version is read once per peer restart, from the versioned URL that
-its ``/favicon.ico`` redirects to.
+requested version. A node finds out a peer's version by requesting ``/favicon.ico``, which redirects
+to a versioned URL. It repeats this only after the peer has restarted.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ log = logging.getLogger(__name__)
 
 _ICON = re.compile(r"/pages/(v[0-9a-f]{12})/icon\.svg")  # redirect target of /favicon.ico
 
-_Incarnation = tuple[int, int]  # a node's number, and its incarnation
+_Incarnation = tuple[int, int]  # one run of a node: its number and start time
 
 
 class PageFile(NamedTuple):

@@ -24,7 +24,7 @@ class ForwarderMonitor:
         self._reported: set[str] = set()
 
     def check(self, forwarders: Mapping[str, bool], now: float) -> None:
-        """Update the state of each forwarder; ``now`` is from time.monotonic()."""
+        """Update the state of each forwarder; ``now`` is the monotonic time."""
         for name, is_up in forwarders.items():
             if is_up:
                 lost_at = self._lost_at.pop(name, now)
@@ -53,7 +53,7 @@ class ClockJumpDetector:
         self._last_jump_at = 0.0
 
     def check(self, wall_s: float, now: float) -> bool:
-        """Log a jump since the last call, and return whether there was one."""
+        """Return whether the clock has jumped since the last call, and log it if so."""
         jump_s, self._offset_s = wall_s - now - self._offset_s, wall_s - now
         if abs(jump_s) < JUMP_THRESHOLD_S:
             return False

@@ -58,9 +58,9 @@ SECTIONS = {
     "Monitoring and nodes": (health, ops, trace),
 }
 
-PREFIX = r"(?:/test/mq)?"  # the original server's servlet context, for legacy clients
+PREFIX = r"(?:/test/mq)?"  # the URL prefix that clients of the legacy server use
 PARAMETER = re.compile(r"\{(\w+)\}")
-# Other parameters match any segment.
+# Patterns for path parameters. A parameter that is not listed matches any path segment.
 _PATTERNS = {"id": "([0-9a-f]{32})", "seq": "([0-9]+)", "label": "([0-9]{1,18})"}
 
 

@@ -37,9 +37,9 @@ from zmqchat.web.other_versions import PEER_HEADER, OtherVersions
 from zmqchat.web.server.compression import accepts_brotli, compress_bundle_in_thread
 
 IMMUTABLE = "max-age=31536000, immutable"
-LARGE_BUNDLE_BYTES = 200_000  # bundles from this size on get the best (slowest) compression
+LARGE_BUNDLE_BYTES = 200_000  # bundles at least this large get the best (slowest) compression
 
-# Reloads the page. Served instead of a page's script when no node has the requested version.
+# Reloads the page. It is served in place of a page's script if no node has the requested version.
 _RELOAD_SCRIPT = """\
 const [navigation] = performance.getEntriesByType("navigation");
 setTimeout(() => location.reload(), navigation?.type === "reload" ? 1000 : 0);
@@ -203,7 +203,7 @@ def _cache_control(path: str) -> str:
 
 
 def version() -> str:
-    """Return a hash of all assets. Checking for changes is slow, so it runs once per second."""
+    """Return a hash of all assets. Checking for changes is slow, so it is cached for 1 s."""
     return _version_at(int(monotonic()))
 
 

@@ -31,8 +31,8 @@ class CsvFormat(NamedTuple):
 CSV_FORMATS = {
     ",": CsvFormat(",", lambda seconds: f"{seconds:.1f}"),
     ";": CsvFormat(";", lambda seconds: f"{seconds:.1f}".replace(".", ",")),
-    # Excel splits UTF-8 at the regional list separator, but UTF-16 at tabs in every region.
-    # Whole seconds avoid the regional decimal separator.
+    # In UTF-8 files, Excel expects the locale's list separator; in UTF-16 files, it always expects
+    # tabs. Seconds are rounded, because the decimal separator also depends on the locale.
     "tab": CsvFormat("\t", round, "utf-16le", codecs.BOM_UTF16_LE),
 }
 
@@ -53,6 +53,7 @@ def to_csv(report: Numbers, team_names: Mapping[str, str], variant: CsvFormat) -
         waits = row.median_ms, row.p90_ms  # the median and the 90th percentile
         seconds = [None if ms is None else variant.format_seconds(ms / 1000) for ms in waits]
         done, still_open = topics.get((grouping, row.name), (None, None))
+        # `prompt` and `late` count the answers within and after two minutes.
         writer.writerow([grouping, name, *counts, *seconds, row.prompt, row.late, done, still_open])
     return variant.bom + text.getvalue().encode(variant.charset)
 

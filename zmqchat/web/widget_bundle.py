@@ -1,4 +1,4 @@
-"""Builds the classic scripts that run on sites' pages: the widget, and its message preview card."""
+"""Builds the non-module scripts for embedding sites: the widget and its message preview card."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def _build(scripts: list[str], style_sheet: str) -> str:
 def _shorten_variables(code: str) -> str:
     """Rename the variables of a minified script, except those that might also name a property.
 
-    Scopes are ignored, so the script must not use a global whose name it also declares.
+    Scopes are ignored, so the script must not declare a variable with the name of a global it uses.
 
     >>> _shorten_variables('let size=box.size,n=f("size",...size);')
     'let $0=box.size,n=f("size",...$0);'

@@ -19,7 +19,7 @@ class AgentWorkload(CaseCounts):
 
     user: str
     name: str
-    state: str  # here, away (but connected) or gone
+    state: str  # "here" (available), "away" (but connected) or "gone" (offline)
     picture: str | None  # a URL
 
 
@@ -42,7 +42,7 @@ class ShareOutResult(msgspec.Struct):
     """How the customers were distributed."""
 
     shares: dict[str, int]  # by account
-    skipped: int  # cases that have just changed, or whose team has no available member
+    skipped: int  # cases that changed in the meantime, or whose team has no available member
 
 
 class WorkloadHandler(ApiHandler):

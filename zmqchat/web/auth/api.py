@@ -134,7 +134,7 @@ class AuthHandler(ApiHandler):
         authenticator = self.sign_ins.authenticator
         sign_in = sign_in or authenticator.new_sign_in(identity)
         if identity.is_agent:
-            with contextlib.suppress(StoreUnavailable):  # a used link cannot be retried
+            with contextlib.suppress(StoreUnavailable):  # a one-time link is already spent
                 await self.record_device_use(identity._replace(sign_in=sign_in.jti), DeviceUpdate())
         cookie = authenticator.make_sign_in_cookie(sign_in, COOKIE_TTL_S)
         self.set_auth_cookie(Purpose.COOKIE, cookie, COOKIE_TTL_S)

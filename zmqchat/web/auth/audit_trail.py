@@ -1,8 +1,8 @@
 """Records sign-ins and rejected requests in the audit log. Rejections also go to the node's log.
 
-Rate limits prevent a client from filling the disk. Rejections are recorded once per minute for
-each action and address. Each action by an authenticated user is recorded at most `ENTRIES_PER_MIN`
-times per minute.
+Rate limits prevent a client from filling the disk. A rejection is recorded at most once per minute
+for each action and address. Each action by an authenticated user is recorded at most
+`ENTRIES_PER_MIN` times per minute.
 """
 
 from __future__ import annotations

@@ -42,14 +42,14 @@ class ClientAuthenticator(Protocol):
     async def identify(
         self, request: HTTPServerRequest, *, trust_customers: bool = False
     ) -> Identity | None:
-        """Return the caller's identity, None for a request without credentials.
+        """Return the caller's identity, or None for a request without credentials.
 
         Raises `Refused` for invalid credentials, and `StoreUnavailable` if the lookup fails.
-        With ``trust_customers``, customer accounts are not looked up and must be checked later.
+        If ``trust_customers`` is set, customer accounts are not looked up; check them later.
         """
 
     def websocket_query(self, identity: Identity, user: str, node: NodeRecord) -> str:
-        """Return the query that opens a user's WebSocket on a node, "" if none is needed.
+        """Return the query string for a user's WebSocket URL on a node, or "" if none is needed.
 
         Raise `Refused` if ``user`` does not match ``identity``.
         """
@@ -75,7 +75,7 @@ class CustomerPolicy:
         self._sites = frozenset(sites)
 
     def check(self, name: str) -> None:
-        """Raise `Refused` for a customer without access. Site users are named ``site:id``."""
+        """Raise `Refused` if a customer has no access. Site users are named ``site:id``."""
         site, colon, _ = name.partition(":")
         if not colon:
             self.check_visitors()

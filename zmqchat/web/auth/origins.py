@@ -1,7 +1,7 @@
 """Origins that may call this node, and origins that may embed the chat in a frame.
 
-A request without an Origin header is not a cross-site request. A node on a loopback address has
-several host names, and a page opened under one of them may call nodes under the others.
+A request without an Origin header is not a cross-site request. A node on a loopback address can be
+reached by several host names, and a page opened under one of them may use any of the others.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ class FrameAncestors:
     """The origins that may embed the chat.
 
     In auth mode "accounts", each site has its own list. Mode "open" has no sites: ``by_site`` is
-    None, and every ``allowed`` origin may embed the chat.
+    None, and every origin in ``allowed`` may embed the chat.
     """
 
     def __init__(
@@ -48,7 +48,7 @@ def origin_from_url(url: str) -> str:
 
 
 def origin_aliases(url: str) -> list[str]:
-    """Return the origins of a node's URL: one for each loopback name if it is on loopback."""
+    """Return the origins of a node's URL: a loopback URL has one for each loopback name."""
     origin = origin_from_url(url)
     scheme, _, host = origin.partition("://")
     name, colon, port = host.rpartition(":")
@@ -58,9 +58,9 @@ def origin_aliases(url: str) -> list[str]:
 
 
 class Origins:
-    """The origins that may use REST and WebSockets: ``allowed``, and those of all nodes.
+    """The origins that may use REST and WebSockets: those in ``allowed``, and every node's own.
 
-    ``node_urls`` returns the current URLs of the nodes.
+    The ``node_urls`` callback returns the current URLs of the nodes.
     """
 
     def __init__(self, node_urls: Callable[[], Iterable[str]], allowed: Iterable[str]) -> None:

@@ -180,7 +180,7 @@ class PasswordResetCompletionHandler(ResetLinkHandler):
         body = self.parse_body(ResetPassword)
         account = await self.account_for(body)
         self.sign_ins.check_local_sign_in(account, self.request)
-        validate_new_password(body.password, account.name)  # before a recovery code is used up
+        validate_new_password(body.password, account.name)  # before using up a recovery code
         await self.sign_ins.factors.confirm_reset(account, body.factor, self.request)
         identity = await self.sign_ins.replace_password(
             account, body.password, "password_reset", self.request

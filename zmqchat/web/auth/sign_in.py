@@ -41,7 +41,7 @@ from zmqchat.web.limits.limiter import Limiter
 VISITOR_ID_BYTES = 8
 VISITOR_TTL_S = 365 * 24 * 3600
 SITE_USER_TTL_S = 12 * 3600  # after this, the site must confirm the user again
-MAX_QUEUED = 20  # sign-ins that may wait for a password check; checks run one at a time
+MAX_QUEUED = 20  # maximum number of waiting sign-ins; passwords are checked one at a time
 
 
 class IdentityGrant(NamedTuple):
@@ -75,7 +75,7 @@ class SignIns:
         self._sites = sites
         self._limiter = limiter
         self._now_ms = now_ms
-        self._hash_semaphore = asyncio.Semaphore(1)  # checking a password takes 20 MiB by design
+        self._hash_semaphore = asyncio.Semaphore(1)  # each check deliberately uses 20 MiB
         self._queued_count = 0
 
     # Accounts.
@@ -115,7 +115,7 @@ class SignIns:
         self, name: str, account: AccountRecord | None, password: str, request: HTTPServerRequest
     ) -> AccountRecord:
         """Verify a password; raise `Refused` without revealing whether the account exists."""
-        # Failures count under the name as entered (`account_key`) and under the stored name.
+        # Failures are counted both for the name as typed (`account_key`) and for the stored name.
         account_key = None if name_problem(name) else name_key(name)[:MAX_NAME_CHARS]
         device = self.authenticator.find_known_device(request, account)
         account_name = account.name if account and device is None else None
@@ -268,7 +268,7 @@ class SignIns:
         )
 
     async def exchange_mail_link(self, link: str, request: HTTPServerRequest) -> IdentityGrant:
-        """Exchange a link e-mailed to a customer for an identity, or raise `Refused`."""
+        """Exchange the link from a customer's e-mail for an identity, or raise `Refused`."""
         self._limiter.requests.check_new_identity(request)
         identity = await self.authenticator.verify_account(
             self._read_mail_token(Purpose.MAIL, link, request)

@@ -4,15 +4,16 @@
   their cookie is not valid. Bots have a long-lived renewal token. All these are bearer tokens.
 - On the host where they signed in, agents send a cookie. Requests that change data must also carry
   the XSRF token from `GET /api/me`.
-- A WebSocket needs a single-use ticket for its user and this incarnation (run) of the node.
+- A WebSocket needs a single-use ticket that is bound to its user and to this run of the node (its
+  *incarnation*).
 
 A device cookie proves that an account has signed in with this browser before. It grants no access:
 see `zmqchat.web.limits.failed_sign_ins`.
 
 In a token, ``sub`` is the account, ``pv`` its password version, and ``jti`` the id of the sign-in.
-The role always comes from the database: a token only proves the account. The one exception is
-customers without a password who request a WebSocket URL: their account is checked when the
-WebSocket opens.
+A token only identifies the account; the role always comes from the database. There is one
+exception: when a customer without a password requests a WebSocket URL, the account is not checked
+until the WebSocket opens.
 """
 
 from __future__ import annotations
@@ -116,7 +117,7 @@ class TokenAuthenticator:
             raise AccountRefused(ErrorCode.UNAUTHENTICATED, token.sub, "this session has expired")
 
     def read_sign_in_cookie(self, request: HTTPServerRequest) -> UserToken | None:
-        """Return the cookie of an authenticated request, None if it used a bearer token."""
+        """Return the cookie of an authenticated request, or None if it used a bearer token."""
         if request.headers.get("Authorization"):
             return None
         with contextlib.suppress(BadToken):  # it may have just expired
@@ -325,7 +326,7 @@ class TokenAuthenticator:
 
 
 def _is_passwordless_customer(token: UserToken) -> bool:
-    """Whether a token is from a customer without a password, who has no sign-in to revoke."""
+    """Whether the token is a passwordless customer's. Such customers have no sign-in to revoke."""
     return token.role == Role.CUSTOMER and not (token.pv or token.jti)
 
 

@@ -1,7 +1,7 @@
 """Stores a visitor's identity in a cookie set by the node that served the page.
 
-Safari deletes data stored by scripts after seven days without a visit, but keeps server-set
-cookies.
+Safari deletes data that scripts have stored if the site is not visited for seven days, but it keeps
+cookies that the server has set.
 """
 
 from __future__ import annotations

@@ -17,10 +17,10 @@ from zmqchat.web.limits.rates import Bucket, per_second
 from zmqchat.web.limits.slots import Slot, SlotCounter
 from zmqchat.web.server.proxies import limit_key
 
-ADDRESS_BURST_S = 4.0  # burst size for WebSocket and TLS handshakes, in seconds at the allowed rate
+ADDRESS_BURST_S = 4.0  # an address may send this many seconds' worth of handshakes at once
 RETRY_AFTER_S = 10.0  # retry delay suggested to clients that have too many connections
-# Per-address limits on slow readers, which tie up 1 MiB or more per WebSocket and 400 KiB per
-# request.
+# Per-address limits on clients that read slowly. Each such WebSocket ties up at least 1 MiB, and
+# each such request 400 KiB.
 MAX_SLOW_SOCKETS = 50
 MAX_SLOW_REQUESTS = 100
 

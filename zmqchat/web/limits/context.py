@@ -1,7 +1,7 @@
 """State and helpers that all limiters share.
 
 Rejections are counted per limit. Configurable limits are named after their key in the ``limits``
-section of the configuration. Each rejected address is logged once per minute.
+section of the configuration. Each rejected address is logged at most once per minute.
 """
 
 from __future__ import annotations
@@ -51,8 +51,8 @@ class LimitContext:
     def address_key(self, request: HTTPServerRequest) -> str | None:
         """Return the rate-limit key for a request's client address.
 
-        Return None if a trusted proxy did not forward the address, since all its clients would
-        otherwise share one limit.
+        Return None if a trusted proxy did not forward the address. Otherwise, all of that proxy's
+        clients would share one limit.
         """
         address = self.proxies.client_address(request)
         return None if self.proxies.trusts(address) else limit_key(address)

@@ -34,7 +34,7 @@ class EventLimiter:
         return None if allowance.rejected_count >= FLOOD_FACTOR * limits.message_burst else error
 
     def check(self, user: str, size: int, *, agent: bool) -> None:
-        """Apply the session event limit to a REST request; raise `Limited` if it is exceeded."""
+        """Count a REST request against the event limit; raise `Limited` if it is exceeded."""
         allowance = self.start_session(user, agent=agent)
         is_allowed = allowance.take(size)
         self.end_session(user, allowance)

@@ -6,12 +6,12 @@
   rejected without checking the password, and are not counted.
 - Attackers cannot lock a user out of a browser where the user has signed in before. A cookie marks
   the browser as a known device, and only failures with the same cookie count against that device.
-- A successful sign-in does not reset the count, or an attacker with one account could guess other
-  passwords indefinitely. Instead, the sign-in registers a new device with no failures.
+- A successful sign-in does not reset the count, because an attacker with one account could then
+  guess other passwords indefinitely. Instead, the sign-in registers a new device with no failures.
 - Unknown account names are throttled too, so that attackers cannot find out which accounts exist.
-- Failures with an account's name and with its e-mail address are also counted together, under the
-  account's stored name (``account_name``). Attempts during the resulting delay fail like a wrong
-  password, so as not to reveal that the name and the e-mail address belong to the same account.
+- Users can sign in by name or by e-mail address, so failures for both are also added up under the
+  account's stored name (``account_name``). During the resulting delay, attempts get the error for a
+  wrong password, so as not to reveal that the name and the address belong to the same account.
 
 The most recent `MAX_KEYS` accounts, addresses and devices are tracked. Throttled entries are stored
 separately, so that a flood of made-up names cannot evict them.
@@ -33,7 +33,7 @@ MAX_DOUBLINGS = 10  # enough to reach the longest wait
 
 
 class FailedSignIns:
-    """Recent failures by account and address, or by device if it is known."""
+    """Counts recent failures per account and address, or per device for known devices."""
 
     def __init__(self) -> None:
         self._accounts = _Failures(ACCOUNT_THRESHOLD)

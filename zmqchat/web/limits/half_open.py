@@ -5,7 +5,7 @@ At the limit, a new connection evicts an existing one:
 - If the busiest address has more than `BROWSER_CONNECTIONS`, its oldest connection is evicted, so
   attackers only displace their own connections.
 - Otherwise the oldest connection overall is evicted, once it has had `GRACE_S` to send a request.
-  Until then no connection is accepted, because clients in a burst would keep evicting each other.
+  Until then, new connections must wait; otherwise, clients in a burst would evict each other.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 
 Only the most recent `MAX_KEYS` keys are tracked. An evicted key starts again with a full bucket, so
 a separate global limit is needed. Once a session hits its limit, all its events are rejected for
-one second, so that new events do not overtake those the client has to resend.
+one second, so that new events do not overtake the ones that the client has to resend.
 """
 
 from __future__ import annotations
@@ -10,9 +10,9 @@ from __future__ import annotations
 from collections import OrderedDict
 
 MAX_KEYS = 10_000
-PAUSE_S = 1.0  # a rate-limited session resumes once it has regained this many seconds of tokens
+PAUSE_S = 1.0  # a rate-limited session resumes when it has this many seconds' worth of tokens
 MAX_DELAY_S = 2.0  # must stay below the web UI's 4 s request timeout
-EVENT_BYTES_PER_TOKEN = 8 * 1024  # an event costs one extra token per this many bytes
+EVENT_BYTES_PER_TOKEN = 8 * 1024  # this many bytes of an event cost one extra token
 
 
 class Bucket:
@@ -39,11 +39,11 @@ class Bucket:
         self._tokens = max(0.0, self._tokens - cost)
 
     def wait_s(self) -> float:
-        """Return the retry delay: the time from the last `take` until the next can succeed."""
+        """Return the retry delay: how long after the last `take` another one can succeed."""
         return max(0.0, (1.0 - self._tokens) / self._rate_per_s)
 
     def delay_s(self) -> float:
-        """Return how long to delay the request that made the last `take`.
+        """Return how long to delay the request that last called `take`.
 
         One second's worth of requests passes immediately; the rest are paced at the refill rate.
         """

@@ -10,7 +10,7 @@ from zmqchat.web.limits.context import LimitContext
 from zmqchat.web.limits.rates import Buckets, per_minute, per_second
 
 REQUESTS_BURST_S = 10.0  # an office may open many pages at once
-RESPONSE_BYTES_PER_TOKEN = 16 * 1024  # a response costs one extra request per this many bytes
+RESPONSE_BYTES_PER_TOKEN = 16 * 1024  # this many response bytes count as one extra request
 
 
 class RequestLimiter:

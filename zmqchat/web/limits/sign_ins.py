@@ -27,7 +27,7 @@ class SignInLimiter:
     ) -> None:
         """Raise `Limited` while a sign-in delay is in effect. Call before checking a password.
 
-        Without an account, such as for a link or an invalid name, only the address counts.
+        If there is no account, as with a link or an invalid name, only the address is checked.
         """
         keys = self._keys(account, request, device)
         wait_s = self._failed_sign_ins.wait_s(*keys, self._context.now())

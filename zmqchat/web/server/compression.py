@@ -55,7 +55,7 @@ class Compression(GZipContentEncoding):
 
 
 def accepts_brotli(request: HTTPServerRequest) -> bool:
-    """Browsers accept Brotli only over HTTPS and from localhost."""
+    """Browsers accept Brotli only over HTTPS or from localhost."""
     return "br" in map(str.strip, request.headers.get("Accept-Encoding", "").split(","))
 
 

@@ -45,9 +45,9 @@ PROTOCOL_ERROR = 1002
 class FrameReader:
     """Splits a client's bytes into messages and control frames.
 
-    ``unmask`` takes a 4-byte mask and the masked payload. Text messages are returned as bytes
-    without UTF-8 validation, and control frames as (opcode, payload). Binary messages are reported
-    as a `Violation`.
+    The ``unmask`` function takes a 4-byte mask and the masked payload. Text messages are returned
+    as bytes without UTF-8 validation, and control frames as (opcode, payload). Binary messages are
+    reported as a `Violation`.
     """
 
     __slots__ = (

@@ -8,7 +8,7 @@ and does not report timeouts. In this server, each connection has one timer at a
                                               (or upload_timeout_s)
              -> answered -> idle_timeout_s -> headers of the next request -> …
 
-A WebSocket takes over the stream, and pings the client itself.
+Once a WebSocket takes over the stream, these timeouts end, and it pings the client instead.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ ACCEPT_BATCH_SIZE = 8  # one batch takes about 1 ms without TLS
 ACCEPT_BACKOFF_S = 1.0  # back-off after accept() fails
 HALF_OPEN_PAUSE_S = 0.01  # back-off while all half-open slots are in use
 MAX_BODY_BYTES = 64 * 1024
-MESSAGES_PATH = "/api/messages"  # accepts full-size messages, even if JSON-escaped as \u6587
+MESSAGES_PATH = "/api/messages"  # accepts a full-size message even if all of it is \u-escaped
 MAX_MESSAGE_BODY_BYTES = 3 * MAX_MESSAGE_BYTES + 8 * 1024
 UPLOADS_PATH = "/api/files/"  # bodies are streamed, with their own size limit
 MAX_HEADER_BYTES = 16 * 1024
@@ -148,7 +148,7 @@ class Server(HTTPServer):
         self._limiter = limiter
         self._certificate = certificate
         gen_log.addFilter(_should_log)
-        # Only the back-channel logout accepts a form, but Tornado parses forms for all routes.
+        # Limit form parsing: Tornado does it for all routes, though only SSO logout needs it.
         set_parse_body_config(
             ParseBodyConfig(
                 multipart=ParseMultipartConfig(enabled=False),
@@ -347,7 +347,7 @@ def _is_post(line: RequestStartLine | ResponseStartLine, path: str) -> bool:
 def _should_log(record: logging.LogRecord) -> bool:
     """Filter Tornado's log, limiting connection errors to one per minute for each address.
 
-    Client errors are not logged, because the response reports them and metrics count limit hits.
+    Client errors are not logged: the response reports them, and rejections appear in the metrics.
     """
     match str(record.msg), record.args:
         case str(message), (int(status), *_) if message.startswith("%d %s: "):

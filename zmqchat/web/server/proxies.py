@@ -92,7 +92,7 @@ class Proxies:
 class Operators:
     """Recognizes operator requests by their CLI token or their source address.
 
-    ``node_urls`` returns the current URLs of the nodes.
+    The ``node_urls`` callback returns the current URLs of the nodes.
     """
 
     def __init__(

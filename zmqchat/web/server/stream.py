@@ -38,7 +38,7 @@ class CallbackStream(IOStream):
             on_data(self._consume(self._read_buffer_size))
         if self._on_data is not None and not self.closed():
             self._add_io_state(IOLoop.READ)
-            # Replace Tornado's reader, to skip its bookkeeping. Tornado removes this one on close.
+            # Replace Tornado's reader, to skip its bookkeeping. Tornado removes ours on close.
             asyncio.get_running_loop().add_reader(self.socket.fileno(), self._on_readable)
 
     def stop_reading(self) -> None:
@@ -108,7 +108,8 @@ class CallbackTlsStream(CallbackStream, SSLIOStream):
     def _shut_down(self) -> None:
         """Send a TLS close_notify alert, so that closing does not look like a truncation attack.
 
-        ``unwrap`` raises because the client's alert has not arrived yet. The stream stays readable.
+        ``unwrap`` raises an error, because the client's alert has not arrived yet. The stream
+        stays readable.
         """
         self.socket.unwrap()
 

@@ -34,7 +34,7 @@ _CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE--
 
 
 CHECK_INTERVAL_S = 3600.0
-# Maximum expiry warning period. Certificates are normally renewed before this period starts.
+# Warn at most this long before expiry. Certificates are normally renewed earlier than that.
 MAX_WARNING_PERIOD = datetime.timedelta(days=14)
 
 

@@ -64,8 +64,8 @@ class WebSocketConnection(WebSocketProtocol13):
     async def accept_connection(self, handler: WebSocketHandler) -> None:
         """Admit the client, complete the handshake, and serve until the connection ends.
 
-        Tornado calls this after checking the request and its origin, so that rejected requests
-        never log a user in.
+        Tornado calls this only after checking the request and its origin, so a rejected request
+        never logs a user in.
         """
         try:
             self._handle_websocket_headers(handler)
@@ -77,7 +77,7 @@ class WebSocketConnection(WebSocketProtocol13):
             await super().accept_connection(handler)
 
     def _parse_extensions_header(self, _headers: HTTPHeaders) -> list[tuple[str, dict[str, str]]]:
-        """Ignore extensions, since none is supported: parsing thousands of them takes 15 ms."""
+        """Ignore extensions, since none is supported and parsing thousands takes 15 ms."""
         return []
 
     def on_connection_close(self) -> None:

@@ -1,4 +1,4 @@
-"""The OpenID Connect client: discovery, the authorization code flow with PKCE, and refreshing."""
+"""OpenID Connect client: discovery, the authorization code flow with PKCE, and token refresh."""
 
 from __future__ import annotations
 
@@ -114,7 +114,7 @@ class IdentityProvider:
         self._loaded_at_s = -math.inf
 
     async def discover(self, max_age_s: float = CACHE_S) -> Discovery:
-        """Return the discovery document. Reload it and the keys after ``max_age_s``."""
+        """Return the discovery document. Reload it and the keys if older than ``max_age_s``."""
         if self._discovery is None or abs(self._now_s() - self._loaded_at_s) >= max_age_s:
             url = f"{self.issuer.rstrip('/')}/.well-known/openid-configuration"
             discovery = await self._request(Discovery, url, {})
@@ -186,7 +186,7 @@ class IdentityProvider:
         return await self._load_user(token.sub, claims, tokens), token.sid or ""
 
     async def identify_after_refresh(self, tokens: TokenResponse, subject: str) -> ProviderUser:
-        """Return the user's details after a refresh, for which an ID token is optional."""
+        """Return the user's details after a refresh. The response need not have an ID token."""
         claims: Claims = {}
         if tokens.id_token:
             token, claims = await self._verify(tokens.id_token)

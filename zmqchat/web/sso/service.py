@@ -1,4 +1,4 @@
-"""Signs team members in through the provider, and revokes sign-ins that are no longer confirmed.
+"""Signs team members in through the provider, and revokes sign-ins that it no longer confirms.
 
 A *session* here is the user's session at the OpenID Connect provider, not a WebSocket.
 """
@@ -55,7 +55,7 @@ class AuthorizationResponse(msgspec.Struct):
 class SingleSignOn:
     """Runs sign-ins through the provider, and periodically confirms their sessions.
 
-    ``on_change`` makes all nodes recheck their sessions and access rights.
+    The ``on_change`` callback makes all nodes recheck their sessions and access rights.
     """
 
     def __init__(
@@ -160,7 +160,7 @@ class SingleSignOn:
         self._on_change()
 
     async def check_sessions(self) -> None:
-        """End expired sessions, and ask the provider to confirm a batch of those that are due.
+        """End expired sessions, and ask the provider about a batch that is due for confirmation.
 
         This runs as a separate task, so that a slow provider cannot delay other periodic jobs.
         """

@@ -23,7 +23,7 @@ _IMAGE_ITEM_TYPES = frozenset(
 _MAX_META_BYTES = 2**20
 _MAX_EXTENTS = 4096
 _HEADER_BYTES = 8
-_EMPTY_EXIF = bytes(4) + build_exif(UPRIGHT)  # the first bytes are the offset of the TIFF header
+_EMPTY_EXIF = bytes(4) + build_exif(UPRIGHT)  # starts with the offset of the TIFF header
 
 
 class _Extent(NamedTuple):
@@ -118,12 +118,12 @@ class HeifFilter(PictureFilter):
         return box[:start] + _mask(box[start:end], start, idat_ranges) + box[end:]
 
     def _read_box_content(self) -> bytes:
-        if self._kept_ranges is None and self._is_mdat:  # data before meta cannot be filtered
+        if self._kept_ranges is None and self._is_mdat:  # cannot filter mdat before meta
             raise self._corrupt_error()
         offset = self._offset
         data = self._take(min(self._remaining, len(self._buffer)))
         self._remaining -= len(data)
-        # Any box before meta is non-image data, such as a uuid box with C2PA provenance.
+        # Any box before the meta box is non-image data, such as a uuid box with C2PA provenance.
         return _blank_exif(_mask(data, offset, self._kept_ranges or []), offset, *self._exif_range)
 
 

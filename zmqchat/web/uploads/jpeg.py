@@ -25,7 +25,7 @@ _ALLOWED_SEGMENTS = {
     _APP14: b"Adobe",
 }  # marker -> content prefix
 _EXIF = b"Exif\0\0"
-# In a scan 0xff is followed by 0 or by a restart marker, or it starts a segment.
+# Within scan data, 0xff starts a new segment unless it is followed by 0 or a restart marker.
 _END_OF_SCAN = re.compile(b"\xff[^\x00\xd0-\xd7\xff]")
 _FILL_BYTES = re.compile(b"\xff*")  # fill bytes before a marker
 

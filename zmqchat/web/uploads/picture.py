@@ -9,8 +9,8 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.file_types import FileFormat
 
 _CHUNK_HEADER_BYTES = 8
-# To bound CPU time, a file may have this many elements (segments, chunks or boxes), plus one
-# per KiB.
+# To bound CPU time, a file is limited to this many elements (segments, chunks or boxes), plus one
+# for each KiB of its size.
 _BASE_ELEMENT_LIMIT = 300
 
 

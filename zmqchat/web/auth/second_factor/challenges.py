@@ -1,7 +1,7 @@
 """Issues challenges for second factors, and verifies the answers.
 
-A challenge is a signed token, so any node can verify the answer, and an unanswered challenge stores
-nothing. The token's `Purpose` states what the client has already proved.
+A challenge is a signed token, so any node can verify the answer, and nothing is stored until the
+answer arrives. The token's `Purpose` states what the client has already proved.
 """
 
 from __future__ import annotations
@@ -139,7 +139,7 @@ class SecondFactors:
     def _issue_challenge(
         self, purpose: Purpose, identity: Identity | None, encrypted_secret: str = ""
     ) -> tuple[str, str]:
-        """Return a nonce and its token. The ``name`` claim carries a new TOTP secret."""
+        """Return a nonce and its token. During setup, the ``name`` claim holds the TOTP secret."""
         nonce, now_s = secrets.token_hex(16), self._now_ms() // 1000
         user, version = (identity.user, identity.password_version) if identity else ("unknown", 0)
         claims = UserToken(
@@ -204,8 +204,8 @@ class SecondFactors:
         token = self._read_challenge(Purpose.PASSKEY, answer)
         with self._throttled_attempt(None, request):
             factor = await self._check_passkey(None, token.jti, answer.passkey or {}, request)
-            # Read the account first, before `use` confirms that the factor still exists. A reset
-            # of the factors after that invalidates the password version in this record.
+            # Read the account before `record_use` confirms that the factor still exists. If the
+            # factors are reset after that, the password version in this record becomes invalid.
             account = await self._store.read(accounts.get, factor.user)
             await self._store.write(factors.record_use, factor, token.jti)
         return account
@@ -229,7 +229,7 @@ class SecondFactors:
 
     @contextlib.contextmanager
     def _throttled_attempt(self, user: str | None, request: HTTPServerRequest) -> Iterator[None]:
-        """Throttle and audit failures. ``user`` is None unless a first factor has been verified."""
+        """Rate-limit and log failed attempts. ``user`` is None if there was no first factor."""
         # A made-up device id gives the user's second factor its own failure count.
         device = user and f"second factor {user}"
         self._limiter.check(None, request, device)

@@ -1,4 +1,4 @@
-"""WebAuthn registration and authentication. Verification requires the ``passkeys`` extra."""
+"""WebAuthn registration and authentication. Verification requires ``zmqchat[passkeys]``."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ class RelyingParty(NamedTuple):
 
     @classmethod
     def from_origin(cls, origin: str, shared_domain: str | None) -> RelyingParty:
-        """``origin`` must be one that the cluster allows."""
+        """The caller must already have checked that the origin is allowed."""
         host = urlsplit(origin).hostname or ""
         if shared_domain and host.endswith(f".{shared_domain}"):
             return cls(origin, shared_domain)
@@ -66,7 +66,7 @@ class RelyingParty(NamedTuple):
         }
 
     def request_options(self, challenge: str, enrolled: list[Factor]) -> WebAuthnJson | None:
-        """Return options that accept the ``enrolled`` passkeys, or any if the list is empty."""
+        """Return options that accept the ``enrolled`` passkeys; an empty list accepts them all."""
         allowed = self._descriptors(enrolled)
         if not is_installed() or (enrolled and not allowed):
             return None
@@ -84,7 +84,7 @@ class RelyingParty(NamedTuple):
 
     def register(self, user: str, challenge: str, credential: WebAuthnJson) -> Factor:
         with _verification():
-            import webauthn  # noqa: PLC0415 - an extra
+            import webauthn  # noqa: PLC0415 - optional dependency
 
             result = webauthn.verify_registration_response(
                 credential=credential,
@@ -107,7 +107,7 @@ class RelyingParty(NamedTuple):
         """Verify a signature, and return the factor with its new counter."""
         stored = _decode(factor)
         with _verification():
-            import webauthn  # noqa: PLC0415 - an extra
+            import webauthn  # noqa: PLC0415 - optional dependency
 
             result = webauthn.verify_authentication_response(
                 credential=credential,
@@ -127,7 +127,7 @@ def _verification() -> Iterator[None]:
         yield
     except ImportError:
         raise Refused(ErrorCode.BAD_ARGUMENT, MISSING_EXTRA) from None
-    except Exception as error:  # malformed input also raises the errors of the underlying parsers
+    except Exception as error:  # malformed input can raise any error from the underlying parsers
         raise Refused(ErrorCode.SIGN_IN_FAILED, f"invalid passkey: {error!r:.200}") from error
 
 

@@ -28,7 +28,7 @@ def make_setup(user: str, host: str) -> TotpSetup:
     import segno  # noqa: PLC0415 - rarely needed
 
     secret = base64.b32encode(secrets.token_bytes(SECRET_BYTES)).decode()
-    label = quote(f"{user}@{host[:64]}".replace(":", " "), safe="@")  # a colon ends the issuer
+    label = quote(f"{user}@{host[:64]}".replace(":", " "), safe="@")  # a colon is a separator
     uri = f"otpauth://totp/zmqchat:{label}?secret={secret}&issuer=zmqchat"
     return TotpSetup(secret, uri, segno.make_qr(uri).svg_data_uri(scale=4, light="white"))
 
