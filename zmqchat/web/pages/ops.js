@@ -64,6 +64,7 @@ const ROLE_KEYS = Object.freeze({
 
 const errorLabel = byId("problem", HTMLElement);
 const resultLabel = byId("done", HTMLElement);
+const otherNodesNotice = byId("elsewhere", HTMLElement);
 const filter = byId("find", HTMLInputElement);
 const problemList = new KeyedList(byId("troubles", HTMLElement), {
   getKey: (/** @type {ClusterProblem} */ { kind, subject }) => `${kind} ${subject}`,
@@ -105,7 +106,7 @@ async function start() {
   }
 }
 
-/** @param {() => void} action runs now and after each language change */
+/** @param {() => void} action called now, and after each language change */
 function renderLocalized(action) {
   watchLanguage(action);
   action();
@@ -122,7 +123,7 @@ async function refresh(isFullPoll) {
       render();
     }
     setText(errorLabel, "");
-    byId("elsewhere", HTMLElement).hidden = true;
+    otherNodesNotice.hidden = true;
   } catch (error) {
     setText(errorLabel, describeError(error));
     showOtherNodes();
@@ -138,18 +139,17 @@ function showOtherNodes() {
     link.href = new URL(location.pathname, url).href;
     return link;
   });
-  const container = byId("elsewhere", HTMLElement);
-  container.replaceChildren(t("ops.elsewhere"), ...links);
-  container.hidden = links.length === 0;
+  otherNodesNotice.replaceChildren(t("ops.elsewhere"), ...links);
+  otherNodesNotice.hidden = links.length === 0;
 }
 
 function render() {
   if (status === null) return;
   byId("ops", HTMLElement).hidden = false;
-  const reports = status.nodes;
+  const { nodes: reports, troubles: problems } = status;
   const statuses = reports.flatMap((node) => (node.status === null ? [] : [node.status]));
-  problemList.show(status.troubles);
-  byId("well", HTMLElement).hidden = status.troubles.length > 0; // the "no problems" message
+  problemList.show(problems);
+  byId("well", HTMLElement).hidden = problems.length > 0; // the "no problems" message
   const sum = (/** @type {"customers" | "agents"} */ field) => {
     return String(statuses.reduce((total, status) => total + status[field], 0));
   };
@@ -320,7 +320,7 @@ async function confirmAndRun(question, confirmLabel, action) {
 
 /** @param {ClusterProblem} problem */
 function describeProblem(problem) {
-  // The server also reports a stopped node as "silent". Such a node is not in the list of nodes.
+  // The kind "silent" covers both unresponsive and stopped nodes. Stopped nodes are not listed.
   const isRegistered = status?.nodes.some(({ name }) => name === problem.subject);
   const isStopped = problem.kind === "silent" && !isRegistered;
   return t(isStopped ? "ops.stopped" : PROBLEM_KEYS[problem.kind], { ...problem });
