@@ -48,7 +48,7 @@ const ERASED_KEY = "zmqchat-gone"; // when set, the next page load shows an eras
 const makeErasedNotice = () => ({
   ...greeting(),
   key: "gone",
-  kind: /** @type {const} */ ("act"),
+  kind: /** @type {const} */ ("act"), // shown as a status line
   text: t("name.gone"),
   date: new Date(),
 });
@@ -75,6 +75,7 @@ form.addEventListener("submit", async (event) => {
 
 if (signIn instanceof VisitorSignIn) await signIn.restore();
 const returningUser = signIn.current;
+// The element with the id "elsewhere" asks visitors to open the chat from its site instead.
 if (returningUser) await resumeChat(returningUser);
 else if (usesAccounts && identityMode === "required") byId("elsewhere", HTMLElement).hidden = false;
 else if (usesAccounts) await startAnonymously();
@@ -131,6 +132,7 @@ async function resumeChat(person) {
  */
 function startChat({ user, displayName }, chosenName = "") {
   form.hidden = true;
+  // The contact form's element ids start with "reach".
   const visibleIds = ["you", "download", "forget", "chat", "reach-open"];
   for (const id of visibleIds) byId(id, HTMLElement).hidden = false;
   showName(displayName);
@@ -180,7 +182,7 @@ function startChat({ user, displayName }, chosenName = "") {
         setAvailable(data.deskHere);
         visit.report();
       },
-      [KEY.DESK]: ({ data }) => setAvailable(data.here),
+      [KEY.DESK]: ({ data }) => setAvailable(data.here), // true if an agent is available
       [KEY.QUEUE]: ({ data }) => queue.show(data.ahead),
       [KEY.RATE]: ({ data }) => rating.update(data),
       [KEY.MESSAGE]: ({ data }) => {
@@ -242,7 +244,7 @@ function startChat({ user, displayName }, chosenName = "") {
     contactForm.setAway(!isAvailable);
   }
 
-  /** Hide the composer. Keep the identity; otherwise a reload would bypass the block. */
+  /** Hide the composer. Keep the identity, or the customer could evade the block by reloading. */
   function showBlocked() {
     clearLocalData(user);
     for (const id of ["composer", "reach", "reach-open"]) byId(id, HTMLElement).hidden = true;
@@ -250,7 +252,7 @@ function startChat({ user, displayName }, chosenName = "") {
     byId("blocked", HTMLElement).hidden = false;
   }
 
-  /** @param {string} question sent as the customer's message; a draft is preserved */
+  /** @param {string} question a suggested question, to send without losing the current draft */
   function sendQuestion(question) {
     const { composer } = chat;
     const draft = composer.text;

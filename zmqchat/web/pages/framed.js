@@ -32,7 +32,8 @@ if (isInWidget()) {
 
 /** @param {Host} host */
 async function runHosted(host) {
-  // The 0.1 widget, which browsers may have cached, sends neither "look" nor "hasFocus".
+  // The fields `kept`, `who` and `look` are named by the widget protocol. Version 0.1 of the
+  // widget, which browsers may have cached, sends neither `look` nor `hasFocus`.
   const start = await host.start();
   const { lang, isOpen, hasFocus = true, kept: stored, who: hostUser, look: appearance } = start;
   if (!new URLSearchParams(location.search).has("lang")) languageSettings.requested.push(lang);
@@ -52,7 +53,7 @@ async function runHosted(host) {
   host.on("restore", () => setFrameVisible(true));
   host.on("close", () => setFrameVisible(false));
   await applySiteSettings(appearance ?? {});
-  host.post("filled"); // the frame is no longer blank
+  host.post("filled"); // tell the host that the frame has rendered its content
   // Imported late, because these modules read storage when they load.
   const { usesAccounts, api, desk, observers } = await import("./chat/session.js");
   const { HostEvents } = await import("./customer/host-events.js");
@@ -63,8 +64,8 @@ async function runHosted(host) {
     else host.post("error", { code, message });
   };
   if (appearance) {
-    // A "place" request asks for the host page's title and URL. Only widgets that send their
-    // appearance answer it; the 0.1 widget does not.
+    // Request the host page's title and URL; the message type for this is named "place". The 0.1
+    // widget, which sends no appearance, does not support this request.
     /** @type {((page: import("./customer/visit.js").PageLocation) => void)[]} */
     const pending = [];
     host.on("place", (page) => pending.splice(0).forEach((resolve) => resolve(page)));
@@ -90,7 +91,7 @@ async function runHosted(host) {
     hostPage.onChanged();
   });
   if (hostUser && !hasSiteIdentity()) await identify(hostUser);
-  classList.toggle("vouched", Boolean(hostUser?.token)); // the site has verified the user
+  classList.toggle("vouched", Boolean(hostUser?.token)); // CSS class for a site-verified user
   observers.push(new HostEvents(host, api, desk));
   document.body.inert = isOpen && !shouldFocus; // do not steal the focus from the host page
   await import("./customer.js");
@@ -116,15 +117,16 @@ async function applySiteSettings(appearance) {
 
 /**
  * @param {Host} host
- * @param {import("./customer/host.js").StartMessage["kept"]} storedValues from the host page
+ * @param {Record<"browser" | "tab", Record<string, string>>} storedValues from the host page
  */
 function useHostStorage(host, storedValues) {
   const areas = { browser: browserStorage, tab: tabStorage };
   for (const [area, storage] of Object.entries(areas)) {
     const stored = storedValues[/** @type {keyof typeof areas} */ (area)];
+    // Ask the host to store each change (message type "keep").
     storage.delegateTo(stored, (key, text) => host.post("keep", { area, key, text }));
   }
-  // "elsewhere" reports a value that another tab has stored.
+  // The host notifies this frame when another tab stores a value (message type "elsewhere").
   host.on("elsewhere", ({ key, text }) => {
     const oldValue = browserStorage.get(key) || null;
     browserStorage.cache(key, text);
@@ -149,13 +151,13 @@ function addCloseButton(host) {
     }
     close();
   };
-  addEventListener("keydown", onEscape, { capture: true }); // before an overlay closes
+  addEventListener("keydown", onEscape, { capture: true }); // runs before an overlay can close
   return button;
 }
 
 /**
  * @param {HTMLElement} fallback
- * @param {boolean} isReply whether the customer tapped an answer, and so expects the keyboard
+ * @param {boolean} isReply whether the customer tapped a message preview, and so wants to type
  */
 function focusInput(fallback, isReply = false) {
   const fields = FIELD_IDS.map((id) => byId(id, HTMLElement));

@@ -114,7 +114,7 @@ function createDateFormat(options) {
 
 /**
  * @param {string[]} items
- * @param {"narrow" | "long"} style "long" always puts "and" before the last item
+ * @param {"narrow" | "long"} style the long style always has "and" before the last item
  */
 export function formatList(items, style = "narrow") {
   return hasLocaleData() ? new Intl.ListFormat(locale, { style }).format(items) : items.join(", ");
@@ -215,8 +215,8 @@ function formatValue(value) {
 
 /**
  * Wrap a text in Unicode bidi isolates, like `<bdi>`, if its direction may differ from the page's.
- * Numbers are not wrapped: a visitor's default name contains a number, and isolates are not allowed
- * in names.
+ * Numbers are not wrapped: a visitor's default name contains a number, and names must not contain
+ * isolates.
  * @param {string} text
  */
 export function isolate(text) {

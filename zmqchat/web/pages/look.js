@@ -50,7 +50,7 @@ function updatePreview() {
   setText(embedCode, buildScriptTag({ site, ...appearance }));
   const focused = /** @type {HTMLElement} */ (document.activeElement);
   widget("boot", { ...appearance, site: "" });
-  if (matchMedia("(min-width: 801px)").matches) widget("open"); // on phones it would hide the form
+  if (matchMedia("(min-width: 801px)").matches) widget("open"); // on phones it covers the form
   /** @type {HTMLElement} */ (document.activeElement).blur();
   focused.focus({ preventScroll: true }); // keep the focus in the form
 }

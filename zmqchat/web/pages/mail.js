@@ -12,7 +12,8 @@ import { confirmDialog } from "./ui/confirm.js";
 import "./ui/theme.js";
 import { t } from "./i18n.js";
 
-// "open" continues a conversation; "stop" and "stop-alerts" unsubscribe a customer and an agent.
+// There are three link types: "open" continues a conversation, "stop" unsubscribes a customer, and
+// "stop-alerts" unsubscribes an agent.
 const LINK_PATTERN = /^#(open|stop|stop-alerts)=(.+)$/;
 const CHAT_PATH = "/";
 
@@ -35,7 +36,7 @@ async function openConversation() {
   location.replace(CHAT_PATH + location.search); // keeps the e-mail's language
 }
 
-/** This form is for agents, so the page needs a different title. */
+/** Show the unsubscribe form for agents, which needs a different page title. */
 function showAlertsForm() {
   for (const title of document.querySelectorAll("title,h1")) {
     title.setAttribute("data-i18n", "mail.alerts_title");

@@ -1,6 +1,6 @@
 /**
  * The service worker. It shows push messages, handles clicks on notifications, and serves an
- * offline page instead of the desk while no node responds. It caches no scripts and no
+ * offline page in place of the agent desk when no node is reachable. It caches no scripts and no
  * conversations.
  *
  * It is a classic script, because not all browsers support modules in service workers.
@@ -9,7 +9,7 @@
 const scope = /** @type {any} */ (self); // the type checker has no worker types here
 
 const DESK_PATH = /^\/desk(?:\/c\/[^/]+)?$/;
-const RENOTIFY_AFTER_MS = 30_000; // a notification that is replaced this soon makes no sound
+const RENOTIFY_AFTER_MS = 30_000; // replacing a notification within this time makes no sound
 
 scope.addEventListener("install", () => scope.skipWaiting());
 

@@ -2,7 +2,8 @@
  * The live preview in the settings: the customer page and the launcher, without a connection.
  *
  * @typedef {object} Preview The message from the parent page.
- * @property {Record<string, any>} values the site's settings by path, including unsaved input
+ * @property {Record<string, any>} values the site's settings, keyed by path, including unsaved
+ *   input
  * @property {boolean} [open]
  * @property {string} [language] the simulated visitor's language
  * @property {boolean} [away] show the chat as if no agent were available
@@ -13,7 +14,7 @@ import { byId, isRightToLeft, make, setText } from "./ui/dom.js";
 import { languageSettings } from "./ui/language-choice.js";
 import { browserStorage } from "./ui/storage.js";
 
-// Isolate the preview from the admin's language and theme, which the modules below read on import.
+// Use empty storage, so that the modules imported below ignore the admin's language and theme.
 browserStorage.delegateTo({}, () => {});
 const { chooseLanguage, DEFAULT_LANGUAGE, t } = await import("./i18n.js");
 const { Thread } = await import("./chat/thread.js");
@@ -45,6 +46,7 @@ addCloseButton();
 document.documentElement.classList.add("hosted");
 byId("chat", HTMLElement).hidden = false;
 byId("status", HTMLElement).dataset.state = "online";
+// "reach" is the id of the contact form.
 for (const id of ["composer", "reach", "settings-button"]) byId(id, HTMLElement).inert = true;
 await show({ values: {} });
 

@@ -84,7 +84,7 @@ function makeSettingsCard() {
   }
 }
 
-/** @param {number} [beforeId] append the entries older than this ID; omit to reload the list */
+/** @param {number} [beforeId] if set, append entries older than this ID; otherwise reload */
 function load(beforeId) {
   const requestId = ++requestCount;
   return attempt(errorLabel, async () => {

@@ -1,7 +1,7 @@
 /**
  * The page where agents sign in or reset their password. They sign in with a password, a passkey,
- * single sign-on or a one-time link. An agent who uses a link and has no password is asked to set a
- * password, because the link works only once.
+ * single sign-on or a one-time link. An agent who uses a link and has no password is asked to set
+ * one, because the link works only once.
  *
  * @typedef {import("./net/account.js").Account} Account
  */
@@ -88,8 +88,8 @@ function offerSso() {
 }
 
 /**
- * If account linking failed, show the error on the profile page. Signing in from this page instead
- * could create a second account.
+ * If account linking failed, show the error on the profile page. If the user stayed here and signed
+ * in again, that could create a second account.
  * @param {unknown} error
  */
 function redirectIfLinking(error) {
@@ -140,7 +140,8 @@ async function offerPasskey() {
 
 /**
  * @param {Promise<Account>} signInRequest
- * @param {import("./factors/dialogs.js").Send} [sendFactor] resends it with a second factor
+ * @param {import("./factors/dialogs.js").Send} [sendFactor] repeats the request, adding a second
+ *   factor
  */
 async function completeSignIn(signInRequest, sendFactor) {
   const account = await signInRequest.catch((error) => runSecondStep(error, sendFactor));

@@ -1,5 +1,6 @@
 /**
- * The statistics page for admins, leads and auditors. A date range in the URL opens "Over time".
+ * The statistics page for admins, leads and auditors. If the URL contains a date range, the page
+ * opens on the "Over time" tab.
  */
 
 import { requireSignIn } from "./desk/agent.js";

@@ -146,7 +146,7 @@ function updateRow(row, colleague) {
   setText(findElement("account"), isSelf ? t("team.own", { name: user }) : user);
   setText(findElement("role"), t(colleague.auditor ? "roles.auditor" : `team.${role}`));
   setText(findElement("memberships"), describeTeams(colleague));
-  // The viewer counts as offline ("gone") without an open desk; do not show that on their own row.
+  // An agent who has no desk page open counts as offline ("gone"). Hide that on the user's own row.
   const isSelfOffline = isSelf && presence === "gone";
   setText(findElement("state"), isInvited ? t("team.invited") : presenceTexts[presence]);
   setText(findElement("edit"), t("message.edit"));
@@ -320,7 +320,7 @@ async function copyLink() {
  * Run an action and show its error, if any.
  * @template T
  * @param {() => Promise<T>} action
- * @param {HTMLElement} output shows the error
+ * @param {HTMLElement} output the element that displays the error
  * @returns {Promise<T | undefined>}
  */
 async function attempt(action, output = errorLabel) {

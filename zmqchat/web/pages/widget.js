@@ -32,14 +32,14 @@
   const listeners = {};
   /** @type {any} */
   let hostUser = null; // the user passed to `identify`
-  /** @type {any} the user whom another tab signed out; restored if they sign in again */
+  /** @type {any} a user who signed out in another tab; restored if they sign in again */
   let formerUser = null;
   /** @type {HTMLIFrameElement | null} */
   let frame = null;
   /** @type {any} */
   let lastFocused; // gets the focus back when the chat closes
   /** @type {AnswerCard | undefined} */
-  let card; // loaded with the first answer
+  let card; // previews an agent's message; loaded on first use
   /** @type {import("./customer/answer-preview.js").Answer | null} */
   let preview = null;
   let isReady = false; // whether the frame has responded
@@ -181,12 +181,12 @@
     if (frame && isReady) frame.focus();
     else closeButton.focus();
     post("open", { isReply });
-    // Deferred until the chat opens: the host's error handler could end the chat in the other tab.
+    // Report this only now: the site's error handler might otherwise end the other tab's chat.
     if (formerUser) emit("error", { code: "unauthenticated", message: "ended in another tab" });
     formerUser = null;
   }
 
-  /** Reopen the chat if it was open on the previous page. Signed-in users need `identify` first. */
+  /** Reopen the chat if it was open on the last page. Signed-in users must be identified first. */
   function restore() {
     const wasOpen = tabData.all()[OPEN_KEY];
     if (!root.isConnected || isOpen || !wasOpen || isPhone() || !ownsStorage()) return;
@@ -240,9 +240,9 @@
     if (target) target.postMessage({ zmqchat: 1, type, ...fields }, origin());
   }
 
-  /** @type {Record<string, (data: any) => void>} by message type; "here": the frame is ready */
+  /** @type {Record<string, (data: any) => void>} handlers for the frame's messages, by type */
   const handlers = {
-    here(data) {
+    here(data) { // the frame has loaded and is ready to start
       isBlank = data.isBlank;
       clearTimeout(timer);
       if (isOpen && hasFocus() && frame) frame.focus();
@@ -253,12 +253,12 @@
       setUnread(0);
       setAnswer(null);
       const storedValues = { browser: localData.all(), tab: tabData.all() };
-      // Only frames served by release 0.2 read `lang`.
+      // The protocol dictates the field names below. Only frames served by release 0.2 read `lang`.
       const [, lang] = /,(en|zh)/.exec(`,${languages()},${navigator.languages}`) || [];
       const state = { isOpen, hasFocus: hasFocus() };
       post("start", { lang, look: getAppearance(), kept: storedValues, who: hostUser, ...state });
     },
-    filled() {
+    filled() { // the frame has rendered its content
       isBlank = false;
       render();
     },
@@ -268,7 +268,7 @@
       if (!isFinal && ++nodeIndex % ORIGINS.length) load();
       else fail("not_listed", `no site "${settings.site}" lists ${location.origin}`);
     },
-    keep({ area, key, text }) {
+    keep({ area, key, text }) { // the frame asks this page to store a value
       (area === "tab" ? tabData : localData).put(key, text);
       if (key === LANGUAGE_KEY) loadAppearance();
     },
@@ -278,7 +278,7 @@
     message: ({ message }) => emit("message", message),
     status: ({ status }) => emit("status", { status }),
     error: ({ code, message }) => emit("error", { code, message }),
-    // The frame asks for this page's title and URL. The query string may contain secrets.
+    // The frame asks for this page's title and URL. Omit the query, which may contain secrets.
     place: () =>
       post("place", { title: document.title, address: location.origin + location.pathname }),
   };
@@ -288,7 +288,7 @@
     if (data && data.zmqchat === 1 && handlers[data.type]) handlers[data.type](data);
   });
 
-  // Another tab of this site stored a value or changed the user.
+  // Another tab changed the user, or stored a value. Values are forwarded in "elsewhere" messages.
   addEventListener("storage", ({ key, newValue }) => {
     if (key === null || key === PREFIX + USER_KEY) {
       if (hostUser && hostUser.id === newValue) return;
@@ -314,7 +314,7 @@
     const current = `${location.href} ${document.title}`;
     if (!isReady || current === lastLocation) return;
     lastLocation = current;
-    post("moved");
+    post("moved"); // tell the frame that the URL or title has changed
   }
 
   // The public JavaScript API.

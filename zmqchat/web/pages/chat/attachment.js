@@ -12,9 +12,10 @@
  * @property {number | null} fraction upload progress from 0 to 1; null if not uploading
  *
  * @typedef {object} FileSource Provides the content of files.
- * @property {(conversation: string, id: string) => Promise<Blob>} stored downloads from a node
- * @property {(clientId: string) => {file: File | null, fraction: number}} unsent returns the local
- *   file of an unsent message, and its upload progress
+ * @property {(conversation: string, id: string) => Promise<Blob>} stored a function that downloads
+ *   the file of a stored message from a node
+ * @property {(clientId: string) => {file: File | null, fraction: number}} unsent a function that
+ *   returns the local file of an unsent message, and its upload progress
  */
 
 import { icon, make, setText } from "../ui/dom.js";

@@ -1,19 +1,20 @@
 /**
  * Renders one message: a list item with its author, text, time and delivery status.
  *
- * A seq is a message's sequence number in its conversation. The desk is the account that all agents
- * write as. A message is "stored" once a node has saved it, and "unsent" until then.
+ * A seq is a message's sequence number in its conversation. The desk is the shared account that all
+ * agents send messages from. A message is "stored" once a node has saved it, and "unsent" until
+ * then.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  * @typedef {import("../compose/unsent.js").Unsent} Unsent
  * @typedef {import("../ui/display-names.js").DisplayNames} DisplayNames
  *
- * @typedef {Unsent["state"] | "unanswered" | "lost"} DeliveryState "unanswered": no node has
- *   acknowledged the message in time. "lost": its file was lost in a page reload.
+ * @typedef {Unsent["state"] | "unanswered" | "lost"} DeliveryState A message is "unanswered" if no
+ *   node has acknowledged it in time, and "lost" if its file was lost in a page reload.
  *
  * @typedef {object} View The context for rendering messages from the user's point of view.
  * @property {string} desk the desk's account
- * @property {string} side the account that the user writes as: the customer's or the desk's
+ * @property {string} side the account that the user sends from: the customer's or the desk's
  * @property {string | null} agent display name of the signed-in agent
  * @property {DisplayNames} names
  * @property {import("./attachment.js").FileSource} files
@@ -24,7 +25,7 @@
  * @property {string} key
  * @property {string} author the author's display name
  * @property {string} account the author's account
- * @property {string | null} picture URL of the agent's picture, known only at the desk
+ * @property {string | null} picture URL of the agent's picture, available only on the agents' page
  * @property {boolean} isFromDesk
  * @property {boolean} isOwn whether it was sent from the account `View.side`
  * @property {string} text "" for a file without a caption

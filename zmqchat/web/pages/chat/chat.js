@@ -60,7 +60,7 @@ export class Chat {
    * @param {object} options
    * @param {string} options.user the current user's account
    * @param {string | null} options.agent display name of the signed-in agent
-   * @param {string} options.side the account that the user writes as: the customer's or the desk's
+   * @param {string} options.side the account that the user sends from: the customer's or the desk's
    * @param {string} options.desk the desk's account
    * @param {DisplayNames} options.names
    * @param {Api} options.api
@@ -68,7 +68,8 @@ export class Chat {
    * @param {(error: Refused, conversation: string) => void} options.onRefused called if a node
    *   rejects a history request
    * @param {(text: string) => void} options.onError
-   * @param {(conversation: string, seq: number) => void} [options.onRead] receives sent read marks
+   * @param {(conversation: string, seq: number) => void} [options.onRead] called after a read mark
+   *   is sent
    * @param {() => import("./timeline.js").ExtraRow[]} [options.extraRows] rows that are not
    *   messages
    */

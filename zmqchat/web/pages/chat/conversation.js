@@ -1,8 +1,8 @@
 /**
  * The loaded messages of one conversation, merged by seq.
  *
- * No network or DOM access. Once `isLoaded` is true, no message is missing between the oldest one
- * and the seq `contiguousSeq`.
+ * No network or DOM access. Once `isLoaded` is true, there are no gaps from the oldest loaded
+ * message up to `contiguousSeq`.
  *
  * A seq is a message's sequence number in its conversation.
  *
@@ -50,8 +50,8 @@ export class Conversation {
   }
 
   /**
-   * Record that the node has replayed every message up to `lastSeq`. A lower seq that is still
-   * missing does not exist.
+   * Record that the node has replayed every message up to `lastSeq`. Any earlier message that is
+   * still missing is known not to exist.
    * @param {number} lastSeq
    */
   markResumed(lastSeq) {
@@ -135,7 +135,7 @@ export class Conversation {
 
   /**
    * @param {Message[]} page
-   * @param {number} minSeq the range is complete at least up to this seq
+   * @param {number} minSeq a seq up to which the range is known to be complete
    */
   #markContiguous(page, minSeq) {
     this.contiguousSeq = Math.max(this.contiguousSeq, minSeq, page[page.length - 1]?.seq ?? 0);

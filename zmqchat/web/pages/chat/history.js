@@ -49,7 +49,7 @@ export class History {
     return this.#newerLoader.request();
   }
 
-  /** Like `loadNewer`, but also fetch the loaded messages again, as they may have been edited. */
+  /** Like `loadNewer`, but also refetch the messages already loaded, in case they were edited. */
   reload() {
     this.#pendingReloads += 1;
     return this.loadNewer();

@@ -1,11 +1,12 @@
 /**
  * Turns the URLs in a text into links.
  *
- * URLs must start with http:// or https:// and may contain letters of any script. Text in a script
- * without spaces, such as Chinese, is part of a URL only if it starts a URL segment: all of
- * "https://a.example/中文" is a link, but "https://a.example/x谢谢" ends after the x. URLs with
- * credentials stay text, because they can disguise the host. Only the first `MAX_LINKS` URLs are
- * linked, because creating thousands of links would freeze the page.
+ * URLs must start with http:// or https:// and may contain letters of any script. Some scripts,
+ * such as Chinese, put no space after a URL. Text in such a script counts as part of the URL only
+ * if it starts a segment: all of "https://a.example/中文" is a link, but "https://a.example/x谢谢" ends
+ * after the x. URLs that contain credentials are not linked, because they can disguise the host.
+ * Only the first `MAX_LINKS` URLs are linked, because creating thousands of links would freeze the
+ * page.
  */
 
 import { make } from "../ui/dom.js";

@@ -46,7 +46,7 @@ export function activateMessageActions(chat, focusField = () => byId("text", HTM
 }
 
 /**
- * Make the up arrow key in the empty message field edit the user's last message.
+ * Let the user edit their last message by pressing the up arrow key in the empty message field.
  * @param {Chat} chat
  */
 function editOnArrowUp(chat) {

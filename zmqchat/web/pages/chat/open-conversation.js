@@ -1,6 +1,6 @@
 /**
- * Keeps the open conversation complete: merges live messages by seq, requests missed messages with
- * a RESUME event after each reconnect, and fills remaining gaps from the history.
+ * Keeps the open conversation free of gaps. It merges live messages by seq, requests missed
+ * messages with a RESUME event after each reconnect, and fills remaining gaps from the history.
  *
  * Live messages are accepted before the history is loaded, so none is lost during loading.
  *
@@ -36,7 +36,7 @@ export class OpenConversation {
    * @param {() => void} options.onChanged
    * @param {(refused: Refused, conversation: string) => void} options.onRefused called if a node
    *   rejects a history request
-   * @param {() => void} options.onUnreachable called if no node responds with older messages
+   * @param {() => void} options.onUnreachable called if a load fails because no node responds
    * @param {number} [startSeq] seq of the message to start at instead of the newest
    */
   constructor(name, { api, send, onPage, onChanged, onRefused, onUnreachable }, startSeq = 0) {
@@ -79,7 +79,7 @@ export class OpenConversation {
     this.#pendingResume.extendTimeout();
   }
 
-  /** @param {ResumeResult} result the node has replayed all messages up to the seq `upTo` */
+  /** @param {ResumeResult} result its `upTo` field is the seq at which the replay ended */
   onResumed({ conversation, upTo, complete }) {
     if (!this.#pendingResume.isPending || conversation !== this.name) return;
     this.#pendingResume.stop();

@@ -1,6 +1,6 @@
 /**
- * An inline picture, loaded when it nears the viewport and released when it is far away. Its space
- * is always reserved to avoid layout shifts. A click opens the lightbox.
+ * An inline picture, loaded as it approaches the viewport and unloaded once it is far away. Its
+ * space is always reserved to avoid layout shifts. A click opens the lightbox.
  *
  * @typedef {import("./attachment.js").Attachment} Attachment
  */
@@ -136,7 +136,7 @@ function watchProximity(element, onChange) {
   observer.observe(element);
 }
 
-/** @param {IntersectionObserverEntry[]} entries includes removed elements */
+/** @param {IntersectionObserverEntry[]} entries may include elements that have been removed */
 function onIntersection(entries) {
   for (const entry of entries) proximityHandlers.get(entry.target)?.(entry.isIntersecting);
 }

@@ -8,7 +8,7 @@
 
 import { findFirstUnread } from "./timeline.js";
 
-const MAX_UNREAD = 500; // with more unread messages, open at the end instead
+const MAX_UNREAD = 500; // above this many unread messages, open at the end instead
 
 /**
  * @param {Thread} thread

@@ -48,8 +48,8 @@ export function authorName({ agent, sender }, { desk, side, names }) {
 }
 
 /**
- * Whether the current user wrote a message. Messages name an agent only by display name, so this
- * check is approximate; the node checks the account before it accepts an edit.
+ * Whether the current user wrote a message. A message identifies its agent only by display name, so
+ * this check is approximate; the node checks the account before it accepts an edit.
  * @param {Message} message
  * @param {QuoteView} view
  */

@@ -1,7 +1,7 @@
 /**
- * Read marks of both sides of the open conversation. The sides are the customer and the desk (all
- * agents). A read mark is the seq, or sequence number, of the last message that a side has read. A
- * mark only increases, so late and duplicate events are harmless.
+ * Tracks the read marks in the open conversation: one for the customer, and one for the desk (all
+ * agents). A read mark is the seq, or sequence number, of the last message read. A mark
+ * only increases, so late and duplicate events are harmless.
  *
  * The unread range is fixed when the conversation is opened and does not change as messages are
  * marked as read.

@@ -18,7 +18,7 @@ import { showToast } from "../ui/toasts.js";
 import { fitVisibleArea } from "../ui/visible-area.js";
 import { t } from "../i18n.js";
 
-/** The name of the desk's account, which all agents write as. */
+/** The name of the desk's account: the shared account that all agents send messages from. */
 export const desk = metaContent("zmqchat-desk");
 
 /** Whether the cluster uses accounts. If false (open mode), every name is trusted. */

@@ -42,7 +42,8 @@ export class Thread {
   /**
    * @param {object} options
    * @param {HTMLElement} options.log the scrolling element
-   * @param {HTMLButtonElement} options.newest jumps to the end; shown if there are unseen messages
+   * @param {HTMLButtonElement} options.newest the button that jumps to the end, shown if there are
+   *   unseen messages
    * @param {() => void} options.onReachedEnd called when the newest message becomes visible
    * @param {() => void} options.onLoadOlder called when the user requests older messages
    * @param {Record<string, (clientId: string) => void>} options.actions handlers for the buttons of

@@ -13,11 +13,11 @@
  *
  * @typedef {object} ExtraRow A row that is not a message, such as a note or the greeting.
  * @property {string} key
- * @property {"act" | "note" | "greeting" | "topic"} kind "act" is a status line, such as "Ann took
- *   this conversation". "topic" is the divider before a customer's new question.
+ * @property {"act" | "note" | "greeting" | "topic"} kind The kind "act" is a status line, such as
+ *   "Ann took this conversation". The kind "topic" is the divider before a customer's new question.
  * @property {string} title "" for none
  * @property {string} text
- * @property {Date} date determines its position
+ * @property {Date} date the time that determines the row's position
  */
 
 import { toDateKey } from "./days.js";

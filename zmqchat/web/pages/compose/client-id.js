@@ -1,5 +1,5 @@
 /**
- * Generates client ids, with which nodes deduplicate resent messages and notes.
+ * Generates client ids. Nodes use them to deduplicate messages and notes that are sent twice.
  */
 
 /**

@@ -12,7 +12,7 @@ import { MAX_MESSAGE_BYTES, byteLength } from "./limits.js";
 import { toWellFormed } from "../net/protocol.js";
 import { t, watchLanguage } from "../i18n.js";
 
-const WARNING_FRACTION = 0.9; // show the byte counter once the text exceeds this part of the limit
+const WARNING_FRACTION = 0.9; // show the byte counter above this fraction of the size limit
 
 export class Composer {
   /** Lets the desk page block sending, and observe changes to the text and the files. */

@@ -2,8 +2,8 @@
  * Drafts per user and conversation, persisted in browser storage.
  *
  * A draft is saved when the user pauses or the page is hidden. After it is sent, it is retained
- * until a node has stored the message, but the composer does not show it. `sentAs` then holds the
- * message's client id, which this page generated.
+ * until a node has stored the message, but the composer does not show it. Its `sentAs` field then
+ * holds the message's client id, which this page generated.
  *
  * @typedef {{text: string, sentAs: string}} Draft `sentAs` is "" until the draft is sent
  */

@@ -11,7 +11,8 @@ import { getAcceptValue } from "./file-kinds.js";
  * @param {HTMLButtonElement} options.button opens the file picker
  * @param {HTMLInputElement} options.picker
  * @param {(files: File[]) => void} options.onFiles
- * @returns {(onChosen: () => void) => void} opens the picker; `onChosen` is called before `onFiles`
+ * @returns {(onChosen: () => void) => void} a function that opens the picker. Its `onChosen`
+ *   callback runs before `onFiles`.
  */
 export function watchFiles({ zone, hint, button, picker, onFiles }) {
   picker.accept = getAcceptValue();
@@ -39,7 +40,7 @@ export function watchFiles({ zone, hint, button, picker, onFiles }) {
 
 /**
  * Return the pasted files, unless the clipboard also has text: some applications add a picture to
- * copied text. Text that only names the copied files does not count.
+ * copied text. Text that is merely a list of the copied files' names is ignored.
  * @param {DataTransfer | null} clipboard
  * @returns {File[]} empty if the text should be pasted
  */

@@ -15,7 +15,7 @@ const HEIC = "image/heic";
 const OFFICE = "application/vnd.openxmlformats-officedocument";
 const OPEN_DOCUMENT = "application/vnd.oasis.opendocument";
 
-/** Files of these reported types pass validation; the node detects their type from the content. */
+/** If the browser reports one of these types, accept the file and let the node detect its type. */
 const SNIFFED_TYPES = /^($|application\/octet-stream$|image\/(?!svg))/;
 
 /** @type {Readonly<Record<string, string>>} fallback media types by file extension */

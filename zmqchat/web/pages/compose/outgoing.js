@@ -59,7 +59,7 @@ export class Outgoing {
   }
 
   /**
-   * Send a text and files. The text becomes the caption of the first file.
+   * Send a message with optional files. The text becomes the caption of the first file.
    * @param {Envelope} envelope
    * @param {string} text
    * @param {File[]} files

@@ -1,6 +1,6 @@
 /**
- * Asks for confirmation before the user leaves a page that would lose data, such as files that are
- * selected or still uploading.
+ * Asks for confirmation before the user leaves the page, if leaving would lose data such as files
+ * that are selected or still uploading.
  */
 
 /** @type {(() => boolean)[]} */

@@ -1,16 +1,16 @@
 /**
  * Uploads the files of unsent messages one at a time, which keeps the messages in order.
  *
- * While no node responds, the upload is retried until the user cancels it. A file is retained until
- * its message is stored, because the uploaded copy may expire on the node and have to be sent
- * again.
+ * If no node responds, the upload is retried until it succeeds or the user cancels it. A file is
+ * retained until its message is stored, because the uploaded copy may expire on the node and have
+ * to be sent again.
  *
  * @typedef {import("../net/protocol.js").FileMetadata} FileMetadata
  * @typedef {import("../net/files.js").UploadRequest} UploadRequest
  *
  * @typedef {object} Upload
  * @property {UploadRequest} payload
- * @property {number} fraction uploaded so far, from 0 to 1
+ * @property {number} fraction the upload progress, from 0 to 1
  * @property {boolean} isDone
  */
 

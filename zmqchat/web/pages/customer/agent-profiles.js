@@ -1,6 +1,6 @@
 /**
- * Looks up the first name and picture of a message's agent. Nodes provide them only if both the
- * agent and an admin have agreed.
+ * Looks up the first name and picture of the agent who wrote a message. Nodes provide them only if
+ * both the agent and an admin have agreed.
  *
  * @typedef {import("../ui/display-names.js").PublicProfile} PublicProfile
  */

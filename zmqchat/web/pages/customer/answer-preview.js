@@ -35,7 +35,7 @@ export class AnswerPreview {
     this.#show = show;
   }
 
-  /** @param {Message} message a new or edited message from the desk, in any order */
+  /** @param {Message} message a new or edited message from an agent; may arrive out of order */
   async add(message) {
     if (message.seq <= this.#readSeq || !isNewer(message, this.#message)) return;
     this.#message = message;

@@ -82,6 +82,7 @@ export class Availability {
     }
     if (this.#lastMessageAt !== null) {
       const text = t("here.promise", { back: describeNextOpening(this.#openPeriods) });
+      // Rows of the kind "act" are displayed as status lines.
       extraRows.push({ key: "promise", kind: "act", title: "", text, date: this.#lastMessageAt });
     }
     return extraRows;

@@ -32,7 +32,7 @@ export function getContactPrompt(isAway) {
 }
 
 export class ContactForm {
-  #form = byId("reach", HTMLFormElement);
+  #form = byId("reach", HTMLFormElement); // the form's ids and text keys have the prefix "reach"
   #name = byId("reach-name", HTMLInputElement);
   #email = byId("reach-email", HTMLInputElement);
   #errorLabel = byId("reach-problem", HTMLElement);
@@ -143,7 +143,7 @@ export class ContactForm {
 
   async #submit() {
     const [name, email] = [this.#name, this.#email].map(({ value }) => value.trim());
-    this.#name.value = name; // spaces alone do not fill a required field
+    this.#name.value = name; // so that a name consisting only of spaces fails validation
     if (!this.#form.reportValidity()) return;
     this.#errorLabel.textContent = "";
     this.#form.toggleAttribute("aria-busy", true);

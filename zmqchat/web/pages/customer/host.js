@@ -8,12 +8,13 @@
  *
  * @typedef {object} StartMessage
  * @property {string} lang used with widgets up to 0.2; newer widgets put the languages in the URL
- * @property {{browser: Record<string, string>, tab: Record<string, string>}} kept the contents of
- *   the host's local storage and session storage
- * @property {HostUser | null} who the user that the host passed to `identify`
+ * @property {{browser: Record<string, string>, tab: Record<string, string>}} kept (protocol field
+ *   name) the values in the host's local storage and session storage
+ * @property {HostUser | null} who (protocol field name) the user passed to `identify`
  * @property {boolean} isOpen whether the frame is shown
  * @property {boolean} [hasFocus] whether the chat has keyboard focus
- * @property {import("./appearance.js").Appearance} [look] the widget's appearance
+ * @property {import("./appearance.js").Appearance} [look] (protocol field name) the widget's
+ *   appearance
  *
  * @typedef {object} HostUser The visitor as identified by the host.
  * @property {string} id "" for a visitor without an account on the site
@@ -37,7 +38,7 @@ export function isInWidget() {
 export class Host {
   #origin;
   /** @type {Record<string, (data: any) => void>} */
-  #handlers = { moved: () => hostPage.onChanged() }; // "moved": the host has navigated
+  #handlers = { moved: () => hostPage.onChanged() }; // sent when the host page navigates
 
   /** @returns {Promise<Host>} resolves when an allowed host sends "hello" */
   static connect() {
@@ -67,7 +68,7 @@ export class Host {
 
   /**
    * Notify the host that this page has loaded (message type "here"). The host shows a placeholder
-   * until this page has rendered and sends "filled".
+   * until this page reports that it has rendered (message type "filled").
    * @returns {Promise<StartMessage>} the host's reply, which precedes all its other messages
    */
   start() {

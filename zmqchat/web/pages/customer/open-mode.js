@@ -1,5 +1,6 @@
 /**
- * Customer sign-in in open mode, where every name is trusted and serves as the account name.
+ * Customer sign-in in open mode, which has no authentication: the name that the customer enters
+ * becomes their account name.
  *
  * @typedef {import("../net/api.js").Api} Api
  */

@@ -31,7 +31,7 @@ export class RatingForm {
   #isCommenting = false; // whether the comment field is open and not yet submitted
   #pendingRating = ""; // the chosen rating, until a node confirms it
   #wasShown = false; // once shown, the form stays visible to display the result
-  #needsResend = false; // whether the rating may have been lost with a connection
+  #needsResend = false; // whether the rating may have been lost when the connection dropped
 
   /** @param {(event: object) => boolean} send */
   constructor(send) {
@@ -61,7 +61,7 @@ export class RatingForm {
     watchLanguage(() => this.#render());
   }
 
-  /** After a reconnect, make the next `update` resend a rating that no node has confirmed. */
+  /** Handle a reconnect. If no node has confirmed the rating, the next `update` call resends it. */
   connected() {
     this.#needsResend = true;
   }

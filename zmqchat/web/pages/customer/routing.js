@@ -5,7 +5,7 @@
  *
  * @typedef {object} Topic A team that customers can choose.
  * @property {string} id
- * @property {string} name shown if there is no label in the visitor's languages
+ * @property {string} name the fallback if there is no label in the visitor's languages
  * @property {import("./site-settings.js").Texts} label
  */
 
@@ -64,7 +64,7 @@ export class Routing {
   /** @param {{key?: number, data?: object}} event an outgoing event */
   addRoute(event) {
     if (this.#settings === null || event.key !== KEY.MESSAGE) return event;
-    // Send the preferred language, which a team may speak even if the chat has no such translation.
+    // Send the preferred language even if the chat is not translated into it: a team may speak it.
     const { site, address, language, chatLanguage } = describeVisit(this.#page, preferredTags()[0]);
     const route = {
       site,

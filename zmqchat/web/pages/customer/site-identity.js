@@ -9,7 +9,7 @@
 import { Refused, Unreachable } from "../net/rest.js";
 import { storeIdentity, loadIdentity } from "./visitor.js";
 
-export const SITE_SEPARATOR = ":"; // separates site and user in an account name
+export const SITE_SEPARATOR = ":"; // separates the site from the user id in an account name
 
 /**
  * Whether a site identity is stored and not yet due for renewal. It belongs to the current user,

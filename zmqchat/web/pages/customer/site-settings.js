@@ -10,10 +10,10 @@
  * @property {Texts} [greeting]
  * @property {Texts} [questions] suggested questions, one per line
  * @property {Texts} [awayMessage]
- * @property {{ask?: string, when?: string, question?: Texts}} contact the contact form: `ask` is
- *   whether it is optional, required or off, and `when` is "before" to show it before the first
- *   message
- * @property {string} language used if there is no text in the visitor's languages
+ * @property {{ask?: string, when?: string, question?: Texts}} contact the contact form's settings.
+ *   The `ask` field is "optional", "required" or "off". If the `when` field is "before", the form
+ *   is shown before the first message.
+ * @property {string} language the fallback if there is no text in the visitor's languages
  */
 
 import { closestTag, preferredTags } from "../ui/language-choice.js";

@@ -1,4 +1,4 @@
-/** Shows the customer that an agent is typing, by first name if the agent's profile is public. */
+/** Shows the customer that an agent is typing, and names the agent if their profile is public. */
 
 import { TypingTracker } from "../chat/typing.js";
 import { byId } from "../ui/dom.js";

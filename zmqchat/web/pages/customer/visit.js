@@ -18,7 +18,7 @@ import { Refused, Unreachable } from "../net/rest.js";
 const MAX_FIELD_LENGTH = 64; // in characters
 const MAX_TITLE_LENGTH = 200;
 const MAX_URL_LENGTH = 1000;
-const LANGUAGE_DELAY_MS = 1000; // debounces arrow key presses in the language menu
+const LANGUAGE_DELAY_MS = 1000; // waits until the user stops moving through the language menu
 
 /** State and hooks of the host page. The defaults apply without a host. */
 export const hostPage = {
@@ -106,7 +106,7 @@ export class VisitReporter {
 }
 
 /**
- * Return the user's details for the request body. The API calls unverified details `said`.
+ * Return the user's details for the request body. Unverified details go in a field named `said`.
  * @param {HostUser | null} user
  */
 function getUserDetails(user) {

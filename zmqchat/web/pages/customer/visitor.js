@@ -2,8 +2,8 @@
  * Customer sign-in when the cluster uses accounts: reuses the stored identity or requests a new
  * one.
  *
- * The identity is in browser storage and also in a cookie set by the node, because Safari clears
- * local storage after seven days without a visit. Cross-site frames have no such cookie.
+ * The identity is saved in browser storage and also in a cookie set by the node, because Safari
+ * clears local storage after seven days without a visit. Cross-site frames have no such cookie.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/credentials.js").Credentials} Credentials
@@ -48,7 +48,9 @@ export class VisitorSignIn {
     return this.#identity;
   }
 
-  /** Restore the identity from the cookie if storage was cleared, or set a missing cookie. */
+  /**
+   * Restore the identity from the cookie if storage was cleared. Set the cookie if it is missing.
+   */
   async restore() {
     if (browserStorage.isDelegated) return;
     const hasCookie = metaContent("zmqchat-returns") === "yes";

@@ -1,9 +1,9 @@
 /**
- * The base of the panels for assigning, snoozing and scheduling. A panel stays open until its
+ * The common part of the "Assign", "Snooze" and "Send later" panels. A panel stays open until its
  * request has succeeded, so that nothing typed is lost.
  *
  * @typedef {{act: string, msg: string, to?: string, team?: string,
- *   until?: string | null}} ActionFields `act` names the action, such as "snooze"
+ *   until?: string | null}} ActionFields The field `act` names the action, such as "snooze".
  * @typedef {(fields: ActionFields) => Promise<unknown>} SubmitAction throws if the request fails
  */
 

@@ -1,4 +1,4 @@
-/** Confirms the latest action in a toast. Undo stays in the menu until the next action. */
+/** Confirms the latest action in a toast. The menu offers "Undo" until the next action. */
 
 import { byId, make } from "../ui/dom.js";
 import { showToast } from "../ui/toasts.js";

@@ -72,7 +72,10 @@ async function offerDownload() {
   (await loadTranscriptPanel())?.openTranscriptPanel(downloadButton, api, name, names.get(name));
 }
 
-/** Load writing-tools.js when a conversation is opened. If that fails, the next one retries. */
+/**
+ * Load writing-tools.js when a conversation is opened. If that fails, retry when another one is
+ * opened.
+ */
 function activateWritingTools() {
   /** @type {import("./writing-tools.js").WritingTools | null} */
   let tools = null;
@@ -117,7 +120,10 @@ function onClick(button, action) {
   button.addEventListener("click", ({ detail }) => detail > 1 || action());
 }
 
-/** @param {HTMLElement} button if it is hidden, its panel opens at the overflow menu instead */
+/**
+ * Return where to open a button's panel: at the button or, if it is hidden, at the overflow menu.
+ * @param {HTMLElement} button
+ */
 function anchorFor(button) {
   return button.offsetParent === null ? more : button;
 }

@@ -4,7 +4,7 @@
 export const linkedAssignee =
   new URLSearchParams(location.search).get("assignee") ?? history.state?.assignee;
 
-/** @param {string} assignee whose conversations to list; "" for the unassigned ones */
+/** @param {string} assignee the agent to filter by; "" for unassigned conversations */
 export function assigneePath(assignee) {
   return "/desk?" + new URLSearchParams({ assignee });
 }

@@ -1,5 +1,5 @@
 /**
- * The signed-in agent in "accounts" mode: sign-in check, cookie renewal and sign-out.
+ * Checks the agent's sign-in, renews the cookie, and handles sign-out. Used only with accounts.
  *
  * @typedef {import("../net/protocol.js").Account} Account
  *

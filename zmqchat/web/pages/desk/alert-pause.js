@@ -1,4 +1,6 @@
-/** Pauses and resumes the agent's alerts, and shows a strip over the lists during a pause. */
+/**
+ * Pauses and resumes the agent's alerts, and shows a banner above the lists while they are paused.
+ */
 
 import { t, watchLanguage } from "../i18n.js";
 import { postSignedIn, requestOwnNode } from "../net/account.js";

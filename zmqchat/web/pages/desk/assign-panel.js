@@ -3,7 +3,8 @@
  *
  * @typedef {import("../ui/listbox.js").ListOption} ListOption
  * @typedef {Omit<ListOption, "label"> & {label: string, to?: string, team?: string}} Recipient
- * @typedef {import("../net/protocol.js").Colleague} Colleague `here` is true if available
+ * @typedef {import("../net/protocol.js").Colleague} Colleague Its field `here` is true if the
+ *   colleague is available.
  */
 
 import { t } from "../i18n.js";
@@ -84,7 +85,7 @@ export function openAssignPanel(options) {
   };
   search.addEventListener("input", () => render());
   render();
-  let isPressed = false; // replacing a pressed row would lose the click
+  let isPressed = false; // re-rendering during a mouse press would lose the click
   list.element.addEventListener("mousedown", () => (isPressed = true));
   Promise.all([api.workload(), team.reload(), directory?.reload()]).then(
     ([{ agents }]) => {

@@ -1,4 +1,4 @@
-/** Limits the "All" list to one colleague's open conversations, after a click in the statistics. */
+/** Limits the "All" list to one agent's open conversations. The statistics page links here. */
 
 import { byId, make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";

@@ -1,4 +1,7 @@
-/** Reports to the node whether the agent is looking at this page: it is visible and in use. */
+/**
+ * Reports to the node whether the agent is looking at this page, meaning that the page is visible
+ * and has had recent input.
+ */
 
 import { KEY } from "../net/protocol.js";
 import { isPageVisible } from "../ui/visibility.js";

@@ -1,6 +1,6 @@
 /**
- * The agent's away status, set manually or after an idle timeout. Input on any of the agent's pages
- * clears a status that was set by the timeout.
+ * The agent's away status, set manually or after an idle timeout. If the timeout set the status,
+ * any input on one of the agent's pages clears it.
  *
  * @typedef {import("../net/api.js").Api} Api
  */
@@ -57,8 +57,8 @@ export class AwayStatus {
   }
 
   /**
-   * Adopt a status that the agent set on another page. An adopted away status counts as automatic,
-   * so input on this page clears it.
+   * Adopt a status that the agent set on another page. If that status is "away", treat it as set by
+   * the timeout, so that input on this page clears it.
    * @param {string[]} available accounts of the available agents
    */
   onTeamEvent(available) {

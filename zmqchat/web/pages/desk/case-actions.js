@@ -3,8 +3,9 @@
  * next waiting conversation.
  *
  * A case is a conversation's handling state, such as its assignee and whether it is done. In a
- * request, `act` names the action ("give" assigns, "give_back" unassigns), and `seen` is the
- * assignee that the agent saw. A seq is a message's sequence number in its conversation.
+ * request, the field `act` names the action, such as "give" (assign) or "give_back" (unassign). The
+ * field `seen` holds the assignee that the agent saw. A seq is a message's sequence number in its
+ * conversation.
  *
  * @typedef {import("./case-requests.js").Action} Action
  * @typedef {import("./case-requests.js").CaseSnapshot} CaseSnapshot
@@ -70,7 +71,7 @@ export async function markDone() {
   if (await askForLabel()) await closeCase(target);
 }
 
-/** Send the answer. Once it is stored, close the case, unless anyone else wrote meanwhile. */
+/** Send the answer. Once it is stored, close the case, unless another message has arrived. */
 export async function sendAndDone() {
   const target = snapshot();
   const { conversation } = target;

@@ -6,7 +6,7 @@
  * state, such as its assignee and whether it is done.
  *
  * @typedef {{act: string, to?: string, team?: string, until?: string | null, msg?: string,
- *   thanks?: boolean}} Action `act` names the action; "give" is a handover
+ *   thanks?: boolean}} Action The field `act` names the action. A handover is named "give".
  *
  * @typedef {object} CaseSnapshot What the agent saw; the node refuses actions based on stale state.
  * @property {string} conversation
@@ -14,7 +14,7 @@
  * @property {number} seq the newest message's seq
  */
 
-const HANDOVER_MS = 5000; // maximum delay between a handover and the hiding of its conversation
+const HANDOVER_MS = 5000; // how long after a handover its conversation may still disappear
 
 export class CaseRequests {
   #api;
@@ -62,7 +62,7 @@ export class CaseRequests {
   /**
    * @param {string} conversation
    * @param {Action} action
-   * @param {Promise<unknown>} request its errors are reported by the caller
+   * @param {Promise<unknown>} request the pending request; the caller reports any error
    */
   #trackHandover(conversation, action, request) {
     const result = request.then(() => this.recipientName(action)).catch(() => "");

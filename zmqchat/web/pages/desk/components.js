@@ -3,7 +3,8 @@
  *
  * A seq is a message's sequence number in its conversation. The roster holds the desk's summary of
  * each conversation. A case is a conversation's handling state, such as its assignee, and its
- * entries are notes and actions. `desk` is the shared account that all agents write as.
+ * entries are notes and actions. The `desk` constant names the shared account that all agents send
+ * messages from.
  */
 
 import { goToSignIn } from "../net/account.js";
@@ -175,7 +176,7 @@ const session = startSession(account?.user ?? desk, {
     away?.disconnected();
   },
   onEnded: (closeKind, cause) => {
-    if (!account || cause === "signed_out") return; // the sign-out button leaves the page itself
+    if (!account || cause === "signed_out") return; // the sign-out button handles the redirect
     if (closeKind === "banned") onDisabled(account.user);
     if (closeKind === "signed-out" || closeKind === "unknown") leaveIfSignedOut();
   },
@@ -307,7 +308,7 @@ function renderWithThread() {
 }
 
 /**
- * Run a background request, and pass a rejection by the node on to the session.
+ * Await a background request. If the node rejects it, let the session handle the error.
  * @param {Promise<void> | undefined} request
  */
 export async function reportErrors(request) {

@@ -20,7 +20,8 @@ import { formatDueTime, formatWaitTime } from "./relative-time.js";
 
 const loadCopyLink = onDemand(() => import("./copy-link.js"));
 
-// On phones the name needs the full width, so the label, flag and link move to the customer panel.
+// On phones, the customer's name needs the full width, so the label, flag and link move to the
+// customer panel.
 watchPhoneLayout((isPhone) => {
   byId(isPhone ? "close-details" : "details", HTMLElement).before(byId("case-tools", HTMLElement));
 });

@@ -1,6 +1,7 @@
 /**
- * Shows the selected customer's profile and whether they are blocked. The API returns the data that
- * the site has signed in `proven`, and unverified data in `said`; each gets its own section.
+ * Shows the selected customer's profile and whether they are blocked. The profile has two sections
+ * of data from the site: verified data (the API field `proven`) and unverified data (the API field
+ * `said`).
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Details} Details

@@ -1,4 +1,4 @@
-/** A scrolling list of customers, whose rows stay in place under the pointer. */
+/** A scrolling list of customers. Its rows are not reordered while the pointer is over it. */
 
 import { make, setText } from "../ui/dom.js";
 import { makeRow } from "./rows.js";
@@ -62,7 +62,7 @@ export class CustomerList {
     this.#list.reveal(name);
   }
 
-  /** Release the frozen row order, even under the pointer. */
+  /** Unfreeze the row order, even if the pointer is over the list. */
   reset() {
     this.#order.reset();
   }

@@ -2,8 +2,8 @@
  * The case entries (actions and notes) of the open conversation. Entries are loaded with the
  * conversation, updated by events, and reloaded if an event was missed.
  *
- * A case is a conversation's handling state, such as its assignee and whether it is done. Among
- * the kinds of entries, "give" assigns, "give_back" unassigns, and "good" and "bad" are ratings.
+ * A case is a conversation's handling state, such as its assignee and whether it is done. The entry
+ * kinds include "give" (assigned), "give_back" (unassigned), and "good" and "bad" (ratings).
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").CaseEntry} CaseEntry
@@ -11,8 +11,8 @@
  * @typedef {import("../chat/timeline.js").ExtraRow} ExtraRow
  *
  * @typedef {object} NameLookup
- * @property {(user: string) => string} agent returns a colleague's display name
- * @property {(id: string) => string} team returns a team's name
+ * @property {(user: string) => string} agent a function that returns a colleague's display name
+ * @property {(id: string) => string} team a function that returns a team's name
  */
 
 import { CoalescedLoad } from "../net/coalesced-load.js";

@@ -3,8 +3,8 @@
  * first, up to the requested number of rows.
  *
  * Changes during a load arrive as events, which the roster merges. A full load replaces the
- * roster's contents. Partial loads (`loadMore` and `catchUp`) are merged into the roster. The API
- * calls the rows of the list "heads".
+ * roster's contents. Partial loads (`loadMore` and `catchUp`) are merged into the roster. In the
+ * API, a row of the list is called a "head".
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("./roster.js").Roster} Roster
@@ -84,7 +84,9 @@ export class Inbox {
     return this.#catchUpLoader.request();
   }
 
-  /** @param {number} label id of the label whose latest page of conversations to load */
+  /**
+   * @param {number} label a label id; the newest page of conversations with this label is loaded
+   */
   async loadLabelled(label) {
     this.#merge(await this.#api.conversations(undefined, PAGE_SIZE, undefined, label));
   }
@@ -110,7 +112,7 @@ export class Inbox {
     this.#onChanged();
   }
 
-  /** Snoozed conversations can be older than the loaded part of the list. */
+  /** Load snoozed conversations separately, since they can be older than the loaded rows. */
   async #loadSnoozed() {
     try {
       await this.#loadAllPages("snoozed");
@@ -121,7 +123,7 @@ export class Inbox {
   }
 
   /**
-   * Load every page of a list, so that waiting customers appear however old their conversation is.
+   * Load every page of a list, so that even very old conversations are included.
    * @param {"waiting" | "mine" | "snoozed"} list
    */
   async #loadAllPages(list) {

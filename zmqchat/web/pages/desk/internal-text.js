@@ -1,7 +1,7 @@
 /**
- * Blocks an answer that does not seem meant for the customer: a "/" search for a saved reply, or a
- * mention of a colleague. Sending it anyway requires a button click, because agents may press Enter
- * twice out of habit.
+ * Blocks a message that is probably not meant for the customer: a "/" search for a saved reply, or
+ * a mention of a colleague. Sending it anyway requires a button click, because agents may press
+ * Enter twice out of habit.
  */
 
 import { byId, setText } from "../ui/dom.js";

@@ -1,7 +1,7 @@
 /**
  * Caches all labels, and the setting that asks for a label when a case is closed. No event reports
- * label changes, so the list is reloaded when an unknown id appears, or when it is used and older
- * than `MAX_AGE_MS`.
+ * label changes, so the list is reloaded when an unknown id appears, and on use if it is older than
+ * `MAX_AGE_MS`.
  *
  * @typedef {import("../ui/label-chip.js").Label} Label
  */

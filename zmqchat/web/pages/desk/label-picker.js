@@ -1,5 +1,5 @@
 /**
- * The panel that adds a label to the current topic, removes one, or creates one from typed text.
+ * The panel for adding and removing the current topic's labels. Typing a new name creates a label.
  *
  * A topic starts with a customer's question and ends when the case is closed.
  *

@@ -1,5 +1,6 @@
 /**
- * Labels at the desk: the button above the conversation, the list filter, and the topic history.
+ * The desk's label controls: the button above the conversation, the list filter, and the topic
+ * history.
  *
  * A topic starts with a customer's question and ends when the case is closed.
  */
@@ -50,7 +51,7 @@ export async function askForLabel() {
   return !labels.asksOnClose || currentLabels().length > 0 || openPicker(true);
 }
 
-/** @param {number | null} id null shows all conversations */
+/** @param {number | null} id a label id, or null to show all conversations */
 function filterByLabel(id) {
   filter.value = String(id ?? "");
   filter.classList.toggle("active", id !== null);

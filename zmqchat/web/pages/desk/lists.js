@@ -1,9 +1,9 @@
 /**
- * The desk's lists: waiting, mine, online, all and snoozed.
+ * The desk's five lists: "waiting", "mine", "online", "all" and "snoozed".
  *
  * The waiting and snoozed lists are sorted in queue.js, and omit cases assigned to available
- * colleagues. The other lists are sorted by latest message. Customers without messages follow in
- * name order. Closed cases are hidden or moved to the end, except in "all". Conversations with
+ * colleagues. The other lists are sorted by latest message. Customers without messages come last,
+ * sorted by name. Closed cases are hidden or moved to the end, except in "all". Conversations with
  * unread notifications come first in "waiting" and "mine".
  *
  * A case is a conversation's handling state, such as its assignee and whether it is done.
@@ -133,7 +133,7 @@ export class Lists {
     this.#onChanged();
   }
 
-  /** Release the frozen row order, after a filter change or an erasure. */
+  /** Unfreeze the row order, after a filter change or after a customer was erased. */
   reset() {
     for (const name of LISTS) this.#lists[name].reset();
   }
@@ -244,7 +244,7 @@ export class Lists {
     return { ...state, waitingSince: mentions?.notifiedAt(name, newest) ?? null };
   }
 
-  /** Split the waiting customers; `others` are reserved for available colleagues. */
+  /** Split the waiting customers. Those reserved for a colleague are returned as `others`. */
   #findWaiting() {
     const { roster, team } = this.#sources;
     const all = sortWaiting(roster.names, (name) => this.#getQueuedCase(name));

@@ -4,7 +4,8 @@
  * @typedef {import("../ui/listbox.js").ListOption & {label: string}} MentionOption
  *
  * @typedef {object} Mentionable
- * @property {import("../net/protocol.js").Colleague[]} colleagues available ones (`here`) first
+ * @property {import("../net/protocol.js").Colleague[]} colleagues sorted with the available ones
+ *   first; their field `here` is true
  * @property {import("../net/protocol.js").TeamInfo[]} teams
  */
 

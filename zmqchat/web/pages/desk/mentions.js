@@ -101,8 +101,9 @@ export class Mentions {
 
   /**
    * @param {string} conversation
-   * @returns {boolean} whether to list the conversation under "mine" regardless of its assignee;
-   *   true until the case is closed or the agent opens another conversation
+   * @returns {boolean} whether to show the conversation in the "Mine" list regardless of its
+   *   assignee. Once opened, it stays listed until the case is closed or the agent opens another
+   *   conversation.
    */
   isListed(conversation) {
     return this.#authors.has(conversation) || conversation === this.#pinned;
@@ -112,7 +113,7 @@ export class Mentions {
    * @param {string} conversation a conversation assigned to this agent
    * @param {import("../net/protocol.js").Message | null} newest its latest message
    * @returns {string | null} the time of the latest handover or note for this agent; null if
-   *   anyone but its author has written to the customer since
+   *   someone other than its author has written in the conversation since then
    */
   notifiedAt(conversation, newest) {
     if (!this.#hasRequestedAll) this.reload();
@@ -123,7 +124,7 @@ export class Mentions {
     return newest.createTime <= item.time || newest.agent === item.authorName ? item.time : null;
   }
 
-  /** Show the number of highlighted conversations on the "mine" tab, for screen readers. */
+  /** Show the number of highlighted conversations on the "Mine" tab, for screen readers. */
   showCount() {
     const count = this.#authors.size;
     this.#badge.hidden = count === 0;

@@ -39,7 +39,7 @@ export class Navigation {
 
   /**
    * @param {string} name
-   * @param {boolean} [byPointer] whether it was clicked or tapped; then the composer gets the focus
+   * @param {boolean} [byPointer] whether it was clicked or tapped; if so, focus the composer
    */
   open(name, byPointer = false) {
     this.#components.select(name);
@@ -93,7 +93,7 @@ export class Navigation {
     if (name !== null) this.openForReply(name);
   }
 
-  /** Cycle through this agent's own waiting customers, conversations with notifications first. */
+  /** Cycle through this agent's waiting customers, starting with any that have notifications. */
   openOwnWaiting() {
     const { chat, lists } = this.#components;
     const names = lists.myWaiting;

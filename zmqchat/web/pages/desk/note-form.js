@@ -76,7 +76,7 @@ export class NoteForm {
     this.#showHint();
   }
 
-  /** @param {string} name a conversation; the open one never counts as having a draft */
+  /** @param {string} name a conversation; the result is always false for the open one */
   hasDraft(name) {
     return name !== this.#name && this.#getDraft(name).trim() !== "";
   }
@@ -159,7 +159,7 @@ export class NoteForm {
     this.#picker ??= module && new module.MentionPicker(this.#field, this.#getMentionable);
   }
 
-  /** @param {...string} sentences empty to show the default hint */
+  /** @param {...string} sentences the hint text; pass none to show the default hint */
   #showHint(...sentences) {
     const text = sentences.length > 0 ? sentences.join(" ") : t("note.hint");
     setText(byId("note-hint", HTMLElement), text);

@@ -1,6 +1,7 @@
 /**
- * Switches between the lists, the conversation and the customer on screens too small for all three.
- * The pane and the conversation are saved in the browser's history, for reloading and going back.
+ * Switches between the lists, the conversation and the customer panel on screens too small for all
+ * three. The pane and the conversation are saved in the browser's history, so that reloading and
+ * the Back button work.
  *
  * @typedef {"list" | "chat" | "customer"} Pane
  */
@@ -18,10 +19,10 @@ export class Panes {
 
   /**
    * @param {HTMLElement} desk
-   * @param {object} buttons navigation on small screens
-   * @param {HTMLButtonElement} buttons.back returns from the conversation to the lists
-   * @param {HTMLButtonElement} buttons.details opens the customer panel
-   * @param {HTMLButtonElement} buttons.close closes the customer panel
+   * @param {object} buttons the navigation buttons for small screens
+   * @param {HTMLButtonElement} buttons.back the button that leads back to the lists
+   * @param {HTMLButtonElement} buttons.details the button that opens the customer panel
+   * @param {HTMLButtonElement} buttons.close the button that closes the customer panel
    * @param {object} options
    * @param {() => void} options.focusList
    * @param {() => void} options.onChanged called when another pane is shown
@@ -69,7 +70,7 @@ export class Panes {
     try {
       history[isNew ? "pushState" : "replaceState"](state, "", deskPath(conversation));
     } catch (error) {
-      if (!(error instanceof DOMException)) throw error; // Safari limits the rate of changes
+      if (!(error instanceof DOMException)) throw error; // Safari rate-limits history updates
     }
   }
 
@@ -101,8 +102,8 @@ export class Panes {
 
   /**
    * @param {Pane} pane
-   * @param {HTMLButtonElement} button gets the focus if it is visible, because the clicked button
-   *   is now hidden
+   * @param {HTMLButtonElement} button the button to focus, if it is visible. The button that was
+   *   clicked is now hidden.
    */
   #switchTo(pane, button) {
     this.#show(pane);

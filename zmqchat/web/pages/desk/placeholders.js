@@ -1,6 +1,7 @@
 /**
  * Fills in the placeholders in saved replies: `{name}` and `{first name}` (the customer), and
- * `{agent}`. Matching ignores case and spaces, and accepts the full-width forms of Chinese keyboards.
+ * `{agent}`. Matching ignores case and spaces, and accepts the full-width punctuation that Chinese
+ * keyboards produce.
  *
  * If the customer has no name, `{first name|there}` becomes "there". A placeholder without a
  * fallback is removed: "Hi {name}, …" becomes "Hi, …".

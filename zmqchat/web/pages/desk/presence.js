@@ -44,7 +44,8 @@ export class Presence {
 
   /**
    * @param {(node: string) => Promise<OnlineList>} fetchList
-   * @param {import("../ui/display-names.js").DisplayNames} names receives display names
+   * @param {import("../ui/display-names.js").DisplayNames} names the cache to update with the
+   *   users' display names
    * @param {() => void} onChanged
    */
   constructor(fetchList, names, onChanged) {
@@ -54,7 +55,7 @@ export class Presence {
   }
 
   /**
-   * Follow the list of the newly connected node.
+   * Start tracking the online list of the node that the page has just connected to.
    * @param {string} node
    */
   follow(node) {

@@ -1,5 +1,5 @@
 /**
- * The order of waiting and snoozed conversations, and which wait times are highlighted.
+ * Sorts waiting and snoozed conversations, and decides which wait times to highlight.
  *
  * A case is a conversation's handling state, such as its assignee and whether it is done.
  *
@@ -11,7 +11,7 @@ export const LONG_WAIT_MS = 10 * 60_000;
 const ROWS_PER_HIGHLIGHT = 10; // at most one row in ten is highlighted
 
 /**
- * Whether a case has woken from a snooze and is still waiting.
+ * Whether a case's snooze has ended and the case is still waiting.
  * @param {Case | null} caseState
  */
 export function isWoken(caseState) {
@@ -21,7 +21,8 @@ export function isWoken(caseState) {
 /**
  * @param {string[]} names
  * @param {CaseLookup} getCase
- * @returns {string[]} waiting customers: woken from a snooze first, then urgent, then longest wait
+ * @returns {string[]} the waiting customers. Cases whose snooze has ended come first, then urgent
+ *   cases, then the rest. Within each group, the longest wait comes first.
  */
 export function sortWaiting(names, getCase) {
   return sortByKey(names, (name) => {

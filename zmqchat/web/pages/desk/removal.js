@@ -70,12 +70,12 @@ export class RemovalHandler {
     const hasDraft = chat.hasDraft(conversation) || noteForm.hasDraft(conversation);
     this.#close();
     this.#onChanged();
-    // The event that hides a conversation can arrive before the response to the handover.
+    // If this agent reassigned the conversation, the response may still be pending, so wait for it.
     caseRequests.popRecipient(conversation).then((name) => this.#explainHidden(name, hasDraft));
   }
 
   /**
-   * @param {string} name the colleague or team that this agent handed the case to, or ""
+   * @param {string} name the colleague or team that this agent assigned the conversation to, or ""
    * @param {boolean} hasDraft
    */
   #explainHidden(name, hasDraft) {

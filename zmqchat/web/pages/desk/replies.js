@@ -1,6 +1,6 @@
 /**
- * The saved replies picker. A slash in the empty composer opens it, and further text filters it.
- * A button also toggles the picker, without changing the composer's text.
+ * The saved replies picker. Typing a slash in the empty composer opens it, and any text after the
+ * slash filters the list. A button also toggles the picker, without changing the composer's text.
  * The chosen reply is inserted in the customer's language.
  *
  * @typedef {import("../net/api.js").Api} Api

@@ -17,7 +17,7 @@ const EMPTY_REPLY = Object.freeze({ name: "", texts: {} });
 /**
  * @param {Api} api
  * @param {string} [initial] name of the reply to start with; by default a new one
- * @param {string[]} [languages] offered in addition to those that replies already use
+ * @param {string[]} [languages] languages to offer, besides those already in use
  * @returns {Promise<void>} resolves when the dialog closes
  */
 export async function editReplies(api, initial, languages = []) {
@@ -102,7 +102,7 @@ export async function editReplies(api, initial, languages = []) {
   close.addEventListener("click", requestClose);
   dialog.addEventListener("keydown", (event) => {
     if (event.key !== "Escape" || event.isComposing) return;
-    event.preventDefault(); // "cancel" can be prevented only for the first Escape
+    event.preventDefault(); // browsers let us block the "cancel" event only once in a row
     requestClose();
   });
   dialog.addEventListener("cancel", (event) => {

@@ -19,7 +19,7 @@ const SCRIPTS = [
 ];
 
 /**
- * Consider only languages that use the script of the customer's message. Among those, prefer the
+ * Choose among the languages that use the same writing system as the customer's message. Prefer the
  * chat's language, then English.
  * @param {Record<string, string>} texts translations by language tag
  * @param {{message: string, language: string}} customer latest message and chat language

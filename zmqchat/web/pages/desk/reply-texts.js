@@ -15,7 +15,7 @@ export class ReplyTexts {
     const options = knownLanguages().map(({ tag, name }) => new Option(name, tag.toLowerCase()));
     const menu = make("select", "", new Option(label, ""), ...options);
     menu.setAttribute("aria-label", label);
-    // A button is needed because arrow keys fire "change" for every option that they pass.
+    // A button is needed because the menu fires "change" at every step of the arrow keys.
     const add = make("button", "light", t("replies.add_language"));
     add.type = "button";
     add.addEventListener("click", () => {
@@ -33,7 +33,7 @@ export class ReplyTexts {
 
   /**
    * @param {Record<string, string>} texts
-   * @param {string[]} offered languages that get a field even without a text
+   * @param {string[]} offered the languages to show a field for, even if they have no text yet
    */
   show(texts, offered) {
     this.#fields.clear();

@@ -2,8 +2,9 @@
  * A summary of every conversation: its latest message, its case and the desk's read mark.
  *
  * Presence is tracked elsewhere. Merging keeps the higher value of each counter, so a stale list
- * that arrives after an event does no harm, and all desks converge. A full load removes the
- * conversations that it does not list, unless an event named them during the load.
+ * that arrives after an event does no harm, and all desks converge. After a full load, any
+ * conversation missing from the loaded list is removed, unless an event mentioned it during the
+ * load.
  *
  * A seq is a message's sequence number in its conversation. A case is a conversation's handling
  * state, such as its assignee and whether it is done. A head is one row of the server's
@@ -165,7 +166,7 @@ export class Roster {
   }
 
   /**
-   * Whether the case is done and last changed at or after the time of the message. A case's version
+   * Whether the case is done, and its last change was no earlier than the message. A case's version
    * is the time of its last change.
    * @param {Message} message
    */

@@ -11,7 +11,8 @@
  * @property {boolean} [isSelected]
  * @property {boolean} [isOverdue]
  * @property {boolean} [isInQueue] whether the row is in the "Waiting" list
- * @property {boolean} [isInMine] whether the row is in "Mine", where it names any other assignee
+ * @property {boolean} [isInMine] whether the row is in the "Mine" list, which shows the assignee's
+ *   name if it is a colleague
  * @property {boolean} [hasDuplicateName] whether another customer has the same display name
  */
 

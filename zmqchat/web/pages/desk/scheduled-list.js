@@ -26,7 +26,10 @@ export function dueText(dueAt) {
 export class ScheduledList {
   /** @type {ScheduledMessage[]} the messages of all conversations, earliest first */
   #messages = [];
-  /** @type {Set<string>} delivered or cancelled ids, which a late response must not restore */
+  /**
+   * @type {Set<string>} ids of delivered or cancelled messages, which a late response must not
+   *   restore
+   */
   #finished = new Set();
   #loader = new CoalescedLoad(() => this.#load());
   /** @type {KeyedList<ScheduledMessage>} */
@@ -66,7 +69,7 @@ export class ScheduledList {
     // Register the messages as our own, so that their delivery does not trigger a warning.
     for (const message of messages) answerGuard.onSending(message);
     this.#messages = messages
-      .filter(({ dueAt }) => dueAt) // omit messages that wait for an explicit release
+      .filter(({ dueAt }) => dueAt) // omit messages that are held until explicitly released
       .sort((left, right) => Date.parse(left.dueAt) - Date.parse(right.dueAt));
     this.#render();
   }

@@ -17,7 +17,7 @@
  *
  * @typedef {object} LabelSource
  * @property {() => {id: number, name: string, colour: number}[]} list
- * @property {(id: number) => void} open lists the conversations with a label
+ * @property {(id: number) => void} open a function that lists the conversations with a given label
  *
  * @typedef {object} SearchResult
  * @property {string} key unique within its group

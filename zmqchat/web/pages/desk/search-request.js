@@ -19,7 +19,8 @@ export class SearchRequest {
 
   /**
    * @param {string} query
-   * @param {SearchRequest} [previous] its matching results are shown until the response arrives
+   * @param {SearchRequest} [previous] the previous search. Those of its results that still match
+   *   are shown until the response arrives.
    */
   constructor(query, previous) {
     this.query = query;
@@ -47,8 +48,8 @@ export class SearchRequest {
         this.hasMoreNotes = page.hasMoreNotes;
         this.hits = [];
       }
-      // Remove duplicates: a message can match once by its text, and again with the customer's
-      // name.
+      // Remove duplicates: a message can match on its text alone, and again in combination with the
+      // customer's name.
       this.hits = [...new Map([...this.hits, ...page.hits].map((hit) => [hit.cursor, hit])).values()];
       this.next = page.next;
       this.isComplete = page.complete;

@@ -64,7 +64,7 @@ export class SearchResults {
     watchLanguage(() => this.#render());
   }
 
-  /** @param {string} query "" shows the lists again */
+  /** @param {string} query the search text, or "" to show the lists again */
   find(query) {
     if (query === this.#request.query) return;
     if (query === "") this.#removed.clear();

@@ -14,7 +14,8 @@ const MAX_DELAY_MS = 365 * 24 * 3_600_000;
 
 /**
  * @param {HTMLElement} anchor
- * @param {() => void} onAttempt called after every request, as even a timed-out one may succeed
+ * @param {() => void} onAttempt called after every request, because even one that timed out may
+ *   have succeeded
  */
 export function openSendLaterPanel(anchor, onAttempt) {
   if (chat.composer.hasFiles) return showError(t("later.no_files"));
@@ -34,7 +35,7 @@ export function openSendLaterPanel(anchor, onAttempt) {
     hint: t("later.hint"),
     getFields: () => {
       const time = Number(picker.time);
-      // The node would deliver a message with a past time immediately.
+      // If the time were in the past, the node would deliver the message immediately.
       if (time > serverNow() && time < serverNow() + MAX_DELAY_MS) return time;
       panel.showError(t("refused.bad_argument.until"));
       return null;

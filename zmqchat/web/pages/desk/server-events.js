@@ -76,7 +76,7 @@ const handlers = {
     names.update({ [data.conversation]: data.displayName });
     reportErrors(details.onProfileChanged(data.conversation));
   },
-  // `here` lists the available agents, and `gone` lists those who left recently.
+  // The field `here` lists the available agents, and the field `gone` those who left recently.
   [KEY.TEAM]: ({ data }) => {
     away?.onTeamEvent(data.here);
     if (team) reportErrors(team.onTeamEvent(data.here, data.gone));

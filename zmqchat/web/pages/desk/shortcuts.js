@@ -11,8 +11,9 @@
  * @typedef {object} Shortcut
  * @property {string} keys
  * @property {import("../i18n.js").Key} text
- * @property {string} [button] id of the element with the tooltip; clicked if there is no command
- * @property {Command} [command] runs instead of the click
+ * @property {string} [button] id of the button whose tooltip shows the shortcut. Unless `command`
+ *   is set, the shortcut clicks this button.
+ * @property {Command} [command] the command to run instead of clicking the button
  * @property {boolean} [startsTyping] whether it focuses a text field. Such a shortcut closes an
  *   open panel, so that the text typed next goes to the intended field and cannot reach a customer.
  *   All other shortcuts are ignored while a panel is open.
@@ -90,7 +91,7 @@ export function activateShortcuts(commands) {
   document.addEventListener("keydown", onKey, { capture: true });
 }
 
-/** @param {HTMLElement | null} element gets a tooltip that names its shortcut */
+/** @param {HTMLElement | null} element the element to give a tooltip that shows its shortcut */
 export function describeShortcut(element) {
   const shortcut = SHORTCUTS.find(({ button }) => button === element?.id);
   if (!element || !shortcut) return;
@@ -114,7 +115,7 @@ function closePopover() {
 }
 
 /**
- * Match letters by character, and by position on layouts without Latin letters.
+ * Identify a letter key by its character or, on non-Latin layouts, by its physical position.
  * @param {KeyboardEvent} event
  */
 function getKeyCombo({ code, key, altKey, ctrlKey, metaKey, shiftKey, target }) {

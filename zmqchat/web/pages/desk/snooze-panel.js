@@ -6,7 +6,9 @@ import { ActionPanel, makeField } from "./action-panel.js";
 import { entries } from "./components.js";
 import { TimePicker, timeOption } from "./time-picker.js";
 
-/** @type {Map<string, {time: Date, msg: string}>} the latest timed snooze, by conversation */
+/**
+ * @type {Map<string, {time: Date, msg: string}>} each conversation's last snooze with a set time
+ */
 const lastSnoozes = new Map();
 
 /**

@@ -3,7 +3,7 @@
  * click. New rows are appended.
  */
 
-const FREEZE_MS = 60_000; // idle time after which the order is released
+const FREEZE_MS = 60_000; // idle time after which rows may move again
 
 export class StableOrder {
   #frozenUntil = -Infinity;
@@ -54,7 +54,7 @@ export class StableOrder {
     return this.#order;
   }
 
-  /** Unfreeze the order, after a filter change or an erasure. */
+  /** Unfreeze the order, after a filter change or after a customer was erased. */
   reset() {
     clearTimeout(this.#timer);
     this.#frozenUntil = -Infinity;

@@ -24,7 +24,8 @@ export class Team {
 
   /**
    * @param {string} currentUser the signed-in agent's account
-   * @param {import("../ui/display-names.js").DisplayNames} names receives bots and pictures
+   * @param {import("../ui/display-names.js").DisplayNames} names the name cache, which is updated
+   *   with the team's avatars and bot accounts
    * @param {() => Promise<Colleague[]>} fetchTeam
    * @param {() => void} onChanged
    */
@@ -35,7 +36,10 @@ export class Team {
     this.#onChanged = onChanged;
   }
 
-  /** @returns {Colleague[]} all except this agent and bots, available ones (`here`) first */
+  /**
+   * @returns {Colleague[]} the team, excluding this agent and bots. Available colleagues come
+   *   first, and their field `here` is true.
+   */
   get others() {
     return [...this.#colleagues.values()]
       .filter(({ user, role }) => user !== this.#currentUser && role !== "bot")

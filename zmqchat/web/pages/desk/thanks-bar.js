@@ -1,4 +1,7 @@
-/** Shows whether a message after "Done" counted as a thank-you; the agent can correct this. */
+/**
+ * When a customer writes after their case was closed, shows whether the message was treated as a
+ * mere thank-you or reopened the case. The agent can reverse that decision.
+ */
 
 import { byId, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";

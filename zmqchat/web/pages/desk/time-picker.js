@@ -25,8 +25,8 @@ export class TimePicker {
    * @param {object} options
    * @param {string} options.id
    * @param {string} options.label
-   * @param {HTMLInputElement} [options.control] keeps the focus while the arrow keys move the
-   *   selection
+   * @param {HTMLInputElement} [options.control] a field that keeps the focus while the arrow keys
+   *   move the selection
    * @param {TimeOption[]} [options.extraOptions]
    * @param {() => void} options.onPick
    */

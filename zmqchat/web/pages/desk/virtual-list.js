@@ -190,8 +190,8 @@ export class VirtualList {
   }
 
   /**
-   * Return by how many positions most of the visible rows move. Following the majority keeps the
-   * list still when a single row jumps to the top.
+   * Return the number of positions that most of the visible rows have shifted. Using the most
+   * common shift keeps the list still when a single row jumps to the top.
    * @param {string[]} keys the new order
    */
   #computeShift(keys) {

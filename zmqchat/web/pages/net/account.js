@@ -1,5 +1,6 @@
 /**
- * Sign-in and sign-out at the node that served this page. No other node receives the cookie.
+ * Sign-in and sign-out. Requests go to the node that served this page, because no other node
+ * receives the cookie.
  *
  * @typedef {import("./protocol.js").Account} Account
  */
@@ -66,8 +67,8 @@ export async function postSignedIn(path, body) {
 }
 
 /**
- * Redirect to the sign-in page, which later redirects back. Replaces the history entry, so that
- * Back cannot reveal this page.
+ * Redirect to the sign-in page, which later redirects back. Replaces the history entry, so that the
+ * Back button cannot reveal this page.
  * @param {boolean} [isDisabled] whether the account is disabled
  * @param {string} [path] the page to return to. The default omits the open conversation, because a
  *   different agent may sign in next.

@@ -38,7 +38,7 @@ const SEARCH_PAGE_SIZE = 30;
 const SEARCH_TIMEOUT_MS = 15_000; // a node runs searches one at a time
 
 export class Api {
-  #hasLegacyReplies = false; // whether an older node listed only English and Chinese replies
+  #hasLegacyReplies = false; // set if the saved replies came from a node that knows only en and zh
   #nodes;
   #credentials;
 
@@ -91,7 +91,7 @@ export class Api {
   }
 
   /**
-   * Set, read or delete the identity cookie at the node that served the page.
+   * Set, read or delete the identity cookie on the node that served the page.
    * @param {"keep" | "use" | "drop"} action set, read or delete, respectively
    * @returns {Promise<Identity | null>} the identity, if the action is `use`
    */
@@ -172,8 +172,8 @@ export class Api {
   }
 
   /**
-   * Fetch a page of a conversation list. "all" starts with the newest conversation, and "waiting"
-   * with the longest wait. "mine" lists the open cases assigned to this agent.
+   * Fetch a page of a conversation list. The "all" list starts with the newest conversation, and
+   * the "waiting" list with the longest wait. The "mine" list has this agent's open cases.
    * @param {string | undefined} before the cursor of the last loaded row
    * @param {number} limit
    * @param {"all" | "waiting" | "mine" | "snoozed"} [list]
@@ -191,7 +191,8 @@ export class Api {
    * Take, assign, close or reopen a case.
    * @param {string} conversation
    * @param {{act: string, to?: string, team?: string, seen: string | null, seq?: number}} body
-   *   `seen` is the last assignee known to this page. `seq` identifies the newest known message.
+   *   The field `act` names the action. The fields `seen` and `seq` hold the assignee and the
+   *   newest message as this page last saw them.
    * @returns {Promise<{case: Case, entry: CaseEntry}>}
    */
   async updateCase(conversation, body) {
@@ -228,13 +229,13 @@ export class Api {
 
   /**
    * Save a reply, or delete it if it has no text.
-   * @param {Reply & {insteadOf?: string}} reply `insteadOf` holds the reply's previous name
+   * @param {Reply & {insteadOf?: string}} reply to rename it, put its old name in `insteadOf`
    */
   async saveReply(reply) {
     const { en, zh, ...others } = reply.texts;
     const hasOthers = Object.keys(others).length > 0;
     const outdatedError = new Refused("the node is outdated", "reply_languages");
-    // `texts` replaces all languages, including those that an older node did not list.
+    // Sending `texts` would overwrite all languages, even those that an older node did not return.
     if (hasOthers && this.#hasLegacyReplies) throw outdatedError;
     const texts = this.#hasLegacyReplies ? undefined : reply.texts;
     // An older node would drop the other languages; `en: null` makes it reject the request.

@@ -15,7 +15,7 @@
  * @property {number | null} commitP95
  * @property {number | null} deliveryP95
  * @property {number} messagesPerSecond
- * @property {Record<string, string>} hears the state of each peer, as seen by this node
+ * @property {Record<string, string>} hears (API field name) this node's view of each peer's state
  * @property {Record<string, boolean>} forwarders whether each forwarder is connected
  *
  * @typedef {object} NodeReport
@@ -27,17 +27,18 @@
  * @typedef {"database" | "silent" | "refused" | "forwarder" | "unheard" | "twice" | "certificate" | "clock" | "receiver"
  *   | "busy" | "commits" | "deliveries" | "version" | "config"
  *   | "outdated" | "restore" | "visibility"} ProblemKind
- *   The server defines these values. "silent": a node does not respond. "unheard": a node receives
- *   no heartbeats from a peer. "twice": two instances ran under one node name.
+ *   The server defines these values. The kind "silent" means that a node does not
+ *   respond, "unheard" that a node receives no heartbeats from a peer, and "twice" that two
+ *   instances ran under the same node name.
  *
  * @typedef {object} ClusterProblem
  * @property {ProblemKind} kind
  * @property {string} subject a node or forwarder
  * @property {string} detail
- * @property {string} text the whole sentence, in English
+ * @property {string} text a complete description, in English
  *
  * @typedef {object} ClusterStatus
- * @property {ClusterProblem[]} troubles problems, most severe first
+ * @property {ClusterProblem[]} troubles (API field name) the problems, most severe first
  * @property {NodeReport[]} nodes
  *
  * @typedef {object} OpenSession
@@ -74,7 +75,8 @@ export class ClusterApi {
 
   /** @returns {Promise<QueueStats>} */
   queueStats() {
-    // Every statistics report includes the current queue. A day without data is fastest to query.
+    // Every statistics report includes the current queue. Request a day with no data, which is the
+    // cheapest query.
     const day = "2000-01-01";
     return this.#request({ path: "/api/numbers", query: { from: day, to: day } });
   }

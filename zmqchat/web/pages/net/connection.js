@@ -4,7 +4,7 @@
  * Handles the events WELCOME (the session is open), DRAIN (the node is shutting down) and PING.
  * Every event except DRAIN and PING is passed to `onEvent`.
  *
- * There is at most one socket and one timer: scheduling an action cancels the previous one.
+ * There is at most one socket and one timer, so scheduling an action cancels the previous one.
  *
  * If users are limited to a single session, a new login ends the previous one. The `continue` token
  * from WELCOME lets a node distinguish a reconnect from a new login. It is held in memory only.
@@ -71,7 +71,9 @@ export class Connection {
     this.#onState = onState;
   }
 
-  /** Connect, and stay connected until `stop` or a terminal close code. */
+  /**
+   * Connect, and stay connected until `stop` is called or the node closes the connection for good.
+   */
   start() {
     this.#failureCount = 0;
     this.#rejectedTicketCount = 0;

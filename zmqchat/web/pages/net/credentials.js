@@ -2,8 +2,8 @@
  * Chooses the credentials for a request: a visitor's identity or an agent's sign-in. Open mode (no
  * authentication) needs neither.
  *
- * The cookie works only at the node that served the page. Other nodes get a bearer token, which an
- * agent's page receives in the WELCOME event (as the "renewal" token) and holds in memory only.
+ * The cookie is valid only on the node that served the page. Other nodes get a bearer token, which
+ * an agent's page receives in the WELCOME event (as the "renewal" token) and holds in memory only.
  *
  * @typedef {import("./rest.js").Auth} Auth
  */
@@ -26,7 +26,7 @@ export class Credentials {
   }
 
   /**
-   * Use the sign-in cookie at the node that served the page.
+   * Use the sign-in cookie for requests to the node that served the page.
    * @param {string} xsrf the matching XSRF token
    */
   useCookie(xsrf) {

@@ -1,5 +1,5 @@
 /**
- * Uploads files to one node and downloads them.
+ * Uploads and downloads files, using a single node.
  *
  * Throws the error classes of rest.js. Uploads use XMLHttpRequest because fetch reports no
  * progress.
@@ -111,7 +111,7 @@ function parseResponse(node, request) {
 }
 
 /**
- * Return the exposed headers. Requesting an unexposed one by name would log a console error.
+ * Return the headers that CORS exposes. Reading any other header by name logs a console error.
  * @param {XMLHttpRequest} request
  */
 function parseHeaders(request) {

@@ -1,5 +1,5 @@
 /**
- * Tracks a pending RESUME request, which asks a node to replay missed messages, and its timeout.
+ * Tracks a pending RESUME request and its timeout. RESUME asks a node to replay missed messages.
  *
  * A disconnect cancels the request. Each replayed message extends the timeout, because the
  * replay runs only as fast as the page can receive it.

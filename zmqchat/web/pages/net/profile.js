@@ -1,5 +1,5 @@
 /**
- * The agent's own profile and password, at the node that served this page.
+ * API calls for the agent's own profile and password, sent to the node that served this page.
  *
  * @typedef {object} Profile
  * @property {string} user

@@ -3,8 +3,8 @@
  *
  * A test checks the numbers against zmqchat/protocol/client_events.py and zmqchat/errors.py.
  *
- * A seq is a message's sequence number in its conversation. The desk is the account that all agents
- * write as. Property names are those on the wire, and cannot change.
+ * A seq is a message's sequence number in its conversation. The desk is the shared account that all
+ * agents send messages from. Property names are those on the wire, and cannot change.
  *
  * @typedef {object} Message A stored message, as sent in MESSAGE events and history pages.
  * @property {string} id
@@ -44,8 +44,8 @@
  * @property {string} displayName
  * @property {"customer" | "agent" | "admin"} role
  * @property {string | null} renewal an agent's bearer token for any node, null for customers
- * @property {boolean} [acceptsLooking] whether this session may send LOOKING, which reports that
- *   the agent is viewing the desk page
+ * @property {boolean} [acceptsLooking] whether this session may send the LOOKING event, which
+ *   reports that the agent is viewing the desk page
  * @property {number} pingIntervalMs
  * @property {string} databaseEpoch changes when the database is replaced, invalidating all seqs
  * @property {number} time database time, in milliseconds since 1970
@@ -70,12 +70,12 @@
  *
  * @typedef {object} ResumeResult `data` of RESUME for one conversation.
  * @property {string} conversation
- * @property {number} upTo all messages up to this seq have been sent
+ * @property {number} upTo the seq up to which all messages have been sent
  * @property {boolean} complete false if the conversation must be reloaded
  *
  * @typedef {object} DeskChanges `data` of RESUME for the desk.
  * @property {ChangedHead[]} heads
- * @property {number} time the `since` for the next request
+ * @property {number} time the value to pass as `since` in the next request
  * @property {boolean} complete false if the list must be reloaded
  *
  * @typedef {object} ChangedHead A conversation with newer messages.
@@ -102,8 +102,8 @@
  * @typedef {object} CaseEntry An action on a case, or an internal note.
  * @property {number} id
  * @property {"take" | "give" | "give_back" | "done" | "reopen" | "wait" | "block" | "unblock" | "urgent" | "not_urgent" | "note" | "good" | "bad"} kind
- *   "take", "give" and "give_back" mean assign to oneself, assign to another, and unassign. "good"
- *   and "bad" are the customer's ratings.
+ *   An agent can assign a case to themselves ("take"), assign it to a colleague ("give"), or
+ *   unassign it ("give_back"). The kinds "good" and "bad" are the customer's ratings.
  * @property {string} author the author's account
  * @property {string} agent the author's display name
  * @property {string | null} to the new assignee
@@ -181,8 +181,8 @@
  * @property {boolean} blocked
  * @property {string} [email] entered by the customer
  * @property {Partial<Record<VisitField, string>>} [visit]
- * @property {SiteDetails} [said] provided by the page, unverified
- * @property {SiteDetails} [proven] verified by the site's token
+ * @property {SiteDetails} [said] the unverified details, provided by the host page
+ * @property {SiteDetails} [proven] the verified details, from the site's signed token
  *
  * @typedef {"title" | "address" | "site" | "language" | "chatLanguage" | "browser" | "system"
  *   | "timeZone"} VisitField
@@ -202,7 +202,7 @@
  * @property {string} user
  * @property {string} name
  * @property {string | null} picture URL
- * @property {"here" | "away" | "gone"} state "here" means available and "gone" means offline
+ * @property {"here" | "away" | "gone"} state available, away or offline, respectively
  * @property {number} open
  * @property {number} waiting
  * @property {string | null} waitingSince
@@ -212,7 +212,8 @@
  * @property {string} name
  * @property {{user: string, lead: boolean}[]} members
  *
- * @typedef {object} PresenceChange OPEN or CLOSE; the fields are next to `key`, not in `data`.
+ * @typedef {object} PresenceChange An OPEN or CLOSE event. Its fields are at the top level of the
+ *   event, not inside `data`.
  * @property {string[]} opened users who came online
  * @property {string[]} closed users who went offline
  * @property {string[]} unknown users on nodes that may be down
@@ -260,7 +261,8 @@
  * @property {string | null} next
  * @property {boolean} complete false while some messages are not indexed yet
  *
- * @typedef {Record<string, string>} Names Display names by account; omitted if the two are equal.
+ * @typedef {Record<string, string>} Names Display names by account. An account is omitted if its
+ *   display name is the same as its account name.
  *
  * @typedef {object} Identity A visitor's account and authentication token.
  * @property {string} token
@@ -278,7 +280,7 @@
  * @property {string[]} [teams] ids of the agent's teams
  * @property {string[]} [leads] ids of the teams that the agent leads
  * @property {boolean} [auditor] whether the account has read-only access to everything
- * @property {string} xsrf must be sent with every POST
+ * @property {string} xsrf the XSRF token, which every POST request must include
  */
 
 export const SUBPROTOCOL = "zmqchat.v1";
@@ -330,7 +332,8 @@ export const SIGN_IN_AGAIN = 4500;
  * @type {Readonly<Record<string, CloseKind>>}
  *
  * @typedef {"replaced" | "signed-out" | "unknown" | "banned" | "other"} CloseKind
- *   "replaced": a newer login ended this one. "unknown": the node does not know the account.
+ *   Here, "replaced" means that a newer login ended this one, and "unknown" that the node does not
+ *   recognise the account.
  */
 export const CLOSE_KINDS = Object.freeze({
   signed_out: "signed-out",

@@ -11,8 +11,8 @@ import { findWorker, ignoreBrowserRefusal, startWorker } from "../ui/service-wor
 import { browserStorage } from "../ui/storage.js";
 import { currentAccount, postSignedIn, requestOwnNode } from "./account.js";
 
-// Storage key of the account that subscribed. The browser's subscription outlives a sign-in, and
-// the next user must not inherit it.
+// This storage key records which account subscribed. The browser's subscription outlives a sign-in,
+// and the next user must not inherit it.
 const OWNER_KEY = "zmqchat-push-owner";
 const SERVER_KEY = "zmqchat-push-key"; // storage key of the public key used to subscribe
 
@@ -22,7 +22,7 @@ export async function getPushState() {
 }
 
 /**
- * Ask for permission and subscribe. Safari requires a call directly from a click handler.
+ * Ask for permission and subscribe. In Safari, this must be called directly from a click handler.
  * @returns {Promise<PushState | "failed">} "failed" if the browser could not subscribe
  */
 export async function enable() {

@@ -3,7 +3,7 @@
  *
  * `Refused`: the node rejected the request, and so would any other node.
  * `Unreachable`: no usable response; try another node, or retry later.
- * `RateLimited`: too many requests; applies to every node for a while.
+ * `RateLimited`: too many requests; every node will reject this client for a while.
  * `QueryTimeout`: the database query took too long; trying another node would only add load.
  *
  * @typedef {object} Auth The credentials of a request.
@@ -15,8 +15,8 @@
  * @property {Record<string, string | number | undefined>} [query]
  * @property {object} [body] if present, the request is a POST
  * @property {number} [timeoutMs]
- * @property {string} [timeoutCode] if set, a timeout throws `Refused` with this code. The request
- *   is then not retried on another node, which would add database load.
+ * @property {string} [timeoutCode] if set, a timeout throws `Refused` with this code. This prevents
+ *   a retry on another node, which would only add to the database load.
  */
 
 const RESPONSE_TIMEOUT_MS = 4000;

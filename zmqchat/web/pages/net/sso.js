@@ -47,7 +47,10 @@ async function goToProvider(path, destination, headers) {
   location.assign(data.url);
 }
 
-/** Return the provider's response, if any, and replace it in the URL with the destination. */
+/**
+ * Return the provider's response from the URL's query, if there is one. The query is then replaced
+ * with the page to open after sign-in.
+ */
 export function takeSsoResponse() {
   const query = new URLSearchParams(location.search);
   if (!query.has("state")) return null;

@@ -16,7 +16,7 @@
  * @property {boolean} hasSecondFactor
  * @property {boolean} disabled
  * @property {boolean} auditor
- * @property {"here" | "away" | "gone"} presence "here" means available and "gone" means offline
+ * @property {"here" | "away" | "gone"} presence available, away or offline, respectively
  *
  * @typedef {object} SignInLink
  * @property {string} user

@@ -46,9 +46,9 @@ export class StatusLine {
 
   /**
    * @param {object} options
-   * @param {HTMLElement} options.line shows the connection status
-   * @param {HTMLButtonElement} options.reconnect reconnects after a permanent disconnect
-   * @param {HTMLElement} options.errorLabel shows errors
+   * @param {HTMLElement} options.line the element that shows the connection status
+   * @param {HTMLButtonElement} options.reconnect the button shown after a permanent disconnect
+   * @param {HTMLElement} options.errorLabel the element that shows errors
    * @param {boolean} options.showsNode whether a tooltip names the connected node
    * @param {() => void} options.onReconnect
    * @param {() => void} [options.onSignIn] only on pages with sign-in

@@ -12,7 +12,7 @@ export function showAnnouncement({ id, msg }) {
   shownIds.add(id);
   const close = make("button", "quiet", "×");
   close.type = "button";
-  close.dataset.i18nLabel = "announcement.close"; // follows later language changes
+  close.dataset.i18nLabel = "announcement.close"; // updates the label if the language changes
   close.setAttribute("aria-label", t("announcement.close"));
   const notice = make("div", "announcement", make("p", "", msg), close);
   close.addEventListener("click", () => notice.remove());

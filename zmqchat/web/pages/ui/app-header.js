@@ -12,7 +12,7 @@ import { byId } from "./dom.js";
 import { activatePreferencesMenu } from "./preferences-menu.js";
 
 /**
- * Fill in the header, and reveal the elements for the account's role.
+ * Fill in the header, and show the elements that the account's role allows.
  * @param {Account | null} account null in open mode (no authentication)
  * @param {import("../desk/agent.js").DeskSession} [session] passed only by the desk page
  */

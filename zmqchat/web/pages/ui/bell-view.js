@@ -1,5 +1,5 @@
 /**
- * The panel and toasts of the bell, which lists an agent's notifications.
+ * Renders an agent's notifications: the panel under the bell icon, and the toasts for new ones.
  *
  * @typedef {import("../net/protocol.js").BellItem} BellItem
  */

@@ -24,13 +24,13 @@ const MAX_UNREAD = 100; // as in store/bell.py
 export class Bell {
   /** @type {BellItem[]} newest first */
   items = [];
-  since = Infinity; // database time; earlier notifications get no toast
+  since = Infinity; // only notifications from this database time onwards get a toast
   #button = byId("bell", HTMLButtonElement);
   #toasts = make("div", "bell-toasts");
   #source;
   #callbacks;
   #loader = new CoalescedLoad(() => this.#sync());
-  /** @type {Set<number>} ids of notifications that were read here, but not yet on the server */
+  /** @type {Set<number>} ids of notifications marked as read here, but not yet on the server */
   #pendingReadIds = new Set();
   /** @type {import("./bell-view.js").BellView | null} */
   #view = null;

@@ -31,7 +31,7 @@ function makeSvg(tag, attributes, ...children) {
 /**
  * Draw a time series, with the newest value on the right.
  * @param {number[]} values
- * @param {number} capacity number of values that fit
+ * @param {number} capacity the number of values that fit in the chart
  */
 export function drawLineChart(values, capacity) {
   const highest = Math.max(...values, 0) || 1;

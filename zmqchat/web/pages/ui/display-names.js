@@ -2,8 +2,8 @@
  * Display names by account. Unlike account names, display names are not unique.
  *
  * @typedef {import("../net/protocol.js").Names} Names
- * @typedef {{firstName: string, picture: string | null}} PublicProfile An agent's details that
- *   customers can see.
+ * @typedef {{firstName: string, picture: string | null}} PublicProfile The agent details that are
+ *   visible to customers.
  */
 
 import { t } from "../i18n.js";
@@ -64,7 +64,7 @@ export class DisplayNames {
 
   /**
    * @param {string} displayName an agent's display name
-   * @returns {string} the name, with a label if it belongs to a known bot
+   * @returns {string} the name to display, marked as a bot where applicable
    */
   agentLabel(displayName) {
     this.onAgentShown(displayName);

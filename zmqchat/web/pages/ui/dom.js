@@ -18,7 +18,7 @@ export function byId(id, type) {
  * @template {keyof HTMLElementTagNameMap} K
  * @param {K} tag
  * @param {string} [className]
- * @param {...(Node | string)} children strings become text
+ * @param {...(Node | string)} children any strings are inserted as text nodes
  * @returns {HTMLElementTagNameMap[K]}
  */
 export function make(tag, className = "", ...children) {

@@ -1,8 +1,8 @@
 /**
  * The Enter key preference for messages and notes: send, or insert a new line.
  *
- * On-screen keyboards have no usable Shift+Enter, so they default to a new line. Ctrl+Enter
- * and Cmd+Enter always send.
+ * On-screen keyboards have no usable Shift+Enter, so on touch devices Enter inserts a new line by
+ * default. Ctrl+Enter and Cmd+Enter always send.
  *
  * @typedef {"send" | "line"} EnterAction
  */

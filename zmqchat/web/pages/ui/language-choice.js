@@ -1,7 +1,7 @@
 /**
  * Matches the user's languages to those that are available.
  *
- * @typedef {object} LanguageSettings From web/localization.py.
+ * @typedef {object} LanguageSettings The settings provided by web/localization.py.
  * @property {Record<string, string[]>} offered the available languages by code, each as
  *   [name, locale, direction, ...aliases]
  * @property {string[]} requested language tags from the widget tag, the host page and the site

@@ -5,7 +5,7 @@
  * @typedef {object} ListOption
  * @property {string} key
  * @property {string | Node} label
- * @property {string} [group] the heading of consecutive options
+ * @property {string} [group] a heading; consecutive options with the same one are grouped
  * @property {string} [detail]
  * @property {Node} [icon]
  * @property {string} [action] a button label; if set, only a click on the button picks the option
@@ -38,7 +38,8 @@ export class Listbox {
    *   list
    * @param {(option: T, event: Event) => void} options.onPick
    * @param {(option: T | null) => void} [options.onSelect]
-   * @param {() => void} [options.onClickSelect] called when a click selects without picking
+   * @param {() => void} [options.onClickSelect] called when a click selects an option but does not
+   *   pick it
    */
   constructor({ id, label, control, onPick, onSelect, onClickSelect }) {
     const { element } = this;
@@ -54,7 +55,7 @@ export class Listbox {
     control?.setAttribute("aria-controls", id);
     if (control instanceof HTMLInputElement) control.setAttribute("role", "combobox");
     const isComposing = watchComposition(this.#control);
-    // Capture, to run before the field's own handlers.
+    // Listen in the capture phase, so that this runs before the field's own handlers.
     this.#control.addEventListener("keydown", (e) => isComposing(e) || this.#onKey(e), true);
   }
 

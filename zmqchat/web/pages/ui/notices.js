@@ -1,9 +1,9 @@
 /**
  * Alerts the user to new messages with a sound and a browser notification.
  *
- * The user's own messages and messages written before the connection opened cause no alert. Neither
- * do messages in a conversation that has the focus in any tab. Only one tab shows the alert, and
- * the sound plays once per burst of messages.
+ * There is no alert for the user's own messages, for messages written before the connection opened,
+ * or for a conversation that the user is viewing in any tab. Only one tab shows the alert, and the
+ * sound plays once per burst of messages.
  *
  * A seq is a message's sequence number in its conversation.
  *
@@ -40,8 +40,8 @@ export class MessageAlerts {
 
   /**
    * @param {object} options
-   * @param {(message: Message) => boolean} options.isIncoming true for the other side's messages
-   *   that need attention; checked again just before the alert
+   * @param {(message: Message) => boolean} options.isIncoming whether a message is from the other
+   *   side and needs attention; checked again just before the alert
    * @param {(conversation: string) => boolean} options.isOpen true for the displayed conversation
    * @param {(message: Message) => string} options.getAuthor
    * @param {(conversation: string) => void} options.onOpen called when a notification is clicked

@@ -8,9 +8,11 @@ import { showError } from "./toasts.js";
  * Load a module when it is needed, or at the user's first input if that comes earlier. Waiting
  * longer is unsafe: a page stays open for days, and its node may stop or be upgraded meanwhile.
  * @template T
- * @param {() => Promise<T>} load an arrow function that only imports a module without side effects
+ * @param {() => Promise<T>} load an arrow function that does nothing but import the module. The
+ *   module must have no side effects.
  * @param {(text: string) => void} [onError]
- * @returns {() => Promise<T | null>} returns the module, or shows an error and returns null
+ * @returns {() => Promise<T | null>} a loader that returns the module, or else shows an error and
+ *   returns null
  */
 export function onDemand(load, onError = showError) {
   const tryLoad = () =>

@@ -22,7 +22,8 @@ export class Popover {
    * @param {object} options
    * @param {string} options.id
    * @param {string} options.title
-   * @param {HTMLElement} options.anchor if it is hidden, the popover opens at the top of the page
+   * @param {HTMLElement} options.anchor the element to open next to. If that element is hidden, the
+   *   popover opens at the top of the page.
    * @param {Node[]} options.content
    * @param {Node[]} [options.actions] shown next to the title
    * @param {HTMLElement} [options.focus]
@@ -32,7 +33,7 @@ export class Popover {
     const { element } = this;
     this.#anchor = anchor;
     this.#onClose = onClose;
-    document.getElementById(id)?.dispatchEvent(new Event("close")); // if it is already open
+    document.getElementById(id)?.dispatchEvent(new Event("close")); // close any earlier copy
     element.id = id;
     element.setAttribute("aria-label", title);
     const header = make("div", "popover-head", make("h2", "", title), ...actions);

@@ -18,14 +18,18 @@ export async function startWorker() {
   return registration;
 }
 
-/** @param {(click: {clicked: string, page: string}) => void} onClick receives the tag and URL */
+/**
+ * @param {(click: {clicked: string, page: string}) => void} onClick called with the notification's
+ *   tag (`clicked`) and its URL (`page`)
+ */
 export function watchNotificationClicks(onClick) {
   navigator.serviceWorker?.addEventListener("message", ({ data }) => onClick(data));
   navigator.serviceWorker?.startMessages();
 }
 
 /**
- * Rethrow an error, unless the browser denied a feature or could not fetch the worker's script.
+ * Ignore the error if the browser denied a feature or could not fetch the worker's script. Rethrow
+ * any other error.
  * @param {unknown} error
  * @returns {undefined}
  */

@@ -12,7 +12,7 @@ class SafeStorage {
   /** @type {((key: string, text: string) => void) | null} receives all writes if set */
   #delegate = null;
 
-  /** @param {() => Storage} getStorage may throw */
+  /** @param {() => Storage} getStorage returns the browser's storage, or throws if it is denied */
   constructor(getStorage) {
     this.#getStorage = getStorage;
   }
@@ -20,7 +20,8 @@ class SafeStorage {
   /**
    * Stop using the browser's storage and pass all writes to a delegate.
    * @param {Record<string, string>} stored the delegate's current values
-   * @param {(key: string, text: string) => void} delegate called on each change; "" deletes
+   * @param {(key: string, text: string) => void} delegate called on each change, with "" for a
+   *   deletion
    */
   delegateTo(stored, delegate) {
     this.#memory = new Map(Object.entries(stored));

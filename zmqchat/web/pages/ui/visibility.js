@@ -29,7 +29,7 @@ export function isUserActive() {
   return isAvailable && document.hasFocus() && performance.now() - lastInputAt < ACTIVE_MS;
 }
 
-/** @param {boolean} isAway an agent who is away is inactive, regardless of input */
+/** @param {boolean} isAway while true, the agent counts as inactive regardless of input */
 export function setAway(isAway) {
   isAvailable = !isAway;
 }

@@ -2,9 +2,9 @@
  * Fits the page into the visual viewport, and sets CSS classes when space is tight.
  *
  * Most browsers shrink the page when an on-screen keyboard opens, as the viewport tag requests.
- * Safari overlays the keyboard and reports only the remaining height. Safari also scrolls the page
- * up, so this module scrolls it back. Styles use the size classes because media queries cannot
- * detect an overlaid keyboard.
+ * Safari instead draws the keyboard over the page, and only reports the height that remains
+ * visible. Safari also scrolls the page up, so this module scrolls it back. Styles use the size
+ * classes because media queries cannot detect an overlaid keyboard.
  */
 
 import { hasTouchKeyboard } from "./enter-key.js";
@@ -45,6 +45,6 @@ function setSizeClasses(width, height) {
   classList.toggle("cramped", isNarrow || isShort);
   classList.toggle("small", isNarrow || isShort || (hasTouchKeyboard() && heightEm < 42));
   classList.toggle("lowest", isVeryShort);
-  // "stacked" puts the message field on a separate row.
+  // The "stacked" class puts the message field on a separate row.
   classList.toggle("stacked", widthEm < 16 || (isNarrow && !isVeryShort));
 }

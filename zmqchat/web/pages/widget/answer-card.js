@@ -3,7 +3,8 @@ const ANNOUNCE_DELAY_MS = 300; // screen readers ignore the initial text of a ne
 const DISMISSED_KEY = "dismissed"; // storage key of the last dismissed answer's id
 
 /**
- * Previews an agent's unread message above the launcher button. The card never takes the focus.
+ * Previews an agent's unread message (the "answer") above the launcher button. The card never takes
+ * the focus.
  *
  * Served as /widget-card.js. Older, cached widgets call the constructor and `show`, so their
  * signatures must not change.

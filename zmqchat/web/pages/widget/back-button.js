@@ -1,4 +1,6 @@
-/** On phones, where the chat covers the page, Back closes the chat instead of navigating. */
+/**
+ * On phones, where the chat covers the page, the Back button closes the chat instead of navigating.
+ */
 class BackButton {
   /** @param {() => void} close */
   constructor(close) {
@@ -25,7 +27,7 @@ class BackButton {
     }
   }
 
-  /** Remove the history entry if the chat was closed without Back. */
+  /** Remove the history entry if the chat was closed by some means other than the Back button. */
   leave() {
     if (this.hasEntry && this.isOnTop()) history.back();
     this.hasEntry = false;

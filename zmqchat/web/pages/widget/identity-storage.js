@@ -1,7 +1,7 @@
 /** The host page's storage, with an in-memory fallback if the browser denies access. */
 class HostStorage {
   /**
-   * @param {() => Storage} open returns the browser's storage; may throw
+   * @param {() => Storage} open a getter for the browser's storage, which may throw
    * @param {string} prefix the storage key prefix
    */
   constructor(open, prefix) {

@@ -12,7 +12,7 @@ const CHOICES = {
 
 /**
  * @param {Record<string, any>} raw
- * @returns {Record<string, any>} "" means the site's default
+ * @returns {Record<string, any>} the settings, in which "" stands for the site's default
  */
 function parseSettings(raw) {
   /** @type {Record<string, any>} */
@@ -33,8 +33,8 @@ function parseSettings(raw) {
 }
 
 /**
- * Load a script that stores its result as a property of its tag. `fetch` is not an option,
- * because the Content-Security-Policy documented for sites does not allow it.
+ * Load a script that stores its result as a property of its script element. We cannot use
+ * `fetch`, because the Content-Security-Policy that we recommend to sites does not allow it.
  * @param {HTMLScriptElement} script the widget's tag
  * @param {string} path
  * @param {(tag: any) => void} onLoad

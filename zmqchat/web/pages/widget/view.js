@@ -42,7 +42,10 @@ function createView({ toggle, close, retry, onRemount }) {
     }).observe(document, { childList: true });
   }
 
-  /** Append to <html>: sites may replace <body>, and a transform on <body> moves the launcher. */
+  /**
+   * Append the widget to <html> rather than <body>. Sites may replace <body>, and a CSS transform
+   * on it would displace the launcher.
+   */
   function mount() {
     document.documentElement.append(root);
   }
