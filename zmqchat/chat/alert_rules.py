@@ -1,9 +1,9 @@
 """Decides which steps of an alert are due, and who is notified; see docs/alerts.md.
 
 A *case* here is a conversation whose customer is waiting, and a *step* is one stage of escalation.
-Steps are decided per case. Notifications are decided per destination, from the steps taken since
-that destination's last notification. A notification that is delayed by a throttle or a pause
-therefore needs no queue: a later run recomputes it, unless the alert has ended by then.
+Steps are decided per case. Notifications are decided per destination, based on the steps taken
+since that destination was last notified. A throttled or paused notification therefore does not need
+to be queued: a later run recomputes it, unless the alert has ended by then.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from zmqchat.store.unattended import EscalationStep, UnattendedCase
 FLOOD_WINDOW_MS = 65_000
 MAIL_INTERVAL_MS = 15 * 60_000
 REPLACE_INTERVAL_MS = 5000  # between push notifications about the same customer
-SUMMARY_COOLDOWN_MS = 5 * 60_000  # after a summary, new messages cause no push for this long
+SUMMARY_COOLDOWN_MS = 5 * 60_000  # how long a summary suppresses pushes about new messages
 BOT_GRACE_MS = 2500  # lets a bot answer first
 
 
@@ -65,7 +65,7 @@ def decide(
     audience = functools.cache(lambda *key: roster.reachable & set(_audience(roster, config, *key)))
     is_open_now = functools.cache(lambda site: is_open(config, site, now_ms))
     due: list[tuple[UnattendedCase, EscalationStep]] = []
-    # Per destination: its cases, each with only the steps addressed to that destination.
+    # Each case in these lists includes only the steps that notify that destination.
     cases_by_destination: dict[Destination, list[UnattendedCase]] = collections.defaultdict(list)
     for case in cases:
         if not is_open_now(get_customer_site(case.customer)):
@@ -182,7 +182,7 @@ def _decide_push_or_channel(
     if not to_report:
         return None
     is_single = len(to_report) == 1 or all(_has_just_arrived(case, now_ms) for case in to_report)
-    # If the customers in the last notification are no longer unattended, skip the throttle.
+    # Skip the throttle if the customers in the last notification have been attended to.
     is_outstanding = bool(reported) if last.conversation is None else last.conversation in reported
     is_replacement = [case.row for case in to_report] == [last.conversation]
     interval_ms = REPLACE_INTERVAL_MS if is_replacement else FLOOD_WINDOW_MS
@@ -207,7 +207,7 @@ def _was_reported(case: UnattendedCase, last: LastAlert) -> bool:
 
 
 def _has_update(case: UnattendedCase, last: LastAlert) -> bool:
-    """Whether a further message or step justifies another push about a reported case."""
+    """Whether a new message or step justifies another push about an already reported case."""
     if last.conversation is None:
         return case.last_message_ms > last.at_ms + SUMMARY_COOLDOWN_MS
     return max(case.last_message_ms, *case.steps.values()) > last.at_ms

@@ -94,7 +94,7 @@ def _reachable_destinations(
 
 
 class Alerter:
-    """Escalates alerts. It writes nothing unless there is a destination to notify."""
+    """Escalates alerts. It writes to the database only if there is a destination to notify."""
 
     def __init__(
         self,
@@ -133,9 +133,10 @@ class Alerter:
         reachable = set(_reachable_destinations(config, contacts))
         if not reachable or restore_hold.is_held(database):
             return None
-        # Read this before the cases, so that the commit detects a concurrent decision.
+        # Read this before reading the cases, so that the commit can detect a concurrent decision.
         previous_ms = alert_decisions.last_decision_ms(database)
-        roster = self._build_roster(contacts, reachable, looking.list_agents(database, now_ms))
+        viewing_desk = looking.list_agents(database, now_ms)
+        roster = self._build_roster(contacts, reachable, viewing_desk)
         current_input = (previous_ms, unattended.fingerprint(database, now_ms), roster, config)
         if now_ms in self._idle_period_ms and current_input == self._idle_input:
             return None
@@ -156,13 +157,13 @@ class Alerter:
         return None
 
     def _build_roster(
-        self, contacts: Sequence[AgentContact], reachable: set[Destination], at_desk: set[str]
+        self, contacts: Sequence[AgentContact], reachable: set[Destination], viewing_desk: set[str]
     ) -> Roster:
         teams = self._settings.teams
         return Roster(
             agents={agent.user for agent in contacts},
             paused={agent.user for agent in contacts if agent.paused_until_ms},
-            viewing_desk=at_desk,
+            viewing_desk=viewing_desk,
             reachable=reachable,
             members={team: teams.members(team) for team in teams.by_id},
             has_bots=any(

@@ -35,7 +35,7 @@ class Assigner:
         self._cases = cases
         self._availability = availability
         self._pending_assignments: list[Assignment] = []
-        self._disconnected_at_ms: dict[str, int] = {}  # only for assignees of waiting cases
+        self._disconnected_at_ms: dict[str, int] = {}  # only for agents who have waiting cases
         self._assigned_at_ms: dict[str, int] = {}  # for round-robin among equally busy agents
         settings.on_change(self._update_routing)
         self._update_routing()
@@ -43,7 +43,7 @@ class Assigner:
     async def distribute(
         self, team_lead: Identity, assignee: str | None, *, dry_run: bool
     ) -> list[str | None]:
-        """Distribute the waiting cases of ``assignee``; None selects the unassigned cases.
+        """Redistribute an agent's waiting cases, or the unassigned ones if ``assignee`` is None.
 
         Returns the new assignee of each case, or None for a case that is not reassigned.
         """

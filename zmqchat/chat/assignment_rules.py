@@ -1,4 +1,4 @@
-"""Decides which agent gets each waiting case; no I/O, and the time is an argument.
+"""Decides which agent gets each waiting case. This module uses neither I/O nor a clock.
 
 A *case* is a conversation's state. Its ``version`` is the time of its last change.
 
@@ -69,7 +69,7 @@ def decide(
 def distribute(
     queue: Iterable[WaitingCase], staffing: Staffing, waiting_counts: Mapping[str | None, int]
 ) -> Iterator[Assignment]:
-    """Assign each case to the member with the fewest waiting cases; open cases break ties."""
+    """Give each case to the agent with the fewest waiting cases, then the fewest open cases."""
     open_counts = staffing.open_counts
     least_busy_first = sorted(open_counts, key=open_counts.__getitem__)
     loads = {agent: waiting_counts.get(agent, 0) for agent in least_busy_first}

@@ -2,7 +2,7 @@
 
 The job stores no state apart from the reminder message. It sends the reminder or closes the case
 only if the conversation is unchanged since it was read. Each step therefore happens once, and a new
-message from the customer always prevents the closing.
+message from the customer always keeps the case open.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from zmqchat.store.records import Draft
 from zmqchat.store.timed_worker import TimedJob
 
 MAX_CHECK_INTERVAL_S = 60
-CHECKS_PER_DELAY = 10  # number of checks within the shorter of the two configured delays
+CHECKS_PER_DELAY = 10  # checks per reminder delay or closing delay, whichever is shorter
 # Steps that are overdue by more than this are skipped, so that a backlog of old conversations does
 # not cause a flood of reminders.
 MAX_REMINDER_LAG_MS = 3_600_000
@@ -90,7 +90,7 @@ class AutoCloser:
         await self._delivery.store(draft)
 
     async def _reminder_text(self, customer: str) -> str:
-        """Prefer the admin's text in the customer's language, then in the site's main language."""
+        """Return the admin's text in the customer's or site's language, or the built-in text."""
         config = self._settings.config
         visit = (await self._store.read(customer_profile.find, customer)).visit
         site = get_customer_site(customer) or visit.site

@@ -3,7 +3,7 @@
 - An agent with an open session is *present* unless marked as away, either manually or after a
   period of inactivity. The away flag is stored in the account, and nodes poll it.
 - Agents who left less than `GRACE_S` ago keep their cases, since they may return soon.
-- Connected bots also keep their cases, but do not count as staffing the desk.
+- Connected bots also keep their cases, but a bot alone does not make the desk staffed.
 - Auditors never count as present, since they cannot answer.
 - Customers are notified when the first agent arrives and when the last one leaves. Notifications
   are sent in batches, so that they do not delay messages.

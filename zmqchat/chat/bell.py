@@ -51,7 +51,7 @@ class Bell:
         self._sent_states.pop(session, None)
 
     def on_entry(self, entry: Entry) -> None:
-        """Deliver the notifications for an agent's action or note that this node has committed."""
+        """Deliver notifications after this node has committed an agent's action or note."""
         if self._is_enabled and entry.kind in bell.TRIGGER_KINDS:
             self._trigger_rechecks()
             self.wake_senders()
@@ -75,7 +75,7 @@ class Bell:
         return parse_mentions(note, people, teams)
 
     def build_mention_report(self, mentions: Mentions, case: Case) -> MentionReport | None:
-        """Report which mentioned agents can see the conversation, or None without mentions."""
+        """Report which mentioned agents can see the conversation; None if there are no mentions."""
         report = MentionReport([], [], mentions.unresolved)
         for user in sorted(mentions.recipients):
             has_access = may_see(self._teams.viewer_for(user), case.team, case.assignee)

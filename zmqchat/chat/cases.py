@@ -59,7 +59,7 @@ class Cases:
         self._heads = heads
         self._on_entry = on_entry
         self._tasks = Tasks()
-        # Customer whose rating is being stored -> the (session, rating) to store next, if any.
+        # The customers whose ratings are being stored, each with the next rating to store, if any.
         self._pending_ratings: dict[str, tuple[Session, Rate] | None] = {}
         self._sent_versions: dict[str, int] = {}  # conversation -> last version sent to agents
 
@@ -79,8 +79,8 @@ class Cases:
     ) -> tuple[Case, Entry]:
         """Apply an action to a case.
 
-        ``to`` is the new assignee, and ``seen`` is the assignee that the agent last saw. Raises
-        `Refused` if another agent changed the case first.
+        Pass the new assignee as ``to``, and the assignee that the agent last saw as ``seen``.
+        Raises `Refused` if another agent changed the case first.
         """
         author, viewer = (agent.user, agent.display_name), self._hub.get_viewer(agent)
         change = await self._store.write(

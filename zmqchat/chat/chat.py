@@ -68,8 +68,8 @@ _TYPING, _MESSAGE, _CASE = ChatKind.TYPING, ChatKind.MESSAGE, ChatKind.CASE
 class Chat:
     """Creates the chat components, and dispatches client events and mesh frames to them.
 
-    ``secret`` signs login proofs. A *login* is a page's claim to be its user's only session; see
-    `single_session`.
+    ``secret`` is the key for signing the proofs with which a reconnecting page continues its login;
+    see `single_session`.
     """
 
     def __init__(
@@ -182,11 +182,11 @@ class Chat:
         `StoreUnavailable` on a database error, and `Refused` if the account is disabled or erased
         or its credentials have changed.
 
-        The caller must send WELCOME only after this call, so that no message falls between the
-        history that the client then loads and the live messages. It must also `close` the session.
+        The caller must send WELCOME only after this call, so that no message is missed between the
+        loaded history and the live messages. The caller must also `close` the session.
 
         A login closes the user's other sessions, so the login is skipped if ``has_ended()`` is
-        true: a page that gave up waiting has already connected again.
+        true: the page may have given up on this session and opened a new one.
         """
         if session.is_agent:  # another node may have just changed the agent's access rights
             await with_open_timeout(self._settings.reload())
@@ -202,7 +202,7 @@ class Chat:
             raise
 
     async def publish_session(self, session: Session) -> None:
-        """Publish a connected session to the cluster, and send an agent the online customers."""
+        """Publish a connected session to the cluster. Agents also get the online customer list."""
         self.cluster.open(SessionEntry(session.number, session.user, session.is_agent))
         if session.is_agent:
             self.bell.open(session)
@@ -336,6 +336,6 @@ class Chat:
             self.recovery.forget(node)
 
     def _recheck_database(self) -> None:
-        """Check the database for messages and logins that the mesh may have lost."""
+        """Check the database for messages and logins whose mesh frames may have been lost."""
         self.recovery.recheck.run_soon()
         self.single_session.recheck.run_soon()

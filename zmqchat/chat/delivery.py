@@ -38,9 +38,9 @@ _MESSAGE, _ALL, _BOT = ChatKind.MESSAGE, Audience.ALL, Role.BOT
 
 
 class Delivery:
-    """Stores messages and read marks, and delivers them to local sessions, whatever their origin.
+    """Stores messages and read marks, and delivers those from any node to local sessions.
 
-    A *read mark* records up to which sequence number (seq) one side has read a conversation.
+    A *read mark* is the sequence number (seq) of the last message that one side has read.
     ``refresh_on_error`` maps error codes to callbacks that refresh this node's outdated state.
     """
 

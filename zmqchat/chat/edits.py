@@ -102,7 +102,7 @@ def split_for_reading(message_ids: Collection[int]) -> Iterator[list[int]]:
 
 
 def _as_correction(message: Message) -> Message:
-    """Present an edit as a follow-up message, for clients without ``zmqchat.v1``."""
+    """Convert an edit to a follow-up message, for clients without ``zmqchat.v1``."""
     return msgspec.structs.replace(
         message,
         seq=0,  # not part of the history

@@ -1,9 +1,9 @@
-"""Filters the events that are sent to and by agents who may see only some conversations.
+"""Filters the events to and from *restricted* agents, who may see only some conversations.
 
 Each such event waits in a queue until its conversation's team and assignee have been read from the
 database. A cache would be faster, but if the mesh lost or delayed a change of team, messages would
-leak to the previous team. One query covers all queued events, which keep their order. Nothing is
-queued or read unless such a *restricted* agent is connected to this node.
+leak to the previous team. One query covers all queued events, and their order is preserved. Nothing
+is queued or read unless a restricted agent is connected to this node.
 
 A conversation's *owner* is its team and assignee. The last known owners are only used to decide who
 gets HIDDEN and ERASED events.
@@ -80,7 +80,7 @@ class EventFilter:
 
     @property
     def conversations(self) -> Collection[str]:
-        """The conversations whose last owner is known."""
+        """The conversations that are in the owner cache."""
         return self._known_owners.keys()
 
     def was_visible(self, viewer: Viewer, conversation: str) -> bool:

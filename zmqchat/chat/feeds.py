@@ -59,7 +59,7 @@ class Feeds:
         self.heads = HeadReader(store)
         # The tasks that look up the seq at which a new feed starts.
         self._start_tasks: dict[str, asyncio.Task[None]] = {}
-        self._lowest_received_seq: dict[str, int] = {}  # of messages that arrive during a lookup
+        self._lowest_received_seq: dict[str, int] = {}  # the lowest seq received during each lookup
 
     @property
     def gap_reads(self) -> int:
@@ -71,7 +71,7 @@ class Feeds:
         return not len(self._hub)
 
     def delivery_start_ms(self, now_ms: int) -> int:
-        """Return the earliest message time to deliver for a conversation without a feed yet.
+        """Return the time from which to deliver messages if a conversation has no feed yet.
 
         This is when the first agent connected, or the current time if no agent is connected.
         """
@@ -82,8 +82,8 @@ class Feeds:
     async def open(self, session: Session, check_access: Callable[[Session, Access], None]) -> None:
         """Subscribe a customer to their own conversation, or an agent to all conversations.
 
-        ``check_access`` gets the access status, and raises `Refused` if the customer is not
-        allowed to connect. Raise `StoreUnavailable` if the database cannot be read.
+        The ``check_access`` callback must raise `Refused` if the customer is not allowed to
+        connect. Raises `StoreUnavailable` if the database cannot be read.
         """
         if session.is_agent and not self._hub.agents:
             now_ms = await with_open_timeout(self._store.time_ms())
@@ -237,7 +237,7 @@ class Feeds:
         return task
 
     async def _find_start(self, conversation: str) -> None:
-        # Check for agents before the read: one who connects meanwhile loads the history instead.
+        # Check for agents before reading. An agent who connects during the read loads the history.
         before_ms = self._agents_since_ms if self._hub.agents else None
         try:
             head = await read_with_retry(lambda: self._read_head(conversation, before_ms))

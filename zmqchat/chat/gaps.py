@@ -21,7 +21,7 @@ MAX_READ_JITTER_S = 0.5
 
 
 class GapPage(NamedTuple):
-    """The first messages of a gap, limited to what may be queued for a client at once."""
+    """The first messages of a gap, up to the maximum that can be queued for a client."""
 
     events: dict[int, bytes]  # encoded messages by seq
     head: int | None  # the latest stored seq, if it is below the end of the gap
@@ -47,7 +47,7 @@ class GapReader:
         self.count += 1
         async with self._read_slots:
             # Read the latest seq first: messages committed between the two reads have higher seqs,
-            # and will be read later. In the other order they would be skipped.
+            # and will be read later. If the reads were swapped, those messages would be skipped.
             stored_last_seq = await self._store.read(conversations.last_seq, gap.conversation)
             messages = await self._store.read(
                 conversations.read_range,

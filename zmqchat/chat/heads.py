@@ -88,7 +88,7 @@ async def read_with_retry(read: Callable[[], Awaitable[_Result]]) -> _Result:
 
 
 async def with_open_timeout(operation: Awaitable[_Result]) -> _Result:
-    """Await a read for a connecting client; raise `StoreUnavailable` on timeout or shutdown."""
+    """Await a database read during connection setup; may raise `StoreUnavailable`."""
     try:
         async with asyncio.timeout(OPEN_TIMEOUT_S):
             return await operation

@@ -25,7 +25,7 @@ PAGE_EVENTS = MAX_OUTBOX_EVENTS // 4
 
 
 def encode_page(messages: Sequence[Message]) -> list[bytes]:
-    """Encode messages from the start until a page is full; include at least one."""
+    """Encode as many leading messages as fit in a page, but at least one."""
     page: list[bytes] = []
     size = 0
     for message in messages[:PAGE_EVENTS]:
@@ -96,9 +96,9 @@ class Outbox:
 class Session:
     """A user's WebSocket connection to this node.
 
-    ``wake`` is called when an event is added to an empty outbox. ``drain`` is called when the
-    outbox is full, and writes as much as the client accepts. If the event still does not fit,
-    ``end`` closes the connection with ``TOO_SLOW`` and the outbox is discarded.
+    The session has three callbacks. ``wake`` is called when an event is added to an empty outbox.
+    ``drain`` is called when the outbox is full, and writes as much as the client accepts. If the
+    event still does not fit, ``end`` is called to close the connection with ``TOO_SLOW``.
     """
 
     number: int  # per-node sequence number
@@ -111,11 +111,11 @@ class Session:
     is_agent: bool = dataclasses.field(init=False)
     outbox: Outbox = dataclasses.field(default_factory=Outbox)
     viewer: Viewer = UNRESTRICTED  # which conversations an agent may see; set by the hub
-    login_epoch: int | None = None  # orders the logins of a user who may have only one session
+    login_epoch: int | None = None  # the login's number, if the user is limited to one session
     since_ms: int = 0  # when the session opened (Unix time)
     final_event: bytes = b""  # sent just before closing, even if the session never opened
     in_flight_bytes: int = 0  # bytes taken from the outbox but not yet written
-    # Conversation whose missed messages are being sent -> whether a live message arrived meanwhile.
+    # Conversations that are catching up. The value is true if a live message arrived meanwhile.
     resuming: dict[str, bool] = dataclasses.field(default_factory=dict)
 
     def __post_init__(self) -> None:

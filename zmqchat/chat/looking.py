@@ -1,6 +1,7 @@
-"""Stores which of this node's agents are viewing the desk page, so that they get no alerts.
+"""Records which of this node's agents are viewing the desk page, so that they are not alerted.
 
-The desk page, where agents answer customers, reports this in LOOKING events.
+The desk page is where agents answer customers. The protocol and the store use the name ``looking``
+for this state.
 """
 
 from __future__ import annotations

@@ -5,9 +5,9 @@ case where no message follows. A recheck reads the conversations that have chang
 previous recheck. It runs:
 
 - every `RECHECK_S`;
-- soon after a chat frame was missed. Each node numbers its frames 1, 2, 3 … (the origin
+- soon after a chat frame is missed. Each node numbers its frames 1, 2, 3 … (the origin
   sequence number, ``oseq`` on the wire), and sends the latest number in its heartbeats;
-- soon after a node appeared, recovered or went down: it may have stored messages that it could not
+- soon after a node appears, recovers or goes down: it may have stored messages that it could not
   publish;
 - every `QUICK_RECHECK_S` while a node is unreachable, or while rechecks find missing messages.
 
@@ -33,8 +33,8 @@ from zmqchat.tasks import PeriodicTask
 RECHECK_S = 5.0
 QUICK_RECHECK_S = 0.5
 BATCH_ROWS = 1000
-# Each recheck also compares this many of the conversations that local sessions follow. They are
-# taken in rotation, regardless of their timestamps.
+# Each recheck also covers this many of the conversations that local sessions follow. They are
+# checked in rotation, regardless of their timestamps.
 CONVERSATIONS_PER_RECHECK = 500
 
 # Frames may be overtaken by heartbeats, or by other frames when there are two forwarders. A frame
@@ -125,7 +125,7 @@ class FrameTracker:
 
 
 class Recovery:
-    """Compares the messages and case versions that this node has seen with the database."""
+    """Checks the database for messages and case versions that this node has not seen."""
 
     def __init__(
         self, store: Store, feeds: Feeds, cases: Cases, cluster: Cluster, rng: random.Random

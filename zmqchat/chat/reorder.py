@@ -3,8 +3,8 @@
 - A conversation is tracked from `expect` or `start` until `forget`. Between `expect` and `start`,
   its messages are buffered. After the start, each is returned at most once, ordered by sequence
   number (seq). A seq is skipped only if it is not in the store.
-- Nodes publish to one conversation over different links, so frames may arrive out of order: a gap
-  is read from the store only when it is older than the reorder window.
+- A conversation's messages come from several nodes, so they may arrive out of order. A gap is
+  therefore read from the store only when it is older than the reorder window.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ READ_LIMIT = 100  # maximum number of messages per gap read
 
 
 class Gap(NamedTuple):
-    """Missing seqs, ``first`` to ``last``."""
+    """A range of missing seqs, from ``first`` to ``last`` inclusive."""
 
     conversation: str
     first: int
@@ -60,7 +60,7 @@ class ReorderBuffers(Generic[T]):
         return self.next_seq(conversation) > 0
 
     def next_seq(self, conversation: str) -> int:
-        """Return the seq to be delivered next, 0 if it is unknown."""
+        """Return the seq to be delivered next, or 0 if it is unknown."""
         return self._buffers[conversation].next_seq if conversation in self._buffers else 0
 
     def conversations(self) -> list[str]:
@@ -88,7 +88,7 @@ class ReorderBuffers(Generic[T]):
         self._read_due_at.pop(conversation, None)
 
     def offer(self, conversation: str, seq: int, message: T, now: float) -> Sequence[T]:
-        """Add a message of a tracked conversation; return the messages that can be delivered."""
+        """Add a message to a tracked conversation; return the messages that can be delivered."""
         buffer = self._buffers[conversation]
         if seq == buffer.next_seq:
             buffer.next_seq += 1

@@ -147,13 +147,13 @@ class ResumeService:
             heads = [_make_head(state) for state in states] if complete else []
         await wait_for_room(session.outbox)
         if session.viewer.restricted:
-            # Heads cannot report conversations that became hidden, so the client must reload.
+            # The response cannot list newly hidden conversations, so the client must reload.
             heads, complete = [], False
         response = resumed_heads_frame(heads, time_ms, complete=complete)
         self._respond(session, response, complete=complete)
 
     async def _send_recent_edits(self, session: Session, since_ms: int, now_ms: int) -> bool:
-        """Send the edits of all visible conversations; return False if some were left out."""
+        """Send the edits in all visible conversations; return False if some were left out."""
         if not session.v1:
             return True
         async with self._read_slots:
@@ -220,7 +220,7 @@ class CatchUp:
         return True
 
     async def _find_edited(self) -> list[int]:
-        """Return the ids of edited messages that the client has, possibly in an older version."""
+        """Return the ids of edited messages of which the client may have an outdated version."""
         if not (self._session.v1 and self.sent_seq):
             return []
         async with self._read_slots:

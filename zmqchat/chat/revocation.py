@@ -64,7 +64,7 @@ class Revocation:
         self._node = node
         self._should_check_passwords = should_check_passwords
         self._checked_ms: int | None = None  # database time up to which changes were handled
-        self._erased_hashes: set[str] = set()  # name hashes of erasures already sent to agents
+        self._erased_hashes: set[str] = set()  # erased users already reported to agents
         self._tasks = Tasks()
 
     async def stop(self) -> None:
@@ -77,8 +77,8 @@ class Revocation:
         self.recheck_count += 1
         now_ms = await self._store.time_ms()
         since_ms = min(now_ms, self._checked_ms or now_ms) - LOOK_BACK_MS
-        # Skip sessions that open during the reads, since an account that is read as disabled may
-        # have been re-enabled before they opened. Those sessions are checked when they open.
+        # Skip sessions that open during these reads: their accounts may have been re-enabled since
+        # being read. Such sessions are checked when they open.
         sessions_before = set(self._hub.sessions)
         changed_accounts = await self._store.read(accounts.changed_since, since_ms)
         erasures = await self._store.read(erased_names.erased_since, since_ms)

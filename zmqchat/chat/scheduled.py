@@ -1,4 +1,4 @@
-"""Messages sent over REST: delivered at once, at a given time, or when the sender releases them.
+"""Delivers messages sent over REST: at once, at a given time, or when the sender releases them.
 
 Each node regularly checks the database for messages that are due; see `zmqchat.store.scheduled`.
 """
@@ -153,7 +153,7 @@ class MessageScheduler:
             _throttled_log.warn("delivery failed", "scheduled messages", str(error))
 
     async def _deliver(self, due: DueMessage) -> Stored:
-        """Deliver a message that is due; if the database is busy, a node retries it later."""
+        """Deliver a message that is due; if the database is busy, it is retried later."""
         try:
             stored = await self._delivery.store(due.draft)
         except Refused as refused:

@@ -1,4 +1,4 @@
-"""Single session: if a role allows one session per user, a newer login ends the older ones.
+"""Enforces a single session per user for the roles that require it: the newest login wins.
 
 A *login* is a page's claim to be its user's only session. The database assigns each login an
 increasing number, its *epoch*, and the highest one wins. Nodes are notified of logins by mesh
@@ -73,7 +73,7 @@ def _close_code(older: Login, newest: Login) -> CloseCode:
 class SingleSession:
     """Logs sessions in, and closes local sessions that a newer login has replaced.
 
-    ``secret`` signs the proofs that reconnecting pages use to continue their logins.
+    ``secret`` is the key for signing the proofs that reconnecting pages use to continue a login.
     """
 
     def __init__(

@@ -1,6 +1,6 @@
 """Traces recent messages on this node, to help diagnose late or lost deliveries.
 
-Each delivery step is one plain tuple in a ring buffer, however many sessions receive the message.
+Each delivery step is one plain tuple in a ring buffer, regardless of the number of recipients.
 The caller builds the tuple, since an extra function call would double the cost.
 """
 

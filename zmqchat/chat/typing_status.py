@@ -4,7 +4,7 @@ Changes to customer details are announced the same way. A client that misses suc
 gets the new details when it next loads the conversation.
 
 - Customers see that an agent is typing, and that agent's public profile if there is one. They never
-  see who is viewing. Agents see their colleague's account name.
+  see who is viewing. Agents see each other's account names.
 - Senders repeat a status while it lasts, and receivers discard it unless it is repeated. Lost
   frames and failed nodes therefore need no handling.
 - Each node numbers its frames, so that receivers can drop duplicate and out-of-order ones.
