@@ -40,9 +40,9 @@ _LOG_LINES: dict[Transition, tuple[int, str]] = {
 class Cluster:
     """Publishes this node's sessions and state, and tracks those of its peers.
 
-    ``own`` is this node's database record. Its node number and incarnation (which identifies this
-    run) must be the ones that the bus puts in its frames. ``configured_names`` lists the nodes in
-    nodes.yaml.
+    The ``own`` argument is this node's database record. Its node number and incarnation (which
+    identifies this run) must match those that the bus puts in its frames. ``configured_names``
+    lists the nodes in nodes.yaml.
     """
 
     def __init__(
@@ -113,7 +113,7 @@ class Cluster:
     def may_have_remote_recipients(self, conversation: str, audience: Audience) -> bool:
         """Whether any recipient in ``audience`` may be connected to another node.
 
-        May be true for a customer who is online on this node only.
+        This can be a false positive if the customer is connected only to this node.
         """
         engine = self._engine
         if not engine.members.active:

@@ -49,7 +49,7 @@ from zmqchat.protocol.mesh_frames import (
     SyncRequest,
 )
 
-# For this long after startup, new peers get no direct heartbeat: the initial ones are frequent.
+# Broadcast heartbeats are frequent for this long after startup, so new peers need no extra one.
 STARTUP_S = 3.0
 LEAVING_HEARTBEATS = 3  # the final heartbeat is repeated in case one is lost
 PUBLISH_AFTER_S = 0.1  # how long changes are batched before they are sent to peers
@@ -96,9 +96,9 @@ class Engine:
     ``incarnation`` identifies this run of the node. ``chat_oseq`` returns the origin sequence
     number (oseq) of the last chat frame that the node published.
 
-    The last three arguments exist for simulations. ``initial_cluster_size`` starts this node as a
-    member of a running cluster. ``relays`` is the number of other nodes' heartbeats that each
-    heartbeat repeats. Both it and ``detect_pauses`` can be turned off to measure their effect.
+    The last three arguments exist for simulations. If ``initial_cluster_size`` is set, this node
+    starts as a member of a running cluster. ``relays`` is the number of other nodes' heartbeats
+    included in each heartbeat. Relaying and pause detection can be disabled to measure the effect.
     """
 
     def __init__(
@@ -362,7 +362,7 @@ class Engine:
             self.sync.requester.close(node, now)
         is_established = now > self._started_at + STARTUP_S and self.state not in _STOPPING_STATES
         if transition is Transition.APPEARED and is_established:
-            self._send_heartbeat(node, now)  # so the new node need not wait for one
+            self._send_heartbeat(node, now)  # so the new node does not have to wait for one
         self._effects.append(event)
 
 

@@ -22,7 +22,7 @@ def heartbeat_interval_s(nodes: int) -> float:
 class HeartbeatSchedule:
     """Decides when the next heartbeat is due.
 
-    The first heartbeats have short intervals, so that other nodes notice this one soon.
+    The first heartbeats are sent at short intervals, so that other nodes notice this one soon.
     Simulations skip that phase by setting ``initial_cluster_size``.
     """
 

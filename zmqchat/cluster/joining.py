@@ -4,7 +4,7 @@
   answered. That node's heartbeat and complete session log are also required: otherwise the first
   agents would see an incomplete list of customers.
 - Probes are repeated, since the first ones are sent before the links are up. They carry this node's
-  incarnation number, which changes at each start, so that late replies to earlier runs are ignored.
+  incarnation number, which changes at each start, so that late replies to old probes are ignored.
 - The node stops waiting after `TIMEOUT_S`, since a crashed peer may still be registered.
 """
 
@@ -60,9 +60,9 @@ class JoinState:
         self._incarnations: dict[int, int] = {}
 
     def expect(self, nodes: Iterable[int], out_of_sync: Iterable[int] = ()) -> None:
-        """Wait for exactly these nodes; frames already received from them still count.
+        """Set the nodes to wait for. Replies that have already arrived still count.
 
-        ``out_of_sync`` are the nodes whose session logs are incomplete.
+        ``out_of_sync`` lists the nodes whose session logs are incomplete.
         """
         self._expected = frozenset(nodes)
         self._out_of_sync = frozenset(out_of_sync)

@@ -1,12 +1,12 @@
 """Failure detection based on heartbeats, link state and other nodes' suspicions.
 
 - Each start of a node is a new *incarnation*, and only the newest counts. An incarnation is
-  discovered only through its own frames, but heartbeats that others relay can keep it alive.
+  discovered only through its own frames, but relayed heartbeats can keep it alive.
 - The timeout D is 3.5 heartbeat intervals, and at least 5 s. A node becomes suspect after 0.6 D
   without a heartbeat, or when its link is lost. It is down after D (sooner if enough other nodes
   have lost their links too), and is forgotten after 10 minutes. Any new heartbeat revives it.
-- A node that was paused, has no links, or suspects many peers at once delays marking any peer as
-  down, because the fault is probably local.
+- If this node was paused, has no links, or suspects many peers at once, the fault is probably
+  local, so it waits longer before marking any peer as down.
 """
 
 from __future__ import annotations
@@ -73,7 +73,7 @@ class _Tombstone(NamedTuple):
 
 
 class _SuspectState:
-    """The state of a suspicion against a node."""
+    """What is known about a suspected node."""
 
     __slots__ = ("probes", "reporters", "since")
 
@@ -158,7 +158,7 @@ class Members:
         return True
 
     def on_heartbeat(self, node: int, incarnation: int, heartbeat: Heartbeat, now: float) -> bool:
-        """Handle a heartbeat and those it relays; return False if its incarnation has ended."""
+        """Handle a heartbeat and any relayed ones; return False if its incarnation has ended."""
         member = self._members.get(node)
         if member is None or member.incarnation != incarnation:
             member = self._find_or_add(node, incarnation, heartbeat.number, now)

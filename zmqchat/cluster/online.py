@@ -4,9 +4,9 @@
   their status is unknown. A user without sessions goes offline after a grace period (linger), so
   that reloading a page causes no change.
 - While this node's view may be outdated, the caller puts presence *on hold*, and no user goes
-  offline. A user whose grace period ends has the status unknown until `end_hold` is called.
-- Applying a change to the previous list gives the current list. A change omits users who both
-  connected and left since the previous change.
+  offline. If a user's grace period ends, their status is unknown until `end_hold` is called.
+- Applying an `OnlineChange` to the previous list gives the current list. It omits users who have
+  both connected and left since the previous one.
 """
 
 from __future__ import annotations

@@ -37,7 +37,7 @@ LEAVE_TIMEOUT_S = 2.0  # if unregistering times out, peers still detect that thi
 class Peers:
     """The other nodes' records.
 
-    ``own`` is this node's record; ``configured_names`` lists the nodes in nodes.yaml.
+    The ``own`` argument is this node's record; ``configured_names`` lists the nodes in nodes.yaml.
     """
 
     def __init__(
@@ -162,12 +162,12 @@ class Peers:
         return {name: "unheard" if peer is None else peer.health.value for name, peer in peers}
 
     def live_records(self) -> list[NodeRecord]:
-        """Records of the nodes that have not left, including this one."""
+        """Return the records of all nodes that have not left, including this one."""
         others = [record for record in self._records.values() if record.http]
         return sorted([self.own, *others], key=lambda record: record.name)
 
     def all_urls(self) -> list[str]:
-        """URLs of the nodes that are configured or alive, this one first.
+        """Return the URLs of all configured or live nodes, starting with this one.
 
         The table also lists former nodes, whose URLs must no longer be trusted.
         """
@@ -180,9 +180,9 @@ class Peers:
         return [self.own.url, *(record.url for record in trusted)]
 
     def live_urls(self) -> list[str]:
-        """URLs of the nodes that accept sessions, this one first.
+        """Return the URLs of the nodes that accept sessions, starting with this one.
 
-        The others are shuffled, so that clients that lose this node do not all try the same URL.
+        The others are shuffled, so that clients do not all try the same URL if this node fails.
         """
         others = [record.url for record, _ in self._live_loads()]
         return [self.own.url, *self._rng.sample(others, len(others))]

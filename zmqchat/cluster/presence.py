@@ -49,7 +49,7 @@ class ClusterPresence:
         new: Certainty | None,
         linger_s: float = LINGER_S,
     ) -> None:
-        """Change the certainty that sessions are open; None means that they are not open."""
+        """Change the sessions' certainty from ``old`` to ``new``; None means not open."""
         customers: list[str] = []
         agents: list[str] = []
         for session in sessions:

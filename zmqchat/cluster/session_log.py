@@ -124,7 +124,7 @@ class SessionLog:
 
 
 def _make_deltas(version: int, changes: Sequence[_Change]) -> list[Delta]:
-    """Create deltas for the changes after a version; each contains only net changes."""
+    """Create deltas for the changes since ``version``. Each delta contains only net changes."""
     deltas = []
     for start in range(0, len(changes), ENTRIES_PER_FRAME):
         batch = changes[start : start + ENTRIES_PER_FRAME]
@@ -171,7 +171,7 @@ class _Log:
         self.hash = 0
         self.sessions: dict[int, SessionEntry] = {}
         self.agent_count = 0  # number of agent sessions
-        self.incoming_snapshot = 0, 0  # its version and hash
+        self.incoming_snapshot = 0, 0  # version and hash of the snapshot being received
         self.chunks: dict[int, Snapshot] = {}
 
 

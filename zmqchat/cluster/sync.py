@@ -47,7 +47,7 @@ class _Gap:
 
 
 class SyncRequester:
-    """Schedules requests for missing log entries; ``uniform`` returns a random delay."""
+    """Schedules requests for missing log entries. ``uniform`` works like `random.uniform`."""
 
     def __init__(self, uniform: Callable[[float, float], float]) -> None:
         self._random_delay = uniform
@@ -101,7 +101,7 @@ class SyncRequester:
             self._deadlines.add(node, gap.request_at)
 
     def due(self, now: float, max_backoff_s: Callable[[int], float]) -> list[int]:
-        """Return the nodes to ask now; ``max_backoff_s`` returns a node's retry delay limit."""
+        """Return the nodes to query now. ``max_backoff_s`` gives a node's maximum retry delay."""
         due_nodes: list[int] = []
         for node in self._deadlines.due(now):
             gap = self._gaps[node]
@@ -141,10 +141,10 @@ class SyncRequester:
 
 
 class SyncResponder:
-    """Serves requests in order of arrival; ``answer`` builds the response frames."""
+    """Serves requests in order of arrival, at a limited rate."""
 
-    def __init__(self, answer: Callable[[SyncRequest], Sequence[SyncResponse]]) -> None:
-        self._build_response = answer
+    def __init__(self, build_response: Callable[[SyncRequest], Sequence[SyncResponse]]) -> None:
+        self._build_response = build_response
         self._requests: dict[int, SyncRequest] = {}
         # Unsent frames of the current response.
         self._frames: deque[tuple[int, SyncResponse]] = deque()
