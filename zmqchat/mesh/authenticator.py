@@ -1,4 +1,4 @@
-"""Accepts only peers that have a mesh key, using the ZeroMQ Authentication Protocol (ZAP).
+"""Uses the ZeroMQ Authentication Protocol (ZAP) to reject peers that have no valid mesh key.
 
 After a CURVE handshake, libzmq sends a ZAP request (ZeroMQ RFC 27) with the client's public key to
 ``inproc://zeromq.zap.01``. The reply is 200 for a mesh key and 300 for any other key. Status 400 is
@@ -50,7 +50,7 @@ _MONITORED_EVENTS = (
 
 
 class Authenticator:
-    """Authenticates peers of ``server_sockets``. Create it before the sockets are bound.
+    """Authenticates the peers that connect to ``server_sockets``. Create it before binding them.
 
     ``on_connected`` is called in the authenticator's thread for every accepted peer.
     """

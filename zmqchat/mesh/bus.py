@@ -12,7 +12,7 @@ Guarantees, which the contract tests check for every implementation:
   reaches its high-water mark. Partial frames are never delivered.
 - **Duplicates** are not removed. Every frame is idempotent: it carries a sequence number or a
   version by which the receiver recognizes a repeat.
-- **Own frames** never reach the node's own sink.
+- **A node's own frames** never reach its sink.
 - **Classes.** Control and chat have separate queues: a burst of chat neither drops nor
   delays a heartbeat.
 - **Invalid frames** are dropped and counted by reason; they never reach the sink.
@@ -58,9 +58,9 @@ class Sink(Protocol):
         """Handle a peer's link going up or down; must not raise.
 
         All frames received over the link are delivered first. ``refused`` means that the peer's
-        host is reachable but its port is closed; this may be reported after an ordinary loss. With
-        forwarders, a peer is up while it is connected to any of them, and links lost because a
-        forwarder stopped are not reported.
+        host is reachable but its port is closed; this may follow an earlier report of the loss.
+        With forwarders, a peer is up while it is connected to any of them. If a forwarder stops,
+        the loss of its links is not reported.
         """
 
     def on_connected(self) -> None:
@@ -70,10 +70,10 @@ class Sink(Protocol):
         """
 
     def on_forwarders(self, *, up: bool) -> None:
-        """Handle the first forwarder link becoming complete, or the last one being lost.
+        """Handle the first forwarder link coming up, or the last one going down.
 
-        A link is complete when control frames can be both sent and received. This method is only
-        called when forwarders are in use.
+        A link is up when control frames can be both sent and received. This method is only called
+        when forwarders are in use.
         """
 
 
@@ -105,13 +105,13 @@ class Bus(Protocol):
 
     @property
     def forwarders_up(self) -> Sequence[bool]:
-        """For each configured forwarder, whether the link to it is complete."""
+        """For each configured forwarder, whether the link to it is up in both directions."""
 
     def start(self, sink: Sink) -> None:
         """Start receiving, beginning with frames that have already arrived."""
 
     def set_peers(self, peers: Iterable[Peer]) -> None:
-        """Receive from exactly these peers; call this again after every change."""
+        """Set the peers to receive from. Call this whenever they change."""
 
     def publish_chat(self, chat: ChatFrame) -> None:
         """Send a conversation event to all connected nodes."""
@@ -123,4 +123,4 @@ class Bus(Protocol):
         """
 
     def close(self) -> None:
-        """Send queued frames for at most a second, then close all sockets."""
+        """Spend up to a second sending queued frames, then close all sockets."""

@@ -60,7 +60,7 @@ class ForwarderProxy:
             raise
 
     def run(self) -> None:
-        """Forward frames until `stop`, then send queued ones for at most a second."""
+        """Forward frames until `stop` is called, then spend up to a second sending queued ones."""
         proxy = threading.Thread(target=self._run_proxy, name="forwarder")
         proxy.start()
         failure = self._wait_for_stop()
@@ -71,14 +71,14 @@ class ForwarderProxy:
             raise failure
 
     def stop(self) -> None:
-        """Make `run` return, even if it starts later. Thread-safe and signal-safe."""
+        """Make `run` return, even if it has not started yet. Thread-safe and signal-safe."""
         self._stop_queue.put(None)
 
     def _wait_for_stop(self) -> Exception | None:
         """Wait until `stop` is called or the proxy fails.
 
-        A signal that arrives just before this thread sleeps does not wake it, and its handler
-        would never run, so the wait is interrupted regularly.
+        The wait is interrupted regularly. Otherwise a signal that arrives just before this thread
+        goes to sleep would not wake it, and the signal handler would never run.
         """
         notify_supervisor("READY=1")
         while True:

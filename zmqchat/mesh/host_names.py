@@ -55,8 +55,8 @@ class _Host:
 class HostResolver:
     """Resolves and caches ``tcp://host:port`` endpoints.
 
-    ``look_up`` may block. Callbacks added with `on_change` are called in the event loop when the
-    address of a host has changed.
+    The ``look_up`` function may block. Callbacks added with `on_change` are called in the event
+    loop when the address of a host has changed.
     """
 
     def __init__(self, look_up: LookupFunction = look_up) -> None:

@@ -16,7 +16,7 @@ from typing import NamedTuple, Self
 import zmq
 import zmq.utils.z85
 
-MAX_FAILURES = 2  # failed handshakes before switching keys; one may be due to a peer restart
+MAX_FAILURES = 2  # failed handshakes before switching keys; a peer restart can cause one
 ZAP_DOMAIN = b"zmqchat"
 
 
@@ -51,7 +51,7 @@ class Keys:
         socket.setsockopt(zmq.CURVE_SERVER, 1)
         socket.setsockopt(zmq.CURVE_SECRETKEY, self._pairs[0].secret)
         socket.setsockopt(zmq.ZAP_DOMAIN, ZAP_DOMAIN)
-        # Without this a socket whose authenticator is gone would accept any key.
+        # Without this option, the socket would accept any key once its authenticator has stopped.
         socket.setsockopt(zmq.ZAP_ENFORCE_DOMAIN, 1)
 
     def configure_client(self, socket: zmq.SyncSocket, server_key_index: int) -> None:

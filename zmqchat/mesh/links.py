@@ -23,12 +23,12 @@ link. This module then reconnects the link, which counts as broken until a hands
 connected but silent link is left alone: libzmq's heartbeats detect dead connections, and
 `cluster.members` decides whether the node is alive.
 
-A CONNECT_RETRIED without a DISCONNECTED before it is a failed connect(). On a link that was up
-before, this means that the connection was refused: the kernel still accepts connections for a
-frozen process, and an unreachable host fails only after a long timeout.
+A CONNECT_RETRIED with no preceding DISCONNECTED indicates a failed connect(). If the link was up
+earlier, the connection must have been refused, because the kernel still accepts connections for a
+frozen process, and connecting to an unreachable host fails only after a long timeout.
 
-A DISCONNECTED on a link that is not up is a failed handshake. During a key rotation the other end
-may use the other mesh key: `ServerKeys` decides when to try it.
+A DISCONNECTED on a link that is not up indicates a failed handshake. During a key rotation the peer
+may be using the other mesh key; `ServerKeys` decides when to try it.
 
 libzmq is only given IP addresses; `HostResolver` resolves host names.
 """

@@ -1,7 +1,7 @@
 """Parcels: batches of chat frames in one ZeroMQ message.
 
 Chat frames published in the same event-loop iteration, for example after a commit, are sent as one
-parcel. Each send wakes a ZeroMQ thread, which costs more than encoding the frame.
+parcel. Separate sends would wake a ZeroMQ thread each time, which costs more than encoding.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ def is_parcel(message: bytes) -> bool:
 
 
 def unpack(parcel: bytes) -> Iterator[bytes]:
-    """Yield the frames of a parcel; a truncated parcel ends with an incomplete frame."""
+    """Yield the frames of a parcel; if the parcel is truncated, so is the last frame."""
     start = len(_PARCEL_PREFIX)
     while start < len(parcel):
         end = start + _LENGTH_BYTES + int.from_bytes(parcel[start : start + _LENGTH_BYTES], "big")

@@ -103,7 +103,7 @@ def control_topics(node: int) -> tuple[bytes, ...]:
 
 
 class FrameDispatcher:
-    """Decodes frames and passes them to ``sink``. Skips own frames, and counts invalid ones."""
+    """Decodes other nodes' frames and passes them to ``sink``. Counts invalid frames."""
 
     def __init__(self, codec: Codec, counts: BusCounts) -> None:
         self._decode = codec.decode

@@ -5,15 +5,15 @@ Reasons for the options:
 - SNDHWM is unlimited for SUB and XSUB, which would otherwise drop subscriptions when their send
   queue is full. Each node has only four subscriptions.
 - MAXMSGSIZE: a larger frame closes the connection before it is read.
-- Heartbeats detect a dead peer (a frozen machine, a pulled cable) within 1.5 s; without them it is
-  never detected.
+- Heartbeats detect a dead peer (a frozen machine, a pulled cable) within 1.5 s; without them it
+  would never be detected.
 - Reconnect intervals differ between sockets, so that not all nodes reconnect to a restarted peer at
   the same time. libzmq adds no jitter when RECONNECT_IVL_MAX is set.
 - HANDSHAKE_IVL is the timeout for a peer that accepts the connection but stays silent; the default
   is 30 s.
-- BACKLOG is the number of connections that may wait to be accepted: with the default of 100 a
+- BACKLOG is the number of connections that may wait to be accepted: with the default of 100, a
   burst of other connections would delay peers by a second or more.
-- IMMEDIATE: without it a node's XPUB would keep the subscriptions of a disconnected forwarder.
+- IMMEDIATE: without it, a node's XPUB would keep the subscriptions of a disconnected forwarder.
 - XPUB_NODROP is never set, because one frozen subscriber would block all others.
 - CONFLATE is never set, because it keeps only the newest frame.
 """

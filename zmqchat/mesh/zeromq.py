@@ -7,7 +7,7 @@ forwarders the node opens the connections itself, so it needs two sending socket
 
 Chat frames are sent in batches, called *parcels*.
 
-A PUB is never read. It processes new subscriptions at its next send, before the frame is sent.
+A PUB socket is never read. It processes new subscriptions just before it sends the next frame.
 """
 
 from __future__ import annotations
@@ -224,11 +224,12 @@ class DirectBus(_ZeroMqBus):
 
 
 class ForwardedBus(_ZeroMqBus):
-    """Every node connects to every forwarder, given as pairs of ``(xsub, xpub)`` endpoints.
+    """Every node connects to every forwarder. ``forwarders`` lists ``(xsub, xpub)`` endpoints.
 
     Each node is the only subscriber to its own ZeroMQ topic, and forwarders pass subscriptions on
-    to all publishers. So control frames are sent by an XPUB, which receives these subscriptions:
-    when the last forwarder reports that a node's topic has no subscriber, the node's link is lost.
+    to all publishers. Control frames are therefore sent by an XPUB, which can read these
+    subscriptions. Once every forwarder has reported that a node's topic has no subscriber, that
+    node's link counts as lost.
     """
 
     endpoint = ""  # peers do not connect to this node
@@ -271,12 +272,12 @@ class ForwardedBus(_ZeroMqBus):
         self._subscriptions.schedule()  # required after any call on the socket; see `receiving`
 
     def close(self) -> None:
-        """Wait up to a second until every forwarder has read all frames, then close the sockets.
+        """Wait up to a second for the forwarders to read all frames, then close the sockets.
 
-        It is not enough that frames have left this process. When our SUBs are closed, a forwarder
-        unsubscribes our topic at all publishers, including our own connections. If those
-        connections are already closed, this host answers with a TCP reset, and frames that the
-        forwarder has not read yet are lost.
+        It is not enough that frames have left this process. When our SUBs close, a forwarder sends
+        an unsubscribe message to all publishers, including ours. If our publishers have already
+        closed, this host answers with a TCP reset, and frames that the forwarder has not read yet
+        are lost.
         """
         if not self._context.closed:
             self._send_parcel()
@@ -321,7 +322,7 @@ class ForwardedBus(_ZeroMqBus):
 
 
 def _skip_read() -> None:
-    """Do nothing after a call on a PUB, since it is never read."""
+    """Do nothing: unlike other sockets, a PUB does not need to be read after each call."""
 
 
 def _is_from_forwarder(message: zmq.Frame) -> bool:
