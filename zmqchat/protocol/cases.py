@@ -1,4 +1,4 @@
-"""The case of a conversation: its status, wait time, assignee and team.
+"""A *case* is the state of a conversation: its status, wait time, assignee and team.
 
     event                      status   waiting since                  assignee
     the customer writes        open     unchanged; now, if none        unchanged
@@ -27,7 +27,7 @@ thanks. If a customer is already waiting, the wait time is not reset.
 Agent actions, internal notes and the customer's rating are recorded as case entries. Customers do
 not see these entries. A customer is asked for a rating when the case is done.
 
-The team is chosen when the conversation is created, and only ``give`` changes it. With automatic
+The team is chosen when the conversation is created, and only "give" changes it. With automatic
 assignment, a customer who reopens a case joins the queue again, without an assignee.
 """
 
@@ -80,11 +80,11 @@ class AssignmentReason(enum.StrEnum):
 
 
 class SnoozeReason(enum.StrEnum):
-    """`Entry.reason` for snoozing. Old pages reject unknown entry kinds, so none is added."""
+    """Snoozing is recorded in `Entry.reason`, since old pages reject unknown entry kinds."""
 
-    SNOOZED = "snoozed"  # on a note that holds the reminder text
-    UNSNOOZED = "unsnoozed"  # on an empty note
-    SNOOZE_ENDED = "snooze_ended"  # on a ``wait`` entry that reminds the agent in `Entry.to`
+    SNOOZED = "snoozed"  # set on a note that holds the reminder text
+    UNSNOOZED = "unsnoozed"  # set on an empty note
+    SNOOZE_ENDED = "snooze_ended"  # set on a ``wait`` entry; `Entry.to` is the agent to remind
 
 
 class ClosingReason(enum.StrEnum):

@@ -101,7 +101,7 @@ class Message(msgspec.Struct, frozen=True, rename="camel", gc=False, omit_defaul
     file: File | None = None  # omitted if there is none
     reply_to: int | None = None  # seq of the quoted message
     version: int = 0  # incremented by each edit; the highest one wins
-    edit_time: str | None = None  # ISO 8601, of the last edit or the withdrawal
+    edit_time: str | None = None  # time of the last edit or of the withdrawal, ISO 8601
     withdrawn: bool = False
 
 
@@ -150,7 +150,7 @@ class MarkRead(msgspec.Struct, frozen=True, gc=False):
 
 
 class Typing(msgspec.Struct, frozen=True, gc=False):
-    """Set whether the user is typing in, or viewing, a conversation."""
+    """Report whether the user is viewing a conversation, or typing in it."""
 
     typing: bool
     viewing: bool = False
@@ -182,7 +182,7 @@ class Ping(msgspec.Struct, frozen=True, gc=False):
 
 
 class Looking(msgspec.Struct, frozen=True, gc=False):
-    """Set whether the agent is viewing the desk page, and therefore needs no alerts."""
+    """Report whether the agent is viewing the desk page; if so, no alerts are needed."""
 
     looking: bool
 

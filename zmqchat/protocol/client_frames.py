@@ -3,8 +3,8 @@
 Messages, read marks, typing and similar events travel between nodes as JSON. Each node adds the
 WebSocket frame header before it forwards an event to its clients.
 
-A *seq* is a message's sequence number in its conversation. Where a user may have only one session,
-a *login* is the claim to that session.
+A *seq* is a message's sequence number in its conversation. If a user is limited to one session,
+a *login* is a page's claim to that session.
 """
 
 from __future__ import annotations
@@ -92,7 +92,7 @@ class ToCome(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class PresenceChange(msgspec.Struct, rename="camel"):
-    """OPEN or CLOSE for ``zmqchat.v1``: only the changes, at the top level of the event."""
+    """OPEN or CLOSE for ``zmqchat.v1``: lists only changes, and has no ``data`` wrapper."""
 
     key: int
     opened: list[str]
@@ -112,7 +112,7 @@ def encode_message(message: Message) -> bytes:
 
 
 def encode_read(conversation: str, seq: int, reader: str) -> bytes:
-    """READ (key 8): ``reader``, the customer or the desk account, has read up to ``seq``."""
+    """READ (key 8): the customer or the desk account has read the messages up to ``seq``."""
     data = {"conversation": conversation, "seq": seq, "reader": reader}
     return _encode({"key": Key.READ, "data": data})
 
@@ -164,7 +164,7 @@ def encode_customer(conversation: str, display_name: str) -> bytes:
 
 
 def text_frame(payload: bytes) -> bytes:
-    """Frame one text message, unmasked as a server sends it."""
+    """Wrap a payload in a WebSocket text frame. Frames sent by a server are not masked."""
     size = len(payload)
     if size < 126:
         return b"\x81%c%b" % (size, payload)
@@ -203,17 +203,13 @@ def edit_frame(message: Message) -> bytes:
     return _frame(Key.EDIT, message)
 
 
-def team_frame(here: Sequence[str], gone: Sequence[str]) -> bytes:
-    """TEAM (key 15): agent presence.
-
-    ``here`` lists available agents. ``gone`` lists agents who disconnected recently and are still
-    assigned their cases.
-    """
-    return _frame(Key.TEAM, {"here": here, "gone": gone})
+def team_frame(available: Sequence[str], recently_left: Sequence[str]) -> bytes:
+    """TEAM (key 15): agent presence. Agents who left recently still keep their cases."""
+    return _frame(Key.TEAM, {"here": available, "gone": recently_left})
 
 
 def desk_frame(*, here: bool) -> bytes:
-    """DESK (key 16), for customers: whether an agent is available."""
+    """DESK (key 16), for customers: the field ``here`` is true if an agent is available."""
     return _frame(Key.DESK, {"here": here})
 
 
@@ -257,7 +253,7 @@ def resumed_frame(conversation: str, up_to: int, *, complete: bool) -> bytes:
 
 
 def resumed_heads_frame(heads: Sequence[Head], time: int, *, complete: bool) -> bytes:
-    """RESUME (key 9) for agents: changed conversations; ``time`` is the next ``since``."""
+    """RESUME (key 9) for agents. The client sends ``time`` as ``since`` in its next request."""
     return _frame(Key.RESUME, {"heads": heads, "time": time, "complete": complete})
 
 
@@ -267,12 +263,12 @@ def drain_frame(node: str, url: str, after_ms: int) -> bytes:
 
 
 def erased_frame(conversation: str | None) -> bytes:
-    """ERASED (key 12): the client must remove a conversation, or reload all lists if None."""
+    """ERASED (key 12): the client must remove a conversation. None means reload all lists."""
     return _frame(Key.ERASED, {"conversation": conversation})
 
 
 def hidden_frame(conversation: str | None) -> bytes:
-    """HIDDEN (key 20): the agent lost access to a conversation, or must reload all lists."""
+    """HIDDEN (key 20): the agent lost access to a conversation. None means reload all lists."""
     return _frame(Key.HIDDEN, {"conversation": conversation})
 
 

@@ -1,7 +1,7 @@
 """Validates e-mail addresses and the details supplied by customers, browsers and sites.
 
-A page can send arbitrary values. These unverified values (``said``) are stored separately from the
-verified ones that the site's server has signed (``proven``).
+A page can send arbitrary values. These unverified values are stored in the field ``said``. Values
+that the site's server has signed are stored separately, in the field ``proven``.
 """
 
 from __future__ import annotations
@@ -155,7 +155,7 @@ def check_visit(visit: Visit) -> Visit:
 def check_attributes(raw: RawFacts) -> tuple[Facts, list[str]]:
     """Return the valid attributes as strings, and an error message for each invalid one.
 
-    Null counts as missing, as does the empty list that PHP produces for an empty object.
+    Null is treated as missing. So is an empty list, which PHP produces for an empty object.
     """
     email, raw_fields = "", raw.fields or {}
     fields: dict[str, Any] = {}

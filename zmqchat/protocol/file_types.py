@@ -88,7 +88,7 @@ _MIME_ALIASES = {
     "audio/x-m4a": "audio/mp4",
     "audio/mp3": "audio/mpeg",
 }
-# Unsupported file types use these formats too: a JAR is a ZIP archive, and HTML is text.
+# These formats are also used by unsupported file types: a JAR is a ZIP archive, and HTML is text.
 _AMBIGUOUS_FORMATS = frozenset({FileFormat.ZIP, FileFormat.TEXT})
 _SIGNATURES = (
     (b"\x89PNG\r\n\x1a\n", FileFormat.PNG),
@@ -164,7 +164,7 @@ def check_file_type(
 def _find_type(
     mime: str, name: str, file_format: FileFormat, allowed: Collection[str]
 ) -> FileType | None:
-    """Choose among the format's file types by MIME type, or else by file name."""
+    """Choose a file type with this format, based on the MIME type or else on the file name."""
     candidates = [
         candidate for candidate in FILE_TYPES.values() if candidate.file_format is file_format
     ]

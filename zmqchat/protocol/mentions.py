@@ -11,8 +11,8 @@ import msgspec
 from zmqchat.protocol.search_text import fold_letters
 
 _MENTION = re.compile(r"[@＠](?P<word>[^\s@＠,.;:!?，。！？；：、]+)")
-# Thai, Japanese and Chinese have no spaces between words, so their letters may directly follow a
-# name, and are excluded from this pattern.
+# This pattern excludes Thai, Japanese and Chinese letters. Those languages have no spaces between
+# words, so their letters may directly follow a name.
 _LETTER = r"[^\W_\u0e00-\u0e7f\u3040-\u30ff\u3400-\u9fff]"
 _NAME_CONTINUATION = re.compile(rf"[-_]?{_LETTER}")
 # An @ that follows such a character is part of an e-mail address or a URL.
@@ -56,7 +56,10 @@ def has_mentions(note: str) -> bool:
 def parse_mentions(
     note: str, display_names: Mapping[str, str], teams: Iterable[tuple[str, Collection[str]]] = ()
 ) -> Mentions:
-    """Resolve mentions, given display names by account, and each team's name and members."""
+    """Resolve the mentions in a note.
+
+    ``display_names`` is keyed by account, and ``teams`` contains (name, members) pairs.
+    """
     full_names = [_Target(fold_letters(name), users, name) for name, users in teams if users]
     first_names = []
     for user, name in display_names.items():

@@ -11,7 +11,7 @@ The layout, with integers in network byte order::
 
 The *origin* is the sending node, and an *incarnation* is one run of a node. ``oseq`` (origin
 sequence number) reveals lost frames. Chat and control frames are numbered separately; typing frames
-have 0, since they are not recovered. Invalid frames raise `BadFrame` with one of `DROP_REASONS`;
+use 0, since they are not recovered. Invalid frames raise `BadFrame` with one of `DROP_REASONS`;
 lengths and sizes in a frame are always checked.
 """
 
@@ -125,7 +125,7 @@ def cluster_tag(cluster: str) -> int:
 
 
 class Codec:
-    """Encodes the frames of one node's incarnation, and decodes those of all nodes."""
+    """Encodes this node's frames, and decodes frames from other nodes."""
 
     def __init__(self, cluster: str, node: int, incarnation: int) -> None:
         self.node = node

@@ -1,8 +1,8 @@
 """The content of chat and control frames between nodes; `mesh_codec` encodes them.
 
 The *origin* is the sending node, and an *incarnation* is one run of a node. A node's *session log*
-is the versioned list of its open WebSockets, which its peers replicate. Where a user may have only
-one session, a *login* is the claim to that session.
+is the versioned list of its open WebSockets, which its peers replicate. If a user is limited to one
+session, a *login* is a page's claim to that session.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ class Audience(enum.IntEnum):
     CUSTOMER = 2
 
 
-Count = Annotated[int, msgspec.Meta(ge=0)]  # MessagePack itself stops at 64 bits
+Count = Annotated[int, msgspec.Meta(ge=0)]  # MessagePack already limits integers to 64 bits
 Node = Annotated[int, msgspec.Meta(ge=0, le=MAX_NODE)]
 Name = Annotated[str, msgspec.Meta(max_length=MAX_NAME_CHARS)]
 
@@ -93,7 +93,7 @@ class Heartbeat(msgspec.Struct, frozen=True, array_like=True):
 
 
 class SessionEntry(msgspec.Struct, frozen=True, array_like=True):
-    """One open session in a session log; ``session`` is unique in its origin's incarnation."""
+    """One open session in a session log; ``session`` is unique within an incarnation."""
 
     session: Count
     user: Name
@@ -122,7 +122,7 @@ class SyncRequest(msgspec.Struct, frozen=True, array_like=True):
 
 
 class Snapshot(msgspec.Struct, frozen=True, array_like=True):
-    """One chunk of a complete session log; all ``chunks`` together are the log at a version."""
+    """One chunk of a complete session log. ``chunks`` is the total number of chunks."""
 
     version: Count
     chunk: Count  # 0 to chunks - 1
@@ -154,7 +154,7 @@ class Suspicion(msgspec.Struct, frozen=True, array_like=True):
 
 
 class Takeover(msgspec.Struct, frozen=True, array_like=True):
-    """A user who may have only one session has logged in at the sending node."""
+    """A user who is limited to one session has logged in at the sending node."""
 
     user: Name
     login_epoch: Count  # assigned by the database; sessions with a lower one are closed

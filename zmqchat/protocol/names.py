@@ -1,6 +1,6 @@
 """Validation of names: accounts, nodes and client ids.
 
-Databases compare names byte by byte, so names that look the same must be the same: NFC only, no
+Databases compare names byte by byte, so names that look alike must be identical: NFC only, no
 control characters, no leading or trailing spaces (MySQL's ``utf8mb4_bin`` ignores trailing spaces).
 A name must have visible characters, and must not change the direction of the text around it, such
 as a list of names or a log line.

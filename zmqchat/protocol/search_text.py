@@ -28,7 +28,7 @@ _REPLACEMENTS = str.maketrans(
 )
 _NUMBER = re.compile("[0-9][0-9 ()./\u2010-\u2015-]{5,}[0-9]")
 _SEPARATOR = re.compile("[^0-9]+")
-MIN_PHONE_DIGITS = 7  # adjacent numbers with fewer digits in total are not joined
+MIN_PHONE_DIGITS = 7  # minimum total number of digits for joining adjacent numbers
 
 # Unicode normalization is quadratic in the number of unordered combining marks, and holds the GIL.
 # Text is therefore normalized in chunks, split before a non-combining character where possible.

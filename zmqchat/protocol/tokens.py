@@ -1,12 +1,12 @@
 """Tokens that identify users, and proofs that a reconnect belongs to an existing login.
 
 Tokens are JSON Web Tokens with HS256. Each purpose has its own key, derived from the cluster's
-secret and name, so a token for another purpose or cluster has a wrong signature. Callers pass the
+secret and name, so a token for another purpose or cluster fails verification. Callers pass the
 time, in milliseconds since 1970. PyJWT reads site tokens, which an embedding site signs for its
 users. The cluster's own tokens always have the same header, and each visit needs three of them, so
 this module signs and verifies them itself, five times faster than PyJWT.
 
-Where a user may have only one session (WebSocket), a *login* is the claim to that session. A
+If a user is limited to one session (WebSocket), a *login* is a page's claim to that session. A
 login survives reconnects, and is named after its first session. A proof consists of that session
 name and an HMAC over the user and session names. A page sends the proof as a WebSocket subprotocol,
 because browsers let scripts set no other handshake header. Nodes never select that subprotocol.
@@ -72,7 +72,7 @@ COMMAND_SCHEME = "Command"  # Authorization scheme for command tokens
 
 ALGORITHM = "HS256"
 _HEADER = base64.urlsafe_b64encode(b'{"alg":"HS256","typ":"JWT"}') + b"."  # needs no padding
-MAX_TOKEN_CHARS = 3072  # the longest names, with each character escaped, need 2,500
+MAX_TOKEN_CHARS = 3072  # a token with the longest names, fully escaped, needs 2,500
 MAX_SITE_TOKEN_CHARS = 8192  # site tokens can carry custom fields and are sent in a request body
 MAX_SITE_TOKEN_LIFETIME_MS = 5 * 60 * 1000  # maximum lifetime of a site's token
 LEEWAY_MS = 30 * 1000  # maximum clock skew allowed for a site
@@ -87,7 +87,7 @@ class Purpose(enum.StrEnum):
     COOKIE = "cookie"  # an account with a password, on the host where it signed in
     BEARER = "renewal"  # an agent or a bot, on all nodes; also called a renewal token
     TICKET = "ticket"  # one WebSocket on one node
-    DEVICE = "device"  # exempts a known device from delays after other devices' failed sign-ins
+    DEVICE = "device"  # exempts a known device from sign-in delays caused by other devices
     SSO = "sso"  # a single sign-on attempt in progress
     MAIL = "mail"  # identifies a customer who follows a link in an e-mail
     COMMAND = "command"  # authenticates CLI commands to nodes
@@ -97,7 +97,7 @@ class Purpose(enum.StrEnum):
     ENROLMENT = "enrolment"  # to finish a sign-in by adding a required second factor
     FACTOR_SETUP = "factor setup"  # to add a factor while signed in
     PASSKEY = "passkey"  # to sign in with a passkey only
-    UNSUBSCRIBE = "mail stop"  # to unsubscribe an e-mail address, which `jti` identifies
+    UNSUBSCRIBE = "mail stop"  # to unsubscribe the e-mail address identified by `jti`
     UNSUBSCRIBE_ALERTS = "alert mail stop"  # to turn off an agent's alert e-mails
 
 
@@ -128,7 +128,7 @@ class Ticket(msgspec.Struct, frozen=True):
 
 
 class SiteClaims(RawFacts, frozen=True, kw_only=True):
-    """The claims of a site's token; accepts the numbers and nulls that JWT libraries write."""
+    """The claims in a site's token. Allows the numbers and nulls that JWT libraries produce."""
 
     iss: str  # the site
     sub: Annotated[str, msgspec.Meta(min_length=1)] | int
@@ -262,7 +262,7 @@ def _read_site_token(text: str, key: bytes) -> SiteClaims:
             },
         )
         return msgspec.convert(claims, SiteClaims, strict=False)  # accepts numbers as text
-    except msgspec.ValidationError as error:  # names the claim, and quotes no value
+    except msgspec.ValidationError as error:  # its message names the claim but omits the value
         raise msgspec.ValidationError(str(error).replace("`$.", "`")) from None
     except (jwt.InvalidTokenError, ValueError, RecursionError) as error:
         raise _invalid_token(error) from None

@@ -23,7 +23,7 @@ _TOKEN_HOURS = 12  # push services allow 24 hours; the margin tolerates clock sk
 
 
 class PushMessage(msgspec.Struct, frozen=True):
-    """What the service worker shows. A message replaces an earlier one with the same tag."""
+    """A notification for the service worker to show. It replaces any with the same tag."""
 
     title: str
     body: str
@@ -38,7 +38,7 @@ class PushMessage(msgspec.Struct, frozen=True):
 
 
 def check_subscription(endpoint: str, p256dh: str, auth: str, *, allow_http: bool) -> None:
-    """Raise `ValueError`, naming the field, unless messages can be sent to this subscription."""
+    """Validate a subscription; raise `ValueError` with the name of the invalid field."""
     if not _is_url(endpoint, {"https", "http"} if allow_http else {"https"}):
         raise ValueError("endpoint: expected an https:// URL")
     if len(endpoint) > MAX_ENDPOINT_CHARS:
@@ -92,7 +92,7 @@ def public_key(private_key: str) -> str:
 
 
 def authorization(private_key: str, endpoint: str, contact: str, now_s: float) -> str:
-    """Return the Authorization header. Apple asks for at most one new token per hour."""
+    """Return the Authorization header. Its token changes only hourly, as Apple recommends."""
     url = urlsplit(endpoint.lower())
     origin = f"{url.scheme}://{url.netloc.removesuffix(':443')}"
     return _sign(private_key, origin, contact, (int(now_s) // _HOUR_S + _TOKEN_HOURS) * _HOUR_S)
