@@ -25,7 +25,7 @@ from zmqchat.errors import ConfigError, StartError
 if TYPE_CHECKING:
     from zmqchat.settings.merging import MergedSettings
 
-MAX_CLOCK_ERROR_MS = 30_000  # above this skew, nodes reject site identity tokens
+MAX_CLOCK_ERROR_MS = 30_000  # nodes reject site identity tokens if the skew is larger
 CONNECT_TIMEOUT_S = 2.0
 _FULL_DISK_ADVICE = (
     "free up disk space; until then nodes cannot store messages, and zmqchat purge cannot run"
@@ -33,7 +33,7 @@ _FULL_DISK_ADVICE = (
 
 
 class Verdict(enum.StrEnum):
-    """The severity of a finding. The text output prints its name; --json prints its value."""
+    """The severity of a finding. Text output shows the member's name; JSON shows its value."""
 
     OK = "fine"
     WARNING = "doubtful"

@@ -126,7 +126,7 @@ def print_table(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> None:
 
 
 def _sanitize(text: str) -> str:
-    """Replace control characters: user names from failed sign-ins may contain anything."""
+    """Replace control characters, which can appear in user names from failed sign-ins."""
     return "".join(char if char.isprintable() else "\N{REPLACEMENT CHARACTER}" for char in text)
 
 

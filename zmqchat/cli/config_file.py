@@ -27,8 +27,8 @@ DEFAULT_FILE = Path("nodes.yaml")
 SERVICE_FILE = Path("/etc/zmqchat/nodes.yaml")
 DEFAULT_PORT = 8001  # as in the examples
 
-# The syntax of systemd's EnvironmentFile (see its src/basic/env-file.c): quoted parts come first,
-# and any part may continue on the next line.
+# The syntax of systemd's EnvironmentFile (see its src/basic/env-file.c): a value consists of quoted
+# parts followed by unquoted text, and any of them may continue on the next line.
 _BLANK_OR_COMMENT = re.compile(r"\s*(?:[#;][^\r\n]*)?(?:[\r\n]|\Z)")
 _ASSIGNMENT = re.compile(
     r"""\s*(?:export\s+)?(?P<name>[A-Za-z_][A-Za-z0-9_]*)[ \t]*=[ \t]*

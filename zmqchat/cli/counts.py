@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-# (singular, plural) for the row categories whose names are not regular countable nouns.
+# Singular and plural forms for the kinds of database rows whose names are not regular nouns.
 _IRREGULAR_NOUNS = {
     "audit": ("audit entry", "audit entries"),
     "customer details": ("customer profile", "customer profiles"),

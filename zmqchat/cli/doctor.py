@@ -20,7 +20,7 @@ from zmqchat.errors import ConfigError
 if TYPE_CHECKING:
     from zmqchat.web.node_status import NodeStatus
 
-MIN_FILE_LIMIT = 4096  # with a lower limit, a node runs out of descriptors before other resources
+MIN_FILE_LIMIT = 4096  # below this, file descriptors are the first resource to run out
 MAX_FILE_USAGE = 0.8  # fraction of the open-file limit
 _COLOURS = {Verdict.OK: "green", Verdict.WARNING: "yellow", Verdict.ERROR: "red"}
 
@@ -49,7 +49,7 @@ def _format_finding(finding: Finding) -> str:
 
 
 def run_checks(file: Path | None) -> list[Finding]:
-    """Run all checks that the configuration and the state of the cluster allow."""
+    """Run every check that is possible with this configuration and cluster state."""
     try:
         cfg = load_config(file)
     except ConfigError as error:
@@ -88,7 +88,6 @@ def _check_nodes(cfg: config.Config) -> Iterator[Finding]:
         yield make_finding("cluster", problem.text, advice.format(problem.subject))
     for name, status in running.items():
         yield from _check_node(cfg, name, status)
-    # `hears` maps each peer's name to its health, as that node sees it.
     peer_states = [state for status in running.values() for state in status.peer_health.values()]
     if live_links := peer_states.count("alive"):
         yield ok_finding(
@@ -101,7 +100,8 @@ def _check_nodes(cfg: config.Config) -> Iterator[Finding]:
         yield from checks.check_served_certificate(url)
 
 
-# These strings, and the keys of `_ADVICE`, are the values of `ProblemKind`, which explains them.
+# These strings and the keys of `_ADVICE` are `ProblemKind` values. "silent" means that a node does
+# not respond, "unheard" that it is missing heartbeats, and "twice" that it was started twice.
 _ERROR_KINDS = frozenset(
     {"database", "silent", "forwarder", "unheard", "receiver", "twice", "certificate"}
 )

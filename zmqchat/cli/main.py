@@ -2,7 +2,7 @@
 
 Exit codes: 0 success, 1 error, 2 usage or configuration error, 3 node replaced by a newer instance.
 Errors that an operator can fix are printed to stderr, one line per problem; a traceback is a bug.
-Commands import their implementation when they run, so that all of them start fast.
+Each command imports its implementation when it runs, so that the other commands start quickly.
 """
 
 from __future__ import annotations

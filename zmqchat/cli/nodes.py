@@ -32,8 +32,8 @@ def query_nodes(
 ) -> list[NodeResponse]:
     """Request a path from all live nodes, and return each response or error.
 
-    A crashed node is included for ten minutes. With a ``body``, the request is a POST. ``names``
-    selects the nodes to query. Raise `StartError` for an unknown name.
+    A crashed node counts as live for ten minutes. If ``body`` is set, the request is a POST. If
+    ``names`` is set, only those nodes are queried; an unknown name raises `StartError`.
     """
     import asyncio
 

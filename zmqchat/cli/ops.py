@@ -86,11 +86,17 @@ def _has_restore_hold(cfg: config.Config) -> bool:
 
 
 def _print_status(cluster: ClusterStatus) -> None:
+    from zmqchat.web.cluster_status import ProblemKind
+
     for problem in cluster.problems:
         click.secho(f"! {problem.text}", fg="red", bold=True)
     if not cluster.problems:
         click.secho(f"{cluster.cluster}: no problems", fg="green")
-    unresponsive = {problem.subject for problem in cluster.problems if problem.kind == "silent"}
+    unresponsive = {
+        problem.subject
+        for problem in cluster.problems
+        if problem.kind == ProblemKind.NOT_RESPONDING
+    }
     print_table(
         (
             "node",
@@ -254,9 +260,8 @@ def _is_running(cfg: config.Config, node: NodeRecord) -> bool:
 
     live_nodes, auth_header, problem = find_targets(cfg)
     if problem:
-        return not asyncio.run(request_all([node], "/livez", auth_header, tls=cfg.tls))[
-            0
-        ].unresponsive
+        (response,) = asyncio.run(request_all([node], "/livez", auth_header, tls=cfg.tls))
+        return not response.unresponsive
     return (node.number, node.incarnation) in {
         (other.number, other.incarnation) for other in live_nodes
     }

@@ -30,7 +30,7 @@ WriteLine = Callable[[str, str], None]  # takes the name of the source, and a li
 
 
 class Program(NamedTuple):
-    """A named command line to run."""
+    """A program's name and command line."""
 
     name: str
     argv: tuple[str, ...]
@@ -41,7 +41,7 @@ class Timeouts(NamedTuple):
 
     first_delay_s: float = 1.0  # initial restart delay, doubled after each restart
     max_delay_s: float = 30.0
-    stable_uptime_s: float = 10.0  # a child that ran this long resets the delay
+    stable_uptime_s: float = 10.0  # the delay is reset if the child ran this long
     start_s: float = 30.0  # timeout for the first heartbeat; startup itself may take longer
     heartbeat_s: float = 20.0  # maximum gap between heartbeats
     stop_s: float = 15.0  # time allowed to exit after SIGTERM or STOPPING=1
@@ -101,7 +101,7 @@ class Watchdog:
         return {**os.environ, "NOTIFY_SOCKET": address.replace("\0", "@", 1)}
 
     async def wait_for_timeout(self) -> str:
-        """Return the reason once the child has missed the deadline of its phase.
+        """Wait until the child misses the deadline of its phase, and return a description.
 
         The wait is measured in polls rather than elapsed time, so that periods when the supervisor
         itself was frozen do not count.

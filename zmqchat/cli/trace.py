@@ -134,8 +134,9 @@ def _describe_step(step: TracedStep, steps: Sequence[TracedStep]) -> str:
             return "read from the database: its frame was lost"
         is_late = min(received_at) > step.at_ms
         return "read from the database: its frame was late" if is_late else "read from the database"
-    # Resuming sessions received this message as part of their resume, not live.
+    # Reconnected sessions received this message while catching up, not as a live delivery.
     resumed = {s.session for other in steps if other.step is Step.RESUMED for s in other.sessions}
+    # The field `waits` is true if the recipient's session still has unsent events.
     recipients = ", ".join(
         f"{recipient.session} ({recipient.user or 'now closed'}"
         f"{', still unsent' if recipient.waits else ''})"

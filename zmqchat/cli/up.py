@@ -1,4 +1,4 @@
-"""`zmqchat up`: the whole cluster on one machine, as child processes with one log.
+"""`zmqchat up`: runs the whole cluster on one machine, as child processes with a combined log.
 
 - Stages start one after the other, each when the previous one is ready, and stop in reverse
   order: nodes need their forwarders until they have stopped.
@@ -103,14 +103,14 @@ def run(
 ) -> int:
     """Run programs in stages until a stop signal or a failed start. Return the exit code.
 
-    ``welcome`` is a blocking function that builds extra output from a node's URL once all programs
-    are ready. Set ``as_json`` if the programs log JSON, so that this process does too.
+    Once all programs are ready, ``welcome`` is called with a node's URL, and returns extra lines to
+    print; it may block. Set ``as_json`` if the programs log JSON, so that this process does too.
     """
     return asyncio.run(_ClusterRunner(programs, timeouts, welcome, as_json=as_json).run())
 
 
 class _ClusterRunner:
-    """Starts stages of children, and stops them all."""
+    """Starts child processes in stages, and stops them in reverse order."""
 
     def __init__(
         self,
