@@ -1,4 +1,4 @@
-"""The configuration file nodes.yaml as validated, immutable values.
+"""Loads the configuration file nodes.yaml into validated, immutable values.
 
 `schema` and `limits` define the keys, `formats` validates single values, and `rules` validates
 combinations of values.

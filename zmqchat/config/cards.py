@@ -1,7 +1,7 @@
 """Cards: the groups of configuration keys that admins can set in the browser.
 
 A card is a section of nodes.yaml, or one item of a list in it. Its values are addressed by dotted
-paths such as ``look.colour``. To add a setting, mark its key `EDITABLE`; to add a card,
+paths such as ``look.colour``. To add a setting, mark its key as `EDITABLE`; to add a card,
 list it here.
 """
 
@@ -102,7 +102,7 @@ def webhook_id(url: str) -> str:
 
 
 def config_by_card_id(config: Config) -> dict[CardId, msgspec.Struct]:
-    """Return the sections and list items of nodes.yaml, by the id of their card."""
+    """Return the sections and list items of nodes.yaml, keyed by card id."""
     return {
         **{CardId("site", site.name): site for site in config.auth.sites},
         **{CardId("webhook", webhook_id(hook.url)): hook for hook in config.webhooks},

@@ -36,14 +36,14 @@ class ServerUrl(NamedTuple):
 
 
 def is_server_url(text: str) -> bool:
-    """Whether a text has the scheme of a database server; `parse` validates the rest."""
+    """Whether a URL has a database server's scheme. Use `parse` to validate the rest."""
     return text.partition(":")[0] in SCHEMES
 
 
 def parse(text: str) -> ServerUrl:
     """Parse a URL; raise ValueError with the cause if it is invalid.
 
-    The error never contains the URL, since a part of it may be a password.
+    The error never contains the URL, since it may include a password.
     """
     if not text.isprintable():
         raise ValueError(f"expected {FORMAT}, without control characters")

@@ -42,7 +42,7 @@ _DEFAULT_PORTS = {"http": "80", "https": "443"}
 
 
 class ValueFormat(NamedTuple):
-    """The format of a string value: ``expected`` describes it, ``is_valid`` checks it.
+    """The format of a string value: a description (``expected``) and a validator.
 
     ``normalize`` returns the canonical spelling, and leaves invalid text unchanged.
     If ``secret`` is set, error messages never show the value.

@@ -62,7 +62,7 @@ class KeySpec(NamedTuple):
 
     @property
     def translation_spec(self) -> KeySpec:
-        """The definition of each text of a translated value."""
+        """The definition of a single translation within a translated value."""
         return KeySpec(str, self.value_format or TEXT)
 
     @property

@@ -57,7 +57,7 @@ def load(path: str | Path, environ: Mapping[str, str] = os.environ) -> Config:
 
 
 def default_config(http: str, environ: Mapping[str, str] = os.environ) -> Config:
-    """Return the default single-node configuration, rooted in the current directory."""
+    """Return the default single-node configuration, with paths in the current directory."""
     return _build_config({"nodes": [{"name": "n1", "http": http}]}, Path("nodes.yaml"), environ)
 
 
@@ -176,7 +176,7 @@ def _paths_to_options(path: str, errors: Iterator[str]) -> Iterator[str]:
 
 
 def normalize(value: Any, key: KeySpec) -> Any:
-    """Return a value in the normal form of its key, recursively.
+    """Normalize a value, and any nested values, according to the key's definition.
 
     Invalid values are not changed; `find_errors` reports them.
     """
@@ -211,7 +211,7 @@ def normalize(value: Any, key: KeySpec) -> Any:
 
 
 def find_errors(value: object, key: KeySpec, path: str) -> Iterator[str]:
-    """Yield the errors in the value of a key, recursively."""
+    """Yield the errors in a key's value, including any nested values."""
     if key.is_section and isinstance(value, dict):
         yield from _section_errors(value, section_keys(key.value_type), f"{path}." if path else "")
     elif key.item_spec is not None and isinstance(value, list):

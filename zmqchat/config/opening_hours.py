@@ -57,7 +57,7 @@ def _make_shift(
     """Build a shift, or return None if its times are invalid or ambiguous."""
     end = _to_minutes(end_h, end_min, end_am_pm)
     start = _to_minutes(start_h, start_min, start_am_pm)
-    if end_am_pm and not start_am_pm:  # 1-5pm is all in the afternoon, 9-5pm is not
+    if end_am_pm and not start_am_pm:  # 1-5pm starts in the afternoon, but 9-5pm does not
         inferred_start = _to_minutes(start_h, start_min, end_am_pm)
         start = (
             inferred_start
@@ -89,7 +89,7 @@ def is_zone(text: str) -> bool:
 
 
 def normalize_zone(text: str) -> str:
-    """Return the official name for ``europe/berlin`` or ``America/New York``."""
+    """Return a time zone's official name, given e.g. ``europe/berlin`` or ``America/New York``."""
     name = text.strip().replace(" ", "_").lower()
     return next((zone for zone in zoneinfo.available_timezones() if zone.lower() == name), text)
 

@@ -30,7 +30,7 @@ _STARTER_KEYS = ("nodes", "database")
 
 
 def as_yaml(config: Config) -> str:
-    """Format a configuration as YAML that can be loaded, with fingerprints instead of mesh keys."""
+    """Format a configuration in nodes.yaml syntax, with fingerprints instead of mesh keys."""
     text: str = yaml.safe_dump(
         msgspec.to_builtins(_redact(config)),
         sort_keys=False,
@@ -61,8 +61,8 @@ def _format_file(header: str, names: Iterable[str]) -> str:
 
 # Sections that may differ between nodes, and are therefore not hashed.
 _PER_NODE_SECTIONS = frozenset({"nodes", "database", "tls", "trusted_proxies", "operators", "log"})
-# Keys that the previous release lacks. They are hashed only when set, so that both releases compute
-# the same hashes for the same file.
+# Keys that the previous release does not have. They are hashed only when set, so that both releases
+# compute the same hashes for the same file.
 _NEW_KEYS: dict[type, set[str]] = {
     Config: {
         "retention",

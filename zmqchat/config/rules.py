@@ -30,7 +30,7 @@ def rule_violations(config: Config) -> Iterator[str]:
 
 
 def find_warnings(config: Config) -> Iterator[str]:
-    """Yield warnings about values that nodes accept, but that cannot work as intended."""
+    """Yield warnings about values that are valid but cannot work as intended."""
     yield from _find_duplicates(
         (f"nodes[{index}].url", node.url)
         for index, node in enumerate(config.nodes)

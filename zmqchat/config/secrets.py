@@ -159,7 +159,7 @@ def read_sso_secret(config: Config) -> bytes | None:
 
 
 def check_secrets(config: Config) -> None:
-    """Read all secrets as a node does when it starts; raise `ConfigError` with all errors."""
+    """Check that all secrets can be read; raise one `ConfigError` that lists all errors."""
     _read_all(
         read_cluster_secret,
         lambda: read_site_secrets(config),

@@ -1,4 +1,4 @@
-"""The opening hours of a site: its own if it has any, otherwise the desk's."""
+"""Looks up a site's opening hours. Sites without their own hours use those of the desk."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def site_hours(config: Config, site: str) -> Hours:
 
 
 def site_open_periods(config: Config, site: str, at_ms: int) -> list[tuple[int, int]]:
-    """Return the open periods from ``at_ms`` on; see `open_periods`."""
+    """Return the open periods from ``at_ms`` onwards; see `open_periods`."""
     hours = site_hours(config, site)
     minute = datetime.datetime.fromtimestamp(at_ms // 60_000 * 60, datetime.UTC)
     return [*_cached_periods(tuple(hours.week), hours.time_zone, tuple(hours.closed), minute)]

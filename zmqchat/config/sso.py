@@ -63,7 +63,8 @@ class SsoConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     def role_for(self, groups: frozenset[str], current_role: str) -> str | None:
         """Return ``admin``, ``auditor`` or ``agent``, or None if the groups grant no access.
 
-        A user in no admin or auditor group keeps the current role, unless groups control that role.
+        Users outside the admin and auditor groups keep their current role. If groups are configured
+        for that role, however, they become agents.
         """
         groups_by_role = {"admin": self.admin_groups, "auditor": self.auditor_groups}
         for role, role_groups in groups_by_role.items():

@@ -1,4 +1,4 @@
-"""An installation's replacements for built-in texts."""
+"""The ``texts`` section of nodes.yaml, which overrides built-in texts."""
 
 from __future__ import annotations
 

@@ -31,12 +31,12 @@ _TYPOS = (
 
 
 class _Loader(yaml.SafeLoader):
-    """The safe loader, which also rejects duplicate keys, deep nesting and undecodable values."""
+    """A safe loader that also rejects duplicate keys, deep nesting and undecodable values."""
 
     depth = 0
 
     def compose_node(self, parent: yaml.Node | None, index: int) -> yaml.Node | None:
-        """Build a node with a depth limit, since the base loader would hit the recursion limit."""
+        """Build a node, limiting its depth so that Python's recursion limit is never reached."""
         if self.depth > _MAX_DEPTH:
             raise yaml.composer.ComposerError(
                 problem=f"nested more than {_MAX_DEPTH} levels deep",
@@ -132,7 +132,7 @@ def _error_position(text: str, error: yaml.MarkedYAMLError) -> str:
     ].strip(" -")
     # PyYAML calls bracketed lists and mappings "flow" collections.
     has_unclosed_bracket = is_at_line_start and "flow" in (error.context or "")
-    # The parser joins a key that lacks its colon with the key on the next line.
+    # If a key has no colon, the parser joins it to the key on the next line.
     is_joined = "mapping values are not allowed" in (error.problem or "")
     if (
         has_unclosed_bracket or (is_joined and ":" not in lines[previous_line - 1])
