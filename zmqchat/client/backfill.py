@@ -31,7 +31,7 @@ from zmqchat.protocol.client_frames import Welcome
 
 log = logging.getLogger(__name__)
 
-LOOK_BACK_MS = 10_000  # a change may become visible this long after its timestamp
+LOOK_BACK_MS = 10_000  # a change may become visible up to this long after its timestamp
 
 
 class _ConversationRow(msgspec.Struct, rename="camel"):
@@ -117,7 +117,7 @@ class Backfill:
         earliest = iso_time(max(0, since_ms - LOOK_BACK_MS))
         last_seqs: dict[str, int] = {}
         cursor = ""
-        while True:  # the most recently changed come first
+        while True:  # the list is sorted by last change, newest first
             page = await self._rest.request(
                 "/api/conversations", _ROWS, limit=PAGE_SIZE, before=cursor
             )
@@ -153,7 +153,7 @@ class Backfill:
             has_more = page.has_more
 
     async def _fetch_recent(self, conversation: str) -> None:
-        """Read the messages written since `since_ms` from the history."""
+        """Page through the history for the messages written since `since_ms`."""
         earliest = iso_time(self._since_ms or 0)
         messages: list[Message] = []
         page = await self._rest.history(conversation)

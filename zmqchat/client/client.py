@@ -128,12 +128,12 @@ class Client:
 
     @property
     def welcome(self) -> Welcome:
-        """Information about the node and this user."""
+        """The WELCOME event, which describes the node and this user."""
         return self._reconnector.welcome
 
     @property
     def token(self) -> str | None:
-        """A token that `Token` can use to log in to any node; None if ``auth.mode`` is open."""
+        """A token for logging in to any node with `Token`; None if ``auth.mode`` is "open"."""
         return self._reconnector.rest.token
 
     @property
@@ -275,11 +275,12 @@ class Client:
         seen: str | None = None,
         team: str | None = None,
     ) -> Case:
-        """Change the case of conversation ``on``, for example take it or give it to a colleague.
+        """Change a case, for example by taking it or giving it to a colleague.
 
-        ``to`` names that colleague. ``seen`` is the assignee that this user last saw; if another
-        agent has taken the case since then, `Refused` is raised with the code ``taken``. For the
-        action ``give``, ``team`` is the id of the case's new team, or "" for no team.
+        Pass the conversation as ``on``, the colleague as ``to``, and the assignee that this user
+        last saw as ``seen``. If another agent has taken the case since then, `Refused` is raised
+        with the code ``taken``. When giving a case to a team, pass the team's id as ``team``, or ""
+        to remove the team.
         """
         body = {"act": act, "to": to, "seen": seen}
         if team is not None:

@@ -1,6 +1,6 @@
 """The events of ``zmqchat.v1`` that clients receive and send.
 
-This module defines only the structs that `zmqchat.protocol` lacks. WELCOME arrives with each new
+Structs that `zmqchat.protocol` already defines are reused. WELCOME arrives with each new
 connection. `Client` handles `Ack`, `Resumed`, `Drain` and `Pong` itself.
 
 A *seq* is a message's number in its conversation. A *case* is the state of a conversation at the
@@ -58,7 +58,7 @@ class TypingStatus(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class CaseChange(msgspec.Struct, frozen=True):
-    """CASE: the case of a conversation has changed; ``entry`` is the action that changed it."""
+    """CASE: a conversation's case has changed; ``entry`` is the action that changed it."""
 
     conversation: str
     case: Case
@@ -66,14 +66,14 @@ class CaseChange(msgspec.Struct, frozen=True):
 
 
 class Team(msgspec.Struct, frozen=True):
-    """TEAM: the account names of the agents who are online, and of those who have just left."""
+    """TEAM: which agents are available, and which have just left, by account name."""
 
     here: list[str]  # available agents and bots
-    gone: list[str]  # agents who recently left or went away, but whose cases are still theirs
+    gone: list[str]  # agents who recently left or went away, but still keep their cases
 
 
 class Desk(msgspec.Struct, frozen=True):
-    """DESK: whether any agent is available."""
+    """DESK: the field ``here`` is true if any agent is available."""
 
     here: bool
 

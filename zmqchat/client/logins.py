@@ -1,4 +1,4 @@
-"""Client login methods."""
+"""The ways in which a client can log in."""
 
 from __future__ import annotations
 

@@ -49,12 +49,12 @@ class MessageOrder:
         )
 
     def start_backfill(self) -> None:
-        """Handle a new connection: hold messages of unknown conversations until `end_backfill`."""
+        """Handle a new connection. Messages in unknown conversations wait for `end_backfill`."""
         self._is_backfill_done = False
         self._held.clear()  # the backfill fetches these messages again
 
     def end_backfill(self) -> list[Message]:
-        """End the backfill, and return the held messages of conversations that it did not cover."""
+        """End the backfill, and return the held messages from conversations it did not cover."""
         self._is_backfill_done = True
         self._duplicates_up_to = self._last_seqs.copy()
         unknown = {name: held for name, held in self._held.items() if name not in self._last_seqs}

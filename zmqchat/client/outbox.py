@@ -1,8 +1,8 @@
 """The send queue: sends messages in order within a conversation, and retries until they are stored.
 
 A conversation's next message is sent only after the node has responded to the previous one. The
-number of messages in flight is limited, so that the node throttles a program that writes to
-thousands of customers instead of disconnecting it.
+number of messages in flight is limited, so that a program that writes to thousands of customers is
+throttled rather than disconnected.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ Attempt = Callable[[Send, ScheduleFields | None], Awaitable[Outcome | None]]
 
 
 class PendingMessage(NamedTuple):
-    """A message with the future for its outcome."""
+    """A queued message, and a future that receives its outcome."""
 
     request: Send
     schedule: ScheduleFields | None
@@ -38,9 +38,9 @@ class PendingMessage(NamedTuple):
 class SendQueue:
     """Queues messages until they are sent and acknowledged.
 
-    ``attempt`` sends a message and returns its outcome. Each attempt times out after ``timeout_s``,
-    and is retried up to ``retries`` times. A message without a client id is sent once: it gets no
-    ACK, and its outcome is cancelled.
+    The ``attempt`` callback sends a message and returns its outcome. Each call times out after
+    ``timeout_s``, and is retried up to ``retries`` times. A message without a client id is sent
+    once: it gets no ACK, and its future is cancelled.
     """
 
     def __init__(self, attempt: Attempt, retries: int, timeout_s: float) -> None:

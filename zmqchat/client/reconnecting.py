@@ -20,7 +20,7 @@ from zmqchat.protocol.client_frames import Welcome
 log = logging.getLogger(__name__)
 
 START_TIMEOUT_S = 15.0  # timeout for the first connection
-STABLE_AFTER_S = 5.0  # a connection that lasted this long resets the retry delay
+STABLE_AFTER_S = 5.0  # the retry delay is reset if a connection lasted this long
 MAX_TICKET_RETRIES = 2  # maximum consecutive retries after a rejected ticket
 
 
@@ -121,7 +121,7 @@ class Reconnector:
         self._raise_close_reason(session, results)
 
     def _raise_close_reason(self, session: NodeSession, results: Iterable[object]) -> None:
-        """Raise the reason why a connection ended, unless the node named another node to use."""
+        """Raise an error for a closed connection, unless the node has redirected the client."""
         code, reason = session.connection.close_code, session.connection.close_reason
         if session.duration_s >= STABLE_AFTER_S:
             self._failures = 0
@@ -130,7 +130,7 @@ class Reconnector:
             raise Unreachable(reason)
         if code is not None and not may_reconnect(code):
             # A rejected ticket (the one-time credential in the address) is worth a retry, since
-            # tickets expire within seconds, or when their node restarts.
+            # tickets expire within seconds, and also when their node restarts.
             was_accepted = session.duration_s or code != CloseCode.SIGN_IN_AGAIN
             self._ticket_retries += 1
             if was_accepted or self._ticket_retries > MAX_TICKET_RETRIES:
@@ -165,7 +165,7 @@ class Reconnector:
             self._emit(message)
 
     def _on_stopped(self, connection_task: asyncio.Task[None]) -> None:
-        """Raise an error in all callers that wait for a connection."""
+        """Fail all calls that are waiting for a connection."""
         error = None if connection_task.cancelled() else connection_task.exception()
         if self._session.done():
             self._session = asyncio.get_running_loop().create_future()

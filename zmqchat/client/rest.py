@@ -85,7 +85,7 @@ class Rest:
     def __init__(self, urls: Iterable[str], login: Login, tls: SSLContext | None) -> None:
         self.nodes = NodeList(urls)
         self.user = ""  # empty until `log_in` succeeds
-        self.token: str | None = None  # valid on all nodes; if None, one node has set a cookie
+        self.token: str | None = None  # valid on all nodes; None if a cookie is used instead
         self._login = login
         self._session = ClientSession(
             connector=TCPConnector(ssl=tls or True),

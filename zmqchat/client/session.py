@@ -20,7 +20,7 @@ CONNECTION_ENDED = "the connection has ended"
 
 
 class NodeSession:
-    """One connection of a client; passes events that are not responses to ``emit``."""
+    """A client's connection to one node. Calls ``emit`` with each event except responses."""
 
     def __init__(self, connection: Connection, emit: Callable[[Event], None]) -> None:
         self.connection = connection
@@ -57,7 +57,7 @@ class NodeSession:
             raise Unreachable("timeout: no WELCOME from the node") from None
 
     async def keep_alive(self) -> None:
-        """Send pings until one is not answered; then raise `Unreachable`."""
+        """Send pings periodically; raise `Unreachable` if one goes unanswered."""
         interval_s = (await self.welcome()).ping_interval_ms / 1000
         while True:
             with contextlib.suppress(TimeoutError):
