@@ -1,6 +1,6 @@
 """Exceptions of this package, and the error and close codes of the protocol.
 
-Clients receive a `Refused` as the WebSocket event ERROR, or as a REST response with ``code: 0``.
+A `Refused` exception reaches the client as an ERROR event, or as a REST response with ``code: 0``.
 Mesh frames that raise `BadFrame` are dropped and counted by reason.
 """
 
@@ -114,7 +114,7 @@ class ZmqchatError(Exception):
 
 
 class ConfigError(ZmqchatError):
-    """Invalid configuration; the text names the key and what was expected."""
+    """Invalid configuration; the message names the key and the expected value."""
 
 
 class StartError(ZmqchatError):
@@ -193,7 +193,7 @@ class Closed(ZmqchatError):  # noqa: N818 - a state of the client
 
 
 class BadFrame(ZmqchatError):  # noqa: N818 - names the invalid input
-    """An invalid frame from another node; ``reason`` labels the dropped-frames metric."""
+    """An invalid frame from another node; ``reason`` is used as a metric label."""
 
     def __init__(self, reason: str) -> None:
         super().__init__(f"frame dropped: {reason}")

@@ -23,7 +23,7 @@ class _Formatter(logging.Formatter):
         return _escape(super().formatMessage(record))
 
     def format(self, record: logging.LogRecord) -> str:
-        # Indent continuation lines, so that exception text cannot pass for a log line.
+        # Indent continuation lines, so that exception text cannot imitate a log line.
         return "\n  ".join(map(_escape, super().format(record).split("\n")))
 
 
@@ -108,7 +108,7 @@ class RateLimitedLog:
     def warn(self, message: str, address: str, detail: str = "") -> bool:
         """Log a warning about a client address; return False if it was suppressed as a repeat.
 
-        Client-controlled text belongs in ``detail``, or clients could bypass the rate limit.
+        Pass client-controlled text in ``detail``. Otherwise clients could bypass the rate limit.
         """
         key = (message, address)
         if key not in self._last_warnings and len(self._last_warnings) >= MAX_TRACKED_WARNINGS:

@@ -136,7 +136,7 @@ async def running(
     """Start a node, and stop it when the context exits.
 
     The node is ready once `RunningNode.join` returns.
-    ``stopping`` is set when an operator asks the node to stop.
+    The ``stopping`` event is set when an operator asks the node to stop.
     """
     stopping = stopping or asyncio.Event()
     environment_secret, file_secrets = read_cluster_secret(), read_file_secrets(config)
@@ -223,7 +223,7 @@ async def _prepare_database(store: Store, config: Config) -> str:
 async def _open_store(config: Config, stopping: asyncio.Event | None) -> Store:
     """Open the database.
 
-    If the server is down, retry until ``stopping`` is set. If ``stopping`` is None, do not retry.
+    If the server is down, retry until the ``stopping`` event is set; without an event, fail.
     """
     is_waiting = False
     while True:

@@ -50,8 +50,8 @@ _PR_SET_PDEATHSIG = 1  # prctl(2)
 def exit_with_parent(parent: int | None) -> None:
     """Kill this process when its parent exits. Does nothing on platforms other than Linux.
 
-    ``parent`` is the parent's process id, used to detect that it has already exited. Pass None to
-    disable this behaviour.
+    ``parent`` is the parent's process id, which is used to check whether it has already exited. If
+    it is None, this function does nothing.
     """
     if parent is None or sys.platform != "linux":
         return

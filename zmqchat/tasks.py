@@ -20,7 +20,7 @@ T = TypeVar("T")
 
 
 def is_cancelled() -> bool:
-    """Whether the current task itself is being cancelled, rather than a task it is awaiting."""
+    """Whether the current task itself is being cancelled, as opposed to a task that it awaits."""
     task = asyncio.current_task()
     return task is not None and task.cancelling() > 0
 
@@ -82,7 +82,7 @@ async def run_in_batches(values: Iterable[T], work: Callable[[T], object]) -> No
 
 
 class PeriodicTask:
-    """Runs work periodically, and immediately after `run_soon`.
+    """Calls ``work`` periodically, and immediately after `run_soon`.
 
     ``interval_s`` returns the delay before each run. Runs are at least ``min_s`` apart, even after
     `run_soon`. ``description`` is a verb phrase such as "reload the settings". It appears in the

@@ -46,7 +46,7 @@ class DocumentItem(NamedTuple):
 
 
 class TranscriptDocument:
-    """A transcript in a language and time zone; ``teams`` maps team ids to names."""
+    """A transcript in a given language and time zone; ``teams`` maps team ids to names."""
 
     def __init__(
         self,
@@ -74,7 +74,7 @@ class TranscriptDocument:
         return "".join(_CONTROL_CHARS.sub("\ufffd", line) + "\n" for line in lines).encode()
 
     def to_html(self, contents: Mapping[str, bytes]) -> bytes:
-        """Render HTML. ``contents`` maps the ids of the files to embed to their data."""
+        """Render HTML. ``contents`` holds the data of the files to embed, keyed by file id."""
         return _templates.load("document.html").generate(
             t=self._t,
             title=self._title,

@@ -48,7 +48,7 @@ def read_catalogue(language: str, catalogue: str) -> Mapping[str, Phrase]:
 
 
 def choose_language(tags: Iterable[str | None], catalogue: str = "common") -> str:
-    """Return the best language for ``tags``, most preferred first (RFC 4647 lookup).
+    """Return the best match for ``tags``, which are in order of preference (RFC 4647 lookup).
 
     >>> choose_language(["tlh", "zh_Hans_CN", "en"])
     'zh'
@@ -83,6 +83,6 @@ def _read_metadata(language: str) -> Language:
 
 
 def _split_tables(language: str) -> dict[str, str]:
-    """Return each table's TOML source by name; the text before the first table is under ""."""
+    """Return each table's TOML source by name; the file's header has the name ""."""
     parts = ["", *_TABLE_HEADER.split(LANGUAGE_FILES[language].read_text(encoding="utf-8-sig"))]
     return dict(zip(parts[::2], parts[1::2], strict=True))
