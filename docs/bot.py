@@ -13,7 +13,16 @@ from pathlib import Path
 
 import yaml
 
-from zmqchat.client import Act, Client, Message, Refused, Team, Token, Unanswered, Unreachable
+from zmqchat.client import (
+    CaseAction,
+    Client,
+    Message,
+    Refused,
+    Team,
+    Token,
+    Unanswered,
+    Unreachable,
+)
 
 ANSWERS = Path(__file__).with_name("answers.yaml")
 ESCALATION_TEXT = "I will call a colleague, who answers you here."
@@ -49,7 +58,7 @@ async def answer(conversation: list[Message]) -> str | None:
 async def is_escalated(bot: Client, customer: str) -> bool:
     """Whether an agent has the conversation, or was already requested."""
     case, entries = await bot.case(customer)
-    return case.assignee in staff or (entries != [] and entries[-1].kind == Act.WAIT)
+    return case.assignee in staff or (entries != [] and entries[-1].kind == CaseAction.WAIT)
 
 
 async def serve(bot: Client, question: Message) -> None:
@@ -62,7 +71,7 @@ async def serve(bot: Client, question: Message) -> None:
             return
         await bot.send(text or ESCALATION_TEXT, to=customer)
         if text is None:
-            await bot.act(Act.WAIT, on=customer)
+            await bot.act(CaseAction.WAIT, on=customer)
     except (Refused, Unanswered, Unreachable) as error:
         print(f"cannot answer {customer}: {error}", file=sys.stderr)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -17,6 +18,17 @@ from zmqchat.web.operations import Operation
 from zmqchat.web.routes import OPERATIONS, PARAMETER, ROUTES
 
 FILE = Path(__file__).parents[2] / "docs" / "openapi.json"
+
+# Schema names by class name, where they differ. Generated clients depend on the schema names.
+_SCHEMA_NAMES = {
+    "CaseAction": "Act",
+    "CaseActionRequest": "CaseAct",
+    "CustomerAttributes": "Facts",
+    "RawAttributes": "RawFacts",
+    "Recipients": "To",
+    "ScheduledMessage": "ToCome",
+    "StatisticsReport": "Numbers",
+}
 
 _CREDENTIALS: list[dict[str, list[str]]] = [{"bearer": []}, {"cookie": []}]
 SECURITY: dict[Right, list[dict[str, list[str]]]] = {
@@ -128,7 +140,8 @@ def _as_json(schema: Any) -> dict[str, Any]:
 
 def text() -> str:
     """Return the contents of docs/openapi.json."""
-    return json.dumps(describe(), indent=1, ensure_ascii=False) + "\n"
+    document = json.dumps(describe(), indent=1, ensure_ascii=False) + "\n"
+    return re.sub(r'(?<=["/])\w+(?=")', lambda name: _SCHEMA_NAMES.get(name[0], name[0]), document)
 
 
 if __name__ == "__main__":

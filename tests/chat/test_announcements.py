@@ -9,7 +9,7 @@ import pytest
 import zmqchat.chat.announcements
 from tests.chat.two_nodes import Client, two_nodes
 from tests.support.client import DESK, until
-from zmqchat.protocol.client_events import Key, To
+from zmqchat.protocol.client_events import Key, Recipients
 from zmqchat.store import announcements
 
 
@@ -24,16 +24,16 @@ async def test_audience_gets_announcement_once(
     """Also without the mesh; legacy clients get it as a message from the desk."""
     monkeypatch.setattr(zmqchat.chat.announcements, "POLL_INTERVAL_S", 0.05)
     async with two_nodes(tmp_path) as (here, there, network):
-        await here.store.write(announcements.add, "before", To.ALL)
+        await here.store.write(announcements.add, "before", Recipients.ALL)
         for node in (here, there):
             await node.announcements.start()
             node.repeat(node.announcements.recheck)
         customers = [await here.enter("u1"), await there.enter("u1"), await there.enter("u2")]
         original, desk = await there.enter("u3", v1=False), await there.enter(DESK)
-        await here.announcements.send("one", To.CUSTOMERS, by="root")
+        await here.announcements.send("one", Recipients.CUSTOMERS, by="root")
         network.cut(1, 2)
-        await here.announcements.send("two", To.AGENTS, by="root")
-        await here.announcements.send("three", To.ALL, by="root")
+        await here.announcements.send("two", Recipients.AGENTS, by="root")
+        await here.announcements.send("three", Recipients.ALL, by="root")
         await until(
             "all to be told",
             lambda: (

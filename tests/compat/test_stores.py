@@ -16,8 +16,8 @@ import pytest
 from tests.compat.releases import LAST, RELEASES
 from tests.compat.write_stores import fill, restore
 from tests.store.stores import TempDatabase, TempSqlite, opened
-from zmqchat.protocol.client_events import Role, To
-from zmqchat.protocol.customer_profile import Facts, Visit
+from zmqchat.protocol.client_events import Recipients, Role
+from zmqchat.protocol.customer_profile import CustomerAttributes, Visit
 from zmqchat.store import (
     absence,
     access_checks,
@@ -169,7 +169,7 @@ async def test_records_introduced_by_the_last_release_are_readable(old: Old) -> 
             ("urgent", ""),
             ("note", "Wants the blue one"),
         ]
-        facts = Facts("mia@shop.example", {"plan": "gold"})
+        facts = CustomerAttributes("mia@shop.example", {"plan": "gold"})
         visit = Visit("Lamps", "https://shop.example/lamps", "shop", "de-CH", "Firefox", "Linux")
         known = await store.read(customer_profile.find, "mia")
         assert known == customer_profile.Details("mia@mail.example", visit, facts, facts)
@@ -180,7 +180,7 @@ async def test_records_introduced_by_the_last_release_are_readable(old: Old) -> 
         en, zh = "Hello, how can I help?", "您好！"
         assert saved == [replies.Reply("Hello", en, zh, {"en": en, "zh": zh})]
         ((said, to),) = await store.read(announcements.list_unseen, [])
-        assert (said.msg, to) == ("We close at five.", To.CUSTOMERS)
+        assert (said.msg, to) == ("We close at five.", Recipients.CUSTOMERS)
         assert await store.read(absence.list_absent) == {"ben": False, "helper": True}
         to_come = [
             (one.client_id, one.msg)

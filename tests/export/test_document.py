@@ -69,7 +69,10 @@ def test_html_escapes_text_and_embeds_files():
 
 
 def test_every_entry_has_a_text():
-    kinds = {*cases.Act, *cases.Rating, cases.NOTE} - {cases.Act.SNOOZE, cases.Act.UNSNOOZE}
+    kinds = {*cases.CaseAction, *cases.Rating, cases.NOTE} - {
+        cases.CaseAction.SNOOZE,
+        cases.CaseAction.UNSNOOZE,
+    }
     reasons = (
         None,
         *cases.AssignmentReason,

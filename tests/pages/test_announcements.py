@@ -8,7 +8,7 @@ from playwright.sync_api import expect
 from tests.pages.test_appearance import is_accessible
 from tests.support.browser.pages import Windows
 from tests.support.browser.staff import Staff
-from zmqchat.protocol.client_events import To
+from zmqchat.protocol.client_events import Recipients
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -18,7 +18,7 @@ def test_an_announcement_stays_until_it_is_closed(windows: Windows, staff: Staff
     customer = windows.customer(staff.urls[1])
     customer.enter("Kit")
     desk = staff.desk(windows, staff.hire("Anna"))
-    staff.announce("We are <b>back</b>\nat 14:00.", To.ALL)
+    staff.announce("We are <b>back</b>\nat 14:00.", Recipients.ALL)
     for page in (customer.page, desk.page):
         notice = page.locator(".announcement")
         expect(notice.locator("p")).to_have_text("We are <b>back</b>\nat 14:00.")

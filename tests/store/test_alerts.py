@@ -6,7 +6,7 @@ import pytest
 
 from tests.store.alert_shop import alert_shop, to_agents, to_team
 from tests.store.stores import TempSqlite
-from zmqchat.protocol.cases import Act, AssignmentReason
+from zmqchat.protocol.cases import AssignmentReason, CaseAction
 from zmqchat.store import (
     accounts,
     alert_preferences,
@@ -67,16 +67,16 @@ async def test_only_an_agent_ends_an_alert_by_taking_the_case(db):
         automatic = assignment.Assignment(case, "ben", AssignmentReason.AVAILABLE)
         await shop.store.write(assignment.assign, [automatic], 5)
         assert await shop.after(1) == {"push ben": "zoe"}
-        await shop.act("zoe", Act.TAKE, "anna", seen="ben")
+        await shop.act("zoe", CaseAction.TAKE, "anna", seen="ben")
         assert await shop.after(700) == {}
         await shop.write("zoe")
         assert await shop.after(1) == {"push anna": "zoe"}
-        await shop.act("zoe", Act.GIVE, "anna", seen="anna", to="cleo")
+        await shop.act("zoe", CaseAction.ASSIGN, "anna", seen="anna", to="cleo")
         assert await shop.after(1) == {"push cleo": "assigned zoe"}
         assert await shop.after(0) == {"push cleo": "zoe"}
         shop.now_ms += 700_000
         await shop.decide()
-        await shop.act("zoe", Act.DONE, "cleo")  # after the deliveries were queued
+        await shop.act("zoe", CaseAction.DONE, "cleo")  # after the deliveries were queued
         assert await shop.after(1) == {}
 
 
@@ -136,7 +136,7 @@ async def test_alerts_stay_within_their_team(db):
             await shop.store.write(teams.set_member, team, agent)
         for customer in ("a1", "a2", "b1"):
             await shop.write(customer)
-            await shop.act(customer, Act.GIVE, "cleo", team=customer[0])
+            await shop.act(customer, CaseAction.ASSIGN, "cleo", team=customer[0])
         await shop.settings.reload()
         assert await shop.after(1) == {"push anna": "a1", "push ben": "b1"}
         first = dict(shop.arrived)["push ben"]
@@ -207,7 +207,7 @@ async def test_waiting_cases_are_reread_only_after_a_change(db, monkeypatch):
         monkeypatch.setattr(unattended, "read", read := Mock(wraps=unattended.read))
         await shop.after(10)
         read.assert_not_called()
-        await shop.act("zoe", Act.GIVE, "anna", to="cleo")
+        await shop.act("zoe", CaseAction.ASSIGN, "anna", to="cleo")
         assert await shop.after(1) == {"push cleo": "assigned zoe"}
         assert await shop.after(0) == {"push cleo": "zoe"}
 

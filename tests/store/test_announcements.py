@@ -6,21 +6,23 @@ import pytest
 
 from tests.store.stores import TempDatabase, opened
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.client_events import To
+from zmqchat.protocol.client_events import Recipients
 from zmqchat.store import announcements, audit_log, purge
 from zmqchat.store.transactions import open_database
 
 
 async def test_only_accepted_announcements_are_audited(db: TempDatabase) -> None:
     async with opened(db) as store:
-        made = await store.write(announcements.add, "Closed <today>", To.CUSTOMERS, by="root")
-        assert await store.read(announcements.list_unseen, []) == [(made, To.CUSTOMERS)]
+        made = await store.write(
+            announcements.add, "Closed <today>", Recipients.CUSTOMERS, by="root"
+        )
+        assert await store.read(announcements.list_unseen, []) == [(made, Recipients.CUSTOMERS)]
         for text, code in (
             (" ", ErrorCode.EMPTY_MESSAGE),
             ("x" * 2001, ErrorCode.MESSAGE_TOO_LARGE),
         ):
             with pytest.raises(Refused) as refused:
-                await store.write(announcements.add, text, To.ALL)
+                await store.write(announcements.add, text, Recipients.ALL)
             assert refused.value.code is code
         (entry,) = await store.read(audit_log.read)
         assert (entry.action, entry.actor) == ("announced", "root")
@@ -29,7 +31,7 @@ async def test_only_accepted_announcements_are_audited(db: TempDatabase) -> None
 
 async def test_announcement_committed_out_of_order_is_found(db: TempDatabase) -> None:
     async with opened(db) as store:
-        made = [await store.write(announcements.add, f"{n}", To.ALL) for n in range(60)]
+        made = [await store.write(announcements.add, f"{n}", Recipients.ALL) for n in range(60)]
         known = await store.read(announcements.recent_ids)
         assert known == [one.id for one in reversed(made)][: announcements.TRACKED_IDS]
         late = known[7]
@@ -40,10 +42,10 @@ async def test_announcement_committed_out_of_order_is_found(db: TempDatabase) ->
 async def test_ids_are_not_reused_after_purge(db: TempDatabase) -> None:
     async with opened(db, clock=lambda: 0) as store:
         for text in ("old", "newer"):
-            await store.write(announcements.add, text, To.ALL)
+            await store.write(announcements.add, text, Recipients.ALL)
         known = await store.read(announcements.recent_ids)
         with open_database(db.url) as transactions:
             for dry_run in (True, False):
                 assert purge.purge(transactions, days=1, dry_run=dry_run)["announcements"] == 1
-        new = await store.write(announcements.add, "new", To.ALL)
-        assert await store.read(announcements.list_unseen, known) == [(new, To.ALL)]
+        new = await store.write(announcements.add, "new", Recipients.ALL)
+        assert await store.read(announcements.list_unseen, known) == [(new, Recipients.ALL)]

@@ -10,7 +10,7 @@ import pytest
 
 from tests.store.stores import TempDatabase, draft, one_batch, opened, send, store_draft
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.cases import NOTE, Act, Case, Status
+from zmqchat.protocol.cases import NOTE, Case, CaseAction, Status
 from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.store import accounts, audit_log, case_entries, cases, conversations
 
@@ -19,7 +19,7 @@ OPEN, DONE = Status.OPEN, Status.DONE
 BOT = "faq"
 
 # Each action and the state after it: status, the step at which the wait began, assignee.
-Step = str | Act
+Step = str | CaseAction
 STORIES: dict[str, tuple[tuple[Step, tuple[Status, int | None, str | None]], ...]] = {
     "who writes again waits since the first time": (
         ("customer", (OPEN, 1, None)),
@@ -33,49 +33,49 @@ STORIES: dict[str, tuple[tuple[Step, tuple[Status, int | None, str | None]], ...
     ),
     "taking and giving back leave the customer waiting": (
         ("customer", (OPEN, 1, None)),
-        (Act.TAKE, (OPEN, 1, "anna")),
-        (Act.GIVE, (OPEN, 1, "ben")),
-        (Act.GIVE_BACK, (OPEN, 1, None)),
+        (CaseAction.TAKE, (OPEN, 1, "anna")),
+        (CaseAction.ASSIGN, (OPEN, 1, "ben")),
+        (CaseAction.UNASSIGN, (OPEN, 1, None)),
     ),
     "who was answered does not wait again when the case is given to a colleague": (
         ("customer", (OPEN, 1, None)),
         ("customer", (OPEN, 1, None)),
         ("anna", (OPEN, None, "anna")),
-        (Act.GIVE, (OPEN, None, "ben")),
+        (CaseAction.ASSIGN, (OPEN, None, "ben")),
         ("customer", (OPEN, 5, "ben")),
-        (Act.GIVE, (OPEN, 5, "ben")),
+        (CaseAction.ASSIGN, (OPEN, 5, "ben")),
     ),
     "a bot that gives a case to somebody has not answered": (
         ("customer", (OPEN, 1, None)),
         (BOT, (OPEN, None, None)),
-        (Act.GIVE, (OPEN, 1, "ben")),
+        (CaseAction.ASSIGN, (OPEN, 1, "ben")),
     ),
     "what is urgent has to be answered, also after a first answer": (
         ("customer", (OPEN, 1, None)),
         ("anna", (OPEN, None, "anna")),
-        (Act.URGENT, (OPEN, 1, "anna")),
-        (Act.NOT_URGENT, (OPEN, 1, "anna")),
+        (CaseAction.URGENT, (OPEN, 1, "anna")),
+        (CaseAction.NOT_URGENT, (OPEN, 1, "anna")),
     ),
     "a bot that answers, or calls for somebody, leaves the case to who comes": (
         ("customer", (OPEN, 1, None)),
         (BOT, (OPEN, None, None)),
-        (Act.WAIT, (OPEN, 1, None)),
+        (CaseAction.WAIT, (OPEN, 1, None)),
         ("anna", (OPEN, None, "anna")),
         (BOT, (OPEN, None, "anna")),
     ),
     "what is done is reopened by hand or by the customer": (
         ("customer", (OPEN, 1, None)),
-        (Act.DONE, (DONE, None, None)),
-        (Act.REOPEN, (OPEN, 1, None)),
-        (Act.DONE, (DONE, None, None)),
+        (CaseAction.DONE, (DONE, None, None)),
+        (CaseAction.REOPEN, (OPEN, 1, None)),
+        (CaseAction.DONE, (DONE, None, None)),
         ("customer", (OPEN, 5, None)),
         ("anna", (OPEN, None, "anna")),
-        (Act.DONE, (DONE, None, "anna")),
-        (Act.REOPEN, (OPEN, None, "anna")),
-        (Act.DONE, (DONE, None, "anna")),
+        (CaseAction.DONE, (DONE, None, "anna")),
+        (CaseAction.REOPEN, (OPEN, None, "anna")),
+        (CaseAction.DONE, (DONE, None, "anna")),
         ("anna", (DONE, None, "anna")),
-        (Act.WAIT, (OPEN, 5, "anna")),
-        (Act.TAKE, (OPEN, 5, "anna")),
+        (CaseAction.WAIT, (OPEN, 5, "anna")),
+        (CaseAction.TAKE, (OPEN, 5, "anna")),
     ),
 }
 
@@ -101,8 +101,8 @@ async def test_transitions_match_the_table(db: TempDatabase, story: str) -> None
             now[0] = next(time_ms)
             moments.append(iso_time(now[0]))
             told: Case | None
-            if isinstance(step, Act):
-                to = "ben" if step is Act.GIVE else None
+            if isinstance(step, CaseAction):
+                to = "ben" if step is CaseAction.ASSIGN else None
                 told, _ = await store.write(cases.act, "u1", step, ANNA, to=to, seen=assignee)
             else:
                 agent = None if step == "customer" else step
@@ -131,13 +131,13 @@ async def test_messages_in_one_batch_change_case_in_order(db: TempDatabase) -> N
 async def test_only_one_of_two_agents_takes_a_case(db: TempDatabase) -> None:
     async with opened(db) as store:
         await store_draft(store, draft("u1", "help"))
-        case, _ = await store.write(cases.act, "u1", Act.TAKE, ANNA)
+        case, _ = await store.write(cases.act, "u1", CaseAction.TAKE, ANNA)
         with pytest.raises(Refused) as refused:
-            await store.write(cases.act, "u1", Act.TAKE, BEN)
+            await store.write(cases.act, "u1", CaseAction.TAKE, BEN)
         assert refused.value.code is ErrorCode.TAKEN
         assert "anna" in refused.value.text
         assert (await store.read(conversations.get_states, ["u1"]))[0].case == case
-        taken, _ = await store.write(cases.act, "u1", Act.TAKE, BEN, seen="anna")
+        taken, _ = await store.write(cases.act, "u1", CaseAction.TAKE, BEN, seen="anna")
         assert taken.assignee == "ben"
         entries = await store.read(case_entries.list_entries, "u1")
         assert [(entry.kind, entry.agent) for entry in entries] == [
@@ -151,15 +151,15 @@ async def test_case_with_unseen_question_cannot_be_closed(db: TempDatabase) -> N
         await store_draft(store, draft("u1", "help"))
         await store_draft(store, draft("u1", "and this?"))
         with pytest.raises(Refused) as refused:
-            await store.write(cases.act, "u1", Act.DONE, ANNA, seq=1)
+            await store.write(cases.act, "u1", CaseAction.DONE, ANNA, seq=1)
         assert refused.value.code is ErrorCode.UNREAD
         for _ in range(2):
-            case, _ = await store.write(cases.act, "u1", Act.DONE, ANNA, seq=2)
+            case, _ = await store.write(cases.act, "u1", CaseAction.DONE, ANNA, seq=2)
             assert case.status is DONE
             await store_draft(store, draft("u1", "you are welcome", agent="anna"))
         await store_draft(store, draft("u1", "one more thing"))
         with pytest.raises(Refused, match="the customer has written again"):
-            await store.write(cases.act, "u1", Act.DONE, ANNA, seq=2)
+            await store.write(cases.act, "u1", CaseAction.DONE, ANNA, seq=2)
 
 
 async def test_case_can_be_assigned_only_to_agents(db: TempDatabase) -> None:
@@ -167,9 +167,9 @@ async def test_case_can_be_assigned_only_to_agents(db: TempDatabase) -> None:
         await store_draft(store, draft("u1", "help"))
         for to in (None, "u1", "nobody"):
             with pytest.raises(Refused, match="to: expected an agent account"):
-                await store.write(cases.act, "u1", Act.GIVE, ANNA, to=to)
+                await store.write(cases.act, "u1", CaseAction.ASSIGN, ANNA, to=to)
         with pytest.raises(Refused, match="there is no conversation with 'u2'"):
-            await store.write(cases.act, "u2", Act.DONE, ANNA)
+            await store.write(cases.act, "u2", CaseAction.DONE, ANNA)
 
 
 async def test_note_is_idempotent_and_does_not_end_wait(db: TempDatabase) -> None:
@@ -195,7 +195,7 @@ async def test_waiting_list_has_longest_wait_first(db: TempDatabase) -> None:
         assert [head.conversation for head in (*first, *rest)] == ["u3", "u1", "u4"]
         mine = await store.read(conversations.list_heads, before=None, limit=9, assignee="anna")
         assert [head.conversation for head in mine] == ["u2"]
-        await store.write(cases.act, "u2", Act.DONE, ANNA)
+        await store.write(cases.act, "u2", CaseAction.DONE, ANNA)
         assert (
             await store.read(conversations.list_heads, before=None, limit=9, assignee="anna") == []
         )
@@ -218,7 +218,7 @@ async def test_blocked_customer_cannot_write_on_any_node(db: TempDatabase) -> No
     async with opened(db) as one, opened(db, "n2") as two:
         for name in ("u1", "u2"):
             await store_draft(one, draft(name, "hi"))
-        case, entry = await one.write(cases.act, "u1", Act.BLOCK, ANNA)
+        case, entry = await one.write(cases.act, "u1", CaseAction.BLOCK, ANNA)
         assert _shown(case) == (DONE, None, None)
         assert (entry.kind, entry.author) == ("block", "anna")
         for store in (one, two):
@@ -226,7 +226,7 @@ async def test_blocked_customer_cannot_write_on_any_node(db: TempDatabase) -> No
             assert isinstance(refused, Refused)
             assert refused.code is ErrorCode.DISABLED
             await store_draft(store, draft("u2", "again"))
-        assert (await two.write(cases.act, "u1", Act.UNBLOCK, BEN))[0].status is DONE
+        assert (await two.write(cases.act, "u1", CaseAction.UNBLOCK, BEN))[0].status is DONE
         assert (await store_draft(two, draft("u1", "sorry"))).case is not None
         noted = await one.read(audit_log.read)
         assert [(note.action, note.actor, note.subject) for note in noted] == [
@@ -242,7 +242,7 @@ async def test_agent_cannot_be_blocked(db: TempDatabase) -> None:
             accounts.add_user, "ben", role=Role.AGENT, display_name="Ben", password=None
         )
         with pytest.raises(Refused, match="'ben' is not a customer"):
-            await store.write(cases.act, "ben", Act.BLOCK, ANNA)
+            await store.write(cases.act, "ben", CaseAction.BLOCK, ANNA)
         (state,) = await store.read(conversations.get_states, ["ben"])
         assert state.case.status is OPEN
 
@@ -251,18 +251,18 @@ async def test_case_stays_urgent_until_closed(db: TempDatabase) -> None:
     async with opened(db) as store:
         await store_draft(store, draft("u1", "the stove leaks gas"))
 
-        async def after(act: Act) -> bool:
+        async def after(act: CaseAction) -> bool:
             case, _ = await store.write(cases.act, "u1", act, ANNA)
             return case.urgent
 
-        assert await after(Act.URGENT)
+        assert await after(CaseAction.URGENT)
         answered = (await store_draft(store, draft("u1", "close the valve", agent="anna"))).case
         assert answered is not None
         assert answered.urgent
-        assert not await after(Act.DONE)
-        assert not await after(Act.REOPEN)
-        assert await after(Act.URGENT)
-        assert not await after(Act.NOT_URGENT)
+        assert not await after(CaseAction.DONE)
+        assert not await after(CaseAction.REOPEN)
+        assert await after(CaseAction.URGENT)
+        assert not await after(CaseAction.NOT_URGENT)
 
 
 async def test_assignments_and_mentions_are_listed_until_agent_acts(db: TempDatabase) -> None:
@@ -273,7 +273,7 @@ async def test_assignments_and_mentions_are_listed_until_agent_acts(db: TempData
             await store.write(
                 accounts.add_user, name, role=Role.AGENT, display_name=name, password=None
             )
-        await store.write(cases.act, "u1", Act.GIVE, ANNA, to="ben")
+        await store.write(cases.act, "u1", CaseAction.ASSIGN, ANNA, to="ben")
         await store.write(cases.add_note, "u2", ANNA, "@ben, please look", None)
         await store.write(cases.add_note, "u2", ANNA, "nobody's name", None)
         await store.write(cases.add_note, "u3", BEN, "@anna", None)

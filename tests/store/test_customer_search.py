@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from tests.store.stores import TempDatabase, draft, opened, store_draft
-from zmqchat.protocol.cases import Act
-from zmqchat.protocol.customer_profile import Facts
+from zmqchat.protocol.cases import CaseAction
+from zmqchat.protocol.customer_profile import CustomerAttributes
 from zmqchat.store import (
     accounts,
     cases,
@@ -62,7 +62,9 @@ def test_word_boundaries(text: str, words: set[str]) -> None:
 async def test_customers_are_found_by_name_or_address_prefix(db: TempDatabase) -> None:
     async with opened(db) as store:
         await add_customer(store, "v-1", "Tom Meier", email="T.Meier@Example.com")
-        await add_customer(store, "shop:2", "Zoë Müller", proven=Facts(email="zoe@müller.example"))
+        await add_customer(
+            store, "shop:2", "Zoë Müller", proven=CustomerAttributes(email="zoe@müller.example")
+        )
         await add_customer(store, "v-3", "王小明")
         await store.write(accounts.save_customer, "v-4", "Tom who never wrote")
         await index(store)
@@ -139,7 +141,7 @@ async def test_messages_are_found_by_a_name_and_a_word(db: TempDatabase) -> None
             assert (hit.conversation, hit.message.msg) == ("u1", "My Tent leaks")
         for q in ("becker", "anna becker", "becker stove"):
             assert await store.read(named_messages.find, q, 10) == []
-        await store.write(cases.act, "u1", Act.GIVE, ("ben", "Ben"), team="sales")
+        await store.write(cases.act, "u1", CaseAction.ASSIGN, ("ben", "Ben"), team="sales")
         outsider = Viewer("cleo", frozenset())
         assert await store.read(named_messages.find, "becker tent", 10, outsider) == []
 

@@ -11,7 +11,7 @@ import pytest
 from tests.store.stores import TempDatabase, draft, one_batch, opened, send, store_draft
 from tests.store.test_cost import WatchedCursor, some_jobs
 from tests.store.test_privacy import erase, exported
-from zmqchat.protocol.cases import Act, Rating
+from zmqchat.protocol.cases import CaseAction, Rating
 from zmqchat.protocol.webhooks import WEBHOOK_KINDS, EventKind
 from zmqchat.store import audit_log, cases, deliveries, event_queue, leases
 from zmqchat.store.batch import Batch
@@ -51,9 +51,9 @@ async def test_each_change_queues_one_event_in_order(db: TempDatabase) -> None:
     tell, now = clock()
     async with opened(db, clock=tell, receivers=[ALL, ANSWERS]) as store:
 
-        async def after(step: str | Act | Rating) -> list[str]:
+        async def after(step: str | CaseAction | Rating) -> list[str]:
             now[0] += 1
-            if isinstance(step, Act):
+            if isinstance(step, CaseAction):
                 await store.write(cases.act, "u1", step, ANNA, seen="anna")
             elif isinstance(step, Rating):
                 await store.write(cases.rate, "u1", step, "")
@@ -62,22 +62,22 @@ async def test_each_change_queues_one_event_in_order(db: TempDatabase) -> None:
                 await store_draft(store, draft("u1", "hi", agent=agent))
             return await kinds(store)
 
-        story: list[tuple[str | Act | Rating, list[str]]] = [
+        story: list[tuple[str | CaseAction | Rating, list[str]]] = [
             ("customer", ["opened", "waiting", "message"]),
             ("customer", ["message"]),
             ("anna", ["message"]),
             ("customer", ["waiting", "message"]),
-            (Act.TAKE, []),
-            (Act.DONE, ["done"]),
-            (Act.DONE, []),
+            (CaseAction.TAKE, []),
+            (CaseAction.DONE, ["done"]),
+            (CaseAction.DONE, []),
             (Rating.BAD, ["rated"]),
             (Rating.GOOD, ["rated"]),
             ("anna", ["message"]),
             ("customer", ["opened", "waiting", "message"]),
             ("anna", ["message"]),
-            (Act.DONE, ["done"]),
-            (Act.REOPEN, ["opened"]),
-            (Act.WAIT, ["waiting"]),
+            (CaseAction.DONE, ["done"]),
+            (CaseAction.REOPEN, ["opened"]),
+            (CaseAction.WAIT, ["waiting"]),
         ]
         for step, expected in story:
             assert (step, await after(step)) == (step, expected)

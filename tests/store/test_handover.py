@@ -4,7 +4,7 @@ import datetime
 import zoneinfo
 
 from tests.store.stores import draft, opened, store_draft
-from zmqchat.protocol.cases import Act
+from zmqchat.protocol.cases import CaseAction
 from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.store import accounts, assignment, cases, statistics
 from zmqchat.store.statistics_sources import days_between
@@ -22,11 +22,17 @@ async def test_answered_conversation_waits_from_the_handover(db):
         now = 2000
         await store_draft(store, draft("u1", "I will pass you to Sales", agent="anna"))
         now = 5000
-        case, _ = await store.write(cases.act, "u1", Act.GIVE, ANNA, team="sales", seen="anna")
+        case, _ = await store.write(
+            cases.act, "u1", CaseAction.ASSIGN, ANNA, team="sales", seen="anna"
+        )
         assert await store.read(assignment.list_unassigned) == [("u1", "sales")]
 
         now = 8000
-        for act, target in ((Act.TAKE, {}), (Act.GIVE, {"to": "ben"}), (Act.GIVE, {"team": "fr"})):
+        for act, target in (
+            (CaseAction.TAKE, {}),
+            (CaseAction.ASSIGN, {"to": "ben"}),
+            (CaseAction.ASSIGN, {"team": "fr"}),
+        ):
             case, _ = await store.write(cases.act, "u1", act, ANNA, seen=case.assignee, **target)
             assert case.waiting_since == iso_time(5000)
 

@@ -6,7 +6,7 @@ import pytest
 
 from tests.store.stores import draft, opened, store_draft
 from zmqchat.errors import Refused
-from zmqchat.protocol.cases import Act
+from zmqchat.protocol.cases import CaseAction
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store import assignment, case_entries, cases, purge, snooze, unattended
 from zmqchat.store.models import ConversationTable, EndedWaitTable, fetch_rows
@@ -54,7 +54,7 @@ class SnoozeDesk:
             elif step == "cancel":
                 await write(snooze.cancel, customer, ANNA)
             elif step != "due":
-                await write(cases.act, customer, Act(step), ANNA)
+                await write(cases.act, customer, CaseAction(step), ANNA)
             if run_job:
                 await self.job.step()
                 assert not await self.job.is_due()

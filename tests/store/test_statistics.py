@@ -15,7 +15,7 @@ import pytest
 
 from tests.store.stores import TempDatabase, draft, one_batch, opened, send, store_draft
 from zmqchat.errors import Refused
-from zmqchat.protocol.cases import Act, Rating
+from zmqchat.protocol.cases import CaseAction, Rating
 from zmqchat.protocol.client_events import Role
 from zmqchat.store import accounts, case_entries, cases, labels, statistics
 from zmqchat.store.ratings import read as read_ratings
@@ -63,7 +63,7 @@ async def simulate(db: TempDatabase, rng: random.Random) -> list[Event]:
                 elif what == "answers":
                     await store_draft(store, draft(customer, "!", agent=agent))
                 elif what == "done":
-                    await store.write(cases.act, customer, Act.DONE, (agent, agent))
+                    await store.write(cases.act, customer, CaseAction.DONE, (agent, agent))
                 else:
                     await store.write(cases.rate, customer, Rating(what), "")
                 events.append(Event(now, customer, what, agent))
@@ -131,7 +131,7 @@ def expected_statistics(events: list[Event], first: str, last: str, zone: str) -
     }
 
 
-def actual_statistics(found: statistics.Numbers, now: int) -> dict[str, Any]:
+def actual_statistics(found: statistics.StatisticsReport, now: int) -> dict[str, Any]:
     """Convert the database's statistics to the same form."""
 
     def rows(figures: list[statistics.Figures]) -> dict[str, Any]:
@@ -196,7 +196,7 @@ async def test_rating_can_be_changed_while_case_is_closed(db: TempDatabase) -> N
         with pytest.raises(Refused, match="not done"):
             await store.write(cases.rate, "u1", Rating.GOOD, "")
         for _ in range(2):
-            await store.write(cases.act, "u1", Act.DONE, ("anna", "Anna"))
+            await store.write(cases.act, "u1", CaseAction.DONE, ("anna", "Anna"))
             assert await store.read(cases.find_rating, "u1") is None
             before, first = await store.write(cases.rate, "u1", Rating.BAD, "slow")
             after, second = await store.write(cases.rate, "u1", Rating.GOOD, "sorry")
@@ -219,13 +219,15 @@ async def test_resumed_wait_counts_once(db: TempDatabase) -> None:
             await store_draft(store, draft(customer, "help"))
         now = 2000
         await store_draft(store, draft("u1", "a moment", agent="anna"))
-        await store.write(cases.act, "u1", Act.WAIT, ("anna", "Anna"))
-        await store.write(cases.act, "u2", Act.DONE, ("anna", "Anna"))
-        await store.write(cases.act, "u2", Act.REOPEN, ("anna", "Anna"))
+        await store.write(cases.act, "u1", CaseAction.WAIT, ("anna", "Anna"))
+        await store.write(cases.act, "u2", CaseAction.DONE, ("anna", "Anna"))
+        await store.write(cases.act, "u2", CaseAction.REOPEN, ("anna", "Anna"))
         now = 5000
         for customer in ("u1", "u2"):
             await store_draft(store, draft(customer, "here", agent="anna"))
-        await store.write(cases.act, "u1", Act.GIVE, ("anna", "Anna"), to="ben", seen="anna")
+        await store.write(
+            cases.act, "u1", CaseAction.ASSIGN, ("anna", "Anna"), to="ben", seen="anna"
+        )
         await store_draft(store, draft("u1", "hello, I am Ben", agent="ben"))
     rows = db.run("SELECT since, ended_at, agent FROM ended_wait")
     assert [tuple(row) for row in rows] == [(1000, 5000, "anna")] * 2
@@ -243,7 +245,7 @@ async def test_labels_and_agents_get_their_own_waits_and_ratings(db: TempDatabas
             now += wait_ms
             await store_draft(store, draft("u1", "here", agent=agent))
             await store.write(labels.apply, "u1", ids, [])
-            await store.write(cases.act, "u1", Act.DONE, (agent, agent))
+            await store.write(cases.act, "u1", CaseAction.DONE, (agent, agent))
             now += 1000
             await store.write(cases.rate, "u1", rating, f"about {agent}")
         now += 1000

@@ -9,7 +9,7 @@ import pytest
 
 from tests.store.stores import draft, one_batch, opened, send, store_draft
 from zmqchat.config import Routing
-from zmqchat.protocol.cases import Act, ClosingReason, Rating
+from zmqchat.protocol.cases import CaseAction, ClosingReason, Rating
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store import cases, snooze, statistics, topics
 from zmqchat.store.case_entries import read_case
@@ -44,7 +44,7 @@ async def answer_and_close(store, *customers):
     for name in customers:
         await store_draft(store, draft(name, "where is my tent?"))
         await store_draft(store, draft(name, "on its way", agent="Anna"))
-        await store.write(cases.act, name, Act.DONE, ANNA)
+        await store.write(cases.act, name, CaseAction.DONE, ANNA)
 
 
 async def test_thanks_changes_nothing_until_an_agent_corrects_it(db):
@@ -59,7 +59,7 @@ async def test_thanks_changes_nothing_until_an_agent_corrects_it(db):
         assert await store.write(cases.mark_waiting) == 0, "a restart must not reopen it"
         assert len(await store.read(topics.list_topics, "zoe")) == 1
 
-        case, _ = await store.write(cases.act, "zoe", Act.WAIT, ANNA)
+        case, _ = await store.write(cases.act, "zoe", CaseAction.WAIT, ANNA)
         assert (case.status, case.waiting_since) == ("open", stored.message.create_time)
         assert db.run("SELECT agent FROM ended_wait") == [("Anna",)]
 
@@ -70,11 +70,11 @@ async def test_agent_marks_a_message_as_thanks(db):
         await store.write(cases.rate, "zoe", Rating.GOOD, "")
         await store_draft(store, draft("zoe", "you made my day"))
         assert len(await store.read(topics.list_topics, "zoe")) == 2
-        await store.write(cases.act, "zoe", Act.DONE, ANNA, reason=ClosingReason.THANKS)
+        await store.write(cases.act, "zoe", CaseAction.DONE, ANNA, reason=ClosingReason.THANKS)
         assert len(await store.read(topics.list_topics, "zoe")) == 1
         assert (await store.read(cases.find_rating, "zoe")).kind == "good"
         assert await store.read(statistics._count_unanswered, EndedWaitTable.select()) == 0
-        case, _ = await store.write(cases.act, "zoe", Act.REOPEN, ANNA)  # Undo
+        case, _ = await store.write(cases.act, "zoe", CaseAction.REOPEN, ANNA)  # Undo
         assert case.waiting_since is not None
 
 
@@ -84,8 +84,10 @@ async def test_thanks_that_may_be_consent_reopens_the_case(db):
         await store_draft(store, draft("informed", "It has shipped.", agent="Anna"))
         for name in ("asked", "inactive", "closed"):
             await store_draft(store, draft(name, "Shall I send another?", agent="Anna"))
-        await store.write(cases.act, "inactive", Act.DONE, ANNA, reason=ClosingReason.INACTIVE)
-        await store.write(cases.act, "closed", Act.DONE, ANNA)
+        await store.write(
+            cases.act, "inactive", CaseAction.DONE, ANNA, reason=ClosingReason.INACTIVE
+        )
+        await store.write(cases.act, "closed", CaseAction.DONE, ANNA)
         expected = {"informed": "done", "asked": "open", "inactive": "open", "closed": "done"}
         for name, status in expected.items():
             assert (await store_draft(store, draft(name, "OK, thanks"))).case.status == status, name

@@ -6,7 +6,7 @@ import pytest
 
 from tests.store.stores import draft, opened, store_draft
 from zmqchat.errors import Refused
-from zmqchat.protocol.cases import Act, Rating
+from zmqchat.protocol.cases import CaseAction, Rating
 from zmqchat.store import case_entries, cases, conversations, labels, privacy, purge, topics
 from zmqchat.store.statistics_sources import ReportScope
 from zmqchat.store.topic_backfill import CHECK_INTERVAL_MS, topic_backfill_job
@@ -27,7 +27,7 @@ class Desk:
     async def play(self, *steps, customer="u1"):
         for step in steps:
             self.now_ms += self.tick_ms
-            if isinstance(step, Act):
+            if isinstance(step, CaseAction):
                 await self.store.write(cases.act, customer, step, ANNA)
             elif isinstance(step, Rating):
                 await self.store.write(cases.rate, customer, step, "")
@@ -67,13 +67,13 @@ async def open_desk(db):
 # The steps, then each topic's first seq and whether it has ended.
 STORIES = {
     "open": ((ASK, ANSWER, ASK), [(1, False)]),
-    "returns": ((ASK, Act.DONE, ANSWER, ASK), [(1, True), (3, False)]),
-    "closed-twice": ((ASK, Act.DONE, Act.DONE), [(1, True)]),
-    "reopened": ((ASK, Act.DONE, Act.REOPEN, ASK, Act.DONE), [(1, True)]),
-    "taken-later": ((ASK, Act.DONE, ASK, Act.TAKE), [(1, True), (2, False)]),
-    "thanks": ((ASK, ANSWER, Act.DONE, THANKS, Act.DONE), [(1, True)]),
-    "thanks-and-more": ((ASK, ANSWER, Act.DONE, THANKS, ASK), [(1, True), (4, False)]),
-    "regular": ((ASK, Act.DONE) * 4, [(1, True), (2, True), (3, True), (4, True)]),
+    "returns": ((ASK, CaseAction.DONE, ANSWER, ASK), [(1, True), (3, False)]),
+    "closed-twice": ((ASK, CaseAction.DONE, CaseAction.DONE), [(1, True)]),
+    "reopened": ((ASK, CaseAction.DONE, CaseAction.REOPEN, ASK, CaseAction.DONE), [(1, True)]),
+    "taken-later": ((ASK, CaseAction.DONE, ASK, CaseAction.TAKE), [(1, True), (2, False)]),
+    "thanks": ((ASK, ANSWER, CaseAction.DONE, THANKS, CaseAction.DONE), [(1, True)]),
+    "thanks-and-more": ((ASK, ANSWER, CaseAction.DONE, THANKS, ASK), [(1, True), (4, False)]),
+    "regular": ((ASK, CaseAction.DONE) * 4, [(1, True), (2, True), (3, True), (4, True)]),
 }
 
 
@@ -107,10 +107,10 @@ def test_correction_to_thanks_removes_the_new_topic():
 async def test_labels_and_ratings_stay_with_their_topic(db):
     async with open_desk(db) as desk:
         delivery, returns = await desk.create("Delivery", "Returns")
-        await desk.play(ASK, delivery, delivery, Act.DONE, Act.REOPEN)
+        await desk.play(ASK, delivery, delivery, CaseAction.DONE, CaseAction.REOPEN)
         case = await desk.case()
         assert (case.labels, case.entries) == ((delivery.id,), 2)
-        await desk.play(Act.DONE, Rating.BAD)
+        await desk.play(CaseAction.DONE, Rating.BAD)
         assert await desk.listed(delivery) == ["u1"]
 
         stored = await store_draft(desk.store, draft("u1", ASK))
@@ -135,7 +135,7 @@ async def test_labels_and_ratings_stay_with_their_topic(db):
 async def test_closing_on_an_older_node_ends_the_topic(db):
     async with open_desk(db) as desk:
         desk.tick_ms = 1
-        await desk.play(ASK, *await desk.create("Delivery"), Act.DONE, ASK)
+        await desk.play(ASK, *await desk.create("Delivery"), CaseAction.DONE, ASK)
         db.run("UPDATE topic SET ended_at = NULL, entry_id = NULL")
         db.run("UPDATE case_entry SET seq = NULL")
         db.run("UPDATE conversation SET is_topic_ended = 0")
@@ -175,7 +175,7 @@ async def test_label_names_and_limits(db, monkeypatch):
 async def test_export_purge_and_erasure(db):
     async with open_desk(db) as desk:
         (label,) = await desk.create("Health")
-        await desk.play(ASK, label, Act.DONE)
+        await desk.play(ASK, label, CaseAction.DONE)
         await desk.play(ASK, label, customer="idle")
         desk.now_ms += 2 * purge.DAY_MS
         await desk.play(ASK, label)

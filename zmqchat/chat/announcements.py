@@ -11,7 +11,7 @@ import random
 
 from zmqchat.chat.hub import Hub, Session
 from zmqchat.mesh.bus import Bus
-from zmqchat.protocol.client_events import Announcement, Message, To
+from zmqchat.protocol.client_events import Announcement, Message, Recipients
 from zmqchat.protocol.client_frames import announcement_frame, message_frame
 from zmqchat.protocol.mesh_frames import DatabaseChanged
 from zmqchat.store import announcements
@@ -46,7 +46,7 @@ class Announcements:
         """Mark existing announcements as seen, so that they are not sent again."""
         self._seen_ids = await self._store.read(announcements.recent_ids)
 
-    async def send(self, text: str, audience: To, by: str) -> Announcement:
+    async def send(self, text: str, audience: Recipients, by: str) -> Announcement:
         """Send an announcement on all nodes; raise `Refused` if it is empty or too long."""
         announcement = await self._store.write(announcements.add, text, audience, by=by)
         self.recheck.run_soon()
@@ -60,12 +60,14 @@ class Announcements:
             self._seen_ids = sorted(seen_ids, reverse=True)[: announcements.TRACKED_IDS]
             await self._broadcast(announcement, audience)
 
-    async def _broadcast(self, announcement: Announcement, audience: To) -> None:
+    async def _broadcast(self, announcement: Announcement, audience: Recipients) -> None:
         event = announcement_frame(announcement)
 
         def push(user: str) -> None:
             for session in self._hub.sessions_by_user(user):
-                if audience is To.ALL or session.is_agent == (audience is To.AGENTS):
+                if audience is Recipients.ALL or session.is_agent == (
+                    audience is Recipients.AGENTS
+                ):
                     session.push(event if session.v1 else self._as_message(announcement, session))
 
         await run_in_batches(self._hub.users, push)

@@ -14,7 +14,7 @@ from zmqchat.chat.chat import Chat
 from zmqchat.errors import Refused
 from zmqchat.i18n.catalogues import find_language
 from zmqchat.i18n.translator import Translator
-from zmqchat.protocol.cases import Act, ClosingReason
+from zmqchat.protocol.cases import CaseAction, ClosingReason
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store import cases, closing, customer_profile, restore_hold
@@ -105,6 +105,6 @@ class AutoCloser:
     async def _close(self, case: InactiveCase) -> None:
         name, reason = case.conversation, ClosingReason.INACTIVE
         changed = await self._store.write(
-            cases.act, name, Act.DONE, SYSTEM_AUTHOR, reason=reason, requires=case.revision
+            cases.act, name, CaseAction.DONE, SYSTEM_AUTHOR, reason=reason, requires=case.revision
         )
         self._cases.publish(name, *changed)

@@ -20,7 +20,7 @@ from zmqchat.chat.hub import Hub, Session
 from zmqchat.chat.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.mesh.bus import Bus
-from zmqchat.protocol.cases import NOTE, Act, Case, ClosingReason, Entry, Rating, Status
+from zmqchat.protocol.cases import NOTE, Case, CaseAction, ClosingReason, Entry, Rating, Status
 from zmqchat.protocol.client_events import Rate
 from zmqchat.protocol.client_frames import encode_case, error_frame, rate_frame, text_frame
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
@@ -67,7 +67,7 @@ class Cases:
         self,
         agent: Identity,
         conversation: str,
-        act: Act,
+        act: CaseAction,
         to: str | None,
         seen: str | None,
         seq: int | None = None,

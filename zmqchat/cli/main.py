@@ -51,7 +51,7 @@ from zmqchat.process import (
     notify_while_starting,
     raise_file_limit,
 )
-from zmqchat.protocol.client_events import To
+from zmqchat.protocol.client_events import Recipients
 
 INTERRUPTED = 128 + signal.SIGINT  # exit code after a Ctrl-C that no command handled
 
@@ -314,13 +314,15 @@ def init() -> None:
 @commands.command()
 @with_config
 @click.argument("text")
-@click.option("--to", type=click.Choice([to.value for to in To]), required=True, help="Recipients.")
+@click.option(
+    "--to", type=click.Choice([to.value for to in Recipients]), required=True, help="Recipients."
+)
 def announce(cfg: config.Config, text: str, to: str) -> None:
     """Show the announcement TEXT to connected users."""
     from zmqchat.store import announcements
 
     with open_database(cfg) as transactions:
-        announcements.add(transactions, text, To(to))
+        announcements.add(transactions, text, Recipients(to))
     click.echo(f"sent the announcement to connected users ({to})")
 
 

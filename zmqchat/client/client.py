@@ -29,15 +29,15 @@ from zmqchat.client.rest import RestResponse
 from zmqchat.client.scheduling import DeliveryTime, ScheduleFields, schedule_fields, to_ms
 from zmqchat.client.transmitter import RECEIPT_DECODER, Transmitter
 from zmqchat.errors import ErrorCode, Refused, Unreachable, ZmqchatError
-from zmqchat.protocol.cases import Act, Case, Entry
+from zmqchat.protocol.cases import Case, CaseAction, Entry
 from zmqchat.protocol.client_events import MarkRead, Message, Rate, Role, Send, Typing
-from zmqchat.protocol.client_frames import Receipt, ToCome, Welcome
+from zmqchat.protocol.client_frames import Receipt, ScheduledMessage, Welcome
 
 FLUSH_TIMEOUT_S = 10.0  # timeout for pending messages when the client closes
 MAX_QUEUED_EVENTS = 1000  # maximum events queued while the program is not reading
 SCHEDULED_PATH = "/api/messages/scheduled"
 
-_SCHEDULED_DECODER = Decoder(RestResponse[list[ToCome]])
+_SCHEDULED_DECODER = Decoder(RestResponse[list[ScheduledMessage]])
 _MESSAGE_DECODER = Decoder(RestResponse[Message])
 
 _Data = TypeVar("_Data")
@@ -268,7 +268,7 @@ class Client:
 
     async def act(
         self,
-        act: Act,
+        act: CaseAction,
         on: str,
         *,
         to: str | None = None,
@@ -293,9 +293,9 @@ class Client:
 
     # Scheduled messages.
 
-    async def scheduled(self) -> list[ToCome]:
+    async def scheduled(self) -> list[ScheduledMessage]:
         """Return this user's scheduled messages that have not been delivered yet."""
-        messages: list[ToCome] = []
+        messages: list[ScheduledMessage] = []
         has_more = True
         while has_more:
             cursor = messages[-1].client_id if messages else ""

@@ -102,7 +102,7 @@ def _describe_customer(customer: WaitingCustomer, t: Translator, config: Config)
     zone = site_hours(config, customer.site).time_zone
     lines = []
     if config.alerts.show_content and customer.excerpt:
-        lines.append(t("alert_mail.words", words=customer.excerpt))
+        lines.append(t("alert_mail.quote", words=customer.excerpt))
     lines.append(t("alert_mail.since", time=_format_time(customer.since_ms, zone, t)))
     if page := customer.page_title or customer.page:
         lines.append(t("alert_mail.page", page=page))

@@ -76,7 +76,7 @@ class ChannelTransport:
             has_preview = config.show_content and customer.excerpt
             lines.append(
                 t(
-                    "channel.customer_with_words" if has_preview else "channel.customer",
+                    "channel.customer_with_text" if has_preview else "channel.customer",
                     name=neutralize(customer.name, MAX_NAME_BYTES),
                     minutes=minutes,
                     words=neutralize(customer.excerpt, MAX_PREVIEW_BYTES // len(listed)),

@@ -46,12 +46,12 @@ class Status(enum.StrEnum):
     DONE = "done"
 
 
-class Act(enum.StrEnum):
+class CaseAction(enum.StrEnum):
     """An agent's action on a case. Also used as `Entry.kind`."""
 
     TAKE = "take"  # assign to oneself
-    GIVE = "give"  # assign to a colleague or a team
-    GIVE_BACK = "give_back"  # unassign
+    ASSIGN = "give"  # assign to a colleague or a team
+    UNASSIGN = "give_back"
     DONE = "done"
     REOPEN = "reopen"
     WAIT = "wait"  # mark as unanswered
@@ -61,6 +61,10 @@ class Act(enum.StrEnum):
     NOT_URGENT = "not_urgent"
     SNOOZE = "snooze"  # not an entry kind; see `SnoozeReason`
     UNSNOOZE = "unsnooze"  # not an entry kind either
+
+    # Aliases for programs that use the former names.
+    GIVE = ASSIGN
+    GIVE_BACK = UNASSIGN
 
 
 class Rating(enum.StrEnum):
@@ -128,7 +132,7 @@ class Entry(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
     """A case history entry: an agent's action, an internal note or a customer's rating."""
 
     id: int
-    kind: str  # an `Act`, a `Rating`, or `NOTE`
+    kind: str  # a `CaseAction`, a `Rating`, or `NOTE`
     author: str  # the author's account name; "" for automatic changes
     agent: str  # the author's display name at that time
     to: str | None  # the newly assigned agent; for a rating, the assignee

@@ -114,7 +114,7 @@ class EarlierText(msgspec.Struct, frozen=True, rename="camel"):
     replace_time: str  # ISO 8601
 
 
-class To(enum.StrEnum):
+class Recipients(enum.StrEnum):
     """The recipients of an announcement."""
 
     CUSTOMERS = "customers"

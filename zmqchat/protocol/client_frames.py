@@ -80,7 +80,7 @@ class Receipt(msgspec.Struct, frozen=True, rename="camel"):
     duplicate: bool = False  # whether this client id had already been submitted
 
 
-class ToCome(msgspec.Struct, frozen=True, rename="camel"):
+class ScheduledMessage(msgspec.Struct, frozen=True, rename="camel"):
     """A scheduled message that has not been delivered yet; see `Receipt`."""
 
     client_id: str

@@ -54,14 +54,14 @@ class Visit(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
         return self.chat_language or self.language
 
 
-class RawFacts(msgspec.Struct, frozen=True):
+class RawAttributes(msgspec.Struct, frozen=True):
     """Unvalidated customer attributes sent by a site; see `check_attributes`."""
 
     email: Annotated[Any, Meta(extra_json_schema={"type": ["string", "null"]})] = None
     fields: Annotated[Any, Meta(extra_json_schema={"type": ["object", "null"]})] = None
 
 
-class Facts(msgspec.Struct, frozen=True, omit_defaults=True):
+class CustomerAttributes(msgspec.Struct, frozen=True, omit_defaults=True):
     """Validated customer attributes supplied by a site."""
 
     email: str = ""
@@ -73,8 +73,10 @@ class Details(msgspec.Struct, frozen=True, omit_defaults=True):
 
     email: str = ""  # entered by the customer
     visit: Visit = Visit()
-    said: Facts = Facts()  # unverified values sent by a page
-    proven: Facts = Facts()  # verified values from a token signed by the site
+    # Unverified values sent by a page.
+    said: CustomerAttributes = CustomerAttributes()
+    # Verified values from a token signed by the site.
+    proven: CustomerAttributes = CustomerAttributes()
 
     @property
     def preferred_email(self) -> str:
@@ -152,7 +154,7 @@ def check_visit(visit: Visit) -> Visit:
     return visit
 
 
-def check_attributes(raw: RawFacts) -> tuple[Facts, list[str]]:
+def check_attributes(raw: RawAttributes) -> tuple[CustomerAttributes, list[str]]:
     """Return the valid attributes as strings, and an error message for each invalid one.
 
     Null is treated as missing. So is an empty list, which PHP produces for an empty object.
@@ -179,7 +181,7 @@ def check_attributes(raw: RawFacts) -> tuple[Facts, list[str]]:
             fields |= _validate_field(name, value)
         except Refused as refused:
             problems.append(refused.detail)
-    return Facts(email, fields), problems
+    return CustomerAttributes(email, fields), problems
 
 
 def _validate_field(name: str, value: object) -> dict[str, Any]:

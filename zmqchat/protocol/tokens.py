@@ -26,7 +26,7 @@ import jwt
 import msgspec
 
 from zmqchat.protocol.client_events import PROOF_PREFIX
-from zmqchat.protocol.customer_profile import RawFacts
+from zmqchat.protocol.customer_profile import RawAttributes
 from zmqchat.protocol.names import MAX_NAME_CHARS, name_problem
 
 _PROOF_KEY_LABEL = b"zmqchat continue"  # separates proofs from other uses of the secret
@@ -127,7 +127,7 @@ class Ticket(msgspec.Struct, frozen=True):
     sign_in: str = ""  # id of the originating sign-in
 
 
-class SiteClaims(RawFacts, frozen=True, kw_only=True):
+class SiteClaims(RawAttributes, frozen=True, kw_only=True):
     """The claims in a site's token. Allows the numbers and nulls that JWT libraries produce."""
 
     iss: str  # the site

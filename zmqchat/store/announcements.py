@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.client_events import Announcement, To, iso_time
+from zmqchat.protocol.client_events import Announcement, Recipients, iso_time
 from zmqchat.protocol.names import is_blank
 from zmqchat.store import audit_log
 from zmqchat.store.dialects.base import Database
@@ -18,7 +18,9 @@ MAX_BYTES = 2000
 TRACKED_IDS = 50
 
 
-def add(transactions: Transactions, text: str, to: To, *, by: str | None = None) -> Announcement:
+def add(
+    transactions: Transactions, text: str, to: Recipients, *, by: str | None = None
+) -> Announcement:
     """Store an announcement, and record its author in the audit log."""
     if is_blank(text):
         raise Refused(ErrorCode.EMPTY_MESSAGE)
@@ -42,7 +44,9 @@ def recent_ids(database: Database) -> list[int]:
     return [row_id for (row_id,) in fetch_rows(database, query)]
 
 
-def list_unseen(database: Database, seen_ids: Collection[int]) -> list[tuple[Announcement, To]]:
+def list_unseen(
+    database: Database, seen_ids: Collection[int]
+) -> list[tuple[Announcement, Recipients]]:
     """Return the recent announcements that are not in ``seen_ids``, each with its audience."""
     is_unseen = AnnouncementTable.id.not_in(list(seen_ids))
     if len(seen_ids) >= TRACKED_IDS:
@@ -54,7 +58,7 @@ def list_unseen(database: Database, seen_ids: Collection[int]) -> list[tuple[Ann
         AnnouncementTable.audience,
     ).where(is_unseen)
     return [
-        (Announcement(row_id, msg, iso_time(create_time)), To(audience))
+        (Announcement(row_id, msg, iso_time(create_time)), Recipients(audience))
         for row_id, msg, create_time, audience in fetch_rows(
             database, query.order_by(AnnouncementTable.id)
         )

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from peewee import JOIN, fn
 
-from zmqchat.protocol.cases import Act, AssignmentReason, Case, Entry
+from zmqchat.protocol.cases import AssignmentReason, Case, CaseAction, Entry
 from zmqchat.store import case_entries, cases, settings
 from zmqchat.store.case_entries import SYSTEM_AUTHOR
 from zmqchat.store.dialects.base import Database
@@ -135,7 +135,7 @@ def assign(
                 continue
             if agent is not None:
                 counts[agent] += 1
-            kind = Act.GIVE_BACK if agent is None else Act.GIVE
+            kind = CaseAction.UNASSIGN if agent is None else CaseAction.ASSIGN
             changes[name] = case_entries.add_entry(
                 database,
                 now_ms,

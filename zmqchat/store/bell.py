@@ -15,7 +15,7 @@ from typing import Any
 import msgspec
 from peewee import JOIN, fn
 
-from zmqchat.protocol.cases import NOTE, Act, Entry, Rating
+from zmqchat.protocol.cases import NOTE, CaseAction, Entry, Rating
 from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.store import accounts, alert_preferences, devices, looking, notifications
 from zmqchat.store.dialects.base import Database
@@ -42,9 +42,9 @@ KINDS = (
     NotificationKind.RATING,
     NotificationKind.SNOOZE,
 )
-_ASSIGNMENTS = (Act.TAKE, Act.GIVE, Act.GIVE_BACK)
+_ASSIGNMENTS = (CaseAction.TAKE, CaseAction.ASSIGN, CaseAction.UNASSIGN)
 # The kinds of case entries that may add or remove notifications.
-TRIGGER_KINDS = frozenset({*_ASSIGNMENTS, *CLOSING_ACTIONS, *Rating, NOTE, Act.WAIT})
+TRIGGER_KINDS = frozenset({*_ASSIGNMENTS, *CLOSING_ACTIONS, *Rating, NOTE, CaseAction.WAIT})
 MAX_UNREAD = 100  # listed at a time; older notifications appear once these are read
 MAX_READ_ITEMS = 30
 MAX_QUOTED_CHARS = 200
@@ -98,7 +98,9 @@ def on_entry(
     elif entry.kind in _ASSIGNMENTS:
         _delete(database, is_unread_task)  # the new assignment supersedes them
         notify(entry.to, NotificationKind.ASSIGNED)
-    elif entry.kind == Act.WAIT:  # for this kind, ``entry.to`` is set only when a snooze ends
+    elif (
+        entry.kind == CaseAction.WAIT
+    ):  # for this kind, ``entry.to`` is set only when a snooze ends
         notify(entry.to, NotificationKind.SNOOZE)
     elif (
         entry.kind == NOTE and not entry.reason and _receives_notifications(database, entry.author)
@@ -163,7 +165,7 @@ def _find_assignee_if_open(database: Database, conversation_id: int) -> str | No
 def _find_closing_agent(database: Database, conversation_id: int) -> str | None:
     table = CaseEntryTable
     query = table.select(table.author).where(
-        table.conversation == conversation_id, table.kind == str(Act.DONE)
+        table.conversation == conversation_id, table.kind == str(CaseAction.DONE)
     )
     author: str | None = query.order_by(table.id.desc()).limit(1).scalar(database)
     return author
@@ -236,7 +238,7 @@ def _quoted_text() -> Any:
     """Select the entry's text, or the customer's last message if an assignment has no note."""
     message, entry = MessageTable, CaseEntryTable
     customer_messages = message.select(message.msg).where(
-        entry.kind == str(Act.GIVE),
+        entry.kind == str(CaseAction.ASSIGN),
         message.conversation == entry.conversation,
         message.author == ConversationTable.customer,
         message.create_time <= entry.create_time,

@@ -12,7 +12,7 @@ import peewee
 from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.cases import NOTE, Act, Case, Entry
+from zmqchat.protocol.cases import NOTE, Case, CaseAction, Entry
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store import bell, topics
 from zmqchat.store.dialects.base import Database
@@ -77,7 +77,9 @@ def list_addressed_to(
         & (later.conversation == CaseEntryTable.conversation)
         & (later.id > CaseEntryTable.id)
     )
-    is_assignment = (CaseEntryTable.kind == str(Act.GIVE)) & (CaseEntryTable.assignee == agent)
+    is_assignment = (CaseEntryTable.kind == str(CaseAction.ASSIGN)) & (
+        CaseEntryTable.assignee == agent
+    )
     has_mention = (CaseEntryTable.kind == NOTE) & (
         CaseEntryTable.msg.contains("@") | CaseEntryTable.msg.contains("＠")
     )

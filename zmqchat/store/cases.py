@@ -13,7 +13,7 @@ import msgspec
 from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.cases import NOTE, Act, Case, ClosingReason, Entry, Rating
+from zmqchat.protocol.cases import NOTE, Case, CaseAction, ClosingReason, Entry, Rating
 from zmqchat.store import accounts, bell, snooze
 from zmqchat.store.case_entries import add_entry, check_access, read_case, read_entries, update_case
 from zmqchat.store.dialects.base import Database
@@ -30,13 +30,13 @@ from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer
 from zmqchat.store.waits import find_last_wait, find_thanks_time, is_answered
 
-ASSIGNMENT_ACTIONS = {Act.TAKE, Act.GIVE, Act.GIVE_BACK}
+ASSIGNMENT_ACTIONS = {CaseAction.TAKE, CaseAction.ASSIGN, CaseAction.UNASSIGN}
 # These actions can put the customer back in the queue.
-_WAIT_ACTIONS = {Act.GIVE, Act.REOPEN, Act.WAIT, Act.URGENT}
-_WAIT_UNLESS_ANSWERED = {Act.GIVE, Act.REOPEN}
-_CLOSING_ACTIONS = {Act.DONE, Act.BLOCK}
-_BLOCK_ACTIONS = {Act.BLOCK, Act.UNBLOCK}
-_STATUS_NEUTRAL_ACTIONS = {Act.UNBLOCK, Act.NOT_URGENT}
+_WAIT_ACTIONS = {CaseAction.ASSIGN, CaseAction.REOPEN, CaseAction.WAIT, CaseAction.URGENT}
+_WAIT_UNLESS_ANSWERED = {CaseAction.ASSIGN, CaseAction.REOPEN}
+_CLOSING_ACTIONS = {CaseAction.DONE, CaseAction.BLOCK}
+_BLOCK_ACTIONS = {CaseAction.BLOCK, CaseAction.UNBLOCK}
+_STATUS_NEUTRAL_ACTIONS = {CaseAction.UNBLOCK, CaseAction.NOT_URGENT}
 
 
 WEEK_MS = 7 * 24 * 3600 * 1000
@@ -45,7 +45,7 @@ WEEK_MS = 7 * 24 * 3600 * 1000
 def act(
     transactions: Transactions,
     conversation: str,
-    act: Act,
+    act: CaseAction,
     agent: tuple[str, str],
     *,
     to: str | None = None,
@@ -68,32 +68,32 @@ def act(
       no team, None to keep the current one), and a note for the recipient.
     - ``requires``, if given, is the revision that the case must still have.
     """
-    if act is not Act.GIVE:
+    if act is not CaseAction.ASSIGN:
         to, team, msg = None, None, ""
     # Blocking takes the exclusive lock, so no message from the customer is stored afterwards.
-    with transactions.exclusive() if act is Act.BLOCK else transactions.write() as now_ms:
+    with transactions.exclusive() if act is CaseAction.BLOCK else transactions.write() as now_ms:
         database, events = transactions.database, transactions.events
         check_access(database, viewer, conversation)
         heads_before = events.lock_heads(database.cursor(), [conversation])
         if act in _BLOCK_ACTIONS:
-            is_block = act is Act.BLOCK
+            is_block = act is CaseAction.BLOCK
             accounts.set_blocked(transactions, now_ms, conversation, agent[0], blocked=is_block)
         to_queue = team is not None and to is None
         waiting_since, resumed_wait_id = _plan_wait(
             database, now_ms, conversation, act, to_queue=to_queue
         )
         values = _status_values(act, waiting_since)
-        where = _is_unchanged(conversation, seq if act is Act.DONE else None, requires)
+        where = _is_unchanged(conversation, seq if act is CaseAction.DONE else None, requires)
         if act in ASSIGNMENT_ACTIONS:
-            values |= _handover_values(database, to, team) if act is Act.GIVE else {}
-            assignee = agent[0] if act is Act.TAKE else to
+            values |= _handover_values(database, to, team) if act is CaseAction.ASSIGN else {}
+            assignee = agent[0] if act is CaseAction.TAKE else to
             # On a retry, the case already has its new assignee.
             where &= _is_assigned_to(seen) | _is_assigned_to(assignee)
             values[ConversationTable.assignee] = assignee
         if not update_case(database, now_ms, where, values):
             raise _explain_failed_update(database, conversation, act)
         _update_waits(database, now_ms, conversation, act, resumed_wait_id)
-        stored_reason = str(reason) if reason and act is Act.DONE else None
+        stored_reason = str(reason) if reason and act is CaseAction.DONE else None
         case, entry = add_entry(
             database,
             now_ms,
@@ -110,12 +110,12 @@ def act(
         return case, entry
 
 
-def _status_values(act: Act, waiting_since: int | None) -> dict[Any, Any]:
+def _status_values(act: CaseAction, waiting_since: int | None) -> dict[Any, Any]:
     """Return the column updates for a case's status, urgency and wait."""
     table, closes_case = ConversationTable, act in _CLOSING_ACTIONS
     values: dict[Any, Any] = {} if act in _STATUS_NEUTRAL_ACTIONS else {table.is_done: closes_case}
-    if closes_case or act in (Act.URGENT, Act.NOT_URGENT):
-        values[table.is_urgent] = act is Act.URGENT
+    if closes_case or act in (CaseAction.URGENT, CaseAction.NOT_URGENT):
+        values[table.is_urgent] = act is CaseAction.URGENT
     if waiting_since is not None:
         values[table.waiting_since] = fn.COALESCE(table.waiting_since, waiting_since)
     return values
@@ -134,7 +134,7 @@ def _is_unchanged(conversation: str, seq: int | None, requires: Revision | None)
 
 
 def _update_waits(
-    database: Database, now_ms: int, conversation: str, act: Act, resumed_wait_id: int | None
+    database: Database, now_ms: int, conversation: str, act: CaseAction, resumed_wait_id: int | None
 ) -> None:
     if resumed_wait_id is not None:  # a resumed wait must not also count as a completed one
         EndedWaitTable.delete().where(EndedWaitTable.id == resumed_wait_id).execute(database)
@@ -143,7 +143,7 @@ def _update_waits(
 
 
 def _plan_wait(
-    database: Database, now_ms: int, conversation: str, act: Act, *, to_queue: bool
+    database: Database, now_ms: int, conversation: str, act: CaseAction, *, to_queue: bool
 ) -> tuple[int | None, int | None]:
     """Return the start of the customer's wait after an action, and the id of any resumed wait."""
     if act not in _WAIT_ACTIONS:
@@ -259,7 +259,7 @@ def rate(transactions: Transactions, customer: str, rating: Rating, msg: str) ->
 
 def find_rating(database: Database, customer: str) -> Entry | None:
     """Return the rating given after the case was last closed, if there is one."""
-    kinds = [*Rating, Act.DONE]
+    kinds = [*Rating, CaseAction.DONE]
     # Closing a case again after a thank-you message does not start a new rating.
     is_thanks_closure = fn.COALESCE(CaseEntryTable.reason, "") == str(ClosingReason.THANKS)
     latest = read_entries(
@@ -268,7 +268,7 @@ def find_rating(database: Database, customer: str) -> Entry | None:
         CaseEntryTable.kind.in_([str(kind) for kind in kinds]) & ~is_thanks_closure,
         1,
     )
-    return latest[0] if latest and latest[0].kind != Act.DONE else None
+    return latest[0] if latest and latest[0].kind != CaseAction.DONE else None
 
 
 def _handover_values(database: Database, to: str | None, team: str | None) -> dict[Any, Any]:
@@ -285,7 +285,7 @@ def _check_agent(database: Database, name: str | None) -> None:
 
 
 def _explain_failed_update(
-    database: Database, conversation: str, act: Act | None = None
+    database: Database, conversation: str, act: CaseAction | None = None
 ) -> Refused:
     """Return the error that explains why an update matched no row."""
     query = ConversationTable.select(ConversationTable.assignee).where(
@@ -294,7 +294,7 @@ def _explain_failed_update(
     rows = fetch_rows(database, query)
     if not rows:
         return Refused(ErrorCode.NOT_FOUND, f"there is no conversation with {conversation!r}")
-    if act is Act.DONE:
+    if act is CaseAction.DONE:
         return Refused(ErrorCode.UNREAD)
     ((assignee,),) = rows
     detail = "not assigned" if assignee is None else f"assigned to {assignee!r}"

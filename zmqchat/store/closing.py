@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 import peewee
 
-from zmqchat.protocol.cases import Act, ClosingReason
+from zmqchat.protocol.cases import CaseAction, ClosingReason
 from zmqchat.store.case_entries import SYSTEM_AUTHOR
 from zmqchat.store.dialects.base import Database, HeadRow
 from zmqchat.store.models import CaseEntryTable, ConversationTable, MessageTable, fetch_rows
@@ -71,7 +71,7 @@ def _may_have_open_question(database: Database, head: HeadRow) -> bool:
     if not head.is_done:
         return _has_question_mark(database, answers.order_by(message.seq.desc()).limit(1))
     closings = entry.select(entry.reason, entry.seq).where(
-        entry.conversation == head.id, entry.kind == str(Act.DONE)
+        entry.conversation == head.id, entry.kind == str(CaseAction.DONE)
     )
     latest = fetch_rows(database, closings.order_by(entry.id.desc()).limit(1))
     reason, seq = latest[0] if latest else (None, None)

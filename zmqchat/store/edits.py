@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.cases import EDITED, Act, Case, Entry
+from zmqchat.protocol.cases import EDITED, Case, CaseAction, Entry
 from zmqchat.protocol.client_events import EDIT_WINDOW_MS, WITHDRAWN_TEXT, Message
 from zmqchat.protocol.names import is_blank
 from zmqchat.store import accounts, files, search_index
@@ -125,6 +125,8 @@ def _start_wait(
         database, now_ms, where, {table.is_done: False, table.waiting_since: now_ms}
     ):
         return None
-    case, entry = add_entry(database, now_ms, customer, Act.WAIT, SYSTEM_AUTHOR, reason=EDITED)
+    case, entry = add_entry(
+        database, now_ms, customer, CaseAction.WAIT, SYSTEM_AUTHOR, reason=EDITED
+    )
     events.add_change(database.cursor(), before, customer, case, now_ms)
     return case, entry

@@ -10,7 +10,7 @@ import itertools
 import unicodedata
 from typing import Any
 
-from zmqchat.protocol.cases import NOTE, Act
+from zmqchat.protocol.cases import NOTE, CaseAction
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.search_text import fold
 from zmqchat.store import settings
@@ -28,7 +28,7 @@ MAX_LOOKUPS = 4  # maximum query words to look up in the index
 MAX_CANDIDATES = 200
 NEWEST_ENTRIES = 100  # case entries that are checked without the index
 
-_KINDS_WITH_NOTE = (NOTE, Act.GIVE)  # an assignment may carry a note
+_KINDS_WITH_NOTE = (NOTE, CaseAction.ASSIGN)  # an assignment may carry a note
 _CASED_LETTER_CATEGORIES = ("Ll", "Lu")
 
 

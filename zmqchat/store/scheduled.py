@@ -20,7 +20,7 @@ from peewee import fn
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Case
 from zmqchat.protocol.client_events import Message, iso_time
-from zmqchat.protocol.client_frames import Receipt, ToCome
+from zmqchat.protocol.client_frames import Receipt, ScheduledMessage
 from zmqchat.store import conversations, files, waits
 from zmqchat.store.case_entries import lock_case, read_case, update_case
 from zmqchat.store.dialects.base import Clock, Database
@@ -110,7 +110,9 @@ def find(database: Database, draft: Draft) -> Receipt | None:
     return None
 
 
-def list_by_author(database: Database, author: str, after: str, limit: int) -> list[ToCome]:
+def list_by_author(
+    database: Database, author: str, after: str, limit: int
+) -> list[ScheduledMessage]:
     """List an author's scheduled messages in client id order, starting after ``after``."""
     condition = (_author == author) & (_client_id > after)
     query = (
@@ -120,7 +122,7 @@ def list_by_author(database: Database, author: str, after: str, limit: int) -> l
         .limit(limit)
     )
     return [
-        ToCome(*fields, **_time_field(due_at, is_held))
+        ScheduledMessage(*fields, **_time_field(due_at, is_held))
         for *fields, due_at, is_held in fetch_rows(database, query)
     ]
 

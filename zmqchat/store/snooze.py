@@ -19,7 +19,7 @@ from typing import Any, NamedTuple
 from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.cases import NOTE, Act, Case, Entry, SnoozeReason
+from zmqchat.protocol.cases import NOTE, Case, CaseAction, Entry, SnoozeReason
 from zmqchat.store import waits
 from zmqchat.store.case_entries import (
     SYSTEM_AUTHOR,
@@ -181,7 +181,7 @@ def _wake(transactions: Transactions, now_ms: int, row: _SnoozeRow) -> tuple[Cas
         database,
         now_ms,
         row.customer,
-        Act.WAIT,
+        CaseAction.WAIT,
         SYSTEM_AUTHOR,
         to=row.assignee or next(authors, None),
         msg=row.reminder or "",

@@ -49,7 +49,7 @@ class Figures(msgspec.Struct, rename="camel"):
     bad: int = 0
 
 
-class Numbers(msgspec.Struct, rename="camel"):
+class StatisticsReport(msgspec.Struct, rename="camel"):
     """The statistics of a range of days."""
 
     waiting: int  # customers who are currently waiting
@@ -70,7 +70,7 @@ class Numbers(msgspec.Struct, rename="camel"):
 
 def read(
     database: Database, days: DayRange, now_ms: int, scope: ReportScope = UNFILTERED
-) -> Numbers:
+) -> StatisticsReport:
     """Compute statistics for these days and for the customers who are currently waiting."""
     queue, since = sources.current_waits(now_ms).select(scope), ConversationTable.waiting_since
     ((waiting, oldest),) = fetch_rows(database, queue.select(fn.COUNT(since), fn.MIN(since)))
@@ -82,7 +82,7 @@ def read(
     labels = {label.name: Figures(label.name) for label in topics.labels} | group_by("label")
     if topics.unlabelled:
         labels.setdefault("", Figures(""))
-    return Numbers(
+    return StatisticsReport(
         waiting=waiting,
         longest_ms=None if oldest is None else max(0, now_ms - oldest),
         median_ms=total.median_ms,

@@ -10,10 +10,17 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import NamedTuple
 
-from zmqchat.protocol.cases import Act, ClosingReason
+from zmqchat.protocol.cases import CaseAction, ClosingReason
 
-CLOSING_ACTIONS = (Act.DONE, Act.BLOCK)
-REOPENING_ACTIONS = (Act.REOPEN, Act.WAIT, Act.URGENT, Act.TAKE, Act.GIVE, Act.GIVE_BACK)
+CLOSING_ACTIONS = (CaseAction.DONE, CaseAction.BLOCK)
+REOPENING_ACTIONS = (
+    CaseAction.REOPEN,
+    CaseAction.WAIT,
+    CaseAction.URGENT,
+    CaseAction.TAKE,
+    CaseAction.ASSIGN,
+    CaseAction.UNASSIGN,
+)
 
 
 class StatusEntry(NamedTuple):

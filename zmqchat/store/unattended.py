@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from peewee import JOIN, SQL, fn
 
-from zmqchat.protocol.cases import Act
+from zmqchat.protocol.cases import CaseAction
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import (
     AlertStepTable,
@@ -19,7 +19,14 @@ from zmqchat.store.models import (
 
 MAX_AGE_MS = 30 * 24 * 3600 * 1000  # older waits cause no alerts
 _ALERT_RESET_ACTIONS = [
-    str(act) for act in (Act.TAKE, Act.GIVE, Act.GIVE_BACK, Act.REOPEN, Act.WAIT)
+    str(act)
+    for act in (
+        CaseAction.TAKE,
+        CaseAction.ASSIGN,
+        CaseAction.UNASSIGN,
+        CaseAction.REOPEN,
+        CaseAction.WAIT,
+    )
 ]
 _ALL = SQL("1 = 1")
 
@@ -103,7 +110,7 @@ def _read_last_actions(database: Database, waiting: Any) -> dict[int, tuple[int,
     columns = (entry.id, entry.kind, entry.create_time, entry.author, entry.assignee)
     rows = _join_waiting(database, waiting, entry, manual, *columns)
     return {
-        row: (at_ms, author if kind == Act.TAKE or assignee == author else None)
+        row: (at_ms, author if kind == CaseAction.TAKE or assignee == author else None)
         for row, _, kind, at_ms, author, assignee in sorted(rows)
         if kind in _ALERT_RESET_ACTIONS
     }

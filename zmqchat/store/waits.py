@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 
 from peewee import fn
 
-from zmqchat.protocol.cases import Act
+from zmqchat.protocol.cases import CaseAction
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.store import accounts
@@ -62,11 +62,11 @@ def find_thanks_time(database: Database, conversation: str) -> int | None:
     return time_ms
 
 
-def is_answered(database: Database, last: LastWait | None, act: Act) -> bool:
+def is_answered(database: Database, last: LastWait | None, act: CaseAction) -> bool:
     """Whether the last wait was answered. If ``act`` is a handover, bot replies don't count."""
     if last is None:
         return True
-    if last.agent is None or act is not Act.GIVE:
+    if last.agent is None or act is not CaseAction.ASSIGN:
         return last.agent is not None
     account = accounts.find(database, last.agent)
     return account is None or account.role is not Role.BOT

@@ -10,7 +10,7 @@ from zmqchat.chat.permissions import check_is_agent
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.customer_profile import (
     Details,
-    RawFacts,
+    RawAttributes,
     Visit,
     check_attributes,
     check_email,
@@ -28,7 +28,8 @@ class ProfileUpdate(msgspec.Struct):
 
     email: str | None = None  # entered by the customer, "" to remove it
     visit: Visit | None = None
-    unverified: RawFacts | None = msgspec.field(default=None, name="said")  # supplied by the page
+    # Supplied by the page.
+    unverified: RawAttributes | None = msgspec.field(default=None, name="said")
     token: str | None = None  # a site token that carries verified details
 
 

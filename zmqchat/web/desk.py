@@ -13,7 +13,7 @@ import msgspec
 
 from zmqchat.config.formats import LANGUAGE
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.cases import Act, Case, ClosingReason, Entry
+from zmqchat.protocol.cases import Case, CaseAction, ClosingReason, Entry
 from zmqchat.protocol.client_events import MAX_NUMBER, Number, Role
 from zmqchat.protocol.mentions import MentionReport
 from zmqchat.protocol.names import check_name, is_blank, parse_name
@@ -28,10 +28,10 @@ from zmqchat.web.operations import operation
 MAX_LANGUAGES = 30  # maximum translations per saved reply
 
 
-class CaseAct(msgspec.Struct):
+class CaseActionRequest(msgspec.Struct):
     """An agent's action on a case."""
 
-    act: Act
+    act: CaseAction
     to: str | None = None  # the new assignee
     seen: str | None = None  # the assignee that the agent last saw, to detect conflicts
     seq: Number | None = None  # the newest message that the agent's page shows
@@ -81,7 +81,7 @@ class CaseActsHandler(ApiHandler):
         "/api/conversations/{user}/case",
         Right.AGENT,
         "Take, assign, snooze, close or reopen a case",
-        request=CaseAct,
+        request=CaseActionRequest,
         response=CaseResult,
     )
     async def post(self, user: str) -> None:
@@ -99,25 +99,25 @@ class CaseActsHandler(ApiHandler):
         `until`, at most a year ahead. Its `msg` is the reminder, and `seq` works as for `done`.
         """
         conversation = await self.checked_conversation(user)
-        body = self.parse_body(CaseAct)
+        body = self.parse_body(CaseActionRequest)
         if body.team and body.team not in self.services.teams.by_id:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"team: unknown team {body.team[:40]!r}")
         _check_length(body.msg)
-        bell, note = self.services.chat.bell, body.msg if body.act is Act.GIVE else ""
+        bell, note = self.services.chat.bell, body.msg if body.act is CaseAction.ASSIGN else ""
         mentions = await bell.find_mentions(self.caller.user, note)
         case, entry = await self._apply(conversation, body, mentions.recipients)
-        if body.act is Act.BLOCK:
+        if body.act is CaseAction.BLOCK:
             self.services.chat.revocation.recheck.run_soon()  # other nodes poll for the block
         self.respond(CaseResult(case, entry, bell.build_mention_report(mentions, case)))
 
     async def _apply(
-        self, conversation: str, body: CaseAct, mentioned: Mentioned
+        self, conversation: str, body: CaseActionRequest, mentioned: Mentioned
     ) -> tuple[Case, Entry]:
         service, agent, msg = self.services.chat.cases, self.caller, body.msg.strip()
-        if body.act is Act.SNOOZE:
+        if body.act is CaseAction.SNOOZE:
             until_ms = None if body.until is None else round(body.until.timestamp() * 1000)
             return await service.snooze(agent, conversation, until_ms, msg, body.seq)
-        if body.act is Act.UNSNOOZE:
+        if body.act is CaseAction.UNSNOOZE:
             return await service.unsnooze(agent, conversation)
         return await service.act(
             agent,

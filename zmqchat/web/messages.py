@@ -12,8 +12,15 @@ import msgspec
 from zmqchat.chat.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Route
-from zmqchat.protocol.client_events import Announcement, Number, Send, Seq, To, validate_send
-from zmqchat.protocol.client_frames import Receipt, ToCome
+from zmqchat.protocol.client_events import (
+    Announcement,
+    Number,
+    Recipients,
+    Send,
+    Seq,
+    validate_send,
+)
+from zmqchat.protocol.client_frames import Receipt, ScheduledMessage
 from zmqchat.protocol.names import check_name
 from zmqchat.store import scheduled
 from zmqchat.store.paging import first_page
@@ -137,7 +144,7 @@ class ScheduledMessagesHandler(SenderHandler):
         Right.SIGNED_IN,
         "List the caller's scheduled messages",
         query={"after": str},
-        response=list[ToCome],
+        response=list[ScheduledMessage],
         extra={"hasMore": bool},
     )
     async def get(self) -> None:
@@ -173,7 +180,7 @@ class NewAnnouncement(msgspec.Struct):
     """The body of a request to make an announcement."""
 
     text: str
-    to: To
+    to: Recipients
 
 
 class AnnouncementsHandler(ApiHandler):

@@ -97,7 +97,7 @@ class NumbersHandler(_ReportHandler):
         Right.LEAD,
         "Get team statistics",
         query={**_FILTERS, "separator": Literal[",", ";", "tab"], "format": Literal["json", "csv"]},
-        response=statistics.Numbers,
+        response=statistics.StatisticsReport,
     )
     async def get(self) -> None:
         """The default period is the last seven days in UTC.

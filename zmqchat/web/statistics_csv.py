@@ -10,7 +10,7 @@ import unicodedata
 from collections.abc import Callable, Iterator, Mapping
 from typing import NamedTuple
 
-from zmqchat.store.statistics import Figures, Numbers
+from zmqchat.store.statistics import Figures, StatisticsReport
 
 _COLUMNS = (
     *("by", "name", "conversations", "answers", "good", "bad", "median_s", "most_s"),
@@ -37,7 +37,7 @@ CSV_FORMATS = {
 }
 
 
-def to_csv(report: Numbers, team_names: Mapping[str, str], variant: CsvFormat) -> bytes:
+def to_csv(report: StatisticsReport, team_names: Mapping[str, str], variant: CsvFormat) -> bytes:
     text = io.StringIO()
     writer = csv.writer(text, delimiter=variant.delimiter)
     writer.writerow(_COLUMNS)
@@ -58,7 +58,7 @@ def to_csv(report: Numbers, team_names: Mapping[str, str], variant: CsvFormat) -
     return variant.bom + text.getvalue().encode(variant.charset)
 
 
-def _rows(report: Numbers) -> Iterator[tuple[str, Figures]]:
+def _rows(report: StatisticsReport) -> Iterator[tuple[str, Figures]]:
     tables = {
         "total": [report.total],
         "agent": report.agents,
@@ -70,7 +70,7 @@ def _rows(report: Numbers) -> Iterator[tuple[str, Figures]]:
     return ((grouping, row) for grouping, rows in tables.items() for row in rows)
 
 
-def _topic_counts(report: Numbers) -> dict[tuple[str, str], tuple[int, int | None]]:
+def _topic_counts(report: StatisticsReport) -> dict[tuple[str, str], tuple[int, int | None]]:
     topics = report.topics
     return {
         ("total", ""): (topics.done, None),

@@ -14,7 +14,7 @@ from tests.support.browser.pages import DeskPage, Prepare, Windows
 from tests.support.browser.peers import Peer
 from tests.support.client import DESK
 from tests.support.processes import ClusterProcesses
-from zmqchat.protocol.client_events import Role, To
+from zmqchat.protocol.client_events import Recipients, Role
 from zmqchat.store import accounts, announcements, privacy
 from zmqchat.store.transactions import Transactions, open_database
 
@@ -71,7 +71,7 @@ class Staff:
         with self._opened() as transactions:
             accounts.disable_user(transactions, name)
 
-    def announce(self, text: str, to: To) -> None:
+    def announce(self, text: str, to: Recipients) -> None:
         with self._opened() as transactions:
             announcements.add(transactions, text, to)
 

@@ -66,7 +66,7 @@ class AnnouncementTable(Table):
 
     id = peewee.BigAutoField()
     msg = peewee.TextField()
-    audience = peewee.CharField(16)  # a `client_events.To` value
+    audience = peewee.CharField(16)  # a `client_events.Recipients` value
     create_time = peewee.BigIntegerField()
 
 

@@ -16,7 +16,7 @@ from tornado.httputil import HTTPServerRequest
 
 from zmqchat.chat.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.customer_profile import RawFacts, check_email
+from zmqchat.protocol.customer_profile import RawAttributes, check_email
 from zmqchat.protocol.names import (
     MAX_NAME_CHARS,
     VISITOR_PREFIX,
@@ -300,7 +300,7 @@ class SignIns:
             self.audit_trail.record_rejection("identity_refused", request, str(error))
             raise Refused(ErrorCode.UNAUTHENTICATED, str(error)) from None
 
-    def verified_details(self, token: str, user: str) -> RawFacts | None:
+    def verified_details(self, token: str, user: str) -> RawAttributes | None:
         """Return a user's details from a site token, or None if the token is invalid or expired."""
         try:
             claims = self._sites.read(token, self._now_ms())

@@ -49,7 +49,7 @@ const makeErasedNotice = () => ({
   ...greeting(),
   key: "gone",
   kind: /** @type {const} */ ("act"), // shown as a status line
-  text: t("name.gone"),
+  text: t("name.chat_lost"),
   date: new Date(),
 });
 

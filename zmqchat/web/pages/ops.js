@@ -139,7 +139,7 @@ function showOtherNodes() {
     link.href = new URL(location.pathname, url).href;
     return link;
   });
-  otherNodesNotice.replaceChildren(t("ops.elsewhere"), ...links);
+  otherNodesNotice.replaceChildren(t("ops.other_nodes"), ...links);
   otherNodesNotice.hidden = links.length === 0;
 }
 
@@ -157,7 +157,7 @@ function render() {
     makeCard("ops.nodes", `${statuses.length}/${reports.length}`),
     makeCard("ops.customers", sum("customers")),
     makeCard("ops.agents", sum("agents")),
-    makeCard("numbers.waiting", String(queueStats.waiting), formatLongestWait()),
+    makeCard("stats.waiting", String(queueStats.waiting), formatLongestWait()),
   );
   showCharts(reports);
   showTableHeaders();
@@ -180,7 +180,7 @@ function formatLongestWait() {
   const minutes = Math.round(queueStats.longestMs / 60_000);
   const inHours = t("ago.hours", { count: Math.round(minutes / 60) });
   const time = minutes < 120 ? t("ago.minutes", { count: minutes }) : inHours;
-  return t("numbers.longest", { time });
+  return t("stats.longest", { time });
 }
 
 function showTableHeaders() {

@@ -25,12 +25,12 @@ const staff = new StaffApi(credentials);
 const errorLabel = byId("problem", HTMLElement);
 const content = byId("content", HTMLElement);
 const agentMenu = setAriaLabel(
-  make("select", "", new Option(t("reads.everyone"), "")),
-  t("reads.person"),
+  make("select", "", new Option(t("read_log.everyone"), "")),
+  t("read_log.person"),
 );
 const status = liveRegion("form-hint");
 const list = make("ul", "entries");
-const moreButton = button(t("reads.more"), () => load(oldestId));
+const moreButton = button(t("read_log.more"), () => load(oldestId));
 /** @type {number | undefined} */
 let oldestId;
 let requestCount = 0;
@@ -39,14 +39,14 @@ activateAppHeader(account);
 byId("settings-nav", HTMLElement).hidden = !isAdmin;
 watchLanguage(reloadPage);
 if (isAdmin || account.auditor) await start();
-else setText(errorLabel, t("reads.forbidden"));
+else setText(errorLabel, t("read_log.forbidden"));
 
 async function start() {
   if (isAdmin && (await loadCards(errorLabel))) content.append(makeSettingsCard());
-  const filter = row(agentMenu, button(t("reads.refresh"), load));
+  const filter = row(agentMenu, button(t("read_log.refresh"), load));
   content.append(
-    formCard(t("reads.entries"), filter, status, list, moreButton),
-    hint(t("reads.scope")),
+    formCard(t("read_log.entries"), filter, status, list, moreButton),
+    hint(t("read_log.scope")),
   );
   moreButton.hidden = true;
   agentMenu.addEventListener("change", () => {
@@ -64,22 +64,24 @@ async function loadAgentsAndNodes() {
     if (role !== "bot") agentMenu.add(new Option(`${displayName} (${user})`, user));
   }
   const nodes = oldNodes.join(", ");
-  if (nodes) content.prepend(make("p", "form-panel", t("reads.old_nodes", { nodes })));
+  if (nodes) content.prepend(make("p", "form-panel", t("read_log.old_nodes", { nodes })));
 }
 
 function makeSettingsCard() {
   const card = getCard("read_log");
   const period = menuControl(PERIODS_DAYS, (days) => formatDuration(days, "day"));
   return formCard(
-    t("reads.recording"),
-    settingField(card, "enabled", t("reads.enable"), switchControl(), { help: t("reads.hint") }),
-    settingField(card, "days", t("reads.period"), period, { confirm }),
+    t("read_log.recording"),
+    settingField(card, "enabled", t("read_log.enable"), switchControl(), {
+      help: t("read_log.hint"),
+    }),
+    settingField(card, "days", t("read_log.period"), period, { confirm }),
   );
 
   /** @param {number} days */
   async function confirm(days) {
     if (days >= card.values["days"]) return true;
-    const question = t("reads.question", { period: formatDuration(days, "day") });
+    const question = t("read_log.question", { period: formatDuration(days, "day") });
     return confirmDialog(question, { yes: t("data.confirm"), no: t("form.cancel") });
   }
 }
@@ -100,8 +102,10 @@ function load(beforeId) {
     if (beforeId !== undefined) rows[0]?.focus();
     oldestId = data[data.length - 1]?.id;
     moreButton.hidden = !hasMore;
-    const state = t(enabled ? "reads.on" : "reads.off", { period: formatDuration(days, "day") });
-    const notes = [isAdmin ? "" : state, list.firstChild ? "" : t("reads.empty")];
+    const state = t(enabled ? "read_log.on" : "read_log.off", {
+      period: formatDuration(days, "day"),
+    });
+    const notes = [isAdmin ? "" : state, list.firstChild ? "" : t("read_log.empty")];
     setText(status, notes.join(" ").trim());
   });
 }
@@ -114,9 +118,9 @@ function makeEntry({ at: timestamp, agent, displayName, kind, conversation, deta
   const customer = names.get(conversation ?? "") ?? conversation ?? "";
   const values = { name: displayName, customer, detail: detail ?? "" };
   const action = {
-    opened: t("reads.opened", values),
-    searched: t("reads.searched", values),
-    exported: t(customer ? "reads.downloaded" : "reads.exported", values),
+    opened: t("read_log.opened", values),
+    searched: t("read_log.searched", values),
+    exported: t(customer ? "read_log.downloaded" : "read_log.exported", values),
   }[kind];
   // Display names can change and are not unique, so the accounts are shown too.
   const accounts = make("span", "", isolate(agent), conversation ? ` → ${isolate(conversation)}` : "");

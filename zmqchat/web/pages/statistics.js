@@ -17,6 +17,6 @@ const params = new URLSearchParams(location.search);
 const hasPeriod = ["period", "from", "to"].some((name) => params.has(name));
 activateAppHeader(account);
 byId(hasPeriod ? "history-link" : "now-link", HTMLElement).setAttribute("aria-current", "page");
-if (!hasLeadAccess(account)) setError("access", () => t("numbers.admins_only"));
+if (!hasLeadAccess(account)) setError("access", () => t("stats.admins_only"));
 else if (hasPeriod) await showOverTime(account, params);
 else showNow(account);

@@ -137,13 +137,13 @@ function updateRow(row, colleague) {
   const findElement = (/** @type {string} */ name) => {
     return /** @type {HTMLElement} */ (row.querySelector(`.${name}`));
   };
-  const presenceTexts = { here: t("away.is_not"), away: t("away.is"), gone: t("team.gone") };
+  const presenceTexts = { here: t("away.off"), away: t("away.on"), gone: t("team.offline") };
   const canSignIn = hasPassword || hasSecondFactor || colleague.sso;
   const isInvited = !canSignIn && role !== "bot" && presence === "gone";
   row.dataset.presence = presence;
   updateAvatar(findElement("avatar"), { account: user, displayName, picture });
   setText(findElement("name"), displayName);
-  setText(findElement("account"), isSelf ? t("team.own", { name: user }) : user);
+  setText(findElement("account"), isSelf ? t("team.you", { name: user }) : user);
   setText(findElement("role"), t(colleague.auditor ? "roles.auditor" : `team.${role}`));
   setText(findElement("memberships"), describeTeams(colleague));
   // An agent who has no desk page open counts as offline ("gone"). Hide that on the user's own row.
@@ -199,7 +199,7 @@ function edit(colleague) {
   const isDeskAccount = fields.user.value === metaContent("zmqchat-desk");
   fields.role.disabled = isDeskAccount || colleague?.role === "bot";
   setText(byId("colleague-title", HTMLElement), colleague?.displayName ?? t("team.invite"));
-  setText(saveButton, t(colleague ? "replies.save" : "team.make_link"));
+  setText(saveButton, t(colleague ? "replies.save" : "team.create_link"));
   setText(byId("colleague-problem", HTMLElement), "");
   dialog.showModal();
 }
@@ -258,7 +258,7 @@ async function saveChanges({ user, displayName, email, role, auditor }, values) 
 /** @param {Colleague} colleague */
 async function createLink({ user, displayName, hasPassword, sso }) {
   const question = t("team.link_question", { name: displayName });
-  const answers = { yes: t("team.make_link"), no: t("message.cancel") };
+  const answers = { yes: t("team.create_link"), no: t("message.cancel") };
   const unlinkQuestion = t("sso.unlink_question", { name: displayName });
   if (sso && !(await confirmDialog(unlinkQuestion, answers))) return;
   if (hasPassword && !(await confirmDialog(question, answers))) return;
@@ -300,7 +300,7 @@ async function toggleDisabled({ user, displayName, disabled: isDisabled }) {
 function showLink({ user, link, expiresAt }) {
   const name = findColleague(user).displayName;
   const address = byId("link-address", HTMLInputElement);
-  setText(byId("link-title", HTMLElement), t("team.link_of", { name }));
+  setText(byId("link-title", HTMLElement), t("team.link_title", { name }));
   const time = formatFullTime(new Date(expiresAt));
   setText(byId("link-hint", HTMLElement), t("team.link_hint", { name, time }));
   setText(byId("copied", HTMLElement), "");

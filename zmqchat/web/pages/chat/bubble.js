@@ -64,7 +64,7 @@ const STATUS_TEXTS = Object.freeze({
   uploading: () => t("message.uploading"),
   waiting: () => t("message.waiting"),
   sending: () => t("message.sending"),
-  unanswered: () => t("message.unanswered"),
+  unanswered: () => t("message.unsent"),
   refused: ({ refusal, refusalText }) =>
     t("message.refused", { reason: describeErrorCode(refusal, refusalText) }),
   lost: () => t("message.lost"),

@@ -19,7 +19,7 @@ export function typingText(activities, customer) {
   const parts = [];
   if (activities.some(({ user }) => user === customer)) parts.push(t("typing.customer"));
   if (typing.length > 0) parts.push(t("typing.agents", { names: formatNames(typing) }));
-  if (viewing.length > 0) parts.push(t("typing.looking", { names: formatNames(viewing) }));
+  if (viewing.length > 0) parts.push(t("typing.viewing", { names: formatNames(viewing) }));
   return parts.join(" · ");
 }
 

@@ -158,8 +158,8 @@ export class Composer {
 
 /** @param {number} remaining bytes; negative if over the limit */
 function formatRemaining(remaining) {
-  if (remaining < 0) return t("composer.too_many", { count: -remaining });
-  return t("composer.left", { count: remaining });
+  if (remaining < 0) return t("composer.bytes_over", { count: -remaining });
+  return t("composer.bytes_left", { count: remaining });
 }
 
 /**

@@ -97,7 +97,7 @@ export function getFileMetadata(file) {
 export function validateFile(file) {
   const { name, size } = file;
   const type = getMediaType(file);
-  if (!FILE_TYPES.includes(type) && !SNIFFED_TYPES.test(type)) return t("files.kind", { name });
+  if (!FILE_TYPES.includes(type) && !SNIFFED_TYPES.test(type)) return t("files.bad_type", { name });
   if (size === 0) return t("files.empty", { name });
   if (size <= MAX_FILE_BYTES || isScalable(type)) return null;
   return t("files.too_large", { name, size: formatSize(size), most: formatSize(MAX_FILE_BYTES) });

@@ -81,7 +81,7 @@ export class Availability {
       });
     }
     if (this.#lastMessageAt !== null) {
-      const text = t("here.promise", { back: describeNextOpening(this.#openPeriods) });
+      const text = t("availability.received", { back: describeNextOpening(this.#openPeriods) });
       // Rows of the kind "act" are displayed as status lines.
       extraRows.push({ key: "promise", kind: "act", title: "", text, date: this.#lastMessageAt });
     }
@@ -106,7 +106,7 @@ export class Availability {
   #render() {
     if (this.#isAvailable === null) return;
     this.#statusLine.dataset.here = String(this.#isAvailable);
-    const text = this.#isAvailable ? t("here.now") : describeNextOpening(this.#openPeriods);
+    const text = this.#isAvailable ? t("availability.now") : describeNextOpening(this.#openPeriods);
     if (text === this.#statusLine.textContent) return;
     setText(this.#statusLine, text);
     this.#onChanged();
@@ -116,10 +116,10 @@ export class Availability {
 /** @param {[number, number][]} openPeriods */
 export function describeNextOpening(openPeriods, now = Date.now()) {
   const next = openPeriods.find(([, end]) => end > now)?.[0];
-  if (next === undefined || next <= now) return t("here.soon");
+  if (next === undefined || next <= now) return t("availability.soon");
   const date = new Date(next);
   const time = formatTime(date);
-  if (toDateKey(date) === toDateKey(new Date(now))) return t("here.today", { time });
+  if (toDateKey(date) === toDateKey(new Date(now))) return t("availability.today", { time });
   const day = next - now < SIX_DAYS_MS ? formatWeekday(date) : formatDate(date);
-  return t("here.later", { day, time });
+  return t("availability.later", { day, time });
 }

@@ -26,9 +26,9 @@ export function resetContactForm() {
 
 /** @param {boolean} isAway whether no agent is available */
 export function getContactPrompt(isAway) {
-  const optionalKey = isAway ? "reach.away" : "reach.here";
+  const optionalKey = isAway ? "contact.away" : "contact.online";
   const { ask, question } = site.contact;
-  return siteText(question) || t(ask === "required" ? "reach.required" : optionalKey);
+  return siteText(question) || t(ask === "required" ? "contact.required" : optionalKey);
 }
 
 export class ContactForm {

@@ -100,7 +100,7 @@ export class RatingForm {
       button.setAttribute("aria-pressed", String(rating === this.#rating));
     }
     setText(byId("rating-words", HTMLElement), t(this.#statusKey));
-    this.#input.placeholder = t(this.#rating === "bad" ? "rating.line_bad" : "rating.line");
+    this.#input.placeholder = t(this.#rating === "bad" ? "rating.comment_bad" : "rating.comment");
     this.#input.setAttribute("aria-label", this.#input.placeholder);
     this.#toggleComment(this.#rating !== null && this.#isCommenting);
   }

@@ -108,7 +108,7 @@ function render(current) {
   urgent.setAttribute("aria-label", t("case.mark_urgent"));
   setText(snoozeButton, t(current.snoozed ? "case.unsnooze" : "case.snooze"));
   setText(done, t(isDone ? "case.reopen" : "case.done"));
-  setText(take, t(team?.isMine(current) ? "case.give_back" : "case.take"));
+  setText(take, t(team?.isMine(current) ? "case.unassign" : "case.take"));
 }
 
 /**

@@ -52,7 +52,7 @@ export function openAssignPanel(options) {
   const noteField = makeField(t("assign.note"), note);
   const panel = new ActionPanel({
     id: "assign-panel",
-    title: t("case.give"),
+    title: t("case.assign"),
     anchor,
     content: [make("div", "popover-field", search), list.element, empty, noteField],
     focus: search,

@@ -138,7 +138,7 @@ export class AwayStatus {
   #render() {
     setAway(this.#isAway);
     this.#button.classList.toggle("away", this.#isAway);
-    setText(this.#button, t(this.#isAway ? "away.is" : "away.is_not"));
+    setText(this.#button, t(this.#isAway ? "away.on" : "away.off"));
     this.#button.title = t("away.title");
   }
 }

@@ -71,6 +71,6 @@ export class ColleagueScheduleList {
 function makeRow({ agent, msg, dueAt }) {
   const text = make("bdi", "", msg);
   text.title = msg;
-  const title = make("strong", "", t("people.by", { name: agent, text: dueText(dueAt) }));
+  const title = make("strong", "", t("people.preview", { name: agent, text: dueText(dueAt) }));
   return make("li", "", make("span", "quote", title, text));
 }

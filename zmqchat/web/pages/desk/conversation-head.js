@@ -32,7 +32,7 @@ watchPhoneLayout((isPhone) => {
  * @param {boolean} isLoading whether the display name has yet to arrive
  */
 export function showChatHeading(name, caseState, isLoading) {
-  const displayName = name === null ? t("desk.nobody") : names.get(name);
+  const displayName = name === null ? t("desk.none_open") : names.get(name);
   const texts = {
     selected: isLoading ? "…" : displayName,
     "selected-account": name && lists.hasDuplicateName(name) && displayName !== name && name,
@@ -80,5 +80,5 @@ function assigneeText(caseState) {
   if (caseState.status === "done") return t("case.is_done");
   if (team?.isMine(caseState)) return t("case.is_mine");
   const name = team?.assigneeName(caseState);
-  return name && t("case.is_of", { name });
+  return name && t("case.assignee", { name });
 }

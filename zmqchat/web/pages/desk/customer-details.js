@@ -122,7 +122,8 @@ export class CustomerDetails {
  */
 function makeSections({ email = "", visit = {}, said = {}, proven = {} }, isOnline) {
   const { title, address = "", site = "", language = "", browser = "", system = "" } = visit;
-  const device = browser && system ? t("details.on", { browser, system }) : browser || system;
+  const device =
+    browser && system ? t("details.browser_os", { browser, system }) : browser || system;
   return [
     ...makeSection("", [
       [t("details.email"), mailtoLink(email)],
@@ -133,8 +134,8 @@ function makeSections({ email = "", visit = {}, said = {}, proven = {} }, isOnli
       [t("details.device"), device],
       [t("details.time"), formatLocalTime(visit.timeZone ?? "")],
     ]),
-    ...makeSection(t("details.proven"), siteDetailRows(proven)),
-    ...makeSection(t("details.said"), siteDetailRows(said)),
+    ...makeSection(t("details.verified"), siteDetailRows(proven)),
+    ...makeSection(t("details.unverified"), siteDetailRows(said)),
   ];
 }
 

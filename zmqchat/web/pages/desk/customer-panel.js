@@ -48,7 +48,7 @@ export class CustomerPanel {
     this.#loadOldest(name, summary);
     setText(byId("customer-name", HTMLElement), names.get(name));
     setText(byId("customer-account", HTMLElement), name);
-    setText(byId("colleague-activity", HTMLElement), activity || t("customer.nobody_else"));
+    setText(byId("colleague-activity", HTMLElement), activity || t("customer.no_viewers"));
     this.#showMessageStats(summary);
   }
 

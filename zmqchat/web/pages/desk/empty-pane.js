@@ -28,9 +28,9 @@ export function showEmptyPane(waiting) {
   if (isOpen) setText(byId("hidden-notice", HTMLElement), "");
   const [title, text] = {
     waiting: [t("desk.waiting_count", { count: waiting }), ""],
-    answered: [t("desk.caught_up"), t("desk.choose")],
-    setup: [t("desk.no_conversations"), t("first.title")],
-    empty: [t("desk.no_conversations"), t("desk.nobody_wrote")],
+    answered: [t("desk.caught_up"), t("desk.idle")],
+    setup: [t("desk.no_conversations"), t("start.title")],
+    empty: [t("desk.no_conversations"), t("desk.all_empty")],
   }[state];
   setText(byId("empty-pane-title", HTMLElement), title);
   setText(byId("empty-pane-text", HTMLElement), text);

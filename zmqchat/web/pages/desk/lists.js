@@ -104,10 +104,10 @@ export class Lists {
     const othersText = count > 0 ? t("desk.with_colleagues", { count }) : "";
     const toggleText = t(this.#showsReserved ? "desk.hide_theirs" : "desk.show_theirs");
     const empty = {
-      waiting: `${t("desk.nobody_waits")} ${othersText}`,
-      mine: t("desk.nothing_mine"),
+      waiting: `${t("desk.nobody_waiting")} ${othersText}`,
+      mine: t("desk.mine_empty"),
       online: isLoaded ? t("desk.nobody_online") : "",
-      all: t(this.allOverride ? "people.none_match" : "desk.nobody_wrote"),
+      all: t(this.allOverride ? "people.no_match" : "desk.all_empty"),
       snoozed: t("desk.nothing_snoozed"),
     };
     const unfiltered = this.#buildLists(this.#showsReserved ? [...waiting, ...others] : waiting);
@@ -116,7 +116,7 @@ export class Lists {
       this.#accountsByList[list] = shown;
       if (list === this.#currentList) this.#overdue = findOverdue(shown, this.#getCase, Date.now());
       const hasMore = inbox.isLoaded && inbox.hasMore && list === "all";
-      const emptyText = unfiltered[list].length > 0 ? t("people.none_match") : empty[list];
+      const emptyText = unfiltered[list].length > 0 ? t("people.no_match") : empty[list];
       const reservedNote = list === "waiting" ? othersText : "";
       const footer = shown.length > 0 || !inbox.isLoaded ? reservedNote : emptyText;
       const toggleLabel = list === "waiting" && others.length > 0 ? toggleText : "";

@@ -120,7 +120,7 @@ function makeOptions({ colleagues, teams }) {
 export function describeMentions({ notified, noAccess, unresolved }, { colleagues }) {
   const byUser = new Map(colleagues.map((colleague) => [colleague.user, colleague]));
   const groups = /** @type {const} */ ([
-    ["note.told", notified.filter((user) => byUser.get(user)?.here), "good"],
+    ["note.notified", notified.filter((user) => byUser.get(user)?.here), "good"],
     ["note.away", notified.filter((user) => !byUser.get(user)?.here), "bad"],
     ["note.no_access", noAccess, "bad"],
   ]);
@@ -132,7 +132,8 @@ export function describeMentions({ notified, noAccess, unresolved }, { colleague
   }
   for (const { name, candidates } of unresolved) {
     const names = formatList(candidates);
-    sentences.push([t(names ? "note.several" : "note.nobody", { name: `@${name}`, names }), "bad"]);
+    const key = names ? "note.ambiguous" : "note.no_match";
+    sentences.push([t(key, { name: `@${name}`, names }), "bad"]);
   }
   return sentences;
 }

@@ -99,7 +99,7 @@ export class Navigation {
     const names = lists.myWaiting;
     const notified = lists.notified.find((name) => name !== chat.name);
     const name = notified ?? names[names.indexOf(chat.name ?? "") + 1] ?? names[0];
-    if (name === undefined) showToast(t("desk.none_of_mine"), "good");
+    if (name === undefined) showToast(t("desk.mine_none_waiting"), "good");
     else this.openForReply(name);
   }
 

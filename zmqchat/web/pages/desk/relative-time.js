@@ -38,7 +38,7 @@ export function formatDueTime(date) {
  */
 export function formatWaitTime(since, justNow = t("ago.now")) {
   const isNow = Date.now() - since.getTime() < MINUTE_MS;
-  return isNow ? justNow : t("ago.waits", { time: relativeTime(since) });
+  return isNow ? justNow : t("ago.waiting", { time: relativeTime(since) });
 }
 
 /**

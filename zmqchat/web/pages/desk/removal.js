@@ -80,7 +80,7 @@ export class RemovalHandler {
    */
   #explainHidden(name, hasDraft) {
     const text = name
-      ? t(hasDraft ? "desk.given_with_draft" : "desk.given", { name })
+      ? t(hasDraft ? "desk.reassigned_with_draft" : "desk.reassigned", { name })
       : t(hasDraft ? "desk.hidden_with_draft" : "desk.hidden");
     const notice = byId("hidden-notice", HTMLElement);
     if (!this.#components.chat.name) setText(notice, text);

@@ -159,7 +159,7 @@ export class RowRenderer {
       .filter(({ user, typing }) => !typing && user !== name && user !== caseState?.assignee);
     const owner = isInMine && this.#sources.team?.assigneeName(caseState);
     const tag =
-      (owner && t("case.is_of", { name: owner })) ||
+      (owner && t("case.assignee", { name: owner })) ||
       (notifier && t("people.from", { name: notifier })) ||
       (this.#hasDraft(name) && t("people.draft")) ||
       (caseState?.status === "done" && t("people.done")) ||
@@ -193,7 +193,7 @@ export class RowRenderer {
     const text = start.replace(/\s+/g, " ");
     if (sender !== this.#desk) return text;
     const isNamed = agent !== null && agent !== this.#desk;
-    return t("people.by", { name: isNamed ? agent : t("people.desk"), text });
+    return t("people.preview", { name: isNamed ? agent : t("people.desk"), text });
   }
 }
 

@@ -20,7 +20,7 @@ const formatTime = dateFormatter({ month: "short", day: "numeric", hour: "numeri
 
 /** @param {string} dueAt ISO 8601 */
 export function dueText(dueAt) {
-  return t("later.due", { time: formatTime(new Date(dueAt)) });
+  return t("schedule.due", { time: formatTime(new Date(dueAt)) });
 }
 
 export class ScheduledList {
@@ -127,6 +127,6 @@ export class ScheduledList {
 function updateRow(row, { dueAt }) {
   const [time, deliver, cancel] = /** @type {HTMLElement[]} */ ([...row.querySelectorAll("strong, button")]);
   setText(time, dueText(dueAt));
-  setText(deliver, t("later.send_now"));
+  setText(deliver, t("schedule.send_now"));
   setText(cancel, t("message.cancel"));
 }

@@ -171,5 +171,5 @@ function highlight(text, query) {
 
 /** @param {string} name */
 function byline(name) {
-  return t("people.by", { name, text: "" });
+  return t("people.preview", { name, text: "" });
 }

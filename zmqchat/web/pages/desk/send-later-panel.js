@@ -18,11 +18,11 @@ const MAX_DELAY_MS = 365 * 24 * 3_600_000;
  *   have succeeded
  */
 export function openSendLaterPanel(anchor, onAttempt) {
-  if (chat.composer.hasFiles) return showError(t("later.no_files"));
-  if (!chat.composer.hasContent) return showError(t("later.empty"));
+  if (chat.composer.hasFiles) return showError(t("schedule.no_files"));
+  if (!chat.composer.hasContent) return showError(t("schedule.empty"));
   if (!chat.composer.hooks.maySend()) return;
   const schedule = makeScheduler();
-  const title = t("later.title");
+  const title = t("schedule.title");
   /** @type {TimePicker} */
   const picker = new TimePicker({ id: "later-options", label: title, onPick: () => panel.send() });
   /** @type {ActionPanel<number>} */
@@ -32,7 +32,7 @@ export function openSendLaterPanel(anchor, onAttempt) {
     anchor,
     content: [picker.list.element, picker.dateField],
     focus: picker.list.element,
-    hint: t("later.hint"),
+    hint: t("schedule.hint"),
     getFields: () => {
       const time = Number(picker.time);
       // If the time were in the past, the node would deliver the message immediately.
@@ -42,7 +42,7 @@ export function openSendLaterPanel(anchor, onAttempt) {
     },
     submit: (time) => schedule(time).finally(onAttempt),
   });
-  setText(panel.button, t("later.schedule"));
+  setText(panel.button, t("schedule.confirm"));
 }
 
 /** Return a function that schedules the current draft. Calling it again creates no duplicate. */

@@ -29,8 +29,8 @@ export function openStatusMenu(anchor, isAway, onChoose) {
   const awayIcon = make("span", "agent-status");
   awayIcon.classList.add("away");
   const options = [
-    { key: "available", label: t("away.is_not"), icon: make("span", "agent-status") },
-    { key: "away", label: t("away.is"), icon: awayIcon },
+    { key: "available", label: t("away.off"), icon: make("span", "agent-status") },
+    { key: "away", label: t("away.on"), icon: awayIcon },
     isPaused()
       ? { key: "resume", label: t("pause.resume") }
       : { key: "pause", label: t("pause.hour") },

@@ -32,8 +32,8 @@ function show() {
   const outcome = getOutcome();
   const isClosed = outcome === "done";
   bar.hidden = outcome === null;
-  setText(byId("thanks-text", HTMLElement), t(isClosed ? "thanks.kept" : "thanks.reopened"));
-  setText(button, t(isClosed ? "thanks.queue" : "thanks.close"));
+  setText(byId("thanks-text", HTMLElement), t(isClosed ? "thanks.stays_done" : "thanks.reopened"));
+  setText(button, t(isClosed ? "thanks.needs_answer" : "thanks.close"));
 }
 
 /** @returns {"done" | "reopened" | null} null if there is nothing to correct */

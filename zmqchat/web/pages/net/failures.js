@@ -14,7 +14,7 @@ const BAD_ARGUMENT = "bad_argument";
 export function describeError(error) {
   if (error instanceof RateLimited) {
     const count = Math.ceil(error.retryAfterS);
-    return count > 0 ? t("failed.limited", { count }) : t("failed.limited_a_while");
+    return count > 0 ? t("failed.retry_in", { count }) : t("failed.retry_later");
   }
   if (error instanceof QueryTimeout) return describeErrorCode("query_timeout", error.message);
   if (error instanceof Unreachable) return t("failed.unreachable");

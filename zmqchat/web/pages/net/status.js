@@ -21,10 +21,10 @@ const STATUS_TEXTS = {
 
 /** @type {Readonly<Record<CloseKind, Key | null>>} the reconnect button's label; null hides it */
 const RECONNECT_LABELS = Object.freeze({
-  other: "status.again",
+  other: "status.reconnect",
   replaced: "status.use_here",
-  "signed-out": "status.again",
-  unknown: "status.again",
+  "signed-out": "status.reconnect",
+  unknown: "status.reconnect",
   banned: null,
 });
 

@@ -15,7 +15,7 @@ const MAX_SAMPLES = 120; // values per chart
 /** @type {{name: Key, values: number[], format: (value: number) => string}[]} */
 const charts = [
   { name: "ops.messages", values: [], format: (value) => value.toFixed(1) },
-  { name: "ops.message_takes", values: [], format: formatAsMs },
+  { name: "ops.latency", values: [], format: formatAsMs },
   { name: "ops.lag", values: [], format: formatAsMs },
 ];
 

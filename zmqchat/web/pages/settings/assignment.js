@@ -19,11 +19,15 @@ export function makeAssignmentPage() {
     "div",
     "form-stack",
     makeField("max_open", t("assignment.limit"), t("assignment.limit_hint"), limit),
-    makeField("reaction_s", t("assignment.reaction"), t("assignment.reaction_hint"), responseTime),
+    makeField("reaction_s", t("assignment.timeout"), t("assignment.timeout_hint"), responseTime),
     makeField("prefer_known_agent", t("assignment.known"), t("assignment.known_hint")),
   );
   routing.watch(() => (options.hidden = !routing.values["auto_assign"]));
-  const queue = makeField("show_queue_position", t("assignment.place"), t("assignment.place_hint"));
+  const queue = makeField(
+    "show_queue_position",
+    t("assignment.position"),
+    t("assignment.position_hint"),
+  );
   const autoAssignCard = formCard(t("assignment.title"), enableField, options);
   return { cards: [autoAssignCard, formCard(t("assignment.queue"), queue)] };
 

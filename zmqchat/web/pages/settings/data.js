@@ -73,6 +73,6 @@ function makeRetentionField(kind, label) {
 
 /** @param {number | null} days */
 function describePeriod(days) {
-  if (days === null) return t("data.for_ever");
+  if (days === null) return t("data.forever");
   return days % YEAR_DAYS ? formatDuration(days, "day") : formatDuration(days / YEAR_DAYS, "year");
 }

@@ -22,7 +22,7 @@ export function makeDeskPage() {
     makeField("ask_label", t("closing.ask_label"), t("closing.ask_label_hint")),
   );
   const statistics = formCard(
-    t("numbers.title"),
+    t("stats.title"),
     makeField("agent_statistics", t("reports.per_agent"), t("reports.per_agent_hint")),
   );
   return { cards: [closingCard, makeAutoCloseCard(), makeLabelsCard(), statistics] };

@@ -50,7 +50,7 @@ function makeStatusCards(card) {
   const reload = poll(`/api/sites/${card.item}/status`, (/** @type {Status} */ status) => {
     const { openings: openPeriods, agentAvailable } = status;
     const isOpen = openPeriods.some(([start, end]) => start <= Date.now() && Date.now() < end);
-    const text = agentAvailable ? t("here.now") : describeNextOpening(openPeriods);
+    const text = agentAvailable ? t("availability.now") : describeNextOpening(openPeriods);
     const areHoursSet = hasHours(card) || hasHours(getCard("support"));
     statusLine.dataset["tone"] = isOpen ? "good" : "";
     const summaryKey = areHoursSet ? getSummaryKey(isOpen, agentAvailable) : "hours.unset";
@@ -66,7 +66,7 @@ function makeStatusCards(card) {
     if (version !== card.version) reload();
     version = card.version;
   });
-  const footnote = hint(t("hours.rule"), " ", link(t("hours.wording"), "/settings/texts"));
+  const footnote = hint(t("hours.rule"), " ", link(t("hours.away_link"), "/settings/texts"));
   return {
     summary: make("div", "form-card", statusLine),
     schedule: formCard(t("hours.forecast"), list, footnote),
@@ -102,7 +102,7 @@ function makeWeekCard(card) {
   const copyMonday = async () => {
     if (await monday.save()) for (const day of editable) day.setValue(card.values[DAYS[0]]);
   };
-  const copyRow = row(button(t("hours.same"), copyMonday, "quiet"));
+  const copyRow = row(button(t("hours.copy_monday"), copyMonday, "quiet"));
   copyRow.hidden = true;
   monday.element.append(copyRow);
   monday.element.addEventListener("input", () => (copyRow.hidden = editable.length === 0));

@@ -39,7 +39,7 @@ export function makeTextsPage() {
   );
   const contact = makeContactCard(
     site,
-    makeTextField(CONTACT_PROMPT_PATH, t("texts.question"), t("reach.here")),
+    makeTextField(CONTACT_PROMPT_PATH, t("texts.question"), t("contact.online")),
   );
   contact.addEventListener("focusin", () => preview.show({ contact: true }));
   const languages = makeLanguagesCard(site, (tag) => {

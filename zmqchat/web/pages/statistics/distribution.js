@@ -36,15 +36,17 @@ export async function distributeCustomers(assignee, names) {
  */
 async function confirmAndDistribute(assignee, names) {
   const plan = await post({ assignee, dryRun: true });
-  if (plan.count === 0) return t(plan.skipped > 0 ? "share.nobody" : "share.nothing");
+  if (plan.count === 0) {
+    return t(plan.skipped > 0 ? "distribute.no_agents" : "distribute.none_waiting");
+  }
   const lines = plan.shares.map(([user, count]) =>
-    t("share.gets", { name: names.get(user) ?? user, count }),
+    t("distribute.per_agent", { name: names.get(user) ?? user, count }),
   );
-  if (plan.skipped > 0) lines.push("", t("share.skipped", { count: plan.skipped }));
-  const question = [t("share.question", { count: plan.count }), "", ...lines].join("\n");
-  const answers = { yes: t("share.confirm"), no: t("share.cancel") };
+  if (plan.skipped > 0) lines.push("", t("distribute.skipped", { count: plan.skipped }));
+  const question = [t("distribute.question", { count: plan.count }), "", ...lines].join("\n");
+  const answers = { yes: t("distribute.confirm"), no: t("distribute.cancel") };
   if (!(await confirmDialog(question, answers))) return "";
-  return t("share.done", { count: (await post({ assignee })).count });
+  return t("distribute.done", { count: (await post({ assignee })).count });
 }
 
 /** @param {{assignee: string | null, dryRun?: boolean}} body */

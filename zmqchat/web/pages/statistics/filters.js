@@ -25,7 +25,7 @@ export async function activateFilters(account, params, onChanged) {
   const apply = () => {
     if (!form.checkValidity()) return;
     const isReversed = fromInput.value > toInput.value;
-    setError(form, isReversed ? () => t("period.backward") : null);
+    setError(form, isReversed ? () => t("period.reversed") : null);
     if (isReversed) return;
     const query = periodName ? { period: periodName, ...getMenuValues() } : currentFilters();
     history.replaceState(null, "", "?" + new URLSearchParams(query));
@@ -42,7 +42,7 @@ export async function activateFilters(account, params, onChanged) {
   }
   const invalidDate = restorePeriod(params);
   apply();
-  if (invalidDate) setError(form, () => t("period.no_date", { text: invalidDate }));
+  if (invalidDate) setError(form, () => t("period.bad_date", { text: invalidDate }));
 }
 
 /** @returns {import("./requests.js").Filters} */

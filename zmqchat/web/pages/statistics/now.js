@@ -27,8 +27,8 @@ import { distributeCustomers } from "./distribution.js";
 const WORKLOAD_REFRESH_MS = 5000;
 const REPORT_REFRESH_MS = 30_000;
 const STATE_KEYS = /** @type {const} */ ({
-  here: "away.is_not", // available
-  away: "away.is",
+  here: "away.off", // available
+  away: "away.on",
   gone: "now.offline",
 });
 
@@ -74,7 +74,10 @@ function showToday({ total }) {
 
 /** @param {Workload} workload */
 function showWorkload({ agents, others, unassigned }) {
-  rows = [{ ...unassigned, user: "", name: t("now.nobody") }, ...sortRows([...agents, ...others])];
+  rows = [
+    { ...unassigned, user: "", name: t("now.unassigned") },
+    ...sortRows([...agents, ...others]),
+  ];
   table.show(rows);
   const count = rows.reduce((sum, { waiting }) => sum + waiting, 0);
   const time = formatDuration(Math.max(...rows.map(getWaitMs)) / 1000);
@@ -137,7 +140,7 @@ function updateRow(row, workload) {
   const [cells, [button]] = [row.querySelectorAll("td"), row.querySelectorAll("button")];
   texts.forEach((text, index) => setText(cells[index], text));
   setText(row.querySelectorAll("bdi")[0], name);
-  setText(button, t("share.open"));
+  setText(button, t("distribute.open"));
   const isOverdue = getWaitMs(workload) > LONG_WAIT_MS;
   row.classList.toggle("overdue", isOverdue);
   row.classList.toggle("has-waiting", waiting > 0);

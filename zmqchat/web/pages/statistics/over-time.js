@@ -91,6 +91,6 @@ function showFootnotes({ mostMs: p90Ms, unanswered, topics }) {
     t("trend.topics", { count: topics.done }),
     t("trend.unanswered", { count: unanswered }),
   ];
-  if (p90Ms !== null) notes.unshift(t("trend.most", { time: formatDuration(p90Ms / 1000) }));
+  if (p90Ms !== null) notes.unshift(t("trend.p90", { time: formatDuration(p90Ms / 1000) }));
   byId("footnotes", HTMLElement).replaceChildren(...notes.map((note) => make("li", "", note)));
 }

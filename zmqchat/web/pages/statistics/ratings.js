@@ -76,12 +76,13 @@ export class RatingList {
     const visible = ratings.filter(({ rating }) => !this.#showsOnlyBad || rating === "bad");
     const [first, last] = [this.#offset + 1, this.#offset + visible.length];
     const count = this.#showsOnlyBad ? bad : good + bad;
-    const range = visible.length > 0 ? t("said.range", { first, last, count }) : t("said.empty");
+    const range =
+      visible.length > 0 ? t("feedback.range", { first, last, count }) : t("feedback.empty");
     this.#rows.show(visible);
     setText(byId("said-period", HTMLElement), formatPeriod(filters));
     setText(byId("said-range", HTMLElement), range);
-    setText(badButton, t("said.bad", { count: bad }));
-    setText(allButton, t("said.all", { count: good + bad }));
+    setText(badButton, t("feedback.bad", { count: bad }));
+    setText(allButton, t("feedback.all", { count: good + bad }));
     badButton.setAttribute("aria-pressed", String(this.#showsOnlyBad));
     allButton.setAttribute("aria-pressed", String(!this.#showsOnlyBad));
     previousButton.hidden = first === 1;

@@ -44,7 +44,7 @@ function renderChoices() {
 }
 
 function renderEnterKey() {
-  const actions = { send: t("settings.enter_send"), line: t("settings.enter_line") };
+  const actions = { send: t("settings.enter_send"), line: t("settings.enter_newline") };
   renderRadioGroup("enter-key", actions, getEnterAction(), setEnterAction);
 }
 

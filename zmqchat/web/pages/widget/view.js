@@ -73,7 +73,7 @@ function createView({ toggle, close, retry, onRemount }) {
     closeButton.setAttribute("aria-label", texts.close);
     const status = texts[error || "connecting"].replace(/{origin}/g, location.origin);
     statusLine.textContent = status.replace(/{site}/g, appearance.site || "");
-    retryButton.textContent = texts.again;
+    retryButton.textContent = texts.retry;
     retryButton.hidden = !error;
     for (const frame of panel.querySelectorAll("iframe")) frame.title = title;
     fitViewport();
