@@ -120,7 +120,7 @@ def test_ten_common_actions_take_two_keys_or_clicks(windows, staff, queue, event
         hands.use("Alt+c", "#case-done")
         is_ready(desk, "Bea")
     with hands.count("hand over"):
-        hands.use("Alt+o", "#case-give")
+        hands.use("Alt+o", "#case-assign")
         option = f"dialog [role=option]:has-text('{colleague}')"
         expect(page.locator(option)).to_be_visible()
         hands.type(colleague)

@@ -126,7 +126,7 @@ def test_desk(windows, staff, language):
     check_layout(page, ".message")
     page.locator("#text").fill("Has it arrived?")
     for button in (
-        "case-give",
+        "case-assign",
         "case-snooze",
         "case-label",
         "case-more",

@@ -34,7 +34,7 @@ def make_setup(user: str, host: str) -> TotpSetup:
 
 
 def generate(secret: bytes, step: int) -> bytes:
-    """Return the code of a time step; ``secret`` is in Base32."""
+    """Return the code for a time step; ``secret`` is in Base32."""
     algorithm = SHA1()  # nosec B303 # noqa: S303 - HMAC does not rely on collision resistance
     return HOTP(base64.b32decode(secret), DIGITS, algorithm).generate(step)
 

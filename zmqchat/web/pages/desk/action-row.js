@@ -20,7 +20,7 @@ const loadWritingTools = onDemand(() => import("./writing-tools.js"), () => {});
 const downloadButton = byId("customer-download", HTMLButtonElement);
 const group = byId("case", HTMLElement);
 const [assignButton, snoozeButton, done, take, wait, more, urgent, sendDone] = [
-  "case-give",
+  "case-assign",
   "case-snooze",
   "case-done",
   "case-take",

@@ -70,7 +70,7 @@ export function staySignedIn({ user }, credentials) {
       if (current.user !== user) location.reload(); // another tab signed in as a different user
       credentials.useCookie(current.xsrf);
     } catch (error) {
-      // If the sign-in has expired, the next request reports it.
+      // If the session has expired, the next request reports it.
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
     }
   }, RENEW_MS);
@@ -115,7 +115,7 @@ export function watchSignOut({ user }, session) {
 }
 
 /**
- * Leave the page if the sign-in has ended, so no customer data stays on screen. Drafts are kept.
+ * Leave the page if the agent is signed out, so no customer data stays on screen. Drafts are kept.
  */
 export async function leaveIfSignedOut() {
   try {

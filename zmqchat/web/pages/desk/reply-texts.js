@@ -15,7 +15,7 @@ export class ReplyTexts {
     const options = knownLanguages().map(({ tag, name }) => new Option(name, tag.toLowerCase()));
     const menu = make("select", "", new Option(label, ""), ...options);
     menu.setAttribute("aria-label", label);
-    // A button is needed because the menu fires "change" at every step of the arrow keys.
+    // A button is needed because the menu fires "change" on every arrow key press.
     const add = make("button", "light", t("replies.add_language"));
     add.type = "button";
     add.addEventListener("click", () => {

@@ -47,7 +47,7 @@ const SHORTCUTS = [
   { keys: "Alt+Enter", text: "composer.send_done", button: "send-done" },
   { keys: "Alt+G", text: "schedule.title", button: "send-later" },
   { keys: "Alt+C", text: "shortcuts.done", button: "case-done" },
-  { keys: "Alt+O", text: "case.assign", button: "case-give" },
+  { keys: "Alt+O", text: "case.assign", button: "case-assign" },
   { keys: "Alt+Z", text: "case.snooze", button: "case-snooze" },
   { keys: "Alt+R", text: "shortcuts.undo", button: "case-undo" },
   { keys: "Alt+X", text: "case.mark_urgent", button: "case-urgent" },

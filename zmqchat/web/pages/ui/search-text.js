@@ -27,7 +27,7 @@ const MIN_PHONE_DIGITS = 7;
 
 /**
  * @param {string} text
- * @returns {string} the normalized form in which a text is searched
+ * @returns {string} the text, normalised for searching
  */
 export function fold(text) {
   return foldLetters(text).replace(PHONE_CANDIDATE, compactPhone);
