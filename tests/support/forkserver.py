@@ -16,14 +16,16 @@ import hashlib
 import importlib
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, NoReturn
 
 ROOT = Path(__file__).parents[2]
 MODULES = (
@@ -136,7 +138,7 @@ def _warm_up() -> None:
         importlib.import_module(module)
     from zmqchat.config.printing import default_yaml  # noqa: PLC0415 - only the server needs them
     from zmqchat.i18n.catalogues import languages  # noqa: PLC0415
-    from zmqchat.web import bundle, html_pages, static  # noqa: PLC0415
+    from zmqchat.web import bundle, html_pages, routes, static  # noqa: PLC0415
 
     default_yaml()  # reads the whole schema
     for page in ("customer", "desk", "framed", "settings", "sign-in"):
@@ -145,6 +147,8 @@ def _warm_up() -> None:
     for catalogue in bundle.PAGE_CATALOGUES:
         languages(catalogue)
         bundle.catalogue_script("en", catalogue)
+    for route in routes.ROUTES:
+        re.compile(f"{route.pattern}$")  # as Tornado does
     gc.freeze()  # or each child's collector would copy all inherited memory pages
 
 
@@ -206,7 +210,19 @@ def _run(request: Request) -> None:
     os.environ.update(request.env)
     sys.argv = ["zmqchat", *request.args]
     cli = importlib.import_module("zmqchat.cli.main")
-    cli.main()
+    try:
+        cli.main()
+    except SystemExit as ended:
+        _exit(int(ended.code or 0))
+
+
+def _exit(code: int) -> NoReturn:
+    """Exit as `multiprocessing` does: unloading the modules would copy all inherited memory."""
+    threading._shutdown()  # type: ignore[attr-defined]  # waits for the other threads
+    atexit._run_exitfuncs()
+    sys.stdout.flush()
+    sys.stderr.flush()
+    os._exit(code)
 
 
 if __name__ == "__main__":
