@@ -215,7 +215,8 @@ def _needs_server(item: pytest.Item) -> bool:
     return "server_type" in item.fixturenames or params.get("make_db") == "server"
 
 
-def pytest_collection_finish() -> None:
+@pytest.fixture(scope="module", autouse=True)
+def _freeze_objects() -> None:
     """Exclude existing objects from the garbage collection that follows each async test."""
     gc.collect()
     gc.freeze()
