@@ -7,6 +7,7 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Browser, BrowserContext
 
+from tests.support.browser.contexts import new_context
 from tests.support.browser.pages import Windows
 from tests.support.browser.peers import Peer
 from tests.support.browser.sites import (
@@ -42,7 +43,7 @@ def nodes(running: tuple[Shop, ClusterProcesses]) -> list[str]:
 @pytest.fixture
 def context(browser: Browser) -> Iterator[BrowserContext]:
     """Open a browser context in which console errors are expected."""
-    with browser.new_context() as context:
+    with new_context(browser) as context:
         yield context
 
 

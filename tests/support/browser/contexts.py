@@ -9,10 +9,11 @@ from __future__ import annotations
 from typing import Any
 from urllib.parse import urlsplit
 
-from playwright.sync_api import Browser, BrowserContext, Frame
+from playwright.sync_api import Browser, BrowserContext, Frame, Page
 
 MAX_USES = 20  # a renderer's memory grows with each page
-IDLE_URL = "http://127.0.0.1/idle"  # the same site as all nodes; the request is intercepted
+NODE_HOST = "127.0.0.1"
+SHOP_HOST = "localhost"  # a different site, with its own renderer
 # With the default output and buffer, an idle AudioContext takes 4 % of a core.
 SILENT_AUDIO = """window.AudioContext = class extends AudioContext {
     constructor(options) {
@@ -34,11 +35,17 @@ class ReusableContext:
         self.context = new_context(browser)
         self._uses = 0
         self._origins: set[str] = set()
-        self._idle_tab = self.context.new_page()
-        self._idle_tab.route(IDLE_URL, lambda route: route.fulfill(content_type="text/html"))
-        self._idle_tab.goto(IDLE_URL)
-        self._devtools = self.context.new_cdp_session(self._idle_tab)
+        self._idle_tabs: dict[str, Page] = {}  # by host
+        self.keep_renderer(NODE_HOST)
+        self._devtools = self.context.new_cdp_session(self._idle_tabs[NODE_HOST])
         self.context.on("page", lambda page: page.on("framenavigated", self._record_origin))
+
+    def keep_renderer(self, host: str) -> None:
+        """Open an idle tab on this host, unless there is one; its request is intercepted."""
+        if host not in self._idle_tabs:
+            tab = self._idle_tabs[host] = self.context.new_page()
+            tab.route("**", lambda route: route.fulfill(content_type="text/html"))
+            tab.goto(f"http://{host}/idle")
 
     def _record_origin(self, frame: Frame) -> None:
         url = urlsplit(frame.url)
@@ -48,10 +55,11 @@ class ReusableContext:
     def reset(self) -> bool:
         """Close the test's pages and clear their state; return False if it cannot be reused."""
         self._uses += 1
-        if self._uses >= MAX_USES or self._idle_tab.is_closed() or self._has_fake_clock():
+        idle_tabs = self._idle_tabs.values()
+        if self._uses >= MAX_USES or any(map(Page.is_closed, idle_tabs)) or self._has_fake_clock():
             return False
         for page in self.context.pages:
-            if page != self._idle_tab:
+            if page not in idle_tabs:
                 page.close()
         while self._origins:
             everything = {"origin": self._origins.pop(), "storageTypes": "all"}
@@ -63,7 +71,8 @@ class ReusableContext:
 
     def _has_fake_clock(self) -> bool:
         """Playwright installs its clock in the whole context, and cannot remove it."""
-        return bool(self._idle_tab.evaluate("!String(Date.now).includes('[native code]')"))
+        tab = self._idle_tabs[NODE_HOST]
+        return bool(tab.evaluate("!String(Date.now).includes('[native code]')"))
 
 
 class ContextPool:

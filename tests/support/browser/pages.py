@@ -19,7 +19,13 @@ from playwright.sync_api import (
     expect,
 )
 
-from tests.support.browser.contexts import ContextPool, ReusableContext, new_context
+from tests.support.browser.contexts import (
+    NODE_HOST,
+    SHOP_HOST,
+    ContextPool,
+    ReusableContext,
+    new_context,
+)
 from tests.support.browser.peers import Peers
 from tests.support.processes import PATIENCE_S
 
@@ -243,9 +249,11 @@ class Windows:
         self.peers.close()
 
     def _new_context(self, address: str) -> BrowserContext:
-        if self.pool is None or self.context or urlsplit(address).hostname != "127.0.0.1":
+        host = urlsplit(address).hostname or NODE_HOST
+        if self.pool is None or self.context or host not in {NODE_HOST, SHOP_HOST}:
             return new_context(self._browser, **self.context)
         reusable = self.pool.acquire()
+        reusable.keep_renderer(host)
         self._reused[reusable.context] = reusable
         return reusable.context
 

@@ -15,7 +15,7 @@ from axe_playwright_python.base import AXE_SCRIPT  # type: ignore[import-untyped
 from playwright.sync_api import Frame, FrameLocator, Locator, Page, expect
 
 from tests.support.accounts import PASSWORD
-from tests.support.browser.contexts import IDLE_URL
+from tests.support.browser.contexts import NODE_HOST, SHOP_HOST
 from tests.support.browser.pages import DeskPage, Windows, open_contact_form
 from tests.support.processes import ClusterProcesses, OwnArgv, Process
 from zmqchat.protocol.client_events import Role
@@ -82,8 +82,8 @@ class Shop:
     """A site served by a real HTTP server, and the cluster whose chat it embeds."""
 
     def __init__(self, folder: Path, port: int) -> None:
-        self.origin = f"http://localhost:{port}"
-        self.foreign_origin = f"http://127.0.0.1:{port}"  # same pages, unlisted origin
+        self.origin = f"http://{SHOP_HOST}:{port}"
+        self.foreign_origin = f"http://{NODE_HOST}:{port}"  # same pages, unlisted origin
         self.chat = ""
         self.nodes: list[str] = []
         self._folder = folder
@@ -242,15 +242,7 @@ class Widget:
 
 def open_page(windows: Windows, address: str, *, script: str = DENY_FRAMES) -> Widget:
     """Open a page of the site, where frames of other sites are denied storage."""
-
-    def prepare(page: Page) -> None:
-        page.add_init_script(script)
-        page.route(IDLE_URL, lambda route: route.fulfill(content_type="text/html"), times=1)
-
-    # Starting on the nodes' site selects a pooled context, whose renderer the frame reuses.
-    page = windows.page(IDLE_URL, prepare=prepare)
-    page.goto(address)
-    return Widget(page)
+    return Widget(windows.page(address, prepare=lambda page: page.add_init_script(script)))
 
 
 def finish_animations(page: Page | Frame) -> None:
