@@ -81,6 +81,7 @@ def at_a_terminal(monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[str]]:
 
 def chat(*messages: tuple[str, str | None]) -> None:
     """Store messages from or to a customer."""
+    copy_template(Path("chat.db"))
 
     async def main() -> None:
         store = Store.open("sqlite:///chat.db", asyncio.get_running_loop())

@@ -3,15 +3,21 @@
 from __future__ import annotations
 
 import json
+from contextlib import AbstractContextManager
 from http.cookies import SimpleCookie
 from typing import Any, NamedTuple
+from unittest import mock
 
+from argon2 import PasswordHasher
 from tornado.httpclient import AsyncHTTPClient, HTTPRequest, HTTPResponse
 
 from tests.support.client import V1, V1Client, ask_address
 from tests.support.processes import PATIENCE_S
+from zmqchat.store import passwords
 
 PASSWORD = "correct horse battery"
+# A hash contains its cost parameters, so these passwords are also cheap to verify.
+_CHEAP_HASHER = PasswordHasher(time_cost=1, memory_cost=8, parallelism=1)
 
 
 class Person(NamedTuple):
@@ -23,6 +29,11 @@ class Person(NamedTuple):
 
 
 ANONYMOUS = Person("nobody", {})
+
+
+def cheap_hashes() -> AbstractContextManager[object]:
+    """Hash the passwords that are set in the block in microseconds."""
+    return mock.patch.object(passwords, "_hasher", _CHEAP_HASHER)
 
 
 async def ask(

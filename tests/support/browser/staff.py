@@ -9,7 +9,7 @@ from pathlib import Path
 
 from playwright.sync_api import Page
 
-from tests.support.accounts import PASSWORD
+from tests.support.accounts import PASSWORD, cheap_hashes
 from tests.support.browser.pages import DeskPage, Prepare, Windows
 from tests.support.browser.peers import Peer
 from tests.support.client import DESK
@@ -35,7 +35,7 @@ class Staff:
     ) -> str:
         """Create an account and return its name."""
         name = f"{display_name.lower()}-{next(self._numbers)}"
-        with self._opened() as transactions:
+        with cheap_hashes(), self._opened() as transactions:
             accounts.add_user(
                 transactions, name, role=role, display_name=display_name, password=password
             )
