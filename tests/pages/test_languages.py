@@ -59,9 +59,9 @@ def expect_no_english(page, tag):
     wait_until(lambda: not untranslated(), f"all texts are in {tag}", state=untranslated)
 
 
-def check_every_language(page, catalogue):
+def check_languages(page, catalogue, step):
     expect(page.locator("#language option")).to_have_count(len(languages(catalogue)))
-    for tag in sorted(languages(catalogue).keys() - {"en"}):
+    for tag in sorted(languages(catalogue).keys() - {"en"})[::-step]:
         page.locator("#language").evaluate(CHOOSE, tag)
         expect_no_english(page, tag)
 
@@ -73,7 +73,8 @@ def sign_in(windows, staff, role):
     return page, {"X-XSRF-Token": response.json()["data"]["xsrf"]}
 
 
-def test_visitor_and_agent_in_every_language(windows, running):
+@pytest.mark.parametrize("step", [5, pytest.param(1, marks=pytest.mark.large)])
+def test_visitor_and_agent_in_other_languages(windows, running, step):
     shop, staff = running
     windows.context, arabic, requests = {"locale": "ar-EG"}, phrases("ar"), []
     widget = Widget(windows.page(shop.origin + shop.page(lang="")))
@@ -93,7 +94,7 @@ def test_visitor_and_agent_in_every_language(windows, running):
         widget.frame.get_by_role("button", name=arabic["chat.download"]).click()
     assert re.fullmatch("[^a-zA-Z]+4711[^a-zA-Z]+", download.value.path().read_text("utf-8"))
 
-    check_every_language(widget.frame, "common")
+    check_languages(widget.frame, "common", step)
     widget.frame.locator("#language").evaluate(CHOOSE, "de")
     widget.is_labelled(phrases("de")["widget.close"])
     widget.page.goto(shop.origin + shop.page(data='data-site="shop" data-lang="fr"'))
@@ -104,7 +105,7 @@ def test_visitor_and_agent_in_every_language(windows, running):
     desk.goto(f"{shop.chat}/desk/c/{widget.user}")
     expect(desk.locator("#customer-details")).to_contain_text("alemão")
     expect_no_english(desk, "pt")
-    check_every_language(desk, "desk")
+    check_languages(desk, "desk", step)
 
 
 def test_site_language_applies_to_current_and_released_widgets(windows, running):

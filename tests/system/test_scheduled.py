@@ -20,7 +20,6 @@ from tests.support.processes import ClusterProcesses, wait_until
 pytestmark = pytest.mark.cluster
 
 CUSTOMERS = 10
-EACH = 100  # desk messages per customer
 CONCURRENCY = 25  # concurrent requests
 MAX_DELAY_S = 60  # maximum delay on a busy machine
 
@@ -32,12 +31,13 @@ def stored(cluster: ClusterProcesses) -> int:
 
 
 @pytest.mark.long
-async def test_a_thousand_in_one_second_while_a_node_dies(tmp_path: Path) -> None:
+@pytest.mark.parametrize("count", [300, pytest.param(1000, marks=pytest.mark.large)])
+async def test_one_per_millisecond_while_a_node_dies(tmp_path: Path, count: int) -> None:
     """None is early, duplicated or lost: other nodes take over from the dead one."""
 
     async def schedule(cluster: ClusterProcesses, due_ms: int) -> None:
         async def some(start: int) -> None:
-            for number in range(start, CUSTOMERS * EACH, CONCURRENCY):
+            for number in range(start, count, CONCURRENCY):
                 url = cluster.urls[number % 3]
                 body = {"msg": f"m{number}", "receiver": f"u{number % CUSTOMERS}"}
                 body |= {"clientId": f"c{number}"}
@@ -60,15 +60,14 @@ async def test_a_thousand_in_one_second_while_a_node_dies(tmp_path: Path) -> Non
         return times
 
     with ClusterProcesses(tmp_path, nodes=3) as cluster:
-        due_ms = time.time_ns() // 1_000_000 + 10_000
+        due_ms = time.time_ns() // 1_000_000 + 10 * count
         await schedule(cluster, due_ms)
         await asyncio.sleep(due_ms / 1000 - time.time())
-        wait_until(lambda: stored(cluster) >= 300, "some", state=lambda: stored(cluster))
+        wait_until(lambda: stored(cluster) >= 0.3 * count, "some", state=lambda: stored(cluster))
         cluster.kill("n1")
-        whole = CUSTOMERS * EACH
-        wait_until(lambda: stored(cluster) == whole, "all", state=lambda: stored(cluster))
+        wait_until(lambda: stored(cluster) == count, "all", state=lambda: stored(cluster))
         times = await delivered(cluster.urls[1])
-        late_ms = [times[f"c{number}"] - due_ms - number for number in range(whole)]
+        late_ms = [times[f"c{number}"] - due_ms - number for number in range(count)]
         assert min(late_ms) >= 0
         assert max(late_ms) < MAX_DELAY_S * 1000
 

@@ -1,4 +1,4 @@
-"""No loss, duplication or reordering: 10,000 messages across four nodes."""
+"""No loss, duplication or reordering: up to 10,000 messages across four nodes."""
 
 from __future__ import annotations
 
@@ -15,9 +15,7 @@ from tests.support.processes import ClusterProcesses
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 CUSTOMERS = 6
-MESSAGES_EACH = 1250  # from each customer
 ANSWERED = 3  # the desk answers every third
-ANSWERS = CUSTOMERS * len(range(0, MESSAGES_EACH, ANSWERED))
 IN_FLIGHT = 20
 
 
@@ -34,9 +32,9 @@ class Talker(V1Client):
         if event["key"] == 3 and event["data"]["sender"] == self.user:
             self.room.release()
 
-    async def talk(self) -> None:
+    async def talk(self, count: int) -> None:
         """Write everything."""
-        for number in range(MESSAGES_EACH):
+        for number in range(count):
             await self.room.acquire()
             await self.say(f"{self.user} {number}", client_id=f"c{number}")
 
@@ -86,12 +84,12 @@ def _stored(database: Path) -> dict[str, list[tuple[int, str]]]:
     return stored
 
 
-async def _exchange(urls: list[str]) -> tuple[Desk, list[Talker], int]:
+async def _exchange(urls: list[str], each: int) -> tuple[Desk, list[Talker], int]:
     desk = await Desk().start(urls[3])
     users = [f"u{number}" for number in range(CUSTOMERS)]
     customers = [await Talker(user).start(urls[i % 3]) for i, user in enumerate(users)]
-    await asyncio.gather(*(customer.talk() for customer in customers))
-    total = CUSTOMERS * MESSAGES_EACH + ANSWERS
+    await asyncio.gather(*(customer.talk(each) for customer in customers))
+    total = CUSTOMERS * (each + len(range(0, each, ANSWERED)))
     await until(
         "the desk saw every message",
         lambda: len(desk.of(3)) >= total,
@@ -113,12 +111,14 @@ async def _exchange(urls: list[str]) -> tuple[Desk, list[Talker], int]:
 
 
 @pytest.mark.parametrize(("topology", "forwarders"), [("direct", 0), ("forwarder", 2)])
-async def test_ten_thousand_messages(tmp_path: Path, topology: str, forwarders: int) -> None:
+@pytest.mark.parametrize("count", [2000, pytest.param(10_000, marks=pytest.mark.large)])
+async def test_many_messages(tmp_path: Path, topology: str, forwarders: int, count: int) -> None:
     """What the clients saw is what the database has: every seq from 1, once, in order."""
+    each = count * ANSWERED // (ANSWERED + 1) // CUSTOMERS
     with ClusterProcesses(tmp_path, nodes=4, topology=topology, forwarders=forwarders) as cluster:
-        desk, customers, total = await _exchange(cluster.urls)
+        desk, customers, total = await _exchange(cluster.urls, each)
         database = cluster.database
-    assert total >= 10_000
+    assert total >= count
     stored = _stored(database)
     assert sum(map(len, stored.values())) == total
     for rows in stored.values():
@@ -127,7 +127,7 @@ async def test_ten_thousand_messages(tmp_path: Path, topology: str, forwarders: 
     for customer in customers:
         assert dict(_by_conversation(customer.of(3))) == {customer.user: stored[customer.user]}
         own = [text for _, text in stored[customer.user] if not text.startswith("re ")]
-        assert own == [f"{customer.user} {number}" for number in range(MESSAGES_EACH)]
+        assert own == [f"{customer.user} {number}" for number in range(each)]
         assert not customer.of(6)
     assert not desk.of(6)
     acknowledged = [event["data"] for client in [desk, *customers] for event in client.of(5)]

@@ -42,7 +42,7 @@ def test_large_cluster(nodes: int, seconds: float, max_bytes_per_s: int) -> None
     [
         (3, 0.3, 300.0),
         (10, 0.3, 60.0),
-        pytest.param(10, 0.3, 300.0, marks=pytest.mark.long),
+        pytest.param(10, 0.3, 300.0, marks=pytest.mark.large),
         pytest.param(10, 0.5, 300.0, marks=pytest.mark.long),
         pytest.param(100, 0.5, 30.0, marks=pytest.mark.long),
     ],

@@ -9,11 +9,9 @@ import json
 from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import Any
-from unittest import mock
 
 import jwt
 import pytest
-from argon2 import PasswordHasher
 
 from tests.support.accounts import (
     ANONYMOUS,
@@ -21,6 +19,7 @@ from tests.support.accounts import (
     Person,
     ask,
     bearer,
+    cheap_hashes,
     connected,
     data_of,
     sign_in,
@@ -32,7 +31,7 @@ from zmqchat.config import Auth, Site
 from zmqchat.protocol.client_events import Key, Role
 from zmqchat.protocol.tokens import Purpose, Tokens, UserToken
 from zmqchat.running_node import RunningNode
-from zmqchat.store import accounts, audit_log, bots, models, nodes, passwords
+from zmqchat.store import accounts, audit_log, bots, models, nodes
 from zmqchat.store.records import AuditEntry
 from zmqchat.store.transactions import open_database
 from zmqchat.web.auth.rights import Right
@@ -40,8 +39,6 @@ from zmqchat.web.operations import Only
 from zmqchat.web.routes import OPERATIONS, PARAMETER
 
 SITE_SECRET = "s" * 32
-# A hash contains its cost parameters, so these passwords are also cheap to verify.
-CHEAP_HASHER = PasswordHasher(time_cost=1, memory_cost=8, parallelism=1)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -91,10 +88,7 @@ async def world(
 
 def add_people(database: str) -> None:
     """Give an agent, an admin and a customer accounts with a password, and a bot one without."""
-    with (
-        mock.patch.object(passwords, "_hasher", CHEAP_HASHER),
-        open_database(database) as transactions,
-    ):
+    with cheap_hashes(), open_database(database) as transactions:
         for name, role in (("anna", Role.AGENT), ("root", Role.ADMIN), ("carl", Role.CUSTOMER)):
             accounts.add_user(transactions, name, role=role, display_name=None, password=PASSWORD)
         bots.renew(transactions, "faq", "Questions")
@@ -410,7 +404,9 @@ async def test_framing_and_cors_policy(tmp_path: Path) -> None:
 
 
 @pytest.mark.long
-async def test_tokens_of_another_cluster_change_nothing(tmp_path: Path) -> None:
+@pytest.mark.parametrize("step", [5, pytest.param(1, marks=pytest.mark.large)])
+async def test_tokens_of_another_cluster_change_nothing(tmp_path: Path, step: int) -> None:
+    """The step is odd, so that each path gets both bearer tokens and cookies."""
     async with world(tmp_path) as here:
         asyncio.get_running_loop().set_debug(False)  # too slow for this many requests
         ann, anna = [await connected(here.url, here[who]) for who in ("ann", "anna")]
@@ -418,7 +414,7 @@ async def test_tokens_of_another_cluster_change_nothing(tmp_path: Path) -> None:
         await anna.wait_for(Key.MESSAGE)
         before = await asyncio.to_thread(rows_of, here)
         for number, stranger in enumerate(strangers(here["anna"].user)):
-            for path, body, _ in EXAMPLES:
+            for path, body, _ in EXAMPLES[number % step :: step]:
                 way = path if path.startswith("/") else f"/chatMsg/{path}"
                 address = here.url + way.format(here["ann"].user)
                 for sent in (None, body or {}):
