@@ -374,7 +374,7 @@ def test_announce_stores_text_and_requires_recipients(run: Run) -> None:
     chat()
     assert run("announce", "We are back.").code == USAGE
     said = run("announce", "We are back.", "--to", "customers")
-    expected = "sent the announcement to connected users (customers)\n"
+    expected = "stored the announcement; running nodes show it to connected users (customers)\n"
     assert said == CommandResult(SUCCESS, expected, [])
     (entry,) = json.loads(run("audit", "--json").out)
     assert (entry["action"], entry["actor"]) == ("announced", "operator")

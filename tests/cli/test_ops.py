@@ -114,7 +114,7 @@ async def test_conns_kick_and_drain(tmp_path: Path, run: Run) -> None:
         await ben.close()
         assert await asyncio.to_thread(cluster.processes["n1"].wait) == 0
         unknown = await asyncio.to_thread(run, "drain", "n1")
-        assert unknown.err == ["zmqchat: no node 'n1' is running; expected one of n2"]
+        assert unknown.err == ["zmqchat: node 'n1' is not running; running nodes: n2"]
         status = await asyncio.to_thread(run, "status")
         assert status.code == ERROR
         assert "! n1 is not running" in status.out.splitlines()

@@ -84,11 +84,11 @@ def test_legacy_encoding_is_accepted_only_in_comments(tmp_path):
 @pytest.mark.parametrize(
     ("first", "mistake"),
     [
-        ("cluster：shop", "line 1, column 8: a full-width colon"),
+        ("cluster：shop", "line 1, column 8: found a full-width colon"),
         ("cluster:shop", "line 1, column 9: no space after the colon"),
-        ("cluster:\u00a0shop", "line 1, column 9: a no-break space"),
-        ("log:\n\tlevel: info", "line 2, column 1: a tab; indent with spaces"),
-        ("cluster: “shop”: x", "line 1, column 10: a typographic quote"),
+        ("cluster:\u00a0shop", "line 1, column 9: found a no-break space"),
+        ("log:\n\tlevel: info", "line 2, column 1: found a tab; indent with spaces"),
+        ("cluster: “shop”: x", "line 1, column 10: found a typographic quote"),
         ("log: " + "[" * 5_000, "nested more than 20 levels deep"),
     ],
 )

@@ -151,7 +151,7 @@ class Revocation:
         for session in sessions:
             session.end(code)
         if sessions:
-            log.info("closed %d session(s) of an account: %s", len(sessions), reason)
+            log.info("closed an account's sessions (%d): %s", len(sessions), reason)
             entry = AuditEntry("session_closed", self._node, subject=user, detail=reason)
             self._tasks.spawn(self._audit(entry))
 

@@ -155,14 +155,15 @@ def _check_expiry(source: str, pem: str) -> Finding:
 
 def check_database(cfg: config.Config) -> Iterator[Finding]:
     from zmqchat.store.dialects import dialect_from_url
-    from zmqchat.store.migrate import inspect_database
+    from zmqchat.store.migrate import SchemaState, inspect_database
 
     try:
         overview = inspect_database(cfg.database)
         if not overview.is_current:
-            text = f"{overview.database}: schema {overview.schema.value}"
-            advice = "run zmqchat db migrate; if the schema is newer, upgrade zmqchat"
-            yield error_finding("database", text, advice)
+            state, advice = "missing or outdated", "run zmqchat db migrate"
+            if overview.schema is SchemaState.NEWER:
+                state, advice = "newer than this program", "upgrade zmqchat"
+            yield error_finding("database", f"{overview.database}: schema {state}", advice)
             return
         yield ok_finding("database", f"{overview.database}: reachable, schema current")
         for warning in overview.warnings:

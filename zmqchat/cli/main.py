@@ -323,7 +323,7 @@ def announce(cfg: config.Config, text: str, to: str) -> None:
 
     with open_database(cfg) as transactions:
         announcements.add(transactions, text, Recipients(to))
-    click.echo(f"sent the announcement to connected users ({to})")
+    click.echo(f"stored the announcement; running nodes show it to connected users ({to})")
 
 
 # -- mesh keys ----------------------------------------------------------------------------------

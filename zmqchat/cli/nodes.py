@@ -46,9 +46,10 @@ def query_nodes(
     live_names = [node.name for node in live_nodes]
     for name in names:
         if name not in live_names:
-            raise StartError(
-                f"no node {name!r} is running; expected one of {', '.join(live_names) or 'none'}"
+            running = (
+                f"running nodes: {', '.join(live_names)}" if live_names else "neither is any other"
             )
+            raise StartError(f"node {name!r} is not running; {running}")
     selected = [node for node in live_nodes if not names or node.name in names]
     return asyncio.run(
         request_all(selected, path, auth_header, body, timeout_s=timeout_s, tls=cfg.tls)

@@ -56,7 +56,8 @@ def trace(config: Config, message: str, json: bool) -> int:
         write_json({**summary, "createTime": stored.create_time, "nodes": traces})
         return SUCCESS if traces else ERROR
     click.echo(
-        f"{stored.id}: message {stored.seq} of {stored.conversation!r}, by {stored.sender!r}"
+        f"{stored.id}: message {stored.seq} in conversation {stored.conversation!r},"
+        f" sent by {stored.sender!r}"
     )
     # The sort is stable, so a node's steps with equal timestamps keep their order.
     lines = sorted(

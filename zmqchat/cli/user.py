@@ -97,7 +97,7 @@ def user_reset_factors(config: Config, name: str) -> None:
 
     with open_database(config) as transactions:
         factors.reset(transactions, name)
-    click.echo(f"removed the second factors of {name}")
+    click.echo(f"removed {name}'s second factors")
 
 
 @user_commands.command("disable")

@@ -40,7 +40,7 @@ class TeamStep(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Alerts(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Alerts about customers who wait while no agent is at the desk; see docs/alerts.md."""
+    """Alerts about customers who are waiting while no agent is at the desk; see docs/alerts.md."""
 
     assignee: Annotated[AssigneeStep, EDITABLE] = AssigneeStep()
     on_duty: Annotated[OnDutyStep, EDITABLE] = OnDutyStep()
@@ -51,7 +51,7 @@ class Alerts(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         "Include a message preview in all alerts, and the customer's name in push notifications.",
     ] = False
     morning_email: Annotated[
-        bool, EDITABLE, "At opening time, e-mail a list of the customers who wrote while closed."
+        bool, EDITABLE, "At opening time, e-mail a list of the customers who wrote after hours."
     ] = True
     language: Annotated[
         str, LANGUAGE, EDITABLE, "Language of alerts to team addresses and chat channels."

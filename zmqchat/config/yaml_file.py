@@ -20,13 +20,16 @@ _KEY = r"^[\s-]*[A-Za-z_]+"
 _TYPOS = (
     (
         re.compile(rf"{_KEY}(?P<at>：)"),
-        "a full-width colon; type a plain one, and a space after it",
+        "found a full-width colon; type a plain one, and a space after it",
     ),
     (re.compile(rf"{_KEY}:(?P<at>[^\s/:\d])"), "no space after the colon"),
-    (re.compile(rf"{_KEY}:(?P<at>[\u00a0\u2000-\u200b\u202f\u3000\ufeff])"), "a no-break space"),
-    (re.compile(r"^ *(?P<at>[\u00a0\u2000-\u200b\u202f\u3000\ufeff])"), "a no-break space"),
-    (re.compile(r"^ *(?P<at>\t)"), "a tab; indent with spaces"),
-    (re.compile(rf"{_KEY}: *(?P<at>[“”„‘’])"), "a typographic quote; type a plain one"),
+    (
+        re.compile(rf"{_KEY}:(?P<at>[\u00a0\u2000-\u200b\u202f\u3000\ufeff])"),
+        "found a no-break space",
+    ),
+    (re.compile(r"^ *(?P<at>[\u00a0\u2000-\u200b\u202f\u3000\ufeff])"), "found a no-break space"),
+    (re.compile(r"^ *(?P<at>\t)"), "found a tab; indent with spaces"),
+    (re.compile(rf"{_KEY}: *(?P<at>[“”„‘’])"), "found a typographic quote; type a plain one"),
 )
 
 

@@ -79,7 +79,7 @@ def is_valid_id(card_id: CardId) -> bool:
 def parse_card_id(section: str, item: str) -> CardId:
     card_id = CardId(section, item)
     if not is_valid_id(card_id):
-        raise Refused(ErrorCode.NOT_FOUND, f"no settings named {str(card_id)[:100]!r}")
+        raise Refused(ErrorCode.NOT_FOUND, f"unknown settings section {str(card_id)[:100]!r}")
     return card_id
 
 

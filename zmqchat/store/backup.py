@@ -101,7 +101,7 @@ def save(url: str, file: Path, report: ProgressCallback = ignore_progress) -> Ma
             temp_file.rename(file)
         except (OSError, sqlite3.Error) as error:
             cause = describe_os_error(error) if isinstance(error, OSError) else error
-            raise StartError(f"{temp_file}: {cause}") from error
+            raise StartError(f"cannot write {file}: {cause}") from error
         finally:
             temp_file.unlink(missing_ok=True)
             _migration_lock_path(temp_file).unlink(missing_ok=True)
@@ -179,8 +179,9 @@ def verify(file: Path, report: ProgressCallback = ignore_progress) -> tuple[Mani
     except (sqlite3.Error, msgspec.DecodeError) as error:
         with file.open("rb") as content:
             is_gzip = content.read(2) == b"\x1f\x8b"
-        advice = "is a gzip file; decompress it first" if is_gzip else f"is not a backup: {error}"
-        raise StartError(f"{file} {advice}") from error
+        if is_gzip:
+            raise StartError(f"{file} is a gzip file; decompress it first") from error
+        raise StartError(f"{file} is damaged, or is not a backup: {error}") from error
 
 
 def _open_read_only(file: Path) -> contextlib.closing[sqlite3.Connection]:
