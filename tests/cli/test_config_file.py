@@ -55,6 +55,21 @@ def show(capsys: pytest.CaptureFixture[str]) -> Show:
     return command
 
 
+def test_user_is_warned_if_the_service_config_is_hidden(services, monkeypatch, capsys):
+    def errors() -> str:
+        monkeypatch.setattr("sys.stderr.isatty", lambda: True)
+        with pytest.raises(SystemExit):
+            main.main(["config", "check"])
+        return capsys.readouterr().err
+
+    Path("nodes.yaml").write_text(FILE.format("here"))
+    assert errors() == ""
+    (services / "nodes.yaml").write_text(FILE.format("services"))
+    assert errors() == f"note: using ./nodes.yaml, not {services}/nodes.yaml\n"
+    monkeypatch.chdir(services)
+    assert errors() == ""
+
+
 def test_current_folder_takes_precedence_over_service_config(services: Path, show: Show) -> None:
     (services / "nodes.yaml").write_text(FILE.format("services"))
     (services / "environment").write_text("ZMQCHAT_DATABASE=sqlite:////srv/chat.db\n")

@@ -41,6 +41,8 @@ config_option = click.option(
 
 def load_config(file: Path | None) -> config.Config:
     """Load ``file``, or the default configuration file; raise `ConfigError` if it is invalid."""
+    if file is None:
+        config_file.warn_if_ambiguous()
     if (path := file or config_file.find_file()) is None:
         cfg = config_file.default_config()
     else:

@@ -13,6 +13,7 @@ from __future__ import annotations
 import contextlib
 import os
 import re
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -44,6 +45,13 @@ def find_file() -> Path | None:
     """Return the configuration file to use, or None if there is none."""
     # Unlike pathlib, os.path treats a file in an inaccessible directory as missing.
     return next((file for file in (DEFAULT_FILE, SERVICE_FILE) if os.path.exists(file)), None)  # noqa: PTH110
+
+
+def warn_if_ambiguous() -> None:
+    """Warn a user at a terminal if the file in this directory hides that of the services."""
+    with contextlib.suppress(OSError):  # one of the files is missing
+        if sys.stderr.isatty() and not DEFAULT_FILE.samefile(SERVICE_FILE):
+            click.echo(f"note: using ./{DEFAULT_FILE}, not {SERVICE_FILE}", err=True)
 
 
 def default_config() -> config.Config:
