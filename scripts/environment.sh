@@ -39,7 +39,7 @@ make_venv() {
     if [[ ! -e $stamp || $wanted != "$(cat "$stamp")" ]]; then
         echo "${0##*/}: installing into .venv" >&2
         "$PROJECT/.venv/bin/python" -m pip install --quiet --disable-pip-version-check \
-            --constraint constraints.txt --editable "$PROJECT${extra:+[$extra]}" ||
+            --use-pep517 --constraint constraints.txt --editable "$PROJECT${extra:+[$extra]}" ||
             fail "pip could not install the dependencies in setup.cfg"
         echo "$wanted" >"$stamp"
     fi
