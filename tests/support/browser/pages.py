@@ -249,7 +249,7 @@ class Windows:
         self.peers.close()
 
     def _new_context(self, address: str) -> BrowserContext:
-        host = urlsplit(address).hostname or NODE_HOST
+        host = urlsplit(address).hostname
         if self.pool is None or self.context or host not in {NODE_HOST, SHOP_HOST}:
             return new_context(self._browser, **self.context)
         reusable = self.pool.acquire()
