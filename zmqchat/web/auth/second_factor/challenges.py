@@ -137,13 +137,13 @@ class SecondFactors:
         return FactorChallenge(token, options, setup=setup)
 
     def _issue_challenge(
-        self, purpose: Purpose, identity: Identity | None, encrypted_secret: str = ""
+        self, purpose: Purpose, identity: Identity | None, encrypted_secret: str | None = None
     ) -> tuple[str, str]:
         """Return a nonce and its token. During setup, the ``name`` claim holds the TOTP secret."""
         nonce, now_s = secrets.token_hex(16), self._now_ms() // 1000
         user, version = (identity.user, identity.password_version) if identity else ("unknown", 0)
         claims = UserToken(
-            user, "", encrypted_secret, now_s, now_s + CHALLENGE_TTL_S, version, nonce
+            user, "", encrypted_secret or "", now_s, now_s + CHALLENGE_TTL_S, version, nonce
         )
         return nonce, self._tokens.make(purpose, claims)
 
