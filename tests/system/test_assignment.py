@@ -36,11 +36,12 @@ ROUTES = {
 MAX_OPEN = 2
 TICK_S = 0.1
 
-# Unlike polling, a trigger cannot miss a brief violation.
+# Unlike polling, a trigger cannot miss a brief violation. Reopening a case is not a handover.
 RECORD_CHANGES = """
 CREATE TABLE history (customer, version, previous, assignee, open_cases);
 CREATE TRIGGER record AFTER UPDATE ON conversation WHEN new.case_version != old.case_version BEGIN
-    INSERT INTO history SELECT new.customer, new.case_version, old.assignee, new.assignee, count(*)
+    INSERT INTO history SELECT new.customer, new.case_version,
+        iif(old.is_done, NULL, old.assignee), new.assignee, count(*)
     FROM conversation WHERE assignee = new.assignee AND NOT is_done;
 END;
 """
