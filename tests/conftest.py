@@ -39,6 +39,7 @@ T = TypeVar("T")
 # detects calls from the wrong thread but makes tests a third slower.
 THREADED = {"store", "mesh"}
 BROWSER_WORKERS = 2
+LONGEST_FILE = "tests/test_compiled.py"  # started late, it would run alone for a minute
 
 PATIENT = hypothesis.settings(
     deadline=None, suppress_health_check=[hypothesis.HealthCheck.too_slow]
@@ -168,7 +169,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     """Select the tests, and order the shuffled files so that both cores stay busy.
 
     Page tests come first and together, since they share a browser. The other workers start at the
-    end, where cluster tests, which mostly wait, alternate with the CPU-bound rest.
+    end, with `LONGEST_FILE`. Then cluster tests, which mostly wait, alternate with the CPU-bound
+    rest.
     """
     if not config.getoption("--all"):
         markers = ["large"] if config.getoption("--long") else ["large", "long"]
@@ -180,9 +182,10 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         name = item.path.relative_to(config.rootpath).parts[1]
         folder = folders[name if name in folders else "other"]
         folder.setdefault(item.path, []).append(item)
+    longest = folders["other"].pop(config.rootpath / LONGEST_FILE, [])
     pages, clusters, others = (files.values() for files in folders.values())
     turns = itertools.chain(*itertools.zip_longest(clusters, others, fillvalue=[]))
-    items[:] = itertools.chain(*pages, *reversed(list(turns)))
+    items[:] = itertools.chain(*pages, *reversed([longest, *turns]))
 
 
 class TwoEndedScheduling(LoadFileScheduling):
