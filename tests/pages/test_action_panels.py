@@ -4,8 +4,15 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.pages.test_appearance import is_accessible
+from tests.support.browser.staff import staffed
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+@pytest.fixture(scope="module")
+def staff(tmp_path_factory):
+    with staffed(tmp_path_factory.mktemp("staff"), nodes=1) as staff:
+        yield staff
 
 
 def test_snooze_then_assign_with_a_note(staff, windows):
@@ -23,7 +30,7 @@ def test_snooze_then_assign_with_a_note(staff, windows):
     expect(panel.get_by_label("Remind me to")).to_be_focused()
     expect(panel).to_contain_text("Odile is waiting for an answer")
     expect(panel.get_by_role("option", name="Until the customer writes")).to_have_count(0)
-    keys.type("ask the carrier")
+    keys.insert_text("ask the carrier")
     keys.press("ArrowUp")
     panel.get_by_label("Date and time").fill("2020-01-01T09:00")
     keys.press("Enter")
@@ -54,7 +61,7 @@ def test_snooze_then_assign_with_a_note(staff, windows):
     expect(panel.get_by_role("option", selected=True)).to_contain_text("0 open, 0 waiting")
     is_accessible(page)
     keys.press("Tab")
-    keys.type("needs a refund")
+    keys.insert_text("needs a refund")
     keys.press("Enter")
     expect(page.locator("#case-result")).to_contain_text("Odile to Quinn")
     desk.return_to("Odile")

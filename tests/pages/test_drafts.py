@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any
 
 import pytest
 from playwright.sync_api import Page, expect
 
 from tests.pages.test_unsent import DENY
-from tests.pages.traffic import MESSAGE, Traffic, wait_for
+from tests.pages.traffic import ERROR, MESSAGE, Traffic, wait_for
 from tests.support.browser.pages import CustomerPage, Windows
+from tests.support.processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -18,37 +20,25 @@ KEPT = """() => Object.entries(localStorage)
     .map(([key, value]) => [decodeURIComponent(key.split("/").pop()), JSON.parse(value).text])"""
 
 
+@pytest.fixture(scope="module")
+def url(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
+    with ClusterProcesses(tmp_path_factory.mktemp("node"), nodes=1) as cluster:
+        yield cluster.urls[0]
+
+
 def kept(page: Page) -> Any:
     """Return the drafts in browser storage, by conversation."""
     return dict(page.evaluate(KEPT))
 
 
-def test_a_draft_is_kept_for_every_tab(windows: Windows, urls: list[str]) -> None:
-    """Even if the page unloads before the draft was saved, and after the tab is closed."""
-    customer = windows.customer(urls[0])
-    customer.enter("Anke")
-    customer.box.fill("half a")
-    customer.page.wait_for_function("() => JSON.stringify(localStorage).includes('half a')")
-    customer.box.press_sequentially(" sentence")
-    customer.page.reload()
-    expect(customer.box).to_have_value("half a sentence")
-    page = customer.page.context.new_page()
-    customer.page.close()
-    page.goto(f"{urls[0]}/")
-    other = CustomerPage(page)
-    other.enter("Anke")
-    expect(other.box).to_have_value("half a sentence")
-    expect(page.get_by_role("button", name="Send")).to_be_enabled()
-
-
-def test_a_draft_that_another_tab_sends(windows: Windows, urls: list[str]) -> None:
+def test_a_draft_that_another_tab_sends(windows: Windows, url: str) -> None:
     """It is cleared from this tab, unless it was edited here meanwhile."""
-    customer = windows.customer(urls[0])
+    customer = windows.customer(url)
     customer.enter("Alma")
     customer.box.fill("where is it?")
     customer.page.wait_for_function("() => JSON.stringify(localStorage).includes('where is it')")
     other = CustomerPage(customer.page.context.new_page())
-    other.page.goto(f"{urls[0]}/")
+    other.page.goto(f"{url}/")
     other.enter("Alma")
     expect(other.box).to_have_value("where is it?")
     other.box.press("Enter")
@@ -62,8 +52,8 @@ def test_a_draft_that_another_tab_sends(windows: Windows, urls: list[str]) -> No
     expect(customer.box).to_have_value("my own")
 
 
-def test_draft_saving_is_debounced(windows: Windows, urls: list[str]) -> None:
-    customer = windows.customer(urls[0])
+def test_a_draft_is_saved_after_a_pause_and_outlives_its_tab(windows: Windows, url: str) -> None:
+    customer = windows.customer(url)
     customer.enter("Birk")
     expect(customer.box).to_be_focused()  # all listeners are attached by then
     writes = customer.page.evaluate(
@@ -87,11 +77,22 @@ def test_draft_saving_is_debounced(windows: Windows, urls: list[str]) -> None:
     assert writes == [0, 1]
     assert kept(customer.page) == {"Birk": "many letters"}
 
+    page = customer.page.context.new_page()
+    customer.page.close()
+    page.goto(f"{url}/")
+    other = CustomerPage(page)
+    other.enter("Birk")
+    expect(other.box).to_have_value("many letters")
+    expect(page.get_by_role("button", name="Send")).to_be_enabled()
 
-def test_draft_is_deleted_when_its_message_is_stored(windows: Windows, urls: list[str]) -> None:
-    """Until then it is retained but not shown in the box; further typing starts a new draft."""
+
+def test_when_a_draft_is_deleted(windows: Windows, url: str) -> None:
+    """When its message is stored or deleted, or its conversation is forgotten.
+
+    While its message is pending, it is retained but not shown in the box.
+    """
     held = Traffic(lets_out=lambda wire, event: wire.number > 2 or event["key"] != MESSAGE)
-    customer = windows.customer(urls[0], prepare=held.prepare)
+    customer = windows.customer(url, prepare=held.prepare)
     customer.enter("Cleo D")
     customer.say("on its way")
     wait_for(customer, 1, lambda: held.sent(MESSAGE))
@@ -101,27 +102,22 @@ def test_draft_is_deleted_when_its_message_is_stored(windows: Windows, urls: lis
     wait_for(customer, 2, lambda: held.sent(MESSAGE))
     expect(customer.box).to_have_value("")
     assert kept(customer.page) == {"Cleo D": "on its way"}
-    customer.page.reload()
+    held.wires[-1].close()
     customer.sees("on its way")
     assert kept(customer.page) == {}
-    customer.box.fill("next")
-    customer.page.reload()
-    expect(customer.box).to_have_value("next")
 
-
-def test_draft_is_deleted_with_its_message_or_conversation(
-    windows: Windows, urls: list[str]
-) -> None:
-    held = Traffic(lets_out=lambda _wire, event: event["key"] != MESSAGE)
-    customer = windows.customer(urls[0], prepare=held.prepare)
-    customer.enter("Dirk")
-    customer.say("never mind")
-    wait_for(customer, 1, lambda: held.sent(MESSAGE))
-    client_id = held.sent(MESSAGE)[0]["clientId"]
+    customer.box.fill("never mind")  # starts a new draft
+    customer.page.wait_for_function("() => JSON.stringify(localStorage).includes('never mind')")
+    assert kept(customer.page) == {"Cleo D": "never mind"}
+    held.lets_out = lambda _wire, event: event["key"] != MESSAGE
+    customer.box.press("Enter")
+    wait_for(customer, 4, lambda: held.sent(MESSAGE))
+    client_id = held.sent(MESSAGE)[-1]["clientId"]
     failure = {"code": "forbidden", "msg": "", "retryable": False, "clientId": client_id}
-    held.wires[0].answer({"key": 6, "data": failure})
-    customer.page.get_by_role("button", name="Delete").click()
+    held.wires[-1].answer({"key": ERROR, "data": failure})
+    customer.bubble("never mind").get_by_role("button", name="Delete").click()
     assert kept(customer.page) == {}
+
     customer.box.fill("secret")
     customer.forget()
     expect(customer.name).to_be_visible()
@@ -129,14 +125,14 @@ def test_draft_is_deleted_with_its_message_or_conversation(
     assert "secret" not in customer.page.evaluate("JSON.stringify({...localStorage})")
 
 
-def test_drafts_stay_in_memory_when_storage_is_denied(windows: Windows, urls: list[str]) -> None:
+def test_drafts_stay_in_memory_when_storage_is_denied(windows: Windows, url: str) -> None:
     for name in ("Edda", "Emil"):
-        windows.peers.customer(urls[1], name)
+        windows.peers.customer(url, name)
 
     def prepare(page: Page) -> None:
         page.add_init_script(DENY)
 
-    desk = windows.desk(urls[0], prepare=prepare)
+    desk = windows.desk(url, prepare=prepare)
     desk.select("Edda")
     desk.box.fill("for Edda")
     desk.select("Emil")
@@ -145,10 +141,10 @@ def test_drafts_stay_in_memory_when_storage_is_denied(windows: Windows, urls: li
     expect(desk.box).to_have_value("for Edda")
 
 
-def test_a_note_survives_a_reload(windows: Windows, urls: list[str]) -> None:
+def test_a_note_survives_a_reload(windows: Windows, url: str) -> None:
     """It stays separate from the draft of the answer."""
-    windows.peers.customer(urls[1], "Fanny")
-    desk = windows.desk(urls[0])
+    windows.peers.customer(url, "Fanny")
+    desk = windows.desk(url)
     desk.select("Fanny")
     desk.box.fill("half an answer")
     desk.draft_note("half a note")

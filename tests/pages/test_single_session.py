@@ -13,11 +13,33 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 ELSEWHERE = "Disconnected: logged in elsewhere"
 
 
-def test_use_here(windows: Windows, urls: list[str]) -> None:
-    """The active desk is the one opened last, or where "Use here" was pressed last."""
+def test_which_page_has_the_session(windows: Windows, urls: list[str]) -> None:
+    """The one opened last, or where "Use here" was pressed last.
+
+    A page that reconnects keeps it: it presents the value from WELCOME, so that the node closes its
+    older connection quietly.
+    """
+    sockets: list[WebSocketRoute] = []
+    ends: list[int | None] = []  # how the node closed the first connection
+
+    def connect(socket: WebSocketRoute) -> None:
+        server = socket.connect_to_server()
+        sockets.append(socket)
+        if len(sockets) == 1:
+            server.on_close(lambda code, _reason: ends.append(code))
+            socket.on_close(lambda _code, _reason: None)  # the node does not see the close
+
+    def prepare(page: Page) -> None:
+        page.route_web_socket(SOCKETS, connect)
+
     customer = windows.peers.customer(urls[0], "Vera")
-    first = windows.desk(urls[0], node=urls[0])
+    first = windows.desk(urls[0], node=urls[0], prepare=prepare)
     first.is_connected("n1")
+    sockets[0].close(code=4001, reason="cut by the test")
+    wait_for(first, 1, ends)
+    first.is_connected("n1")
+    assert (len(sockets), ends) == (2, [1000])
+
     second = windows.desk(urls[1], node=urls[1])
     second.is_connected("n2")
     for here, there, node in ((first, second, "n1"), (second, first, "n2")):
@@ -34,26 +56,3 @@ def test_use_here(windows: Windows, urls: list[str]) -> None:
         customer.sees(f"from {node}")
     assert customer.texts() == ["from n1", "from n2"]
     customer.say("still connected")
-
-
-def test_reconnecting_page_keeps_its_session(windows: Windows, urls: list[str]) -> None:
-    """It presents the value from WELCOME, so that the node closes its older connection quietly."""
-    pages: list[WebSocketRoute] = []
-    ends: list[int | None] = []  # how the node closed the first connection
-
-    def connect(page: WebSocketRoute) -> None:
-        server = page.connect_to_server()
-        pages.append(page)
-        if len(pages) == 1:
-            server.on_close(lambda code, _reason: ends.append(code))
-            page.on_close(lambda _code, _reason: None)  # the node does not see the close
-
-    def prepare(page: Page) -> None:
-        page.route_web_socket(SOCKETS, connect)
-
-    desk = windows.desk(urls[0], node=urls[0], prepare=prepare)
-    desk.is_connected("n1")
-    pages[0].close(code=4001, reason="cut by the test")
-    wait_for(desk, 1, ends)
-    desk.is_connected("n1")
-    assert (len(pages), ends) == (2, [1000])

@@ -14,7 +14,7 @@ STATES = '.message[data-state="{}"]'
 
 
 def test_reload_with_pending_messages(windows: Windows, urls: list[str]) -> None:
-    """They are sent after the reload, once and in order; the draft stays too."""
+    """They are sent after the reload, once and in order; the draft stays too, even if unsaved."""
     traffic = Traffic(lets_out=lambda wire, event: wire.number > 1 or event["key"] != MESSAGE)
     customer = windows.customer(urls[0], prepare=traffic.prepare)
     customer.enter("Ulrike")
@@ -29,46 +29,28 @@ def test_reload_with_pending_messages(windows: Windows, urls: list[str]) -> None
     expect(customer.box).to_have_value("not yet")
     ids = [data["clientId"] for data in traffic.sent(MESSAGE)]
     assert ids == ids[:2] * 2
-    customer.page.reload()
-    customer.sees("two")
-    assert len(traffic.sent(MESSAGE)) == 4  # stored messages are no longer pending
 
 
-def test_a_busy_node(windows: Windows, urls: list[str]) -> None:
-    """A temporarily rejected message is retried automatically with the same client id."""
+def test_refused_messages(windows: Windows, urls: list[str]) -> None:
+    """A temporary refusal is retried with the same client id. Others are left to the user."""
+    busy = {"code": "busy", "msg": "later", "retryable": True}
+    final = {"code": "x", "msg": "not today", "retryable": False}
+    refusals = {"patience": [busy, busy], "again": [final], "never": [final]}
 
-    def refuse_twice(wire: Wire, event: Event) -> bool:
-        if event["key"] != MESSAGE or len(traffic.sent(MESSAGE)) > 2:
+    def refuse(wire: Wire, event: Event) -> bool:
+        if event["key"] != MESSAGE or not (left := refusals[event["data"]["msg"]]):
             return True
-        client_id = event["data"]["clientId"]
-        failure = {"code": "busy", "msg": "later", "clientId": client_id, "retryable": True}
-        wire.answer({"key": ERROR, "data": failure})
+        wire.answer({"key": ERROR, "data": {**left.pop(), "clientId": event["data"]["clientId"]}})
         return False
 
-    traffic = Traffic(lets_out=refuse_twice)
+    traffic = Traffic(lets_out=refuse)
     customer = windows.customer(urls[0], prepare=traffic.prepare)
-    customer.enter("Wim")
+    customer.enter("Xerxes")
     customer.say("patience")
     customer.sees("patience")
     ids = [data["clientId"] for data in traffic.sent(MESSAGE)]
     assert (len(ids), len(set(ids))) == (3, 1)
 
-
-def test_a_refused_message_stays_refused(windows: Windows, urls: list[str]) -> None:
-    """Its reason survives a reload; the user can retry or delete it."""
-
-    def refuse_first(wire: Wire, event: Event) -> bool:
-        if event["key"] != MESSAGE or event["data"]["msg"] in accepted:
-            return True
-        client_id = event["data"]["clientId"]
-        failure = {"code": "x", "msg": "not today", "clientId": client_id, "retryable": False}
-        wire.answer({"key": ERROR, "data": failure})
-        return False
-
-    accepted: set[str] = set()
-    traffic = Traffic(lets_out=refuse_first)
-    customer = windows.customer(urls[0], prepare=traffic.prepare)
-    customer.enter("Xerxes")
     customer.say("again")
     customer.say("never")
     refused = customer.page.locator(STATES.format("refused"))
@@ -76,14 +58,14 @@ def test_a_refused_message_stays_refused(windows: Windows, urls: list[str]) -> N
     customer.page.reload()
     expect(refused).to_have_count(2)
     expect(refused.first).to_contain_text("Not sent: not today")
-    assert len(traffic.sent(MESSAGE)) == 2
-    accepted.add("again")
+    assert len(traffic.sent(MESSAGE)) == 5
     customer.bubble("again").get_by_role("button", name="Try again").click()
     customer.sees("again")
     customer.bubble("never").get_by_role("button", name="Delete").click()
     customer.page.reload()
     customer.sees("again")
-    assert customer.texts() == ["again"]
+    assert customer.texts() == ["patience", "again"]
+    assert len(traffic.sent(MESSAGE)) == 6  # stored messages are no longer pending
 
 
 def test_two_tabs_hold_one_message(windows: Windows, urls: list[str]) -> None:

@@ -8,6 +8,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.pages import CustomerPage, Windows
+from tests.support.browser.peers import Peer
 from tests.support.browser.sites import (
     DENY,
     Shop,
@@ -21,17 +22,17 @@ EXAMPLE = Path(__file__).parents[3] / "docs/example-host.html"
 
 
 @pytest.mark.smoke
-def test_a_visitor_chats_on_a_site(windows: Windows, shop: Shop, nodes: list[str]) -> None:
+def test_a_visitor_chats_on_a_site(
+    windows: Windows, shop: Shop, nodes: list[str], agent: Peer
+) -> None:
     """The host page stores data on behalf of the frame, and both sides see the messages."""
     widget = open_page(windows, shop.origin + shop.page())
     expect(widget.launcher).to_be_visible()
     expect(widget.iframe).to_have_count(0)  # nothing loads until the chat is opened
     widget.enter("Ann of the shop")
     widget.say("is this in stock?")
-    desk = signed_in_desk(windows, nodes[1])
-    desk.select("Ann of the shop")
-    desk.sees("is this in stock?")
-    desk.say("it is")
+    agent.sees("is this in stock?")
+    agent.say("it is", to=widget.user)
     widget.sees("it is")
     widget.box.fill("and in re")
     widget.page.reload()
@@ -58,8 +59,20 @@ def test_chat_works_until_reload_without_any_storage(windows: Windows, shop: Sho
     widget.is_new()
 
 
-def test_calls_before_loading_are_queued(windows: Windows, shop: Shop) -> None:
-    """They run in order; later calls run immediately."""
+AGAIN = """() => new Promise((loaded) => {
+    const { src, dataset } = document.querySelector("script[data-site]");
+    const again = document.createElement("script");
+    Object.assign(again, { src, onload: loaded });
+    Object.assign(again.dataset, dataset);
+    document.head.append(again);
+})"""
+
+
+def test_the_script_tag_starts_one_chat(windows: Windows, shop: Shop) -> None:
+    """Calls before it has loaded are queued and run in order; later calls run immediately.
+
+    A duplicate tag adds no chat, but brings it back after `shutdown`.
+    """
     calls = 'zmqchat("identify", { name: "Cleo" }); zmqchat("open"); window.old = zmqchat;'
     widget = open_page(windows, shop.origin + shop.page(calls))
     expect(widget.launcher).to_have_attribute("aria-expanded", "true")
@@ -74,6 +87,15 @@ def test_calls_before_loading_are_queued(windows: Windows, shop: Shop) -> None:
     widget.call("open")
     widget.wait_for("open", 2)
     assert widget.page.evaluate("window.heard") is None
+
+    widget.is_new()
+    widget.page.evaluate(AGAIN)
+    widget.say("one chat")
+    expect(widget.launcher).to_have_count(1)
+    widget.call("shutdown")
+    expect(widget.launcher).to_have_count(0)
+    widget.page.evaluate(AGAIN)
+    expect(widget.launcher).to_have_count(1)
 
 
 def test_manual_boot(windows: Windows, shop: Shop) -> None:
@@ -119,34 +141,12 @@ def test_client_side_navigation(windows: Windows, shop: Shop, nodes: list[str]) 
     widget.sees("which size?")
     desk = signed_in_desk(windows, nodes[1])
     desk.select("Jana")
+    desk.sees("which size?")
     expect(desk.page.locator("#customer-details")).to_contain_text("Next")
     widget.page.evaluate(REPLACE_DOCUMENT)
     widget.sees("which size?")
     widget.page.evaluate("document.querySelector('zmqchat-widget').remove()")  # as before
     expect(widget.launcher).to_have_count(0)
-
-
-AGAIN = """() => new Promise((loaded) => {
-    const { src, dataset } = document.querySelector("script[data-site]");
-    const again = document.createElement("script");
-    Object.assign(again, { src, onload: loaded });
-    Object.assign(again.dataset, dataset);
-    document.head.append(again);
-})"""
-
-
-def test_duplicate_script_tag(windows: Windows, shop: Shop) -> None:
-    """There is one chat, which `shutdown` ends; a tag that runs later brings it back."""
-    widget = open_page(windows, shop.origin + shop.page())
-    widget.launcher.click()
-    widget.is_new()
-    widget.page.evaluate(AGAIN)
-    widget.say("one chat")
-    expect(widget.launcher).to_have_count(1)
-    widget.call("shutdown")
-    expect(widget.launcher).to_have_count(0)
-    widget.page.evaluate(AGAIN)
-    expect(widget.launcher).to_have_count(1)
 
 
 def test_the_example_page(windows: Windows, shop: Shop) -> None:
