@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 import signal
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -12,10 +11,9 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.pages.traffic import RequestLog
-from tests.support.accounts import PASSWORD
 from tests.support.browser.pages import ChatPage, DeskPage, Windows, steer, unpin
-from tests.support.browser.staff import click_sign_out
-from tests.support.processes import PATIENCE_S, ROOT, ZMQCHAT, ClusterProcesses
+from tests.support.browser.staff import Staff, click_sign_out
+from tests.support.processes import ZMQCHAT, ClusterProcesses, Process
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -28,22 +26,14 @@ class Operator:
     """Runs shell commands as documented."""
 
     def __init__(self, cluster: ClusterProcesses) -> None:
-        self._config = str(cluster.config_file)
+        self._config = cluster.config_file
 
-    def run(self, *command: str, typed: str = "") -> str:
+    def run(self, *command: str) -> str:
         """Run a command that must succeed; return its output."""
-        argv = [*ZMQCHAT, *command, "--config", self._config]
-        done = subprocess.run(
-            argv,
-            cwd=ROOT,
-            capture_output=True,
-            text=True,
-            timeout=PATIENCE_S,
-            check=False,
-            input=typed,
-        )
-        assert done.returncode == 0, done.stdout + done.stderr
-        return done.stdout
+        argv = [*ZMQCHAT, *command, "--config", str(self._config)]
+        with Process(self._config.with_name("operator.log"), argv) as process:
+            assert process.wait() == 0, process.output
+            return process.output
 
     def link(self, name: str) -> str:
         """Create a one-time sign-in link; return the part after the node's URL."""
@@ -66,8 +56,7 @@ def test_a_day_at_the_desk(windows: Windows, cluster: ClusterProcesses) -> None:
     """
     windows.expect_outage()
     operator, asked = Operator(cluster), RequestLog()
-    add = ("user", "add", "anna", "--display-name", "Anna", "--password-stdin")
-    operator.run(*add, typed=f"{PASSWORD}\n")
+    anna = Staff(cluster).hire("Anna")
     first, second, third = cluster.urls
 
     def prepare(page: Page) -> None:
@@ -75,7 +64,7 @@ def test_a_day_at_the_desk(windows: Windows, cluster: ClusterProcesses) -> None:
         steer(page, first)
 
     # The link opens the desk and leaves no trace.
-    page = windows.page(first + operator.link("anna"), prepare=prepare)
+    page = windows.page(first + operator.link(anna), prepare=prepare)
     page.wait_for_url(f"{first}/desk")
     desk = DeskPage(page)
     expect(desk.agent).to_have_text("Anna")
@@ -127,7 +116,7 @@ def test_a_day_at_the_desk(windows: Windows, cluster: ClusterProcesses) -> None:
     assert visitor.identity["user"] != user
 
     # The agent leaves the company.
-    operator.run("user", "disable", "anna")
+    operator.run("user", "disable", anna)
     expect(page.locator("#desk")).to_have_count(0)  # though the node that served it is dead
     visitor.say("still here")
     visitor.sees("still here")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import unicodedata
 from collections.abc import Iterator
 from typing import Any
@@ -11,9 +12,17 @@ from playwright.sync_api import Browser, Page, expect
 
 from tests.support.browser.contexts import ContextPool
 from tests.support.browser.pages import Windows
+from tests.support.processes import ClusterProcesses
 from zmqchat.protocol.search_text import fold
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+@pytest.fixture(scope="module")
+def urls(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[str]]:
+    """Start a single node."""
+    with ClusterProcesses(tmp_path_factory.mktemp("node"), nodes=1) as cluster:
+        yield list(cluster.urls)
 
 
 @pytest.fixture(scope="module")
@@ -232,10 +241,12 @@ def test_retries_preserve_message_order(page: Page) -> None:
     assert sent == ["one", "two", "one", "two", "three"]
 
 
-def test_text_folding_matches_the_server(page: Page) -> None:
-    """Covers every assigned character, and some context-dependent sequences."""
-    characters = [chr(code) for code in range(0x110000) if unicodedata.category(chr(code)) != "Cn"]
-    texts = [char for char in characters if not "\ud800" <= char < "\ue000"]
+@pytest.mark.parametrize("step", [37, pytest.param(1, marks=pytest.mark.large)])
+def test_text_folding_matches_the_server(page: Page, step: int) -> None:
+    """Covers the assigned characters, sampled from the ideographs on, and some sequences."""
+    codes = [*range(0x3400), *range(0x3400, 0xF900, step), *range(0xF900, 0x10000)]
+    codes += [*range(0x10000, 0x110000, step)]
+    texts = [char for char in map(chr, codes) if unicodedata.category(char) not in {"Cn", "Cs"}]
     texts += ["ΟΔΟΣ", "cafe\u0301", "か\u3099", "044 123-45 67, 12 34", "İSTANBUL", "각"]
     end = "\uffff"  # a noncharacter as separator: one string is much faster to pass than a list
     page.evaluate("(texts) => { window.texts = texts; }", end.join(texts))
@@ -251,11 +262,17 @@ AWAY = """async () => {
     const openings = [[at(1), at(9)], [at(26), at(34)]];
     document.querySelector("[name=zmqchat-openings]").content = JSON.stringify(openings);
     const { Availability } = await import("/pages/customer/availability.js");
-    new Availability(() => {}).update(false);
+    const availability = new Availability(() => {});
+    window.connect = () => {
+        availability.connected();
+        availability.update(false);
+    };
+    connect();
 }"""
+NEW_HOURS = '<meta name="zmqchat-openings" content="[[4103697600000, 4103701200000]]">'  # 2100
 
 
-def test_availability_text_follows_the_clock(windows: Windows, urls: list[str]) -> None:
+def test_availability_follows_the_clock_and_new_hours(windows: Windows, urls: list[str]) -> None:
     """A page left open never shows an opening time in the past."""
     page = windows.customer(urls[0]).page
     page.clock.install()
@@ -268,24 +285,10 @@ def test_availability_text_follows_the_clock(windows: Windows, urls: list[str]) 
     expect(line).not_to_have_text("We'll be back soon")
     assert line.text_content() != promised
 
-
-NEW_HOURS = '<meta name="zmqchat-openings" content="[[4102444800000, 4102448400000]]">'  # 2100
-RECONNECT = """async () => {
-    const { Availability } = await import("/pages/customer/availability.js");
-    const availability = new Availability(() => {});
-    for (let connection = 0; connection < 2; connection += 1) {
-        availability.connected();
-        availability.update(false);
-    }
-}"""
-
-
-def test_new_opening_hours_need_no_reload(windows: Windows, urls: list[str]) -> None:
-    """Nodes read the hours at startup, so pages fetch them after a reconnect."""
-    page = windows.customer(urls[0]).page
+    # Nodes read the hours at startup, so pages fetch them after a reconnect.
     page.route(page.url, lambda route: route.fulfill(body=NEW_HOURS, content_type="text/html"))
-    page.evaluate(RECONNECT)
-    expect(page.locator("#availability")).to_contain_text("We'll be back on")
+    page.evaluate("connect()")
+    expect(line).to_have_text(re.compile("We'll be back on .*January"))
 
 
 def test_logo_url_is_encoded_once(page: Page) -> None:
@@ -313,19 +316,20 @@ def test_truncation_does_not_split_emoji(page: Page) -> None:
     assert shown == ["abcd", "abc", f"ab{flag}", "abcd", "\U0001f600" * 4]
 
 
-INTERRUPTED = """class Interrupted {
-    state = "interrupted";
-    resume() {
-        this.state = "running";
-    }
-}
-window.AudioContext = Interrupted;"""
+INTERRUPTED = """() => {
+    window.AudioContext = class {
+        state = "interrupted";
+        resume() {
+            this.state = "running";
+        }
+    };
+}"""
 
 
-def test_interrupted_audio_resumes_on_next_input(windows: Windows, urls: list[str]) -> None:
+def test_interrupted_audio_resumes_on_next_input(page: Page) -> None:
     """After an app switch, iOS reports the state "interrupted" instead of "suspended"."""
-    page = windows.page(urls[0], prepare=lambda page: page.add_init_script(INTERRUPTED))
-    can_chime = "async () => (await import('/pages/ui/chime.js')).canChime()"
+    page.evaluate(INTERRUPTED)
+    can_chime = "async () => (await import('/pages/ui/chime.js?isolated')).canChime()"
     assert page.evaluate(can_chime) is False
     page.keyboard.press("a")
     assert page.evaluate(can_chime) is True

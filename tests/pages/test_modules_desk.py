@@ -10,7 +10,7 @@ from tests.pages.test_modules import run
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
-page = test_modules.page  # the fixture
+page, urls = test_modules.page, test_modules.urls  # the fixtures
 
 
 def test_desk_requests_only_changes_after_reconnect(page: Page) -> None:

@@ -5,29 +5,48 @@ from __future__ import annotations
 import re
 
 import pytest
-from playwright.sync_api import Request, expect
+from playwright.sync_api import Page, Request, expect
 
-from tests.pages.traffic import CASE, MESSAGE, RESUME, Event, Traffic, Wire, wait_for
+from tests.pages import test_modules
+from tests.pages.traffic import CASE, MESSAGE, RESUME, Event, Traffic, Wire, everything, wait_for
 from tests.support.browser.pages import Windows
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 HISTORY = re.compile(r"/getHistoryChat/|/api/conversations\?")
+LOST = {1: "missed", 2: "too much"}  # the message that each connection loses
+
+page, urls = test_modules.page, test_modules.urls  # the fixtures
 
 
-def test_a_customer_is_sent_what_it_missed(windows: Windows, urls: list[str]) -> None:
-    """After a reconnect it resumes from its last message and loads no history."""
+def refuse_to_resume(wire: Wire, event: Event) -> bool:
+    if event["key"] != RESUME:
+        return True
+    answer = {"conversation": "Almut", "upTo": event["data"]["after"], "complete": False}
+    wire.answer({"key": RESUME, "data": answer})
+    return False
 
-    def on_first_until_cut(wire: Wire, event: Event) -> bool:
-        return wire.number > 1 or event["key"] != MESSAGE or event["data"]["seq"] == 1
 
-    traffic = Traffic(lets_in=on_first_until_cut)
+def rename_database(wire: Wire, event: Event) -> bool:
+    if event["key"] != 0 or wire.number != 4:
+        return True
+    wire.answer({**event, "data": {**event["data"], "databaseEpoch": "another"}})
+    return False
+
+
+def test_a_customer_resumes_or_else_reloads(windows: Windows, urls: list[str]) -> None:
+    def lose_messages(wire: Wire, event: Event) -> bool:
+        return event["key"] != MESSAGE or event["data"]["msg"] != LOST.get(wire.number)
+
+    traffic = Traffic(lets_in=lose_messages)
     customer = windows.customer(urls[0], prepare=traffic.prepare)
     customer.enter("Almut")
     customer.say("one")
     customer.sees("one")
     customer.wait_for_history()
-    desk = windows.peers.agent(urls[1])
+    desk = windows.peers.agent(urls[0])
+
+    # After a reconnect it resumes from its last message and loads no history.
     desk.say("missed", to="Almut")
     read: list[Request] = []
     customer.page.on(
@@ -42,31 +61,20 @@ def test_a_customer_is_sent_what_it_missed(windows: Windows, urls: list[str]) ->
     assert customer.texts() == ["one", "missed", "live again"]
     assert read == []
 
+    # If the node will not resend everything, the newest history page replaces the messages.
+    traffic.lets_out = refuse_to_resume
+    desk.say("too much", to="Almut")
+    assert customer.texts() == ["one", "missed", "live again"]
+    traffic.wires[1].close()
+    customer.sees("too much")
+    assert customer.texts() == ["one", "missed", "live again", "too much"]
 
-def test_too_much_was_missed(windows: Windows, urls: list[str]) -> None:
-    """If the node will not resend everything, the newest history page replaces the messages."""
-
-    def refuse_to_resume(wire: Wire, event: Event) -> bool:
-        if event["key"] != RESUME:
-            return True
-        answer = {"conversation": "Bert", "upTo": event["data"]["after"], "complete": False}
-        wire.answer({"key": RESUME, "data": answer})
-        return False
-
-    traffic = Traffic(
-        lets_out=refuse_to_resume,
-        lets_in=lambda wire, event: wire.number > 1 or event["key"] != MESSAGE,
-    )
-    customer = windows.customer(urls[0], prepare=traffic.prepare)
-    customer.enter("Bert")
-    customer.say("one")
+    # Its seqs are meaningless in a different database, so the page reloads.
+    traffic.lets_in, traffic.lets_out = rename_database, everything
+    with customer.page.expect_navigation():
+        traffic.wires[2].close()
     customer.sees("one")
-    customer.wait_for_history()
-    windows.peers.agent(urls[1]).say("missed", to="Bert")
-    assert customer.texts() == ["one"]
-    traffic.wires[0].close()
-    customer.sees("missed")
-    assert customer.texts() == ["one", "missed"]
+    wait_for(customer, 5, traffic.wires)
 
 
 def test_desk_catches_up_on_changed_conversations(windows: Windows, urls: list[str]) -> None:
@@ -75,7 +83,7 @@ def test_desk_catches_up_on_changed_conversations(windows: Windows, urls: list[s
         lets_in=lambda wire, event: wire.number > 1 or event["key"] not in {MESSAGE, CASE}
     )
     windows.peers.customer(urls[0], "Clarissa", "hello")
-    desk = windows.desk(urls[1], prepare=traffic.prepare)
+    desk = windows.desk(urls[0], prepare=traffic.prepare)
     expect(desk.status).to_contain_text("Connected")
     wait_for(desk, 1, traffic.wires)
     desk.open_tab("All")
@@ -95,29 +103,9 @@ def test_desk_catches_up_on_changed_conversations(windows: Windows, urls: list[s
     assert [request.url for request in read if not newest.search(request.url)] == []
 
 
-def test_page_reloads_when_the_database_changes(windows: Windows, urls: list[str]) -> None:
-    """Its seqs are meaningless in a different database."""
-
-    def rename_database(wire: Wire, event: Event) -> bool:
-        if event["key"] != 0 or wire.number != 2:
-            return True
-        wire.answer({**event, "data": {**event["data"], "databaseEpoch": "another"}})
-        return False
-
-    traffic = Traffic(lets_in=rename_database)
-    customer = windows.customer(urls[0], prepare=traffic.prepare)
-    customer.enter("Doro")
-    customer.say("kept")
-    customer.sees("kept")
-    with customer.page.expect_navigation():
-        traffic.wires[0].close()
-    customer.sees("kept")
-    wait_for(customer, 3, traffic.wires)
-
-
-def test_edits_are_loaded_without_resume(windows: Windows, urls: list[str]) -> None:
+def test_edits_are_loaded_without_resume(page: Page) -> None:
     """The connection opens during the first history load; later, a RESUME times out."""
-    texts = windows.page(f"{urls[0]}/").evaluate(
+    texts = page.evaluate(
         """async () => {
             const { OpenConversation } = await import("/pages/chat/open-conversation.js");
             const stored = [1, 2, 3].map((seq) => ({ seq, msg: "old" }));
@@ -146,13 +134,14 @@ def test_edits_are_loaded_without_resume(windows: Windows, urls: list[str]) -> N
     assert texts == ["new old old", "new old new"]
 
 
-def test_replayed_edits_are_not_unread(windows: Windows, urls: list[str]) -> None:
+def test_replayed_edits_are_not_unread(page: Page) -> None:
     """Neither is a message that arrives after its withdrawal."""
-    counts = windows.page(f"{urls[0]}/").evaluate(
+    counts = page.evaluate(
         """async () => {
             const { HostEvents } = await import("/pages/customer/host-events.js");
             const { KEY } = await import("/pages/net/protocol.js");
-            Object.defineProperty(document, "visibilityState", { value: "hidden" });
+            const hidden = { value: "hidden", configurable: true };
+            Object.defineProperty(document, "visibilityState", hidden);
             const counts = [];
             const host = { post: (name, { count }) => name === "unread" && counts.push(count) };
             const api = { getReadState: async () => ({ lastSeq: 1, customerReadSeq: 1 }) };
@@ -166,6 +155,7 @@ def test_replayed_edits_are_not_unread(windows: Windows, urls: list[str]) -> Non
             for (const seq of [2, 3]) {
                 events.onEvent({ key: KEY.MESSAGE, data: { ...answer, seq } });
             }
+            delete document.visibilityState;
             return counts;
         }"""
     )

@@ -80,9 +80,13 @@ def test_label_close_and_new_topic(windows, staff):
 
 def test_admin_edits_labels(windows, staff):
     url, ben = staff.urls[0], staff.hire("Ben", role=Role.ADMIN)
-    admin, page = staff.peer(windows, ben), windows.page("about:blank")
-    page.request.post(f"{url}/api/sign-in", data={"link": staff.link(ben)})
-    page.goto(f"{url}/settings/desk")
+    admin = staff.peer(windows, ben)
+    page = windows.page(
+        f"{url}/settings/desk",
+        prepare=lambda page: page.request.post(
+            f"{url}/api/sign-in", data={"link": staff.link(ben)}
+        ),
+    )
 
     def colours():
         return {label["name"]: label["colour"] for label in admin.request("/api/labels")}
