@@ -17,6 +17,11 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 ERASED = 12
 KEPT = """() => [localStorage.length, sessionStorage.length, document.cookie]"""
+AS_ANOTHER_PAGE = """async () => {
+    const { data: { xsrf } } = await (await fetch("/api/me")).json();
+    const headers = { "X-XSRF-Token": xsrf };
+    await fetch("/api/team", { method: "POST", headers, body: JSON.stringify({ away: true }) });
+}"""
 
 
 class Shift:
@@ -60,38 +65,53 @@ def new_customer(windows: Windows, staff: Staff, name: str, text: str) -> Custom
 
 
 @pytest.mark.smoke
-def test_desk_redirects_to_sign_in_and_back(shift: Shift, windows: Windows, staff: Staff) -> None:
-    desk = windows.desk(staff.urls[0])
+def test_desk_asks_to_sign_in_and_stays_signed_in(
+    shift: Shift, windows: Windows, staff: Staff
+) -> None:
+    """The page periodically asks its node who is signed in, which renews the cookie."""
+    desk = windows.desk(staff.urls[0], prepare=lambda page: page.clock.install())
     desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
     fill_in(desk.page, shift.agent)
     desk.page.wait_for_url("**/desk")
     expect(desk.agent).to_have_text("Anna")
     expect(desk.status).to_have_text("Connected")
 
+    shift.asked.prepare(desk.page)
+    desk.page.clock.fast_forward(3600_000)
+    wait_for(desk, 1, lambda: shift.asked.proofs("/api/me"))
+
 
 @pytest.mark.smoke
-def test_an_agent_writes_for_the_desk(shift: Shift, windows: Windows, staff: Staff) -> None:
-    """The sender is the desk account; the agent's name appears on the page and the message."""
-    customer = new_customer(windows, staff, "Mona", "anybody?")
+def test_names_are_shown_and_accounts_are_addressed(
+    shift: Shift, windows: Windows, staff: Staff
+) -> None:
+    """Namesakes are kept apart, also on return; an agent writes from the desk account."""
+    customer = new_customer(windows, staff, "Wang Fang", "from 0")
+    namesake = windows.peers.customer(staff.urls[1], "Wang Fang", "from 1")
+    accounts = [customer.identity["user"], namesake.user]
     desk = shift.open()
     expect(desk.agent).to_have_text("Anna")
-    desk.select("Mona")
-    desk.sees("anybody?")
-    desk.say("I am here")
-    expect(desk.bubble("I am here")).to_have_class(re.compile("own"))
-    customer.sees("I am here")
-    expect(customer.bubble("I am here").locator(".author")).to_have_text("Anna")
-    (sent,) = shift.traffic.sent(MESSAGE)
-    assert (sent["sender"], sent["receiver"]) == (DESK, customer.identity["user"])
+    expect(desk.person("Wang Fang")).to_have_count(2)
+    for number, account in enumerate(accounts):
+        desk.person(account).click()
+        expect(desk.selected).to_have_text("Wang Fang")
+        expect(desk.page.locator("#selected-account")).to_have_text(account)
+        desk.sees(f"from {number}")
+        expect(desk.page.locator(".author")).to_have_text("Wang Fang")
+        desk.say(f"re: {number}")
+        desk.sees(f"re: {number}")
+        expect(desk.bubble(f"re: {number}")).to_have_class(re.compile("own"))
+    sent = [(one["sender"], one["receiver"]) for one in shift.traffic.sent(MESSAGE)]
+    assert sent == [(DESK, account) for account in accounts]
     assert shift.asked.urls("WebSocketAddress")[0].endswith(f"/{shift.agent}")
 
-
-def test_the_cookie_is_kept_alive(shift: Shift) -> None:
-    """The page periodically asks its node who is signed in, which renews the cookie."""
-    desk = shift.open(lambda page: page.clock.install())
-    before = len(shift.asked.proofs("/api/me"))
-    desk.page.clock.fast_forward(3600_000)
-    wait_for(desk, before + 1, lambda: shift.asked.proofs("/api/me"))
+    namesake.sees("re: 1")
+    assert namesake.texts() == ["from 1", "re: 1"]
+    customer.sees("re: 0")
+    expect(customer.bubble("re: 0").locator(".author")).to_have_text("Anna")
+    customer.page.reload()
+    customer.sees("re: 0")
+    assert customer.texts() == ["from 0", "re: 0"]
 
 
 def test_customer_who_arrived_while_offline_has_a_display_name(
@@ -124,38 +144,38 @@ def test_done_before_the_last_message_arrives(shift: Shift, windows: Windows, st
 
 
 def test_signing_out(shift: Shift, windows: Windows, staff: Staff) -> None:
-    """The node is notified; drafts are discarded only after confirmation."""
+    """A draft or a waiting customer needs confirmation; a failure is reported for a retry."""
     windows.peers.customer(staff.urls[1], "Olga", "anybody?")
     desk = shift.open()
+    anyway = desk.page.get_by_role("button", name="Sign out anyway")
     desk.select("Olga")
     desk.box.fill("a draft")
     click_sign_out(desk.page)
+    expect(anyway).to_be_visible()
     desk.page.keyboard.press("Escape")
     expect(desk.box).to_have_value("a draft")
-    click_sign_out(desk.page)
-    desk.page.get_by_role("button", name="Sign out anyway").click()
-    desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
-    assert desk.page.evaluate(KEPT) == [0, 0, ""]
-    (left,) = desk.page.context.cookies()  # identifies the browser but grants no access
-    assert left["name"] == "zmqchat-device"
-    desk.page.goto(f"{staff.urls[0]}/desk")
-    desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
 
-
-def test_signing_out_while_own_customers_wait(shift: Shift, windows: Windows, staff: Staff) -> None:
-    """The agent is warned and can cancel."""
-    windows.peers.customer(staff.urls[1], "Otto", "anybody?")
-    desk = shift.open()
-    desk.select("Otto")
+    desk.box.fill("")
     desk.act("Take")
     expect(desk.page.locator("#case-whose")).to_have_text("Yours")
     click_sign_out(desk.page)
     question = desk.page.get_by_role("dialog", name="One of your customers is waiting.")
     question.get_by_role("button", name="Stay").click()
     expect(desk.status).to_have_text("Connected")
+
+    desk.box.fill("a draft")
+    desk.page.context.set_offline(True)
     click_sign_out(desk.page)
-    question.get_by_role("button", name="Sign out anyway").click()
+    anyway.click()
+    expect(desk.page.get_by_text("You are still signed in")).to_be_visible()
+
+    desk.page.context.set_offline(False)
+    click_sign_out(desk.page)
+    anyway.click()
     desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
+    assert desk.page.evaluate(KEPT) == [0, 0, ""]
+    (left,) = desk.page.context.cookies()  # identifies the browser but grants no access
+    assert left["name"] == "zmqchat-device"
 
 
 def test_sign_out_in_another_tab_clears_conversations(
@@ -175,56 +195,39 @@ def test_sign_out_in_another_tab_clears_conversations(
         assert page.evaluate(KEPT) == [0, 0, ""]
 
 
-@pytest.mark.parametrize("where", ["desk", "numbers"])
-def test_another_tab_signed_in_again(
-    shift: Shift, windows: Windows, staff: Staff, where: str
-) -> None:
-    """All tabs learn the token of the newer cookie, so their buttons keep working."""
-    customer = f"Ugo {where}"
-    windows.peers.customer(staff.urls[1], customer, "hello")
+def test_another_tab_signed_in_again(shift: Shift, windows: Windows, staff: Staff) -> None:
+    """All tabs learn the token of the newer cookie, so their buttons and sign-out keep working."""
     desk = shift.open()
     # The other node receives no cookie.
     desk.page.route(f"{staff.urls[1]}/api/**", lambda route: route.abort())
-    desk.select(customer)
-    other = desk.page.context.new_page()
-    other.goto(f"{staff.urls[0]}/sign-in?next=%2F{where}#link={staff.link(shift.agent)}")
-    if where == "desk":
-        expect(DeskPage(other).status).to_have_text("Connected")
-    else:
-        expect(other.locator("#problem")).not_to_be_empty()  # statistics are for admins
-    desk.act("Take")
-    expect(desk.page.locator("#case-whose")).to_have_text("Yours")
+    for where in ("desk", "numbers"):
+        windows.peers.customer(staff.urls[1], f"Ugo {where}", "hello")
+        desk.select(f"Ugo {where}")
+        other = desk.page.context.new_page()
+        other.goto(f"{staff.urls[0]}/sign-in?next=%2F{where}#link={staff.link(shift.agent)}")
+        if where == "desk":
+            expect(DeskPage(other).status).to_have_text("Connected")
+        else:
+            expect(other.locator("#problem")).not_to_be_empty()  # statistics are for admins
+        desk.act("Take")
+        expect(desk.page.locator("#case-whose"), where).to_have_text("Yours")
+        other.close()
+
+    click_sign_out(desk.page)
+    desk.page.get_by_role("button", name="Sign out anyway").click()
+    desk.page.wait_for_url("**/sign-in*")
+    desk.page.goto(f"{staff.urls[0]}/desk")
+    desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
 
 
-@pytest.mark.parametrize("again", ["the same", "somebody else"])
-def test_signing_out_after_another_tab_signed_in_again(
-    shift: Shift, staff: Staff, again: str
-) -> None:
-    """The newer cookie is removed only if it belongs to the same user."""
+def test_signing_out_keeps_the_newer_cookie_of_somebody_else(shift: Shift, staff: Staff) -> None:
     desk = shift.open()
-    agent = shift.agent if again == "the same" else staff.hire("Bob")
-    other = desk.page.context.new_page()
-    other.goto(f"{staff.urls[0]}/sign-in#link={staff.link(agent)}")
-    other.wait_for_url("**/desk")
-    other.close()
+    link = staff.link(staff.hire("Bob"))
+    assert desk.page.request.post(f"{staff.urls[0]}/api/sign-in", data={"link": link}).ok
     click_sign_out(desk.page)
     desk.page.wait_for_url("**/sign-in*")
     desk.page.goto(f"{staff.urls[0]}/desk")
-    if again == "the same":
-        desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
-    else:
-        expect(desk.agent).to_have_text("Bob")
-
-
-def test_signing_out_where_no_node_can_be_reached(shift: Shift) -> None:
-    """The failure is reported and the agent can retry."""
-    desk = shift.open()
-    desk.page.context.set_offline(True)
-    click_sign_out(desk.page)
-    expect(desk.page.get_by_text("You are still signed in")).to_be_visible()
-    desk.page.context.set_offline(False)
-    click_sign_out(desk.page)
-    desk.page.wait_for_url("**/sign-in*")
+    expect(desk.agent).to_have_text("Bob")
 
 
 @pytest.mark.parametrize("learns_it_by", ["a close", "a refusal"])
@@ -282,30 +285,9 @@ def test_unspecified_erasure_reloads_the_lists(
     staff.cluster.stop("n3")
 
 
-def test_two_customers_with_the_same_name(shift: Shift, windows: Windows, staff: Staff) -> None:
-    """Customers are shown by display name and distinguished by account.
-
-    Each sees who answers, and keeps their identity on return.
-    """
-    customers = [new_customer(windows, staff, "Wang Fang", f"from {number}") for number in range(2)]
-    desk = shift.open()
-    expect(desk.person("Wang Fang")).to_have_count(2)
-    for number, customer in enumerate(customers):
-        account = customer.identity["user"]
-        desk.person(account).click()
-        expect(desk.selected).to_have_text("Wang Fang")
-        expect(desk.page.locator("#selected-account")).to_have_text(account)
-        desk.sees(f"from {number}")
-        expect(desk.page.locator(".author")).to_have_text("Wang Fang")
-        desk.say(f"re: {number}")
-    for number, customer in enumerate(customers):
-        customer.sees(f"re: {number}")
-        customer.page.reload()
-        customer.sees(f"re: {number}")
-        assert customer.texts() == [f"from {number}", f"re: {number}"]
-
-
-def test_customers_see_agent_availability(shift: Shift, windows: Windows, staff: Staff) -> None:
+def test_customers_and_other_pages_follow_a_break(
+    shift: Shift, windows: Windows, staff: Staff
+) -> None:
     """A customer who writes while no agent is available gets a receipt notice."""
     customer = new_customer(windows, staff, "Nora", "hello")
     said = customer.page.locator("#availability")
@@ -322,23 +304,9 @@ def test_customers_see_agent_availability(shift: Shift, windows: Windows, staff:
     desk.set_status("Available")
     expect(said).to_have_text("We're here")
 
-
-AS_ANOTHER_PAGE = """async () => {
-    const { data: { xsrf } } = await (await fetch("/api/me")).json();
-    const headers = { "X-XSRF-Token": xsrf };
-    await fetch("/api/team", { method: "POST", headers, body: JSON.stringify({ away: true }) });
-}"""
-
-
-def test_break_applies_to_all_pages_of_an_agent(
-    shift: Shift, windows: Windows, staff: Staff
-) -> None:
-    """Another open page follows the break until the agent becomes active there."""
-    desk = shift.open()
     away = desk.page.locator("#away")
-    customer = new_customer(windows, staff, "Nils", "hello")
-    expect(customer.page.locator("#availability")).to_have_text("We're here")  # as broadcast to all
+    away.blur()  # input on the status button does not count as activity
     desk.page.evaluate(AS_ANOTHER_PAGE)
     expect(away).to_have_text("Away")
-    desk.page.keyboard.press("Shift")
+    desk.page.keyboard.press("Shift")  # activity on this page ends the break of another
     expect(away).to_have_text("Available")

@@ -9,7 +9,8 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
-from tests.support.processes import ClusterProcesses
+from tests.support.processes import ClusterProcesses, wait_until
+from zmqchat.protocol.client_events import Key
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -19,6 +20,14 @@ HOSTILE = (
     '"><svg/onload=alert(1)>&lt;b&gt;',
     "javascript:alert(1)//%3Cb%3E",
 )
+
+
+@pytest.fixture(scope="module")
+def urls(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[str]]:
+    """Start two nodes where the desk may be open more than once."""
+    folder = tmp_path_factory.mktemp("shared")
+    with ClusterProcesses(folder, nodes=2, sessions={"agent": "many"}) as cluster:
+        yield list(cluster.urls)
 
 
 @pytest.fixture
@@ -36,17 +45,24 @@ def enter(windows: Windows, url: str, name: str) -> CustomerPage:
 
 @pytest.mark.smoke
 def test_talk_both_ways(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """Both pages show each message once, through two nodes, and again after a reload."""
+    """Both pages show each message once with its receipt, through two nodes and after a reload."""
     question, answer = "Is anybody there?", "我在。\nHow can I help?"
     customer = enter(windows, urls[0], "Annika")
     customer.is_connected("n1")
     desk.is_connected("n2")
+    for text in ("Hello", question):
+        customer.say(text)
+        customer.sees(text)
+    expect(customer.bubble(question).locator(".note")).to_have_text("Sent")
+    expect(customer.bubble("Hello").locator(".note")).to_have_text("")
     desk.select("Annika")
-    customer.say(question)
     desk.sees(question)
+    expect(customer.bubble(question).locator(".note")).to_have_text("Read")
+    expect(customer.bubble("Hello")).to_have_attribute("data-read", "true")
     desk.say(answer)
     customer.sees(answer)
-    assert customer.texts() == desk.texts() == [question, answer]
+    expect(desk.bubble(answer).locator(".note")).to_have_text("Read")
+    assert customer.texts() == desk.texts() == ["Hello", question, answer]
     expect(customer.box).to_have_value("")
     for page, own, other in ((customer, question, answer), (desk, answer, question)):
         expect(page.bubble(own)).to_have_class(re.compile("own"))
@@ -60,16 +76,15 @@ def test_talk_both_ways(windows: Windows, urls: list[str], desk: DeskPage) -> No
     desk.page.reload()
     desk.open_tab("All")
     desk.select("Annika")
-    for page in (customer, desk):
+    for page, own in ((customer, question), (desk, answer)):
         page.sees(answer)
-        assert page.texts() == [question, answer]
+        assert page.texts() == ["Hello", question, answer]
+        expect(page.bubble(own).locator(".note")).to_have_text("Read")
 
 
 def test_desk_selects_no_conversation_automatically(windows: Windows, urls: list[str]) -> None:
     """That would mark it as read; the page links to the waiting customer instead."""
-    berta = enter(windows, urls[0], "Berta")
-    berta.say("Do you ship to Norway?")
-    berta.sees("Do you ship to Norway?")
+    berta = windows.peers.customer(urls[0], "Berta", "Do you ship to Norway?")
     desk = windows.desk(urls[1], node=urls[1])
     expect(desk.person("Berta")).to_have_attribute("data-unread", "true")
     expect(desk.page.locator("#empty-pane")).to_contain_text(
@@ -78,51 +93,26 @@ def test_desk_selects_no_conversation_automatically(windows: Windows, urls: list
     windows.peers.customer(urls[0], "Aaron")
     expect(desk.person("Aaron")).to_have_attribute("aria-current", "false")
     expect(desk.selected).to_have_text("No conversation open")
-    expect(berta.bubble("Do you ship to Norway?").locator(".note")).to_have_text("Sent")
+    assert berta.received(Key.READ) == []
     desk.page.get_by_role("button", name="Next customer who is waiting").click()
     expect(desk.selected).not_to_have_text("No conversation open")
     expect(desk.page.locator("#empty-pane")).to_be_hidden()
     desk.select("Berta")
-    expect(berta.bubble("Do you ship to Norway?").locator(".note")).to_have_text("Read")
+    wait_until(lambda: berta.received(Key.READ), "the read mark", state=berta.texts)
 
 
-def test_unread_dot(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """Another customer's message adds a dot that survives a reload and clears on selection."""
-    windows.peers.customer(urls[0], "Carl")
-    dora = windows.peers.customer(urls[0], "Dora")
-    desk.select("Carl")
-    expect(desk.person("Dora")).to_have_attribute("data-unread", "false")
-    dora.say("hello?")
-    expect(desk.person("Dora")).to_have_attribute("data-unread", "true")
-    expect(desk.person("Dora")).to_contain_text("unread")
-    expect(desk.person("Carl")).to_have_attribute("data-unread", "false")
-    expect(desk.page).to_have_title(re.compile(r"^\(\d+\) Inbox$"))
-
-    desk.page.reload()
-    expect(desk.person("Dora")).to_have_attribute("data-unread", "true")
-    desk.select("Dora")
-    desk.sees("hello?")
-    expect(desk.person("Dora")).to_have_attribute("data-unread", "false")
-
-
-@pytest.fixture(scope="module")
-def shared_desk_urls(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[str]]:
-    """Start two nodes where the desk may be open more than once."""
-    folder = tmp_path_factory.mktemp("shared")
-    with ClusterProcesses(folder, nodes=2, sessions={"agent": "many"}) as cluster:
-        yield list(cluster.urls)
-
-
-def test_two_desks_have_the_same_dots(windows: Windows, shared_desk_urls: list[str]) -> None:
+def test_two_desks_have_the_same_dots(windows: Windows, urls: list[str], desk: DeskPage) -> None:
     """Read marks are stored by the cluster: another desk on another node shows no dot either."""
-    urls = shared_desk_urls
-    desk = windows.desk(urls[1], node=urls[1])
     windows.peers.customer(urls[0], "Ernst")
     frida = windows.peers.customer(urls[0], "Frida")
     desk.select("Ernst")
-    frida.say("one")
-    frida.say("two")
+    expect(desk.person("Frida")).to_have_attribute("data-unread", "false")
+    frida.say("one", "two")
     expect(desk.person("Frida")).to_have_attribute("data-unread", "true")
+    expect(desk.person("Frida")).to_contain_text("unread")
+    expect(desk.person("Ernst")).to_have_attribute("data-unread", "false")
+    expect(desk.page).to_have_title(re.compile(r"^\(\d+\) Inbox$"))
+
     other = windows.desk(urls[0], node=urls[0])
     other.select("Ernst")
     expect(other.person("Frida")).to_have_attribute("data-unread", "true")
@@ -152,9 +142,11 @@ def test_offline_customer_stays_in_the_list_of_all_users(
 
 
 @pytest.mark.smoke
-def test_text_is_shown_as_text(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """Markup in messages and in a name is shown literally and never runs."""
-    name = "<b onclick=alert(1)>Idris</b>"
+def test_any_text_is_shown_as_text_and_fits_a_phone(
+    windows: Windows, urls: list[str], desk: DeskPage
+) -> None:
+    """Markup in messages and names is shown literally and never runs; long words don't overflow."""
+    name = f"<b onclick=alert(1)>{'M' * 40}</b>"
     customer = enter(windows, urls[0], name)
     desk.select(name)
     for text in HOSTILE:
@@ -165,6 +157,14 @@ def test_text_is_shown_as_text(windows: Windows, urls: list[str], desk: DeskPage
     for page in (customer.page, desk.page):
         expect(page.locator("b:not([data-i18n]), svg, img, body script")).to_have_count(0)
     expect(desk.page).to_have_title(re.compile("Inbox"))
+
+    customer.say("w" * 500)
+    desk.sees("w" * 500)
+    for page in (customer.page, desk.page):
+        page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": 760})
+        expect(page.get_by_role("button", name="Send", exact=True)).to_be_in_viewport(ratio=1)
+        assert page.evaluate("document.documentElement.scrollWidth") == PHONE_WIDTH_PX
+        assert page.locator("#log").evaluate("log => log.scrollWidth - log.clientWidth") == 0
 
 
 def test_older_messages(windows: Windows, urls: list[str], desk: DeskPage) -> None:
@@ -186,28 +186,6 @@ def test_older_messages(windows: Windows, urls: list[str], desk: DeskPage) -> No
     assert desk.texts() == [f"number {number}" for number in range(1, 131)]
 
 
-def test_follows_the_newest_only_near_the_end(
-    windows: Windows, urls: list[str], desk: DeskPage
-) -> None:
-    """At the end a new message scrolls into view; further up only an indicator appears."""
-    customer = windows.peers.customer(urls[0], "Jan")
-    customer.say(*(f"number {number}" for number in range(1, 41)))
-    desk.select("Jan")
-    desk.page.get_by_role("button", name=re.compile("new messages")).click()
-    expect(desk.bubble("number 40")).to_be_in_viewport()
-    desk.log.evaluate("log => { log.scrollTop = 300; }")
-    held = desk.log.evaluate("log => log.scrollTop")
-    customer.say("over here")
-    below = desk.page.get_by_role("button", name="1 new message")
-    expect(below).to_be_visible()
-    assert desk.log.evaluate("log => log.scrollTop") == held
-    below.click()
-    expect(desk.bubble("over here")).to_be_in_viewport()
-    expect(below).to_be_hidden()
-    customer.say("and again")
-    expect(desk.bubble("and again")).to_be_in_viewport()
-
-
 def test_drafts_stay_with_their_customer(windows: Windows, urls: list[str], desk: DeskPage) -> None:
     """A draft for one customer is not sent to another."""
     windows.peers.customer(urls[0], "Karl")
@@ -218,17 +196,3 @@ def test_drafts_stay_with_their_customer(windows: Windows, urls: list[str], desk
     expect(desk.box).to_have_value("")
     desk.select("Karl")
     expect(desk.box).to_have_value("for Karl")
-
-
-def test_fits_a_phone(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """At 390 px nothing overflows horizontally, whatever the length of names and words."""
-    name = "M" * 64
-    customer = enter(windows, urls[0], name)
-    customer.say("w" * 500)
-    desk.select(name)
-    desk.sees("w" * 500)
-    for page in (customer.page, desk.page):
-        page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": 760})
-        expect(page.get_by_role("button", name="Send", exact=True)).to_be_in_viewport(ratio=1)
-        assert page.evaluate("document.documentElement.scrollWidth") == PHONE_WIDTH_PX
-        assert page.locator("#log").evaluate("log => log.scrollWidth - log.clientWidth") == 0

@@ -114,22 +114,21 @@ def test_one_sound_per_burst(windows: Windows, urls: list[str]) -> None:
     skip_the_burst(desk.page)
     customer.say("later")
     hears(desk.page, 2)
+
+    skip_the_burst(desk.page)
+    desk.page.evaluate("window.away = false")
+    windows.peers.customer(urls[1], "Olga N", "not selected, on a focused page")
+    hears(desk.page, 3)
+    assert desk.selected.inner_text() == "Nadia"
+
+    leave(desk.page)
     desk.page.locator("#settings-button").click()
     desk.page.get_by_role("checkbox", name="Sound for new messages").uncheck()
     skip_the_burst(desk.page)
     customer.say("silent")
     desk.sees("silent")
     desk.page.clock.run_for(500)  # past the delay of background alerts
-    assert noticed(desk.page) == (2 * NOTES, [])
-
-
-def test_unselected_conversation_notifies_on_a_focused_page(
-    windows: Windows, urls: list[str]
-) -> None:
-    _, desk = open_desk(windows, urls, "Oleg")
-    windows.peers.customer(urls[1], "Olga N", "over here")
-    hears(desk.page, 1)
-    assert desk.selected.inner_text() == "Oleg"
+    assert noticed(desk.page) == (3 * NOTES, [])
 
 
 def test_notification_permission_is_requested_only_on_click(

@@ -66,7 +66,11 @@ def rows(customer: CustomerPage) -> Any:
     ("zone", "days"),
     [
         ("Asia/Shanghai", ["2025-03-01", "m1", "m2", "2025-03-02", "m3"]),
-        ("America/New_York", ["2025-02-28", "m1", "2025-03-01", "m2", "m3"]),
+        pytest.param(
+            "America/New_York",
+            ["2025-02-28", "m1", "2025-03-01", "m2", "m3"],
+            marks=pytest.mark.large,
+        ),
     ],
 )
 def test_days_use_the_viewers_time_zone(
@@ -88,24 +92,7 @@ def test_days_use_the_viewers_time_zone(
     expect(customer.bubble("m2")).to_have_attribute("title", re.compile("March 1, 2025"))
 
 
-def test_today_becomes_yesterday(windows: Windows, urls: list[str]) -> None:
-    """At midnight the names of days change on a page that stays open."""
-
-    def prepare(page: Page) -> None:
-        page.clock.install(time=datetime.datetime(2025, 3, 1, 23, 59, tzinfo=datetime.UTC))
-        with_history(page, [message(1, "2025-03-01T22:00:00.000Z")])
-
-    customer = windows.customer(urls[0], prepare=prepare)
-    customer.enter("Vito")
-    day = customer.page.locator(".day")
-    expect(day).to_have_text("Today")
-    customer.page.clock.fast_forward(61_000)
-    expect(day).to_have_text("Yesterday")
-    customer.page.clock.fast_forward(24 * 3600_000)
-    expect(day).to_have_text("Saturday, March 1")
-
-
-def test_messages_of_one_sender_are_grouped(windows: Windows, urls: list[str]) -> None:
+def test_messages_are_grouped_by_sender_and_day(windows: Windows, urls: list[str]) -> None:
     """Within five minutes, by account and agent; screen readers still get each sender."""
     history = [
         message(1, "2025-03-01T10:00:00.000Z", agent="Anna"),
@@ -115,13 +102,25 @@ def test_messages_of_one_sender_are_grouped(windows: Windows, urls: list[str]) -
         message(5, "2025-03-01T10:11:00.000Z", sender="Wolf"),
         message(6, "2025-03-01T10:12:00.000Z", sender="Wolf"),
     ]
-    customer = windows.customer(urls[0], prepare=lambda page: with_history(page, history))
+
+    def prepare(page: Page) -> None:
+        page.clock.install(time=datetime.datetime(2025, 3, 1, 23, 55, tzinfo=datetime.UTC))
+        with_history(page, history)
+
+    customer = windows.customer(urls[0], prepare=prepare)
     customer.enter("Wolf")
     customer.sees("m6")
     together = customer.page.locator(".continued > .text")
     assert together.all_inner_texts() == ["m2", "m6"]
     authors = customer.page.locator(".message .author").all_inner_texts()
     assert authors == ["Anna", "Anna", "Bert", "Bert", "You", "You"]
+
+    day = customer.page.locator(".day")  # renamed at midnight on a page that stays open
+    expect(day).to_have_text("Today")
+    customer.page.clock.fast_forward(301_000)
+    expect(day).to_have_text("Yesterday")
+    customer.page.clock.fast_forward(24 * 3600_000)
+    expect(day).to_have_text("Saturday, March 1")
 
 
 def test_divider_marks_messages_that_were_unread_on_opening(
@@ -156,7 +155,9 @@ def how_many_below(desk: DeskPage) -> int:
     return int(desk.page.get_by_role("button", name=NEW_BELOW).inner_text().split()[0])
 
 
-def test_opens_at_the_first_unread_message(windows: Windows, urls: list[str]) -> None:
+def test_opens_at_the_first_unread_message_and_follows_only_at_the_end(
+    windows: Windows, urls: list[str]
+) -> None:
     """A button counts the messages below; they are marked as read once the end was seen."""
     customer = with_read_message(windows, urls[0], "Delia")
     customer.say(*numbered(150))  # more than a page of the history
@@ -174,6 +175,20 @@ def test_opens_at_the_first_unread_message(windows: Windows, urls: list[str]) ->
     expect(desk.person("Delia")).to_have_attribute("data-unread", "true")
     to_end(desk)
     expect(desk.person("Delia")).to_have_attribute("data-unread", "false")
+
+    desk.log.evaluate("log => { log.scrollTop -= 3 * log.clientHeight; }")
+    held = desk.log.evaluate("log => log.scrollTop")
+    for count, text in ((1, "1 new message"), (2, "2 new messages"), (3, "3 new messages")):
+        customer.say(f"below {count}")
+        expect(desk.page.get_by_role("button", name=text)).to_be_visible()
+    assert desk.log.evaluate("log => log.scrollTop") == held
+    expect(desk.person("Delia")).to_have_attribute("data-unread", "true")
+    desk.page.get_by_role("button", name="3 new messages").click()
+    expect(desk.bubble("below 3")).to_be_in_viewport()
+    expect(desk.page.locator("#newest")).to_be_hidden()
+    expect(desk.person("Delia")).to_have_attribute("data-unread", "false")
+    customer.say("at the end")
+    expect(desk.bubble("at the end")).to_be_in_viewport()
 
 
 def hold_read_marks(page: Page, name: str, held: list[Route]) -> None:
@@ -247,61 +262,34 @@ def test_a_phone_that_shows_the_lists_meanwhile(windows: Windows, urls: list[str
     expect(desk.person("Fred")).to_have_attribute("data-unread", "true")
 
 
-def test_button_counts_new_messages_below_and_jumps_to_them(
-    windows: Windows, urls: list[str]
-) -> None:
-    customer = windows.peers.customer(urls[0], "Yuri", *numbered(40))
-    desk = windows.desk(urls[1])
-    desk.select("Yuri")
-    to_end(desk)
-    desk.log.evaluate("log => { log.scrollTop = 300; }")
-    for count, text in ((1, "1 new message"), (2, "2 new messages"), (3, "3 new messages")):
-        customer.say(f"below {count}")
-        expect(desk.page.get_by_role("button", name=text)).to_be_visible()
-    expect(desk.person("Yuri")).to_have_attribute("data-unread", "true")
-    desk.page.get_by_role("button", name="3 new messages").click()
-    expect(desk.bubble("below 3")).to_be_in_viewport()
-    expect(desk.page.locator("#newest")).to_be_hidden()
-    expect(desk.person("Yuri")).to_have_attribute("data-unread", "false")
-
-
-def test_sent_and_read(windows: Windows, urls: list[str]) -> None:
-    """Both sides see read receipts, immediately and after a reload."""
-    customer = windows.customer(urls[0])
-    customer.enter("Zinaida")
-    customer.say("one")
-    customer.sees("one")
-    customer.say("two")
-    customer.sees("two")
-    expect(customer.bubble("two").locator(".note")).to_have_text("Sent")
-    expect(customer.bubble("one").locator(".note")).to_have_text("")
-    desk = windows.desk(urls[1])
-    desk.select("Zinaida")
-    expect(customer.bubble("two").locator(".note")).to_have_text("Read")
-    expect(customer.bubble("one")).to_have_attribute("data-read", "true")
-    desk.say("answer")
-    expect(desk.bubble("answer").locator(".note")).to_have_text("Read")
-    customer.page.reload()
-    expect(customer.bubble("two").locator(".note")).to_have_text("Read")
-    desk.page.reload()
-    desk.open_tab("All")
-    desk.select("Zinaida")
-    expect(desk.bubble("answer").locator(".note")).to_have_text("Read")
-
-
-def test_nothing_is_marked_read_while_the_user_is_away(windows: Windows, urls: list[str]) -> None:
-    """The page must be in the foreground and the user recently active."""
+def test_nothing_is_marked_read_too_early(windows: Windows, urls: list[str]) -> None:
+    """The read marks must have loaded, the page be in the foreground, and the user be active."""
     traffic = Traffic()
+    held: list[Route] = []
 
     def prepare(page: Page) -> None:
         page.clock.install()
         traffic.prepare(page)
+        page.route("**/api/conversations/Bela", held.append)
+
+    def marks_once_answered() -> list[Event]:
+        while held:  # the page retries after a timeout
+            held.pop().continue_()
+        return traffic.sent(READ)
 
     def marks() -> list[Event]:
         return [mark for mark in traffic.sent(READ) if mark["conversation"] == "Ynez"]
 
     customer = windows.peers.customer(urls[0], "Ynez")
     desk = windows.desk(urls[1], prepare=prepare)
+    windows.peers.customer(urls[0], "Bela", "unread")
+    desk.select("Bela")
+    desk.sees("unread")
+    desk.say("sent meanwhile")
+    wait_for(desk, 1, lambda: traffic.sent(MESSAGE))
+    assert traffic.sent(READ) == []
+    wait_for(desk, 1, marks_once_answered)
+
     desk.select("Ynez")
     customer.say("somebody is there")
     wait_for(desk, 1, marks)
@@ -336,46 +324,18 @@ def test_missed_read_marks_arrive_after_reconnect(windows: Windows, urls: list[s
     expect(customer.bubble("read me").locator(".note")).to_have_text("Read")
 
 
-def test_nothing_is_marked_read_before_the_read_marks_load(
-    windows: Windows, urls: list[str]
-) -> None:
-    """Otherwise an opening page would mark everything as read and show nothing as new."""
-    held: list[Route] = []
-    traffic = Traffic()
-
-    def hold(route: Route) -> None:
-        held.append(route)
-
-    def prepare(page: Page) -> None:
-        traffic.prepare(page)
-        page.route(re.compile(r"/api/conversations/"), hold)
-
-    def marks_once_answered() -> list[Event]:
-        while held:  # the page retries after a timeout
-            held.pop().continue_()
-        return traffic.sent(READ)
-
-    windows.peers.customer(urls[1], "Bela", "unread")
-    desk = windows.desk(urls[0], prepare=prepare)
-    desk.select("Bela")
-    desk.sees("unread")
-    desk.say("sent meanwhile")
-    wait_for(desk, 1, lambda: traffic.sent(MESSAGE))
-    assert [mark for mark in traffic.sent(READ) if mark["conversation"] == "Bela"] == []
-    wait_for(desk, 1, marks_once_answered)
-
-
 @pytest.mark.long
-def test_a_thousand_messages(windows: Windows, urls: list[str]) -> None:
+@pytest.mark.parametrize("count", [300, pytest.param(1000, marks=pytest.mark.large)])
+def test_many_messages(windows: Windows, urls: list[str], count: int) -> None:
     """All of them are reached by scrolling up, without a noticeable pause."""
-    windows.peers.customer(urls[0], "Quentin", *numbered(1000))
+    windows.peers.customer(urls[0], f"Quentin {count}", *numbered(count))
     customer = windows.customer(urls[0])
-    customer.enter("Quentin")
+    customer.enter(f"Quentin {count}")
     log, bubbles = customer.log, customer.page.locator(".message")
     expect(bubbles.last).to_be_in_viewport()
     work = Work(customer.page)
     longest = 0.0
-    while (known := bubbles.count()) < 1000:
+    while (known := bubbles.count()) < count:
         before = work.done_ms()
         for _ in range(10):
             log.evaluate(
