@@ -73,7 +73,7 @@ def sign_in(windows, staff, role):
     return page, {"X-XSRF-Token": response.json()["data"]["xsrf"]}
 
 
-@pytest.mark.parametrize("step", [5, pytest.param(1, marks=pytest.mark.large)])
+@pytest.mark.parametrize("step", [10, pytest.param(1, marks=pytest.mark.large)])
 def test_visitor_and_agent_in_other_languages(windows, running, step):
     shop, staff = running
     windows.context, arabic, requests = {"locale": "ar-EG"}, phrases("ar"), []

@@ -30,7 +30,9 @@ def running(
         yield both
 
 
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.parametrize(
+    "release", [*(pytest.param(older, marks=pytest.mark.large) for older in RELEASES[:-1]), LAST]
+)
 def test_a_visitor_chats_by_a_released_widget(
     windows: Windows, running: tuple[Shop, ClusterProcesses], release: str
 ) -> None:

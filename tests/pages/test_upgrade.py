@@ -9,7 +9,7 @@ import pytest
 from playwright.sync_api import Page, Response, Route, expect
 
 from tests.compat.releases import LAST, by_release, unpack
-from tests.support.browser.pages import CustomerPage, DeskPage, Windows
+from tests.support.browser.pages import Windows
 from tests.support.clusters import HAPROXY, free_ports, is_listening
 from tests.support.processes import ClusterProcesses, Process, wait_until
 
@@ -73,10 +73,12 @@ def _allow_missing_routes(windows: Windows) -> None:
     windows.expected_error = NEW_ROUTES
 
 
-@pytest.mark.parametrize("way", WAYS)
-@pytest.mark.parametrize("path", ["/", "/desk"])
-def test_a_page_has_the_files_of_its_version(
-    windows: Windows, entrances: dict[str, str], way: str, path: str
+@pytest.mark.parametrize(
+    ("way", "connected"),
+    [("old, new", "new"), ("new, old", "old"), pytest.param("any", None, marks=pytest.mark.large)],
+)
+def test_pages_get_their_files_from_and_chat_through_the_other_version(
+    windows: Windows, entrances: dict[str, str], way: str, connected: str | None
 ) -> None:
     """Whichever node the balancer picks; files of other versions are never cacheable."""
     others: list[str] = []
@@ -89,58 +91,46 @@ def test_a_page_has_the_files_of_its_version(
     def prepare(page: Page) -> None:
         page.on("response", check)
 
-    page = windows.page(entrances[way] + path, prepare=prepare)
-    if path == "/":
-        customer = CustomerPage(page)
-        customer.enter(f"by {way}")
-        customer.say("hello")
-        customer.sees("hello")
-    else:
-        expect(DeskPage(page).total).to_contain_text("online")
-    assert others == []
-
-
-@pytest.mark.parametrize(("opened", "connected"), [("old", "new"), ("new", "old")])
-def test_pages_move_to_a_node_of_the_other_version(
-    windows: Windows, entrances: dict[str, str], opened: str, connected: str
-) -> None:
-    """As when their node restarts: messages and presence keep working."""
-    page, node = entrances[opened], entrances[connected]
-    customer = windows.customer(page, node=node)
-    name = f"from {opened}"
-    customer.enter(name)
+    node = entrances[connected] if connected else None
+    customer = windows.customer(entrances[way], node=node, prepare=prepare)
+    customer.enter(f"by {way}")
     customer.say("hello")
-    desk = windows.desk(page, node=node)
-    desk.select(name)
+    customer.sees("hello")
+    desk = windows.desk(entrances[way], node=node, prepare=prepare)
+    expect(desk.total).to_contain_text("online")
+    desk.select(f"by {way}")
     desk.sees("hello")
     desk.say("hi")
     customer.sees("hi")
     expect(desk.page.locator("#problem")).to_be_empty()
     expect(desk.page.locator("#failure")).to_be_empty()
+    assert others == []
 
 
-@pytest.mark.parametrize(("listed", "saved"), [("old", "old"), ("old", "new"), ("new", "old")])
-def test_saved_reply_keeps_languages_that_an_old_node_lacks(windows, entrances, listed, saved):
+EDIT_REPLY = """async ([listed, saved, name]) => {
+    const { Api } = await import("/pages/net/api.js");
+    const { Credentials } = await import("/pages/net/credentials.js");
+    const { NodeList } = await import("/pages/net/nodes.js");
+    const nodes = new NodeList([location.origin]);
+    const api = new Api(nodes, new Credentials(false));
+    await api.saveReply({ name, texts: { de: "Hallo" } });
+    nodes.promote([listed]);
+    await api.replies();
+    nodes.promote([saved]);
+    const edited = { name, insteadOf: name, texts: { fr: "Salut" } };
+    const code = await api.saveReply(edited).catch((error) => error.code);
+    nodes.promote([location.origin]);
+    return [code, (await api.replies()).find((reply) => reply.name === name)?.texts];
+}"""
+
+
+def test_saved_reply_keeps_languages_that_an_old_node_lacks(windows, entrances):
     windows.expect_outage()  # browsers log rejected requests
-    outcome = windows.customer(entrances["new"]).page.evaluate(
-        """async ([listed, saved, name]) => {
-            const { Api } = await import("/pages/net/api.js");
-            const { Credentials } = await import("/pages/net/credentials.js");
-            const { NodeList } = await import("/pages/net/nodes.js");
-            const nodes = new NodeList([location.origin]);
-            const api = new Api(nodes, new Credentials(false));
-            await api.saveReply({ name, texts: { de: "Hallo" } });
-            nodes.promote([listed]);
-            await api.replies();
-            nodes.promote([saved]);
-            const edited = { name, insteadOf: name, texts: { fr: "Salut" } };
-            const code = await api.saveReply(edited).catch((error) => error.code);
-            nodes.promote([location.origin]);
-            return [code, (await api.replies()).find((reply) => reply.name === name)?.texts];
-        }""",
-        [entrances[listed], entrances[saved], f"{listed} {saved}"],
-    )
-    assert outcome == ["reply_languages", {"de": "Hallo"}]
+    page = windows.customer(entrances["new"]).page
+    for listed, saved in (("old", "old"), ("old", "new"), ("new", "old")):
+        case = f"{listed} {saved}"
+        outcome = page.evaluate(EDIT_REPLY, [entrances[listed], entrances[saved], case])
+        assert outcome == ["reply_languages", {"de": "Hallo"}], case
 
 
 def test_page_reloads_when_its_version_is_gone(windows: Windows, entrances: dict[str, str]) -> None:
