@@ -13,7 +13,7 @@ from tests.pages.test_day import PICTURE
 from tests.pages.traffic import CASE, MESSAGE, RESUME, Traffic, disable_timeouts, wait_for
 from tests.support.browser.pages import DeskPage, Windows
 from tests.support.browser.peers import Peer
-from tests.support.browser.staff import Staff
+from tests.support.browser.staff import Staff, staffed
 from tests.support.browser.timers import hold_timers
 from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.client_events import Rate
@@ -33,6 +33,12 @@ RECORD_INPUTS = """() => {
     const record = ({ type, key }) => ["Alt", "Control"].includes(key) || inputs.push(type);
     for (const type of ["keydown", "pointerdown"]) addEventListener(type, record, true);
 }"""
+
+
+@pytest.fixture(scope="module")
+def staff(tmp_path_factory):
+    with staffed(tmp_path_factory.mktemp("staff"), nodes=1) as staff:
+        yield staff
 
 
 class Hands:

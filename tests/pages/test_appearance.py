@@ -12,9 +12,9 @@ from tests.pages.traffic import ERROR, MESSAGE, Traffic, wait_for
 from tests.support.browser.pages import PHONE_WIDTH_PX, Windows
 from tests.support.browser.search import SearchBox
 from tests.support.browser.sites import finish_animations
-from tests.support.browser.staff import Staff
+from tests.support.browser.staff import Staff, staffed
 from tests.support.browser.timers import TOAST_MS, hold_timers, release_timers
-from tests.support.processes import wait_until
+from tests.support.processes import ClusterProcesses, wait_until
 from zmqchat.protocol.client_events import Key, MarkRead
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -37,6 +37,18 @@ RUN_AXE = """async (options) => {
     return [passes.length, violations.flatMap(({ id, nodes }) =>
         nodes.map((node) => `${id}: ${node.html}: ${node.failureSummary}`))];
 }"""
+
+
+@pytest.fixture(scope="module")
+def urls(tmp_path_factory):
+    with ClusterProcesses(tmp_path_factory.mktemp("node"), nodes=1) as cluster:
+        yield cluster.urls
+
+
+@pytest.fixture(scope="module")
+def staff(tmp_path_factory):
+    with staffed(tmp_path_factory.mktemp("staff"), nodes=1) as staff:
+        yield staff
 
 
 def is_accessible(page: Page) -> None:
@@ -110,16 +122,16 @@ def test_the_customers_page_is_accessible(
     is_accessible(customer.page)
 
 
-def test_the_desk_is_accessible(windows: Windows, staff: Staff) -> None:
+@pytest.mark.parametrize("tab", ["All", pytest.param("Online", marks=pytest.mark.large)])
+def test_the_desk_is_accessible(windows: Windows, staff: Staff, tab: str) -> None:
     """With people, unread messages and a conversation, on a screen and on a phone."""
-    for name in ("Nils", "Nina"):
-        windows.peers.customer(staff.urls[1], name, f"from {name}")
+    for name in (f"Nils {tab}", f"Nina {tab}"):
+        windows.peers.customer(staff.urls[0], name, f"from {name}")
     desk = staff.desk(windows, staff.hire("Anna"))
-    desk.select("Nils")
+    desk.select(f"Nils {tab}")
     desk.say("an answer")
     desk.sees("an answer")
-    is_accessible(desk.page)
-    desk.open_tab("All")
+    desk.open_tab(tab)
     is_accessible(desk.page)
     search = SearchBox(desk.page)
     search.find("from")
@@ -142,7 +154,7 @@ def test_transient_desk_states_are_accessible(
 ) -> None:
     """Covers new, found, chosen, rejected and blocked items in as few axe runs as possible."""
     windows.expect_outage()
-    customer = windows.peers.customer(urls[1], "Noor", "read before")
+    customer = windows.peers.customer(urls[0], "Noor", "read before")
     customer.say(*(f"number {number}" for number in range(1, 21)))
     agent = windows.peers.agent(urls[0])
     agent.send(MarkRead("Noor", 1))
@@ -213,7 +225,7 @@ def test_phone_shows_one_pane_at_a_time(windows: Windows, urls: list[str]) -> No
     """Selecting shows the conversation and Back the lists; unseen messages stay unread."""
     windows.context = {"viewport": PHONE}
     desk = windows.desk(urls[0], node=urls[0])
-    windows.peers.customer(urls[1], "Oskar", "are you there?")
+    windows.peers.customer(urls[0], "Oskar", "are you there?")
     expect(desk.person("Oskar")).to_have_attribute("data-unread", "true")
     expect(desk.log).to_be_hidden()
     desk.person("Oskar").click()
@@ -288,6 +300,8 @@ def test_toasts_come_and_go(windows: Windows, urls: list[str]) -> None:
     traffic.wires[-1].close(4503)
     toast = customer.page.locator(".toast", has_text="Disconnected")
     expect(toast).to_be_visible()
+    customer.page.emulate_media(reduced_motion="reduce")
+    expect(toast, "reduced motion disables animations").to_have_css("animation-name", "none")
     release_timers(customer.page)
     expect(customer.page.locator(".toast")).to_have_count(0)
     told = customer.page.evaluate("window.toasts")
@@ -296,15 +310,3 @@ def test_toasts_come_and_go(windows: Windows, urls: list[str]) -> None:
         "Connected",
         "Disconnected: the server does not accept this name",
     ]
-
-
-def test_reduced_motion_disables_animations(windows: Windows, urls: list[str]) -> None:
-    traffic = Traffic()
-    customer = windows.customer(urls[0], node=urls[0], prepare=traffic.prepare)
-    customer.page.emulate_media(reduced_motion="reduce")
-    customer.enter("Sina")
-    customer.is_connected("n1")
-    hold_timers(customer.page, TOAST_MS)
-    traffic.wires[0].close()
-    toast = customer.page.locator(".toast").first
-    assert toast.evaluate("toast => getComputedStyle(toast).animationName") == "none"

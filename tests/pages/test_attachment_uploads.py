@@ -25,24 +25,17 @@ from tests.pages.test_attachments import (
 )
 from tests.pages.traffic import MESSAGE, Traffic, wait_for
 from tests.support.browser.pages import CustomerPage, Windows, pause_clock
+from tests.support.processes import NO_LIMITS, ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
+LIMITS = {**NO_LIMITS, "file_bytes": 1_000_000}  # a small photo exceeds it
 
-def test_server_rejects_an_upload(windows: Windows, urls: list[str]) -> None:
-    """The reason is shown, and the text and file can be restored for editing."""
-    windows.expect_outage()
-    customer = enter(windows, urls, "Gustav")
-    # A picture by its name and type, but not by its bytes.
-    choose(customer, {**PICTURE, "buffer": b"no picture at all"})
-    send(customer, "see this")
-    bubble = customer.bubble("see this")
-    expect(bubble).to_have_attribute("data-state", "refused")
-    expect(bubble).to_contain_text("Not sent: this file type is not allowed")
-    bubble.get_by_role("button", name="Edit").click()
-    expect(customer.box).to_have_value("see this")
-    expect(chosen(customer)).to_have_count(1)
-    expect(bubble).to_have_count(0)
+
+@pytest.fixture(scope="module")
+def urls(tmp_path_factory):
+    with ClusterProcesses(tmp_path_factory.mktemp("node"), nodes=1, limits=LIMITS) as cluster:
+        yield cluster.urls
 
 
 class Line:
@@ -217,7 +210,7 @@ def test_a_photo_that_is_too_large_is_scaled_down(
     """Its orientation is preserved; a picture that cannot be decoded is rejected."""
     customer = enter(windows, urls, "Oleg")
     most = int(customer.page.locator("[name=zmqchat-file-bytes]").get_attribute("content") or 0)
-    large = photo(3600, 2700)
+    large = photo(1200, 900)
     assert len(large) > most
     # Playwright is slow to transfer large buffers, so the browser reads them from disk.
     files = {tmp_path / "IMG_1.jpeg": large, tmp_path / "IMG_2.png": bytes(most + 1)}
@@ -237,7 +230,9 @@ def test_a_photo_that_is_too_large_is_scaled_down(
     expect(refused).to_contain_text("the file is larger than allowed")
 
 
-def test_retry_uploads_again_if_the_node_lost_the_file(windows: Windows, urls: list[str]) -> None:
+def test_refused_files_can_be_sent_again_or_edited(windows: Windows, urls: list[str]) -> None:
+    """The reason is shown. A file that the node has lost is uploaded again."""
+    windows.expect_outage()
     refused: list[str] = []
 
     def forget_first(wire: Any, event: Any) -> bool:
@@ -259,6 +254,17 @@ def test_retry_uploads_again_if_the_node_lost_the_file(windows: Windows, urls: l
     customer.sees("once more")
     first, second = (data["file"] for data in traffic.sent(MESSAGE))
     assert first != second
+
+    # A picture by its name and type, but not by its bytes.
+    choose(customer, {**PICTURE, "buffer": b"no picture at all"})
+    send(customer, "see this")
+    bubble = customer.bubble("see this")
+    expect(bubble).to_have_attribute("data-state", "refused")
+    expect(bubble).to_contain_text("Not sent: this file type is not allowed")
+    bubble.get_by_role("button", name="Edit").click()
+    expect(customer.box).to_have_value("see this")
+    expect(chosen(customer)).to_have_count(1)
+    expect(bubble).to_have_count(0)
 
 
 def test_files_are_accessible(windows: Windows, urls: list[str]) -> None:

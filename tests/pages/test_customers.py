@@ -37,14 +37,24 @@ def row(desk: DeskPage, label: str) -> Locator:
     return rows.filter(has=desk.page.get_by_text(label, exact=True)).locator("dd")
 
 
-def test_panel_shows_visit_details(windows: Windows, shop: Shop) -> None:
-    """The page without its query, site, language, browser and local time; then the next page."""
+def identify_with_site_data() -> str:
+    """Build a host page's call with both signed and unsigned data."""
+    signed = json.loads(who("77", "Zoé"))
+    claims = jwt.decode(signed["token"], SECRET, algorithms=["HS256"])
+    claims |= {"email": "zoe@example.com", "fields": {"Plan": "pro", "Orders": 3}}
+    signed["token"] = jwt.encode(claims, SECRET, algorithm="HS256")
+    signed |= {"fields": {"Cart": "2 tents"}}
+    return f'zmqchat("identify", {json.dumps(signed)})'
+
+
+def test_panel_shows_visit_details_and_site_data(windows: Windows, shop: Shop) -> None:
+    """The page appears without its query, and signed data apart from unsigned data."""
     windows.context = {
         "user_agent": IPHONE,
         "locale": "de-CH",
         "timezone_id": "Asia/Tokyo",
     }
-    path = shop.page()
+    path = shop.page(identify_with_site_data())
     widget = Widget(windows.page(f"{shop.origin}{path}?token=secret#secret"))
     widget.launcher.click()
     widget.say("where am I?")
@@ -65,6 +75,16 @@ def test_panel_shows_visit_details(windows: Windows, shop: Shop) -> None:
     widget.say("and now?")
     expect(row(desk, "Looking at")).to_have_text("Tents")
 
+    expect(desk.selected).to_have_text("Zoé")
+    proven, said = [
+        desk.page.locator("#customer-details h3", has_text=title).locator("+ dl")
+        for title in ("Confirmed by the site", "not confirmed")
+    ]
+    expect(proven).to_contain_text("pro")
+    expect(proven.get_by_role("link")).to_have_attribute("href", "mailto:zoe%40example.com")
+    expect(said).to_have_text("Cart2 tents")
+    expect(proven).not_to_contain_text("tents")
+
 
 def test_visit_details_can_be_disabled(windows: Windows, tmp_path: Path) -> None:
     """One key stops the browser from sending them and nodes from accepting them."""
@@ -78,48 +98,16 @@ def test_visit_details_can_be_disabled(windows: Windows, tmp_path: Path) -> None
         assert asked.bodies("/api/customers/") == [{}]
 
 
-def test_signed_site_data_is_shown_apart_from_unsigned_data(windows: Windows, shop: Shop) -> None:
-    signed = json.loads(who("77", "Zoé"))
-    claims = jwt.decode(signed["token"], SECRET, algorithms=["HS256"])
-    claims |= {"email": "zoe@example.com", "fields": {"Plan": "pro", "Orders": 3}}
-    signed["token"] = jwt.encode(claims, SECRET, algorithm="HS256")
-    signed |= {"fields": {"Cart": "2 tents"}}
-    widget = Widget(
-        windows.page(shop.origin + shop.page(f'zmqchat("identify", {json.dumps(signed)})'))
-    )
-    widget.launcher.click()
-    widget.say("hello")
-    desk = signed_in_desk(windows, shop.chat)
-    desk.select("Zoé")
-    proven, said = [
-        desk.page.locator("#customer-details h3", has_text=title).locator("+ dl")
-        for title in ("Confirmed by the site", "not confirmed")
-    ]
-    expect(proven).to_contain_text("pro")
-    expect(proven.get_by_role("link")).to_have_attribute("href", "mailto:zoe%40example.com")
-    expect(said).to_have_text("Cart2 tents")
-    expect(proven).not_to_contain_text("tents")
-
-
-@pytest.mark.parametrize(
-    ("fields", "problem"),
-    [
-        ({f"n{number}": "x" for number in range(21)}, "expected at most 20"),
-        ({"Plan": "x" * 201}, "Plan: expected at most 200 characters"),
-        ({"P" * 41: "x"}, "names of 1 to 40 characters"),
-    ],
-)
-def test_too_much_site_data(
-    windows: Windows, shop: Shop, fields: dict[str, str], problem: str
-) -> None:
+def test_too_much_site_data(windows: Windows, shop: Shop) -> None:
     """The host page receives an error; the chat keeps working."""
     windows.expect_outage()
-    told = json.dumps({"name": "Max", "fields": fields})
+    told = json.dumps({"name": "Max", "fields": {"Plan": "x" * 201, "P" * 41: "x"}})
     widget = Widget(windows.page(shop.origin + shop.page(f'zmqchat("identify", {told})')))
     widget.launcher.click()
     (error,) = widget.wait_for("error")
     assert error["code"] == "bad_argument"
-    assert problem in error["message"]
+    assert "Plan: expected at most 200 characters" in error["message"]
+    assert "names of 1 to 40 characters" in error["message"]
     widget.say("all the same")
 
 

@@ -3,7 +3,15 @@
 import pytest
 from playwright.sync_api import expect
 
+from tests.support.browser.staff import staffed
+
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+@pytest.fixture(scope="module")
+def staff(tmp_path_factory):
+    with staffed(tmp_path_factory.mktemp("staff"), nodes=1) as staff:
+        yield staff
 
 
 def test_mark_read_and_hand_over(staff, windows):

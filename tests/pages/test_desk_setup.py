@@ -22,7 +22,7 @@ def test_first_day_of_an_admin(windows: Windows, tmp_path: Path) -> None:
     with staffed(tmp_path, nodes=1) as staff:
         with open_database(f"sqlite:///{staff.cluster.database}") as transactions:
             restore_hold.begin(transactions)
-        windows.customer(staff.urls[0]).say("a first try")
+        windows.peers.customer(staff.urls[0], "Visitor", "a first try")
         staff.set_password(DESK, "long enough")
         page = staff.desk(windows, DESK).page
         checklist = page.get_by_role("region", name="Welcome")

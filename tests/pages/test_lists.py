@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import sqlite3
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from itertools import pairwise
 from pathlib import Path
 
@@ -26,18 +26,24 @@ ERASED = 12
 ORDER = """list => [...list.querySelectorAll(".person")].map((row) => row.dataset.name)"""
 
 
+@pytest.fixture(scope="module")
+def urls(tmp_path_factory):
+    with ClusterProcesses(tmp_path_factory.mktemp("node"), nodes=1) as cluster:
+        yield cluster.urls
+
+
 def order(desk: DeskPage) -> list[str]:
     """Return the names in the tab that is open, in order."""
     names: list[str] = desk.page.get_by_role("tabpanel").evaluate(ORDER)
     return names
 
 
-def test_row_shows_the_last_message(windows: Windows, urls: list[str]) -> None:
-    """With its sender, its age and the unread count from the cluster's read marks."""
+def test_row_and_panel_summarise_a_conversation(windows: Windows, urls: list[str]) -> None:
+    """The row has the last message and the unread count; the panel has totals and presence."""
     desk = windows.desk(urls[0])
-    windows.peers.customer(urls[1], "Zita")
+    windows.peers.customer(urls[0], "Zita")
     desk.select("Zita")
-    adam = windows.peers.customer(urls[1], "Adam", "one", "two\nthree")
+    adam = windows.peers.customer(urls[0], "Adam", "one", "two\nthree")
     row = desk.person("Adam")
     expect(row.locator(".line")).to_have_text("two three")
     expect(row.locator(".unread")).to_have_text("2 unread")
@@ -53,10 +59,21 @@ def test_row_shows_the_last_message(windows: Windows, urls: list[str]) -> None:
     expect(row.locator(".line")).to_have_text("Desk: five")
     expect(row.locator(".unread")).to_be_hidden()
 
+    desk.select("Adam")
+    known = desk.page.get_by_role("complementary", name="Customer")
+    expect(known.locator("#customer-name")).to_have_text("Adam")
+    expect(desk.page.locator("#customer-presence")).to_have_text("online")
+    expect(known.locator("#customer-messages")).to_have_text("4")
+    first, last = known.locator("#customer-first"), known.locator("#customer-last")
+    expect(first).to_have_attribute("datetime", adam.sees("one")["createTime"])
+    expect(last).to_have_attribute("datetime", adam.sees("five")["createTime"])
+    adam.close()
+    expect(desk.page.locator("#customer-presence")).to_contain_text("offline")
+
 
 def test_relative_times_update_in_idle_rows(windows: Windows, urls: list[str]) -> None:
     windows.expect_outage()  # skipping two hours times out the connection
-    windows.peers.customer(urls[1], "Boris", "hello")
+    windows.peers.customer(urls[0], "Boris", "hello")
     desk = windows.desk(urls[0], prepare=lambda page: page.clock.install())
     desk.open_tab("All")
     when = desk.person("Boris").locator("time")
@@ -68,9 +85,12 @@ def test_relative_times_update_in_idle_rows(windows: Windows, urls: list[str]) -
     expect(desk.page.locator("#all-panel .overdue")).to_have_count(1)
 
 
-def test_most_recent_conversation_is_listed_first(windows: Windows, urls: list[str]) -> None:
-    """Reordering is paused while the user is about to click a row."""
-    people = {name: windows.peers.customer(urls[1], name, "hi") for name in ("Cid", "Dan", "Eva")}
+def test_rows_are_ordered_by_recency_for_pointer_and_keyboard(
+    windows: Windows, urls: list[str]
+) -> None:
+    """Reordering pauses under the pointer. One row is in the tab order, and arrows move."""
+    names = ("Cid", "Dan", "Eva")
+    people = {name: windows.peers.customer(urls[0], name, f"hi from {name}") for name in names}
     desk = windows.desk(urls[0])
     desk.open_tab("All")
     expect(desk.person("Eva")).to_be_visible()
@@ -83,51 +103,26 @@ def test_most_recent_conversation_is_listed_first(windows: Windows, urls: list[s
     expect(desk.page.get_by_role("tabpanel").locator(".person").first).to_contain_text("Cid")
     assert order(desk)[:3] == ["Cid", "Eva", "Dan"]
 
-
-def test_the_list_by_keyboard(windows: Windows, urls: list[str]) -> None:
-    """One row is in the tab order, arrows move, and Enter opens; the search leads into the list."""
-    for name in ("Gus", "Fay"):
-        windows.peers.customer(urls[1], name, f"from {name}")
-    desk = windows.desk(urls[0])
-    desk.open_tab("All")
     rows = desk.page.get_by_role("tabpanel").locator(".person")
-    expect(desk.person("Fay")).to_be_visible()
     SearchBox(desk.page).field.press("ArrowDown")
     expect(desk.page.locator("#all-panel .person[tabindex='0']")).to_have_count(1)
     desk.page.keyboard.press("Home")
     expect(rows.nth(0)).to_be_focused()
     desk.page.keyboard.press("ArrowDown")
-    expect(desk.person("Gus")).to_be_focused()
+    expect(desk.person("Eva")).to_be_focused()
     desk.page.keyboard.press("Enter")
-    expect(desk.selected).to_have_text("Gus")
-    desk.sees("from Gus")
+    expect(desk.selected).to_have_text("Eva")
+    desk.sees("hi from Eva")
     desk.page.keyboard.press("End")
     expect(rows.last).to_be_focused()
     desk.page.keyboard.press("ArrowDown")
     expect(rows.last).to_be_focused()
 
 
-def test_customer_details(windows: Windows, urls: list[str]) -> None:
-    """Account, first and last message, how many, and whether they are online: nothing more."""
-    hugo = windows.peers.customer(urls[1], "Hugo", "one")
-    desk = windows.desk(urls[0])
-    hugo.say("two")  # separately: messages that are stored in one batch have the same time
-    desk.select("Hugo")
-    known = desk.page.get_by_role("complementary", name="Customer")
-    expect(known.locator("#customer-name")).to_have_text("Hugo")
-    expect(desk.page.locator("#customer-presence")).to_have_text("online")
-    expect(known.locator("#customer-messages")).to_have_text("2")
-    first, last = known.locator("#customer-first"), known.locator("#customer-last")
-    expect(first).to_have_attribute("datetime", hugo.sees("one")["createTime"])
-    expect(last).to_have_attribute("datetime", hugo.sees("two")["createTime"])
-    hugo.close()
-    expect(desk.page.locator("#customer-presence")).to_contain_text("offline")
-
-
 def test_lists_are_replaced_on_reload(windows: Windows, urls: list[str]) -> None:
     """After an unspecified erasure, all data older than the response is discarded."""
-    windows.peers.customer(urls[1], "Irmela")
-    windows.peers.customer(urls[1], "Ines", "one", "two", "three")
+    windows.peers.customer(urls[0], "Irmela")
+    windows.peers.customer(urls[0], "Ines", "one", "two", "three")
     traffic = Traffic()
     desk = windows.desk(urls[0], prepare=traffic.prepare)
     desk.select("Irmela")
@@ -185,10 +180,22 @@ def fill(database: Path) -> None:
     connection.close()
 
 
-def open_full_list(windows: Windows, url: str) -> DeskPage:
-    """Open the desk with the whole list."""
-    desk = windows.desk(url)
-    desk.open_tab("All")
+def keeps_scroll_position(desk: DeskPage, reorder: Callable[[], object]) -> None:
+    """Assert that the visible rows stay in place when another one moves to the top."""
+    panel = desk.page.locator("#all-panel")
+    count = desk.page.locator("#all-count")
+    expect(count).to_have_text(re.compile(r"\+$"))  # all that it loads automatically
+    known = int(str(count.text_content())[:-1])
+    panel.evaluate("panel => { panel.scrollTop = 2300; }")
+    row = desk.person("customer 48")
+    place = "row => Math.round(row.getBoundingClientRect().top)"
+    before = row.evaluate(place)
+    reorder()
+    expect(count).to_have_text(f"{known + 1}+")
+    assert row.evaluate(place) == before
+
+
+def load_all_rows(desk: DeskPage) -> None:
     more = desk.page.locator("#all-panel .more")
     count = desk.page.locator("#all-count")
     desk.page.wait_for_function(
@@ -201,13 +208,16 @@ def open_full_list(windows: Windows, url: str) -> DeskPage:
     )
     expect(count).to_have_text(str(CROWD))
     expect(desk.page.get_by_role("button", name="Load more")).to_be_hidden()
-    return desk
 
 
 @pytest.mark.parametrize("steps", [8, pytest.param(40, marks=pytest.mark.large)])
 def test_thousands_of_conversations(windows: Windows, crowded: str, steps: int) -> None:
-    """Scrolling is smooth, few rows are in the DOM, and all can be reached."""
-    desk = open_full_list(windows, crowded)
+    """Scrolling is stable and smooth, few rows are in the DOM, and all can be reached."""
+    desk = windows.desk(crowded)
+    desk.open_tab("All")
+    unloaded = f"customer {2345 + steps}"
+    keeps_scroll_position(desk, lambda: windows.peers.customer(crowded, unloaded, "hello"))
+    load_all_rows(desk)
     panel = desk.page.locator("#all-panel")
     work = Work(desk.page)
     spent = [work.done_ms()]
@@ -256,19 +266,3 @@ def test_thousands_of_waiting_customers(windows: Windows, crowded: str) -> None:
         desk.page.keyboard.press("Alt+u")
         expect(desk.selected).to_have_text(f"customer {CROWD - number - 1}")
     assert (work.done_ms() - before) / count < LONG_TASK_MS
-
-
-def test_scroll_position_is_stable_when_rows_reorder(windows: Windows, crowded: str) -> None:
-    desk = windows.desk(crowded)
-    desk.open_tab("All")
-    panel = desk.page.locator("#all-panel")
-    count = desk.page.locator("#all-count")
-    expect(count).to_have_text(re.compile(r"\+$"))  # all that it loads automatically
-    known = int(str(count.text_content())[:-1])
-    panel.evaluate("panel => { panel.scrollTop = 2300; }")
-    row = desk.person("customer 48")
-    place = "row => Math.round(row.getBoundingClientRect().top)"
-    before = row.evaluate(place)
-    windows.peers.customer(crowded, "customer 2345", "hello")
-    expect(count).to_have_text(f"{known + 1}+")
-    assert row.evaluate(place) == before

@@ -8,8 +8,15 @@ from playwright.sync_api import expect
 
 from tests.pages.test_appearance import fits, is_accessible
 from tests.support.browser.pages import ADDRESSES
+from tests.support.browser.staff import staffed
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+@pytest.fixture(scope="module")
+def staff(tmp_path_factory):
+    with staffed(tmp_path_factory.mktemp("staff"), nodes=1) as staff:
+        yield staff
 
 
 def change(peer, conversation, seq, **body):

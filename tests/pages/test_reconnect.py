@@ -6,7 +6,6 @@ import contextlib
 import json
 import signal
 import time
-from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from urllib.error import HTTPError
@@ -144,40 +143,35 @@ def test_the_node_falls_silent(windows: Windows, urls: list[str]) -> None:
     assert len(connections) == 2
 
 
-def closing(code: int, connections: list[WebSocketRoute]) -> Callable[[Page], None]:
-    """Make the node close every connection with a code, and collect them."""
+def test_the_close_code_decides_whether_to_reconnect(windows: Windows, urls: list[str]) -> None:
+    """A terminal close is explained, with a button to retry; below 4500 the page retries itself."""
+    connections: list[WebSocketRoute] = []
+    code = 4503
 
     def connect(socket: WebSocketRoute) -> None:
         connections.append(socket)
         socket.close(code=code)
 
-    return lambda page: page.route_web_socket(SOCKETS, connect)
-
-
-def test_a_terminal_close(windows: Windows, urls: list[str]) -> None:
-    """The page explains the close and offers a button to retry anyway."""
-    connections: list[WebSocketRoute] = []
-    customer = windows.customer(urls[0], prepare=closing(4503, connections))
+    customer = windows.customer(
+        urls[0], prepare=lambda page: page.route_web_socket(SOCKETS, connect)
+    )
+    again = customer.page.get_by_role("button", name="Connect again")
     customer.enter("Quirin")
     expect(customer.status).to_have_text("Disconnected: the server does not accept this name")
     assert len(connections) == 1
-    customer.page.get_by_role("button", name="Connect again").click()
+    again.click()
     wait_for(customer, 2, connections)
     expect(customer.status).to_contain_text("Disconnected")
 
-
-def test_a_close_that_asks_to_reconnect(windows: Windows, urls: list[str]) -> None:
-    """After a close code below 4500 the page always reconnects automatically."""
-    connections: list[WebSocketRoute] = []
-    customer = windows.customer(urls[0], prepare=closing(4001, connections))
-    customer.enter("Rosa")
+    code = 4001
+    again.click()
     expect(customer.status).to_contain_text("Connection lost")
-    expect(customer.page.get_by_role("button", name="Connect again")).to_be_hidden()
-    wait_for(customer, 3, connections)
+    expect(again).to_be_hidden()
+    wait_for(customer, 2 + 3, connections)
 
 
-def test_a_name_is_refused(windows: Windows, urls: list[str]) -> None:
-    """The server rejects an invalid name, and the user can correct it; names are normalised."""
+def test_refused_input_is_explained_and_can_be_corrected(windows: Windows, urls: list[str]) -> None:
+    """Covers invalid names, an empty message and one that is too long; names are normalised."""
     windows.expect_outage()  # the browser logs rejected requests as console errors
     customer = windows.customer(urls[0])
     for name, problem in REFUSED_NAMES.items():
@@ -189,11 +183,6 @@ def test_a_name_is_refused(windows: Windows, urls: list[str]) -> None:
     customer.sees("it is me")
     assert customer.page.locator("#who").inner_text() == "Zo\u00e9"
 
-
-def test_a_message_is_refused(windows: Windows, urls: list[str]) -> None:
-    """A rejected message shows the reason, and can be retried or deleted."""
-    customer = windows.customer(urls[0])
-    customer.enter("Tina")
     text = "\u001c"  # whitespace to Python, but not to browsers
     customer.say(text)
     refused = customer.page.locator('.message[data-state="refused"]')
@@ -203,11 +192,6 @@ def test_a_message_is_refused(windows: Windows, urls: list[str]) -> None:
     refused.get_by_role("button", name="Delete").click()
     expect(refused).to_have_count(0)
 
-
-def test_a_message_is_too_long(windows: Windows, urls: list[str]) -> None:
-    """A text beyond the limit stays in the box, and the sizes are shown."""
-    customer = windows.customer(urls[0])
-    customer.enter("Udo")
     text = "语" * 22_000
     customer.say(text)
     expect(customer.page.get_by_text("at most 65536 bytes can be sent")).to_be_visible()

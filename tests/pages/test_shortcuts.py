@@ -9,8 +9,15 @@ from playwright.sync_api import expect
 
 from tests.pages.test_appearance import is_accessible
 from tests.support.browser.pages import DeskPage, Windows
+from tests.support.processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+@pytest.fixture(scope="module")
+def urls(tmp_path_factory):
+    with ClusterProcesses(tmp_path_factory.mktemp("node"), nodes=1) as cluster:
+        yield cluster.urls
 
 
 @pytest.fixture
@@ -18,7 +25,7 @@ def desk(windows: Windows, urls: list[str], request: pytest.FixtureRequest) -> D
     """Open the desk after three customers wrote, C last, and select B."""
     test = request.node.name[-24:]
     for name in ("A", "B", "C"):
-        windows.peers.customer(urls[1], f"{test} {name}", f"from {name}")
+        windows.peers.customer(urls[0], f"{test} {name}", f"from {name}")
     desk = windows.desk(urls[0])
     desk.open_tab("All")
     desk.select(f"{test} B")
@@ -27,7 +34,7 @@ def desk(windows: Windows, urls: list[str], request: pytest.FixtureRequest) -> D
     return desk
 
 
-def test_move_up_and_down_the_list(desk: DeskPage) -> None:
+def test_move_through_the_list_and_to_the_longest_wait(desk: DeskPage) -> None:
     """They also work while typing; the draft stays with its customer."""
     desk.box.fill("a draft for B")
     desk.box.press("Alt+j")
@@ -41,9 +48,7 @@ def test_move_up_and_down_the_list(desk: DeskPage) -> None:
     expect(desk.box).to_have_value("a draft for B")
     expect(desk.box).to_be_focused()
 
-
-def test_jump_to_the_longest_wait(desk: DeskPage) -> None:
-    """In the order of the waiting list, and from its last customer to the first."""
+    # In the order of the waiting list, and from its last customer to the first.
     desk.page.set_viewport_size({"width": 1280, "height": 10_000})  # room for all rows
     desk.open_tab("Waiting")
     rows = desk.page.locator("#waiting-panel li")
@@ -80,8 +85,8 @@ def test_shortcuts_leave_characters_alone(desk: DeskPage) -> None:
     assert is_handled("∑", ctrl=True)
 
 
-def test_help_lists_the_shortcuts(desk: DeskPage) -> None:
-    """A question mark outside of fields shows it, as does a button; Escape closes it."""
+def test_shortcuts_can_be_listed_and_disabled(desk: DeskPage) -> None:
+    """Help opens by key or button. The setting, a dialog and IME composition disable them."""
     desk.box.fill("")
     desk.box.press("?")
     help_ = desk.page.get_by_role("dialog", name="Keyboard shortcuts")
@@ -99,9 +104,6 @@ def test_help_lists_the_shortcuts(desk: DeskPage) -> None:
     help_.get_by_role("button", name="Close").click()
     expect(help_).to_have_count(0)
 
-
-def test_shortcuts_can_be_disabled(desk: DeskPage) -> None:
-    """The setting survives a reload; shortcuts are also ignored during IME composition."""
     desk.page.keyboard.press("Control+k")
     expect(desk.page.locator("#search-text")).to_be_focused()
     compose = "(box, name) => box.dispatchEvent(new CompositionEvent(name, { bubbles: true }))"

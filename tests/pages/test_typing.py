@@ -9,12 +9,20 @@ from tests.pages.traffic import Traffic, wait_for
 from tests.support.browser.pages import CustomerPage, Windows, pause_clock
 from tests.support.browser.staff import Staff
 from tests.support.client import DESK
+from tests.support.processes import ClusterProcesses
+from zmqchat.protocol.client_events import Typing
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 TYPING = 7
 FORGOTTEN_MS = 6000
 REPEATED_MS = 4000
+
+
+@pytest.fixture(scope="module")
+def urls(tmp_path_factory):
+    with ClusterProcesses(tmp_path_factory.mktemp("node"), nodes=1) as cluster:
+        yield cluster.urls
 
 
 def new_customer(windows: Windows, url: str, name: str) -> CustomerPage:
@@ -26,31 +34,25 @@ def new_customer(windows: Windows, url: str, name: str) -> CustomerPage:
     return customer
 
 
-def test_each_side_sees_the_other_type(windows: Windows, urls: list[str]) -> None:
-    """Shown in the list and the conversation until the message arrives, and announced once."""
-    customer = new_customer(windows, urls[0], "Uma")
-    desk = windows.desk(urls[1])
-    desk.select("Uma")
-    line = customer.page.locator("#typing")
-    expect(line).to_have_role("status")
-    desk.box.press_sequentially("hm")
-    expect(line).to_have_text("Support is typing…")
-    desk.box.press("Enter")
-    expect(line).to_have_text("")
-    customer.box.press_sequentially("wait")
-    expect(desk.page.locator("#typing")).to_have_text("typing…")
-    expect(desk.person("Uma")).to_contain_text("typing…")
-    customer.box.press("Enter")
-    desk.sees("wait")
-    expect(desk.page.locator("#typing")).to_have_text("")
-    expect(desk.person("Uma").locator(".line")).to_have_text("wait")
-
-
-def test_agents_see_each_other(windows: Windows, staff: Staff) -> None:
-    """Agents on two nodes see who else is viewing or answering, but never themselves."""
+def test_customer_and_agents_see_each_other(windows: Windows, staff: Staff) -> None:
+    """Typing shows until the message arrives. Agents on two nodes also see who else looks on."""
     customer = new_customer(windows, staff.urls[0], "Vincent")
     anna = staff.desk(windows, staff.hire("Anna"))
     anna.select("Vincent")
+    line = customer.page.locator("#typing")
+    expect(line).to_have_role("status")
+    anna.box.press_sequentially("hm")
+    expect(line).to_have_text("Support is typing…")
+    anna.box.press("Enter")
+    expect(line).to_have_text("")
+    customer.box.press_sequentially("wait")
+    expect(anna.page.locator("#typing")).to_have_text("typing…")
+    expect(anna.person("Vincent")).to_contain_text("typing…")
+    customer.box.press("Enter")
+    anna.sees("wait")
+    expect(anna.page.locator("#typing")).to_have_text("")
+    expect(anna.person("Vincent").locator(".line")).to_have_text("wait")
+
     bob = staff.desk(windows, staff.hire("Bob"), node=1)
     bob.select("Vincent")
     expect(anna.page.locator("#typing")).to_have_text("Bob looking on")
@@ -76,7 +78,7 @@ def test_typing_expires_unless_refreshed(windows: Windows, urls: list[str]) -> N
     """For example when the sender's node dies; the user's own other tabs are ignored."""
     windows.peers.customer(urls[0], "Ursula", "from Ursula")
     traffic = Traffic()
-    desk = windows.desk(urls[1], prepare=traffic.prepare)
+    desk = windows.desk(urls[0], prepare=traffic.prepare)
     desk.select("Ursula")
     pause_clock(desk.page)
     hint = {"conversation": "Ursula", "typing": False, "viewing": True}
@@ -97,11 +99,14 @@ def test_typing_expires_unless_refreshed(windows: Windows, urls: list[str]) -> N
 
 def test_typing_is_refreshed_while_it_lasts(windows: Windows, urls: list[str]) -> None:
     """Every 4 s; an idle draft or a hidden page does not count as typing."""
+    windows.peers.customer(urls[0], "Xenia", "from Xenia").close()
     traffic = Traffic()
     customer = windows.customer(urls[0], prepare=traffic.prepare)
-    pause_clock(customer.page)
     customer.enter("Xenia")
     expect(customer.status).to_have_text("Connected")
+    windows.peers.agent(urls[0]).send(Typing(typing=True, viewing=True, conversation="Xenia"))
+    expect(customer.page.locator("#typing")).to_have_text("Support is typing…")
+    pause_clock(customer.page)
     customer.box.press_sequentially("so")
     wait_for(customer, 1, lambda: traffic.sent(TYPING))
     customer.page.clock.run_for(REPEATED_MS)

@@ -13,7 +13,7 @@ from tests.pages.test_unsent import DENY
 from tests.pages.traffic import MESSAGE, Event, RequestLog, Traffic, Wire, wait_for
 from tests.support.accounts import PASSWORD
 from tests.support.browser.pages import ADDRESSES, CustomerPage, Windows, unpin
-from tests.support.browser.staff import Staff
+from tests.support.browser.staff import Staff, staffed
 from tests.support.processes import NO_LIMITS, ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -32,6 +32,12 @@ FORGE = """() => {
     identity.token = identity.token.replace(/[^.]+$/, (signature) => signature.toLowerCase());
     localStorage["zmqchat-identity"] = JSON.stringify(identity);
 }"""
+
+
+@pytest.fixture(scope="module")
+def staff(tmp_path_factory):
+    with staffed(tmp_path_factory.mktemp("staff"), nodes=1) as staff:
+        yield staff
 
 
 class Visit:
@@ -78,14 +84,16 @@ def starts_over(customer: CustomerPage, former: str) -> None:
     assert former not in "".join(customer.page.evaluate(KEPT))
 
 
-def test_an_identity_is_kept(visit: Visit) -> None:
-    """A new visitor requests an identity once and uses it for all later requests."""
+def test_an_identity_is_kept_and_renewed(visit: Visit) -> None:
+    """A visitor uses one identity for all requests, and renews it after thirty days."""
     customer = visit.open()
     expect(customer.page.get_by_text("You are Visitor")).to_be_visible()
     customer.enter("Ann")
     customer.say("it is me")
     customer.sees("it is me")
     expect(customer.page.get_by_text("You are Ann")).to_be_visible()
+    named, renew_at = bearer(customer), customer.identity["renewAt"]
+    customer.page.evaluate(AGE, 29 * MS_PER_DAY)
     customer.page.reload()
     customer.sees("it is me")
     asked = visit.asked
@@ -100,20 +108,11 @@ def test_an_identity_is_kept(visit: Visit) -> None:
     proofs = asked.proofs("getWebSocketAddress") + asked.proofs("getHistoryChat")
     assert set(proofs) <= {proof, bearer(customer)}
 
-
-def test_an_old_identity_is_renewed(visit: Visit) -> None:
-    """It is exchanged for a fresh one for the same visitor after thirty days, not earlier."""
-    customer = visit.open()
-    customer.say("first")
-    customer.sees("first")
-    first, renew_at = bearer(customer), customer.identity["renewAt"]
-    for days, renewals in ((29, 1), (2, 2)):
-        customer.page.evaluate(AGE, days * MS_PER_DAY)
-        customer.page.reload()
-        customer.sees("first")
-        assert len(visit.asked.bodies("/api/identity")) == renewals
-    assert visit.asked.proofs("/api/identity") == [None, first]
-    assert visit.asked.bodies("/api/identity")[1] == {}
+    customer.page.evaluate(AGE, 2 * MS_PER_DAY)
+    customer.page.reload()
+    customer.sees("it is me")
+    assert asked.proofs("/api/identity") == [None, proof, named]
+    assert asked.bodies("/api/identity")[2] == {}
     # The token is the same if the node's clock still shows the same second.
     assert customer.identity["renewAt"] >= renew_at
 
@@ -137,30 +136,30 @@ def test_a_browser_that_empties_storage(visit: Visit) -> None:
     expect(customer.page.locator(".message")).to_have_count(0)
 
 
-@pytest.mark.parametrize("how", ["forged", "erased", "replaced by a password"])
-def test_invalid_identity_is_discarded(visit: Visit, staff: Staff, how: str) -> None:
+def test_invalid_identity_is_discarded(visit: Visit, staff: Staff) -> None:
     """The page deletes everything written under it and starts over."""
-    visit.traffic.lets_out = lambda _wire, event: event["key"] != MESSAGE
     customer = visit.open()
-    expect(customer.status).to_have_text("Connected")
-    customer.say("never stored")
-    customer.box.fill("a draft")
-    first, user = bearer(customer), customer.identity["user"]
-    if how == "forged":
-        customer.page.evaluate(FORGE)
-    customer.page.goto("about:blank")  # a connected page could notice first and reload itself
-    if how == "erased":
-        staff.erase(user)
-    elif how == "replaced by a password":
-        staff.set_password(user, PASSWORD)
-    customer.page.goto(staff.urls[0])
-    expect(customer.page.get_by_text(GONE)).to_be_visible()
-    starts_over(customer, user)
-    visit.traffic.lets_out = lambda _wire, _event: True
-    customer.say("again")
-    customer.sees("again")
-    assert customer.texts() == ["again"]
-    assert visit.asked.proofs("getWebSocketAddress")[-1] == bearer(customer) != first
+    for how in ("forged", "erased", "replaced by a password"):
+        visit.traffic.lets_out = lambda _wire, event: event["key"] != MESSAGE
+        expect(customer.status).to_have_text("Connected")
+        customer.say("never stored")
+        customer.box.fill("a draft")
+        first, user = bearer(customer), customer.identity["user"]
+        if how == "forged":
+            customer.page.evaluate(FORGE)
+        customer.page.goto("about:blank")  # a connected page could notice first and reload itself
+        if how == "erased":
+            staff.erase(user)
+        elif how == "replaced by a password":
+            staff.set_password(user, PASSWORD)
+        customer.page.goto(staff.urls[0])
+        expect(customer.page.get_by_text(GONE), how).to_be_visible()
+        starts_over(customer, user)
+        visit.traffic.lets_out = lambda _wire, _event: True
+        customer.say("again")
+        customer.sees("again")
+        assert customer.texts() == ["again"], how
+        assert visit.asked.proofs("getWebSocketAddress")[-1] == bearer(customer) != first, how
 
 
 def test_a_conversation_is_forgotten(visit: Visit) -> None:
@@ -183,9 +182,10 @@ def test_a_conversation_is_forgotten(visit: Visit) -> None:
     starts_over(customer, user)
 
 
-def test_another_tab_forgets(visit: Visit) -> None:
-    """A tab clears its visitor when another tab forgets them."""
+def test_another_tab_renames_and_forgets(visit: Visit) -> None:
+    """A tab clears its visitor when another tab forgets them, but not when it renames them."""
     first = visit.open()
+    first.enter("Gil")
     first.say("stored")
     first.sees("stored")
     first.box.fill("a draft")
@@ -194,19 +194,6 @@ def test_another_tab_forgets(visit: Visit) -> None:
     page.goto(first.page.url)
     second = CustomerPage(page)
     second.sees("stored")
-    user = first.identity["user"]
-    second.forget()
-    starts_over(second, user)
-    starts_over(first, user)
-
-
-def test_another_tab_saves_a_name(visit: Visit) -> None:
-    """The identity is never briefly absent, which would make this tab forget the visitor."""
-    first = visit.open()
-    first.enter("Gil")
-    page = first.page.context.new_page()
-    visit.prepare(page)
-    page.goto(first.page.url)
     first.page.evaluate(
         """() => {
             window.told = [];
@@ -215,9 +202,14 @@ def test_another_tab_saves_a_name(visit: Visit) -> None:
             });
         }"""
     )
-    CustomerPage(page).enter("Gilbert")
+    second.enter("Gilbert")
     first.page.wait_for_function("() => told.includes('Gilbert')")
-    assert first.page.evaluate("told") == ["Gilbert"]
+    assert first.page.evaluate("told") == ["Gilbert"]  # the identity was never absent
+
+    user = first.identity["user"]
+    second.forget()
+    starts_over(second, user)
+    starts_over(first, user)
 
 
 def test_storage_is_denied(visit: Visit) -> None:
@@ -249,7 +241,7 @@ def test_site_identity_required(windows: Windows, tmp_path: Path) -> None:
 
 
 def test_erased_while_the_page_is_open(visit: Visit, staff: Staff) -> None:
-    """The page forgets the person as soon as the node has found out."""
+    """The page forgets the person at once; if the event names no one, it reloads its data."""
     customer = visit.open()
     customer.say("stored")
     customer.sees("stored")
@@ -258,23 +250,21 @@ def test_erased_while_the_page_is_open(visit: Visit, staff: Staff) -> None:
     starts_over(customer, user)
     assert visit.traffic.received(ERASED) == [{"conversation": user}]
 
+    customer.say("anew")
+    customer.sees("anew")
+    user, wire = customer.identity["user"], visit.traffic.wires[-1]
 
-@pytest.mark.parametrize("who", ["this one", "somebody else"])
-def test_unspecified_erasure(visit: Visit, staff: Staff, who: str) -> None:
-    """The page reloads its data and continues if another user was erased."""
-    customer = visit.open()
-    customer.say("stored")
-    customer.sees("stored")
-    user = customer.identity["user"]
-    readings = len(visit.asked.proofs("getHistoryChat"))
-    if who == "this one":
-        staff.erase(user)
-    visit.traffic.wires[0].answer({"key": ERASED, "data": {"conversation": None}})
-    wait_for(customer, readings + 1, lambda: visit.asked.proofs("getHistoryChat"))
-    if who == "this one":
-        starts_over(customer, user)
-    else:
-        customer.sees("stored")
+    def report_unspecified_erasure() -> None:
+        readings = len(visit.asked.proofs("getHistoryChat"))
+        wire.answer({"key": ERASED, "data": {"conversation": None}})
+        wait_for(customer, readings + 1, lambda: visit.asked.proofs("getHistoryChat"))
+
+    report_unspecified_erasure()  # of another user
+    customer.sees("anew")
+    visit.traffic.lets_in = lambda _wire, event: event["key"] != ERASED
+    staff.erase(user)
+    report_unspecified_erasure()
+    starts_over(customer, user)
 
 
 def test_rejected_tickets(visit: Visit) -> None:

@@ -8,6 +8,7 @@ from playwright.sync_api import expect
 from tests.support.accounts import PASSWORD
 from tests.support.browser.sites import Widget, is_accessible, shop_and_cluster
 from tests.support.browser.staff import Staff
+from tests.support.processes import wait_until
 from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -25,11 +26,16 @@ def test_settings_apply_at_the_next_page_view(running, windows):
     account = {"name": Staff(cluster).hire("Greta", role=Role.ADMIN), "password": PASSWORD}
     headers = {"X-XSRF-Token": admin.post(f"{api}/sign-in", data=account).json()["data"]["xsrf"]}
 
+    def script():
+        return admin.get(f"{shop.chat}/widget.js").text()
+
+    def sightings():
+        return admin.get(f"{api}/sites/shop/status").json()["data"]["sightings"]
+
     def save(name, changes):
         body = {"changes": {"look.name": name, **changes}}
         assert admin.post(f"{api}/settings/site/shop", data=body, headers=headers).ok
-        while name not in admin.get(f"{shop.chat}/widget.js").text():  # until the test timeout
-            pass
+        wait_until(lambda: name in script(), "the new name", state=script)
 
     def visit():
         widget = Widget(windows.page(address))
@@ -37,7 +43,7 @@ def test_settings_apply_at_the_next_page_view(running, windows):
         return widget
 
     address = shop.origin + shop.page(lang="de-AT")
-    cached = admin.get(f"{shop.chat}/widget.js").text()
+    cached = script()
     save(
         "First name",
         {
@@ -55,9 +61,8 @@ def test_settings_apply_at_the_next_page_view(running, windows):
 
     widget = Widget(windows.page(address, prepare=use_cached))
     expect(widget.launcher).to_have_css("background-color", "rgb(0, 102, 51)")
-    while not (seen := admin.get(f"{api}/sites/shop/status").json()["data"]["sightings"]):
-        pass
-    assert [sighting["origin"] for sighting in seen] == [shop.origin]
+    wait_until(sightings, "a sighting", state=sightings)
+    assert [sighting["origin"] for sighting in sightings()] == [shop.origin]
 
     widget.launcher.click()
     expect(widget.frame.locator(".aside")).to_have_text(["Servus", "Gone fishing"])
