@@ -1,4 +1,4 @@
-"""Many customers, three agents on three nodes, and a node that dies: no customer is missed."""
+"""Many customers, agents on a node each, and a node that dies: no customer is missed."""
 
 from __future__ import annotations
 
@@ -107,9 +107,9 @@ class Day:
 
 
 @pytest.fixture
-def staff(tmp_path: Path) -> Iterator[Staff]:
-    """Start three nodes, of which one will die."""
-    with staffed(tmp_path, nodes=3) as staff:
+def staff(tmp_path: Path, nodes: int) -> Iterator[Staff]:
+    """Start the nodes, of which one will die."""
+    with staffed(tmp_path, nodes=nodes) as staff:
         yield staff
 
 
@@ -120,14 +120,14 @@ def thread() -> Iterator[LoopThread]:
         yield thread
 
 
-@pytest.mark.parametrize("count", [9, pytest.param(30, marks=pytest.mark.large)])
+@pytest.mark.parametrize(("nodes", "count"), [(2, 6), pytest.param(3, 30, marks=pytest.mark.large)])
 def test_no_waiting_customer_is_missed(
-    windows: Windows, staff: Staff, thread: LoopThread, count: int
+    windows: Windows, staff: Staff, thread: LoopThread, nodes: int, count: int
 ) -> None:
     """Every agent's "Waiting" list is exact at each step, and empty at the end."""
     windows.expect_outage()
     desks = {}
-    for node, name in enumerate(("Anna", "Ben", "Cleo")):
+    for node, name in enumerate(("Anna", "Ben", "Cleo")[:nodes]):
         desk = staff.desk(
             windows, staff.hire(name), node=node, prepare=partial(steer, node=staff.urls[node])
         )
@@ -141,7 +141,7 @@ def test_no_waiting_customer_is_missed(
     customers = [Customer(number) for number in range(1, count + 1)]
     by_name = {customer.name: customer for customer in customers}
     for number, customer in enumerate(customers):
-        thread.wait(customer.come(staff.urls[number % 3]))
+        thread.wait(customer.come(staff.urls[number % nodes]))
         thread.wait(customer.write())
         day.asked(customer)
         if (number + 1) % (count // 3) == 0:

@@ -83,7 +83,9 @@ def check_layout(place, ready):
         wait_until(lambda: not defects(), f"no defects in {place.url} at {size}", state=defects)
 
 
-@pytest.mark.parametrize("language", sorted({longest_language("common"), "ar", "th"}))
+@pytest.mark.parametrize(
+    "language", ["ar", "th", pytest.param(longest_language("common"), marks=pytest.mark.large)]
+)
 def test_customer_pages(windows, shop, staff, language):
     agent = staff.peer(windows, AGENT)
     widget = open_page(windows, shop.origin + shop.page(lang=language))
@@ -189,16 +191,13 @@ def test_arrow_keys_popovers_icons_and_names_from_right_to_left(windows, staff):
 
 
 @pytest.mark.parametrize("language", ["ar"])
-@pytest.mark.parametrize(
-    ("style", "defect"),
-    [
+def test_defects_are_detected(windows):
+    page = windows.page("about:blank")
+    for style, defect in (
         ("width: 9px; overflow: hidden", "cut off"),
         ("margin-inline-start: -9em", "off screen"),
         ("height: 0", "overlap"),
         ("margin-left: 9px", "not mirrored"),
-    ],
-)
-def test_defects_are_detected(windows, style, defect):
-    page = windows.page("about:blank")
-    page.set_content(f'<html dir="rtl"><div style="{style}">first</div><div>second</div>')
-    assert [found.split(":")[0] for found in page.evaluate(FIND_DEFECTS)] == [defect]
+    ):
+        page.set_content(f'<html dir="rtl"><div style="{style}">first</div><div>second</div>')
+        assert [found.split(":")[0] for found in page.evaluate(FIND_DEFECTS)] == [defect], style
