@@ -42,16 +42,8 @@ def fetch(page, path):
     return page.evaluate("async (path) => (await (await fetch(path)).json()).data", path)
 
 
-def test_failing_deliveries_show_a_warning(windows, shop):
-    page = open_as(windows, shop, "Greta", "/settings/alerts")
-    body = page.evaluate("async () => (await fetch('/api/alerts/duty')).json()")
-    body["data"]["failing"] = ["mail"]
-    page.route("**/api/alerts/duty", lambda route: route.fulfill(json=body))
-    page.reload()
-    expect(page.get_by_text("Alert e-mails aren't getting through")).to_be_visible()
-
-
 def test_admin_edits_the_steps_and_turns_on_a_device(windows, shop):
+    """The page warns while alerts reach no one, are paused or fail."""
     page = open_as(windows, shop, "Greta", "/settings/alerts")
     unreachable = page.get_by_text("Alerts don't reach anyone yet")
     expect(unreachable).to_be_visible()
@@ -90,6 +82,12 @@ def test_admin_edits_the_steps_and_turns_on_a_device(windows, shop):
     expect(page.get_by_text("Greta has paused alerts until")).to_be_visible()
     page.get_by_label("Pause alerts").select_option(label="Not paused")
     expect(page.get_by_text(re.compile(r"Greta.* on duty\.$"))).to_be_visible()
+
+    body = page.evaluate("async () => (await fetch('/api/alerts/duty')).json()")
+    body["data"]["failing"] = ["mail"]
+    page.route("**/api/alerts/duty", lambda route: route.fulfill(json=body))
+    page.reload()
+    expect(page.get_by_text("Alert e-mails aren't getting through")).to_be_visible()
 
 
 def test_agent_manages_alerts_on_the_profile_page(windows, shop):

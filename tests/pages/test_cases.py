@@ -14,6 +14,7 @@ from tests.pages.traffic import wait_for
 from tests.support.browser.pages import CustomerPage, DeskPage, Windows
 from tests.support.browser.staff import Staff, staffed
 from tests.support.browser.timers import TOAST_MS, hold_timers
+from zmqchat.protocol.client_events import Key
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -38,7 +39,7 @@ ZOE, YAN = "Zoe Trail", "Yan Trail"
 
 def test_two_agents_share_the_work(windows: Windows, staff: Staff) -> None:
     """The longest-waiting customer is listed first; both agents see assignments and notes."""
-    zoe = new_customer(windows, staff.urls[0], ZOE, "my tent leaks")
+    zoe = windows.peers.customer(staff.urls[0], ZOE, "my tent leaks")
     windows.peers.customer(staff.urls[1], YAN, "do you ship to Norway?").close()
     anna = staff.desk(windows, staff.hire("Anna"))
     account = staff.hire("Boris")
@@ -60,7 +61,7 @@ def test_two_agents_share_the_work(windows: Windows, staff: Staff) -> None:
     note = anna.note
     anna.draft_note("a regular of ours")
     note.press("Shift+Enter")
-    note.press_sequentially("since 2019")
+    anna.page.keyboard.insert_text("since 2019")
     note.press("Enter")
     expect(note).to_have_value("")
     boris.open_tab("All")
@@ -76,7 +77,7 @@ def test_two_agents_share_the_work(windows: Windows, staff: Staff) -> None:
     expect(rows(boris).first).to_contain_text(ZOE)
     boris.say("a new one is on its way")
     zoe.sees("a new one is on its way")
-    expect(zoe.page.get_by_role("log")).not_to_contain_text("regular")
+    assert "regular" not in str([zoe.received(key) for key in Key])
     boris.act("Done")
     boris.open_tab("Mine")
     expect(boris.person(ZOE)).to_have_count(0)
@@ -106,23 +107,11 @@ def test_customer_who_writes_by_rest_has_a_display_name(windows: Windows, staff:
     expect(rows(desk).filter(has_text="where is my order?")).to_contain_text("Rita Rest")
 
 
-def test_assigning_to_a_colleague_who_is_away(windows: Windows, staff: Staff) -> None:
-    """All agents see the assignee, and that another agent needs to answer."""
-    windows.peers.customer(staff.urls[0], "Olga Trail", "hello").close()
-    staff.hire("Cleo")
-    anna = staff.desk(windows, staff.hire("Anna"))
-    anna.open_tab("Waiting")
-    anna.page.set_viewport_size(TALL)
-    anna.select("Olga Trail")
-    anna.assign("Cleo")
-    anna.return_to("Olga Trail")
-    anna.open_tab("Waiting")
-    expect(anna.page.locator("#case-whose")).to_have_text("With Cleo (away)")
-    expect(anna.person("Olga Trail")).to_contain_text("Cleo (away)")
+def test_assigning_by_keyboard_to_a_colleague_who_is_away(windows: Windows, staff: Staff) -> None:
+    """Keys pressed while the panel loads go to its search field, not to the customer.
 
-
-def test_assigning_by_keyboard(windows: Windows, staff: Staff) -> None:
-    """Keys pressed while the panel loads go to its search field, not to the customer."""
+    All agents then see the assignee, and that another agent needs to answer.
+    """
     kay = windows.peers.customer(staff.urls[0], "Kay Trail", "hello")
     staff.hire("Yusuf")
     anna = staff.desk(windows, staff.hire("Anna"))
@@ -139,19 +128,23 @@ def test_assigning_by_keyboard(windows: Windows, staff: Staff) -> None:
     )
     anna.page.keyboard.press("Enter")
     anna.return_to("Kay Trail")
-    expect(anna.page.locator("#case-whose")).to_contain_text("With Yusuf")
+    expect(anna.page.locator("#case-whose")).to_have_text("With Yusuf (away)")
     expect(anna.box).to_have_value("a draft")
     assert "a draft" not in kay.texts()
+    anna.open_tab("Waiting")
+    anna.page.set_viewport_size(TALL)
+    expect(anna.person("Kay Trail")).to_contain_text("Yusuf (away)")
 
 
+@pytest.mark.parametrize("agents", [2, pytest.param(3, marks=pytest.mark.large)])
 def test_next_customer_skips_those_being_viewed(
-    windows: Windows, tmp_path_factory: pytest.TempPathFactory
+    windows: Windows, tmp_path_factory: pytest.TempPathFactory, agents: int
 ) -> None:
     """Agents get different customers, and see each other in the list."""
     with staffed(tmp_path_factory.mktemp("next")) as staff:  # no other customers wait
         for name in ("Uma Next", "Una Next", "Udo Next"):
             windows.peers.customer(staff.urls[0], name, "hello").close()
-        desks = [staff.desk(windows, staff.hire(name)) for name in ("Anna", "Ben", "Cleo")]
+        desks = [staff.desk(windows, staff.hire(name)) for name in ("Anna", "Ben", "Cleo")[:agents]]
         for desk in desks:
             desk.open_tab("Waiting")
             expect(desk.person("Udo Next")).to_be_visible()
@@ -288,17 +281,14 @@ def test_agent_must_send_mail_manually_without_a_mail_server(
     windows: Windows, staff: Staff
 ) -> None:
     """Applies to customers who left an address; a reload closes nothing."""
-    ina = new_customer(windows, staff.urls[0], "Ina Peak", "hello")
-    ina.open_contact_form()
-    ina.page.locator("#reach-email").fill("ina@example.com")
-    ina.page.locator("#reach-email").press("Enter")
-    expect(ina.page.locator("#reach")).to_be_hidden()
+    ina = windows.peers.customer(staff.urls[0], "Ina Peak", "hello")
+    ina.request(f"/api/customers/{ina.user}", {"email": "ina@example.com"})
     desk = staff.desk(windows, staff.hire("Anna"))
     desk.select("Ina Peak")
     address = desk.page.locator("#no-mail").get_by_role("link", name="ina@example.com")
     expect(desk.page.locator("#customer-details")).to_contain_text("ina@example.com")
     expect(address).to_be_hidden()
-    ina.page.close()
+    ina.close()
     expect(address).to_be_visible()
     desk.page.reload()
     expect(desk.selected).to_have_text("Ina Peak")

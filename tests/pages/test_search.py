@@ -10,6 +10,7 @@ from playwright.sync_api import Route, expect
 from tests.pages.traffic import disable_timeouts, wait_for
 from tests.support.browser.pages import DeskPage, Windows
 from tests.support.browser.search import SearchBox
+from tests.support.browser.staff import Staff
 from tests.support.processes import wait_until
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -26,12 +27,24 @@ def numbers(count: int) -> list[str]:
 
 
 def test_a_word_of_two_characters(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """The hit is highlighted and opens the message; Escape returns to the lists."""
+    """Enter in an IME does not search. The hit is highlighted and opens the message.
+
+    Escape returns to the lists.
+    """
     windows.peers.customer(urls[1], "Wei", "我在北京工作", "and something else")
     windows.peers.customer(urls[1], "Xaver", "hello")
     desk.select("Xaver")
     search = SearchBox(desk.page)
-    search.find("北京")
+    keyboard = desk.page.context.new_cdp_session(desk.page)
+    search.field.focus()
+    at = {"selectionStart": 7, "selectionEnd": 7}
+    keyboard.send("Input.imeSetComposition", {"text": "beijing", **at})
+    search.field.press("Enter")
+    expect(search.result).to_be_hidden()
+    expect(search.field).to_have_value("beijing")
+    keyboard.send("Input.insertText", {"text": "北京"})
+    expect(search.result).to_be_visible()
+
     expect(search.status).to_have_text("1 result")
     expect(search.hit("我在北京工作").locator("mark")).to_have_text("北京")
     expect(search.hit("我在北京工作")).to_contain_text("Wei")
@@ -47,35 +60,29 @@ def test_a_word_of_two_characters(windows: Windows, urls: list[str], desk: DeskP
     expect(desk.person("Wei")).to_be_visible()
 
 
-def test_customer_is_found_by_email_address(
-    windows: Windows, urls: list[str], desk: DeskPage
-) -> None:
-    """The address is searchable shortly after it was entered, and opens the conversation."""
-    customer = windows.peers.customer(urls[1], "Tomas", "hello from Tomas")
-    customer.request("/api/customers/Tomas", {"email": "T.Meier@example.com"})
-    search = SearchBox(desk.page)
+def wait_for_hit(search: SearchBox, query: str, text: str) -> None:
+    """Repeat a query until the index has caught up."""
 
     def is_found() -> bool:
         search.field.clear()
-        search.find("t.meier@example.com")
-        return search.hit("T.Meier@example.com").count() == 1
+        search.find(query)
+        return search.hit(text).count() == 1
 
-    wait_until(is_found, "the customer is found", state=search.status.inner_text)
+    wait_until(is_found, f"{query!r} to find {text!r}", state=search.status.inner_text)
+
+
+def test_customer_details_are_searchable(windows: Windows, staff: Staff) -> None:
+    """A name narrows a word down; a new e-mail address is found and opens the conversation."""
+    customer = windows.peers.customer(staff.urls[1], "Tomas Becker", "my tent leaks")
+    desk = staff.desk(windows, staff.hire("Sina"))
+    search = SearchBox(desk.page)
+    wait_for_hit(search, "becker tent", "my tent leaks")
+
+    customer.request(f"/api/customers/{customer.user}", {"email": "T.Meier@example.com"})
+    wait_for_hit(search, "t.meier@example.com", "T.Meier@example.com")
     expect(search.status).to_have_text("1 result")
     search.hit("Tomas").click()
-    expect(desk.bubble("hello from Tomas")).to_be_visible()
-
-
-def test_message_is_found_by_a_name_and_a_word(windows, staff) -> None:
-    windows.peers.customer(staff.urls[0], "Anna Becker", "my tent leaks")
-    search = SearchBox(staff.desk(windows, staff.hire("Sina")).page)
-
-    def is_found() -> bool:
-        search.field.clear()
-        search.find("becker tent")
-        return search.hit("my tent leaks").count() == 1
-
-    wait_until(is_found, "the message is found", state=search.status.inner_text)
+    expect(desk.bubble("my tent leaks")).to_be_visible()
 
 
 def test_hit_on_an_old_message(windows: Windows, urls: list[str]) -> None:
@@ -141,33 +148,45 @@ def test_enter_waits_for_the_latest_query(
     assert len(held) == 2
 
 
-def test_names_are_found_without_the_server(windows: Windows, urls: list[str]) -> None:
-    """Parts of names match, ignoring case and accents; an exact match comes first."""
-    for name in ("Müller", "Müllerova", "王小明"):
-        windows.peers.customer(urls[1], name, "hello")
-    desk = windows.desk(urls[0])
-    desk.page.route("**/api/search*", lambda _: None)
-    search = SearchBox(desk.page)
-    for text, name in (("mULLER", "Müller"), ("llerov", "Müllerova"), ("小", "王小明")):
-        search.open_first(text)
-        expect(desk.selected).to_have_text(name)
+def test_labels_and_names_are_found(windows: Windows, urls: list[str]) -> None:
+    """A label lists its conversations. Names are found without the server.
 
-
-def test_a_label_lists_its_conversations(windows: Windows, urls: list[str]) -> None:
-    for name in ("Lars", "Lena"):
+    Parts of names match, ignoring case and accents; an exact match comes first.
+    """
+    for name in ("Lars", "Müller", "Müllerova", "王小明"):
         windows.peers.customer(urls[1], name, "hello")
     agent = windows.peers.agent(urls[1])
     label = agent.request("/api/labels", {"name": "Warranty"})
     agent.request("/api/conversations/Lars/labels", {"add": [label["id"]]})
     desk = windows.desk(urls[0])
+    search = SearchBox(desk.page)
+    desk.page.route("**/api/search*", lambda _: None)
+    for text, name in (("mULLER", "Müller"), ("llerov", "Müllerova"), ("小", "王小明")):
+        search.open_first(text)
+        expect(desk.selected).to_have_text(name)
+
+    desk.page.unroute("**/api/search*")
+    search.field.clear()
     expect(desk.person("Lars")).to_contain_text("Warranty")
-    SearchBox(desk.page).open_first("warr")
+    search.open_first("warr")
     expect(desk.page.locator("#all-panel .person")).to_have_count(1)
     expect(desk.person("Lars")).to_be_visible()
 
 
+def refusing(status: int, error: str, asked: list[str]) -> Callable[[Route], None]:
+    def refuse(route: Route) -> None:
+        asked.append(route.request.url)
+        answer = {"code": 0, "msg": "", "data": None, "error": error}
+        route.fulfill(status=status, json=answer, headers={"Access-Control-Allow-Origin": "*"})
+
+    return refuse
+
+
 def test_search_errors_are_shown(windows: Windows, desk: DeskPage) -> None:
-    """A retry is offered; an empty result is not an error."""
+    """An outage offers a retry; an empty result is not an error.
+
+    Words that are too common are not retried on another node, whether rejected or timed out.
+    """
     windows.expect_outage()
     search = SearchBox(desk.page)
     search.find("nobody ever said this")
@@ -175,37 +194,19 @@ def test_search_errors_are_shown(windows: Windows, desk: DeskPage) -> None:
     search.find("a")
     expect(search.status).to_have_text("Type at least two letters to search messages and notes.")
 
-    def down(route: Route) -> None:
-        answer = {"code": 0, "msg": "", "data": None, "error": "unavailable"}
-        route.fulfill(status=503, json=answer, headers={"Access-Control-Allow-Origin": "*"})
-
-    desk.page.route("**/api/search*", down)
+    desk.page.route("**/api/search*", refusing(503, "unavailable", []))
     search.find("nobody")
     expect(search.status).to_have_text("No server answers; please try again.")
     desk.page.unroute("**/api/search*")
     search.result.get_by_role("button", name="Try again").click()
     expect(search.status).to_have_text("No results")
 
-
-def test_words_that_are_too_common(windows: Windows, desk: DeskPage) -> None:
-    """The query is not retried on another node, whether it is rejected or times out."""
-    windows.expect_outage()
     asked: list[str] = []
-    search = SearchBox(desk.page)
-
-    def refusing(status: int, error: str) -> Callable[[Route], None]:
-        def refuse(route: Route) -> None:
-            asked.append(route.request.url)
-            answer = {"code": 0, "msg": "", "data": None, "error": error}
-            route.fulfill(status=status, json=answer, headers={"Access-Control-Allow-Origin": "*"})
-
-        return refuse
-
     for status, error, text in (
         (422, "too_common", "Add another word"),
         (503, "query_timeout", "the database took too long"),
     ):
-        desk.page.route("**/api/search*", refusing(status, error))
+        desk.page.route("**/api/search*", refusing(status, error, asked))
         search.open_first("the")
         expect(search.status).to_contain_text(text)
         desk.page.unroute("**/api/search*")
@@ -217,16 +218,3 @@ def test_words_that_are_too_common(windows: Windows, desk: DeskPage) -> None:
     desk.page.clock.fast_forward(20_000)
     expect(search.status).to_contain_text("Add another word")
     assert len(asked) == 3
-
-
-def test_ime_enter_does_not_search(desk: DeskPage) -> None:
-    search = SearchBox(desk.page)
-    keyboard = desk.page.context.new_cdp_session(desk.page)
-    search.field.focus()
-    at = {"selectionStart": 4, "selectionEnd": 4}
-    keyboard.send("Input.imeSetComposition", {"text": "shang", **at})
-    search.field.press("Enter")
-    expect(search.result).to_be_hidden()
-    expect(search.field).to_have_value("shang")
-    keyboard.send("Input.insertText", {"text": "上海"})
-    expect(search.result).to_be_visible()

@@ -7,8 +7,8 @@ from playwright.sync_api import Locator, Page, expect
 
 from tests.pages.test_appearance import PHONE, is_accessible
 from tests.pages.test_i18n import OWN_NAMES, UNMARKED, is_time, mark_words
-from tests.support.browser.pages import Windows
-from tests.support.browser.staff import Staff, click_sign_out, fill_in
+from tests.support.browser.pages import Prepare, Windows
+from tests.support.browser.staff import Staff
 from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -19,12 +19,16 @@ def colleague(page: Page, account: str) -> Locator:
     return page.locator(".colleague").filter(has=page.get_by_text(account, exact=True))
 
 
-def open_team(windows: Windows, staff: Staff, name: str) -> Page:
-    """Sign in and follow the desk's link to the team page."""
-    desk = staff.desk(windows, name).page
-    desk.locator("header").get_by_role("link", name="Team").click()
-    expect(desk.get_by_role("button", name="Invite a colleague")).to_be_visible()
-    return desk
+def open_team(windows: Windows, staff: Staff, name: str, prepare: Prepare | None = None) -> Page:
+    """Sign in and open the team page, without loading another page first."""
+
+    def sign_in(page: Page) -> None:
+        link = {"link": staff.link(name)}
+        expect(page.request.post(f"{staff.urls[0]}/api/sign-in", data=link)).to_be_ok()
+        if prepare is not None:
+            prepare(page)
+
+    return windows.page(f"{staff.urls[0]}/team", prepare=sign_in)
 
 
 def invite(page: Page, name: str, account: str) -> None:
@@ -37,7 +41,8 @@ def invite(page: Page, name: str, account: str) -> None:
 
 def test_colleague_from_invitation_to_deactivation(windows: Windows, staff: Staff) -> None:
     """They join by link on another node, are listed as online, and lose access once disabled."""
-    page = open_team(windows, staff, staff.hire("Ida", role=Role.ADMIN))
+    page = staff.desk(windows, staff.hire("Ida", role=Role.ADMIN)).page
+    page.locator("header").get_by_role("link", name="Team").click()
     invite(page, "Rosa", "rosa-team")
     row = colleague(page, "rosa-team")
     expect(row).to_contain_text("Invited")
@@ -88,13 +93,13 @@ def test_names_roles_and_forgotten_passwords(windows: Windows, staff: Staff) -> 
     row.get_by_role("button", name="New link").click()
     dialog.get_by_role("button", name="Create link").click()
     link = dialog.get_by_role("textbox").input_value()
-    his = windows.page(link.replace("#", "?next=/desk#"))  # skips the first start
+    his = windows.page(link.replace("#", "?next=/profile#"))  # skips the first start
     his.get_by_label("New password").fill("another password")
     his.get_by_role("button", name="Save and continue").click()
-    click_sign_out(his)
-    his.wait_for_url("**/sign-in**")
-    fill_in(his, name, "another password")
-    his.wait_for_url("**/desk")
+    his.wait_for_url(f"{staff.urls[0]}/profile")
+    page.context.clear_cookies()
+    credentials = {"name": name, "password": "another password"}
+    expect(page.request.post(f"{staff.urls[0]}/api/sign-in", data=credentials)).to_be_ok()
 
 
 def test_team_page_is_for_admins(windows: Windows, staff: Staff) -> None:
@@ -112,8 +117,7 @@ def test_team_page_is_accessible_and_fully_translated(windows: Windows, staff: S
     """With its dialogs, on a screen and on a phone."""
     staff.disable(staff.hire("Eva"))
     name = staff.hire("Ida", role=Role.ADMIN)
-    address = f"{staff.urls[0]}/sign-in?next=/team#link={staff.link(name)}"
-    page = windows.page(address, prepare=mark_words)
+    page = open_team(windows, staff, name, mark_words)
     expect(page.locator("#disabled-list .colleague").first).to_be_visible()
     is_accessible(page)
     names = page.locator(".colleague :is(.name, .account, .avatar)").all_text_contents()

@@ -17,6 +17,7 @@ from tests.pages.test_settings import (
     open_as,
     stored,
 )
+from tests.pages.test_team import open_team
 from tests.support.browser.staff import staffed
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -27,10 +28,6 @@ def shop(tmp_path, windows):
     windows.expect_outage()  # browsers log rejected requests
     with staffed(tmp_path, nodes=1) as staff:
         yield staff
-
-
-def sign_in(windows, shop, user):
-    return windows.page(f"{shop.urls[0]}/sign-in?next=/team#link={shop.link(user)}")
 
 
 def create_team(page, name):
@@ -76,8 +73,7 @@ def test_admin_sets_up_a_team_and_its_lead_manages_it(windows, shop):
     expected = {"default_team": team, "visibility": "teams", "auto_assign": True, "max_open": 3}
     assert expected.items() <= stored(page, "routing").items()
 
-    lead = sign_in(windows, shop, anna)
-    lead.set_viewport_size(PHONE)
+    lead = open_team(windows, shop, anna, lambda page: page.set_viewport_size(PHONE))
     add_member(lead, ben)
     expect(lead.locator(".colleague", has_text="Ben")).to_contain_text("Français")
     expect(lead.locator("main").get_by_role("button")).to_have_count(2)  # add, and remove Ben
@@ -109,7 +105,7 @@ def test_auditor_reads_the_log(windows, shop):
         "async () => { for (let n = 0; n < 31; n++) await fetch(`/api/search?q=wool${n}`); }"
     )
 
-    auditor = sign_in(windows, shop, ada)
+    auditor = open_team(windows, shop, ada)
     auditor.get_by_role("link", name="Read log").and_(auditor.locator("main a")).click()
     click(auditor, "Show older entries")
     expect(auditor.locator(".entries li").last).to_contain_text("Greta searched for “wool0”")

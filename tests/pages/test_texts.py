@@ -27,6 +27,14 @@ LINKS = {
 }
 ANCHORS = """(messages) => messages.map((message) => [...message.querySelectorAll("a")].map((a) =>
     ({ innerText: a.innerText, target: a.target, rel: a.rel, href: a.getAttribute("href") })))"""
+TIME_BRACKETS = """async () => {
+    const { linkify } = await import("/pages/chat/links.js");
+    const begin = performance.now();
+    for (const letter of [")", "(", ".", "]", "%", "http://"]) {
+        linkify("http://x/" + letter.repeat(300_000 / letter.length));
+    }
+    return performance.now() - begin;
+}"""
 
 
 def test_links(windows: Windows, urls: list[str]) -> None:
@@ -46,22 +54,7 @@ def test_links(windows: Windows, urls: list[str]) -> None:
     non_ascii = stored.locator("a", has_text="müller")
     expect(non_ascii).to_have_attribute("href", "https://xn--mller-kva.example/l%C3%B6we?x=1")
     expect(non_ascii).to_have_attribute("title", "xn--mller-kva.example")
-
-
-def test_a_text_of_nothing_but_brackets_is_quick(windows: Windows, urls: list[str]) -> None:
-    """Link detection takes linear time."""
-    customer = windows.customer(urls[0])
-    took_ms = customer.page.evaluate(
-        """async () => {
-            const { linkify } = await import("/pages/chat/links.js");
-            const begin = performance.now();
-            for (const letter of [")", "(", ".", "]", "%", "http://"]) {
-                linkify("http://x/" + letter.repeat(300_000 / letter.length));
-            }
-            return performance.now() - begin;
-        }"""
-    )
-    assert took_ms < 10_000
+    assert customer.page.evaluate(TIME_BRACKETS) < 10_000, "link detection must take linear time"
 
 
 LONG_TEXTS = (

@@ -9,6 +9,7 @@ from tests.pages.traffic import disable_timeouts
 from tests.support.browser.pages import Windows
 from tests.support.browser.sites import (
     DENY_FRAMES,
+    SECRET,
     Shop,
     Widget,
     open_page,
@@ -64,18 +65,6 @@ def test_page_without_identify_hides_the_previous_users_conversation(
     assert "shop:9" not in "".join(widget.page.evaluate("Object.values(localStorage)"))
 
 
-def test_invalid_site_token(windows: Windows, shop: Shop) -> None:
-    """The host page is notified and can supply a valid one."""
-    windows.expect_outage()  # the browser logs the rejection as a console error
-    bad = who("5", "Wei", secret="x" * 32)
-    widget = open_page(windows, shop.origin + shop.page(f'zmqchat("identify", {bad})'))
-    (error,) = widget.wait_for("error")
-    assert error["code"] == "unauthenticated"
-    widget.page.evaluate(f'zmqchat("identify", {who("5", "Wei")})')
-    widget.launcher.click()
-    expect(widget.frame.locator("#who")).to_have_text("Wei")
-
-
 END_IDENTITY = """() => {
     const key = Object.keys(localStorage).find((key) => key.endsWith("zmqchat-identity"));
     const identity = JSON.parse(localStorage[key]);
@@ -121,19 +110,27 @@ def test_expired_identity(windows: Windows, shop: Shop) -> None:
     expect(widget.frame.get_by_text("What you wrote here before is gone.")).to_have_count(0)
 
 
-def test_an_identity_that_could_not_be_renewed(windows: Windows, shop: Shop) -> None:
-    """Reconnecting renews it as soon as a node responds."""
-    windows.expect_outage()
-    widget = open_page(windows, shop.origin + shop.page(f'zmqchat("identify", {who("21", "Zoe")})'))
+def test_recovery_from_a_refused_identity(windows: Windows, shop: Shop) -> None:
+    """The host page can replace an invalid token; reconnecting repeats a refused renewal."""
+    windows.expect_outage()  # the browser logs the rejection as a console error
+    bad, good = (
+        f'zmqchat("identify", {who("5", "Wei", secret=key)})' for key in ("x" * 32, SECRET)
+    )
+    widget = open_page(windows, shop.origin + shop.page(bad))
+    (error,) = widget.wait_for("error")
+    assert error["code"] == "unauthenticated"
+    widget.page.evaluate(good)
     widget.launcher.click()
+    expect(widget.frame.locator("#who")).to_have_text("Wei")
     widget.say("still me")
+
     widget.page.evaluate(END_IDENTITY)
     refusal = {"code": 0, "msg": "too many", "error": "rate_limited"}
     headers = {"Access-Control-Allow-Origin": "*"}
     widget.page.route(
         "**/api/identity", lambda route: route.fulfill(status=429, json=refusal, headers=headers)
     )
-    widget.page.reload()
+    widget.page.goto(shop.origin + shop.page(good))
     widget.wait_for("error")
     expect(widget.status).to_have_text("Disconnected: signed out")
     again = widget.frame.locator("#reconnect")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import signal
 from pathlib import Path
 
@@ -10,13 +11,15 @@ from playwright.sync_api import Route, expect
 
 from tests.pages.traffic import wait_for
 from tests.support.browser.pages import PHONE_WIDTH_PX, ChatPage, Windows
+from tests.support.browser.peers import Peer
 from tests.support.browser.sites import (
+    AGENT,
     Shop,
     is_accessible,
     open_page,
     shop_and_cluster,
-    signed_in_desk,
 )
+from tests.support.browser.staff import Staff
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -36,6 +39,13 @@ def test_a_slow_network(windows: Windows, shop: Shop) -> None:
     expect(widget.cover).to_be_hidden()
 
 
+def agent_at_second_node(windows: Windows, staff: Staff) -> Peer:
+    """Connect the agent, retrying while the node still names the dead one."""
+    while True:
+        with contextlib.suppress(OSError):
+            return windows.peers.agent(staff.urls[1], staff.link(AGENT))
+
+
 def test_the_node_is_killed(windows: Windows, tmp_path: Path) -> None:
     """The widget fails over when the node that served it dies."""
     windows.pool = None  # a cached widget.js would list another cluster's nodes
@@ -49,10 +59,8 @@ def test_the_node_is_killed(windows: Windows, tmp_path: Path) -> None:
         widget.box.press("Enter")
         expect(widget.status).to_have_attribute("data-node", "n2")
         widget.sees("meanwhile")
-        widget.launcher.click()
-        desk = signed_in_desk(windows, cluster.urls[1])
-        desk.page.get_by_text("meanwhile").first.click()
-        desk.say("still here")
+        widget.close()
+        agent_at_second_node(windows, Staff(cluster)).say("still here", to=widget.user)
         widget.is_labelled("Open chat, 1 unread")
         widget.launcher.click()
         widget.sees("still here")
