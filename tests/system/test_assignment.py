@@ -121,7 +121,11 @@ def check_history(database, agents, expected_teams):
 
 
 @pytest.mark.long
-async def test_a_simulated_day(tmp_path, monkeypatch):
+@pytest.mark.parametrize(
+    ("staff", "customers"), [(12, 100), pytest.param(30, 300, marks=pytest.mark.large)]
+)
+async def test_a_simulated_day(tmp_path, monkeypatch, staff, customers):
+    """Twelve agents are the fewest that give every team each kind of interruption."""
     # Unlike real clients, the simulated ones do not retry when a busy machine delays a query.
     monkeypatch.setattr("zmqchat.chat.heads.OPEN_TIMEOUT_S", PATIENCE_S)
     monkeypatch.setattr("zmqchat.store.database.WRITE_TIMEOUT_S", PATIENCE_S)
@@ -130,7 +134,7 @@ async def test_a_simulated_day(tmp_path, monkeypatch):
     teams, closing_time, entrance = itertools.cycle(ROUTES), asyncio.Event(), asyncio.Semaphore(3)
     interruptions = itertools.cycle([Agent.fall_asleep, Agent.lose_connection, Agent.take_break])
     async with two_nodes(tmp_path, visibility="teams", **routing) as nodes:
-        agents = [await Agent.hire(nodes[n % 2], f"agent{n}", next(teams)) for n in range(30)]
+        agents = [await Agent.hire(nodes[n % 2], f"agent{n}", next(teams)) for n in range(staff)]
         await asyncio.gather(*(agent.connect() for agent in agents))
         assert all(admin.node.services.chat.hub.agents for admin in nodes)
         with contextlib.closing(sqlite3.connect(tmp_path / "chat.db")) as database:
@@ -141,7 +145,7 @@ async def test_a_simulated_day(tmp_path, monkeypatch):
                     shifts.create_task(agent.work(next(interruptions), closing_time))
                 day = [
                     visit(nodes[n % 2].url, next(teams), random.Random(n), entrance)
-                    for n in range(300)
+                    for n in range(customers)
                 ]
                 visits = asyncio.gather(*map(shifts.create_task, day))
                 await supervise(database, agents, visits)

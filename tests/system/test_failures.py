@@ -57,6 +57,6 @@ async def test_users_of_a_frozen_node_are_unknown_until_it_resumes(
 
 def test_a_crowd_that_loses_its_node_comes_back_unnoticed(tmp_path: Path) -> None:
     """All clients reconnect before an agent sees any of them offline."""
-    program = (sys.executable, "-m", "tests.tools.restarts", "storm")
+    program = (sys.executable, "-m", "tests.tools.restarts", "storm", "--within=1")
     with Process(tmp_path / "log", [*program, "--arriving=100", "--returning=100"]) as storm:
         assert storm.wait() == 0, storm.output_tail

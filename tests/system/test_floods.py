@@ -257,8 +257,12 @@ def tls_prefixes() -> tuple[bytes, bytes]:
 
 
 @pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
-async def test_abandoned_tls_handshakes(tmp_path: Path) -> None:
-    """Memory is bounded for any number of addresses, and new clients are still served."""
+@pytest.mark.parametrize("sources", [16, pytest.param(40, marks=pytest.mark.large)])
+async def test_abandoned_tls_handshakes(tmp_path: Path, sources: int) -> None:
+    """Memory is bounded for any number of addresses, and new clients are still served.
+
+    Sixteen addresses send 87 MiB of unfinished handshakes, which is more than a node may keep.
+    """
     make_authority(tmp_path, "server")
     tls = {"cert": f"{tmp_path}/server.pem", "key": f"{tmp_path}/server.key"}
     beginnings = tls_prefixes()
@@ -268,7 +272,7 @@ async def test_abandoned_tls_handshakes(tmp_path: Path) -> None:
         address = (str(parts.hostname), int(parts.port or 0))
         grown, before = [], process.rss_kib()
         with contextlib.ExitStack() as stack:
-            for number in range(40):
+            for number in range(sources):
                 for one in await half_open(address, f"127.0.0.{number + 2}", 100, *beginnings):
                     stack.callback(one.close)
                 assert await asyncio.to_thread(metric, url, "zmqchat_connections") <= 201
@@ -280,7 +284,7 @@ async def test_abandoned_tls_handshakes(tmp_path: Path) -> None:
         (url,) = cluster.urls
         grown = await flood(url, cluster.processes["n1"])
         assert max(grown) < MAX_GROWTH_KIB, grown
-        assert metric(url, 'zmqchat_limited_total{limit="half_open"}') >= 3800
+        assert metric(url, 'zmqchat_limited_total{limit="half_open"}') >= 100 * sources - 200
 
 
 async def test_password_guessing_does_not_lock_out_a_known_browser(tmp_path: Path) -> None:
@@ -314,7 +318,8 @@ async def test_password_guessing_does_not_lock_out_a_known_browser(tmp_path: Pat
         assert await sign_in_after_guesses(cluster.urls[0], cookie) == 200
 
 
-async def test_a_thousand_sign_ins(tmp_path: Path) -> None:
+@pytest.mark.parametrize("count", [300, pytest.param(1000, marks=pytest.mark.large)])
+async def test_a_flood_of_sign_ins(tmp_path: Path, count: int) -> None:
     """Only the guessing client is throttled, and few passwords are checked at all."""
     limits = {"customer": {"messages_per_s": 100}}
     auth = {"mode": "accounts"}
@@ -328,9 +333,9 @@ async def test_a_thousand_sign_ins(tmp_path: Path) -> None:
             statuses[(await ask(f"{url}/api/sign-in", body=body)).code] += 1
 
         async def flood(url: str) -> None:
-            for start in range(0, 1000, 20):
+            for start in range(0, count, 20):
                 await asyncio.gather(*(guess(url, start + number) for number in range(20)))
 
         await endure(cluster, flood, by_proof)
         assert statuses.keys() <= {401, 429}
-        assert statuses[429] > 900
+        assert statuses[429] > count - 100

@@ -14,9 +14,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from click.testing import CliRunner
 
 from tests.compat.releases import LAST, released
 from tests.support.processes import PATIENCE_S
+from tests.tools.bench.__main__ import main
 
 pytestmark = pytest.mark.long
 
@@ -124,15 +126,20 @@ def test_bare_echo_is_measured_as_baseline(tmp_path: Path) -> None:
     [
         (["--only", "windowed,nothing"], "'nothing' is not one of echo, windowed"),
         (["--rates", "500,fast"], "expected positive numbers such as 500,1000, got '500,fast'"),
-        (["--build", "nothing"], "expected a virtual environment or a commit"),
     ],
 )
-def test_bad_options_are_named(tmp_path: Path, options: list[str], said: str) -> None:
+def test_bad_options_are_named(options: list[str], said: str) -> None:
     """A wrong option ends with exit code 2 and says what was expected."""
-    with _bench(tmp_path, *options) as bench:
+    result = CliRunner().invoke(main, options)
+    assert result.exit_code == 2
+    assert said in result.stderr
+
+
+def test_an_unknown_build_is_named(tmp_path: Path) -> None:
+    with _bench(tmp_path, "--build", "nothing") as bench:
         _, errors = bench.communicate(timeout=PATIENCE_S)
     assert bench.returncode == 2
-    assert said in errors
+    assert "expected a virtual environment or a commit" in errors
 
 
 def test_sigterm_stops_servers_and_removes_folder(tmp_path: Path) -> None:

@@ -24,10 +24,9 @@ def test_changes_are_visible_everywhere_soon(nodes: int) -> None:
     assert figures.bytes_per_second < 26_000
 
 
-@pytest.mark.long
+@pytest.mark.large
 @pytest.mark.parametrize(
-    ("nodes", "seconds", "max_bytes_per_s"),
-    [(300, 12.0, 43_000), pytest.param(1000, 20.0, 65_000, marks=pytest.mark.large)],
+    ("nodes", "seconds", "max_bytes_per_s"), [(300, 12.0, 43_000), (1000, 20.0, 65_000)]
 )
 def test_large_cluster(nodes: int, seconds: float, max_bytes_per_s: int) -> None:
     """Changes propagate within 400 ms, with no false deaths; above 250 nodes, beats slow down."""
@@ -55,7 +54,7 @@ def test_frame_loss_causes_no_false_deaths(nodes: int, loss: float, seconds: flo
 @pytest.mark.long
 def test_frame_loss_without_relays_causes_false_deaths() -> None:
     """Negative control for the previous test."""
-    assert quiet(make_world(100, seed=2, loss=0.5, relays=0), 20.0).false_deaths > 0
+    assert quiet(make_world(100, seed=2, loss=0.5, relays=0), 10.0).false_deaths > 0
 
 
 @pytest.mark.parametrize("direct", [True, False])
