@@ -7,7 +7,6 @@ from playwright.sync_api import Page, expect
 
 from tests.pages.traffic import MESSAGE, Traffic
 from tests.support.browser.pages import PHONE_WIDTH_PX, CustomerPage, Windows
-from tests.support.browser.staff import Staff
 from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -33,129 +32,6 @@ def press_enter(customer: CustomerPage, key_code: int = IME_KEY) -> None:
     )
 
 
-def test_enter_and_shift_enter(customer: CustomerPage) -> None:
-    """Shift+Enter makes a new line, Enter sends unless the text is blank."""
-    customer.say("")
-    customer.say("  \n ")
-    customer.box.clear()
-    customer.box.press_sequentially("one")
-    customer.box.press("Shift+Enter")
-    customer.box.press_sequentially("two")
-    customer.box.press("Enter")
-    customer.sees("one\ntwo")
-    expect(customer.box).to_have_value("")
-    assert customer.texts() == ["one\ntwo"]
-
-
-def test_enter_that_picks_a_candidate(customer: CustomerPage) -> None:
-    """In Chrome's event order an Enter during composition does not send; the next one does."""
-    keyboard = customer.page.context.new_cdp_session(customer.page)
-    customer.box.evaluate(
-        """box => box.addEventListener("keydown", (event) => {
-            box.dataset.composing = String(event.isComposing);
-        })"""
-    )
-    for text in ("n", "ni", "ni h", "ni hao"):
-        at = {"selectionStart": len(text), "selectionEnd": len(text)}
-        keyboard.send("Input.imeSetComposition", {"text": text, **at})
-    keyboard.send(
-        "Input.dispatchKeyEvent",
-        {
-            "type": "rawKeyDown",
-            "key": "Enter",
-            "code": "Enter",
-            "windowsVirtualKeyCode": IME_KEY,
-        },
-    )
-    expect(customer.box).to_have_attribute("data-composing", "true")
-    expect(customer.box).to_have_value("ni hao")
-    keyboard.send("Input.insertText", {"text": "你好"})
-    expect(customer.box).to_have_value("你好")
-    assert customer.texts() == []
-    customer.box.press("Enter")
-    expect(customer.box).to_have_attribute("data-composing", "false")
-    customer.sees("你好")
-
-
-def test_enter_after_the_composition_ended(customer: CustomerPage) -> None:
-    """Safari ends the composition before the Enter that picks a candidate; it must not send."""
-    sent_at_once = customer.box.evaluate(
-        """box => {
-            const enter = { key: "Enter", keyCode: 229, bubbles: true, cancelable: true };
-            box.dispatchEvent(new CompositionEvent("compositionstart"));
-            box.value = "ㄋㄧˇ";
-            box.dispatchEvent(new CompositionEvent("compositionend"));
-            box.dispatchEvent(new KeyboardEvent("keydown", enter));
-            return box.value === "";
-        }"""
-    )
-    assert sent_at_once is False
-    assert customer.texts() == []
-    # The page's rule is about 50 ms by the browser's clock.
-    customer.page.evaluate("() => new Promise((resolve) => { setTimeout(resolve, 60); })")
-    press_enter(customer)  # some builds keep reporting 229; this is a real Enter
-    customer.sees("ㄋㄧˇ")
-
-
-def test_unflagged_enter_during_a_composition(customer: CustomerPage) -> None:
-    """An Enter between start and end of a composition does not send, whatever its flags."""
-    customer.box.evaluate(
-        """box => {
-            box.dispatchEvent(new CompositionEvent("compositionstart"));
-            box.value = "にほん";
-        }"""
-    )
-    press_enter(customer, key_code=13)
-    expect(customer.box).to_have_value("にほん")
-    customer.box.evaluate('box => box.dispatchEvent(new CompositionEvent("compositionend"))')
-    press_enter(customer, key_code=13)
-    customer.sees("にほん")
-
-
-def test_ime_enter_does_not_submit_the_name(windows: Windows, urls: list[str]) -> None:
-    customer = windows.customer(urls[0])
-    keyboard = customer.page.context.new_cdp_session(customer.page)
-    customer.name.focus()
-    at = {"selectionStart": 3, "selectionEnd": 3}
-    keyboard.send("Input.imeSetComposition", {"text": "wan", **at})
-    customer.name.press("Enter")
-    expect(customer.name).to_be_visible()
-    keyboard.send("Input.insertText", {"text": "王"})
-    customer.name.press("Enter")
-    expect(customer.page.get_by_text("You are 王")).to_be_visible()
-
-
-# As Safari does it: the composition ends before its Enter, which has only the key code 229.
-PICK = """(box) => {
-    const tell = (event) => box.dispatchEvent(event);
-    tell(new CompositionEvent("compositionstart", { bubbles: true }));
-    box.value += "tent";
-    tell(new InputEvent("input", { bubbles: true, isComposing: true }));
-    tell(new CompositionEvent("compositionend", { bubbles: true }));
-    tell(new KeyboardEvent("keydown",
-        { key: "Enter", keyCode: 229, bubbles: true, cancelable: true }));
-    return box.value;
-}"""
-
-
-def test_enter_that_picks_a_candidate_chooses_no_reply(windows: Windows, urls: list[str]) -> None:
-    """The saved replies open on every character that input methods produce for a slash."""
-    windows.peers.customer(urls[0], "Lin", "hello")
-    desk = windows.desk(urls[0])
-    reply = {"name": "tent", "en": "Tents are waterproof.", "zh": ""}
-    assert desk.page.request.post(f"{urls[0]}/api/replies?user=super_admin", data=reply).ok
-    desk.select("Lin")
-    for slash in "/／、":
-        desk.box.fill("")
-        desk.page.keyboard.insert_text(slash)
-        expect(desk.page.get_by_role("option", name="tent")).to_be_visible()
-        assert desk.box.evaluate(PICK) == f"{slash}tent"
-    # The page's rule is about 50 ms by the browser's clock.
-    desk.page.evaluate("() => new Promise((resolve) => { setTimeout(resolve, 60); })")
-    desk.box.press("Enter")
-    expect(desk.box).to_have_value("Tents are waterproof.")
-
-
 # For each form field: its id, and whether Enter can submit in each browser's event order.
 GUARDS = """() => [...document.querySelectorAll(
     "form input:not([type=file], [hidden]), form textarea")]
@@ -177,32 +53,109 @@ GUARDS = """() => [...document.querySelectorAll(
     })"""
 
 
-@pytest.mark.parametrize(
-    ("path", "fields"),
-    [
-        ("/", ["name", "rating-line", "reach-name", "reach-email", "text"]),
-        ("/desk", ["search-text", "text", "note-text"]),
-        (
-            "/sign-in",
-            [
-                "name",
-                "password",
-                "reset-name",
-                "reset-password",
-                "display-name",
-                "new-password",
-                "email",
-            ],
-        ),
-    ],
-)
-def test_every_field_is_guarded(
-    windows: Windows, urls: list[str], staff: Staff, path: str, fields: list[str]
-) -> None:
-    """An IME Enter submits no form on any page, in Chrome's or Safari's event order."""
-    node = staff.urls[0] if path == "/sign-in" else urls[0]
-    page = windows.page(f"{node}{path}")
+def are_guarded(page: Page, *fields: str) -> None:
+    """Assert that the page has these form fields, and that an IME Enter submits none of them."""
     assert page.evaluate(GUARDS) == [[name, True] for name in fields]
+
+
+def test_enter_that_picks_a_candidate(windows: Windows, urls: list[str]) -> None:
+    """In Chrome's event order it submits neither the name nor a message; the next Enter does."""
+    customer = windows.customer(urls[0])
+    are_guarded(customer.page, "name", "rating-line", "reach-name", "reach-email", "text")
+    keyboard = customer.page.context.new_cdp_session(customer.page)
+    customer.name.focus()
+    at = {"selectionStart": 3, "selectionEnd": 3}
+    keyboard.send("Input.imeSetComposition", {"text": "wan", **at})
+    customer.name.press("Enter")
+    expect(customer.name).to_be_visible()
+    keyboard.send("Input.insertText", {"text": "王"})
+    customer.name.press("Enter")
+    expect(customer.page.get_by_text("You are 王")).to_be_visible()
+
+    expect(customer.box).to_be_focused()
+    customer.box.evaluate(
+        """box => box.addEventListener("keydown", (event) => {
+            box.dataset.composing = String(event.isComposing);
+        })"""
+    )
+    for text in ("n", "ni", "ni h", "ni hao"):
+        at = {"selectionStart": len(text), "selectionEnd": len(text)}
+        keyboard.send("Input.imeSetComposition", {"text": text, **at})
+    enter = {"key": "Enter", "code": "Enter", "windowsVirtualKeyCode": IME_KEY}
+    keyboard.send("Input.dispatchKeyEvent", {"type": "rawKeyDown", **enter})
+    expect(customer.box).to_have_attribute("data-composing", "true")
+    expect(customer.box).to_have_value("ni hao")
+    keyboard.send("Input.insertText", {"text": "你好"})
+    expect(customer.box).to_have_value("你好")
+    assert customer.texts() == []
+    customer.box.press("Enter")
+    expect(customer.box).to_have_attribute("data-composing", "false")
+    customer.sees("你好")
+
+
+def test_ime_enter_without_the_composing_flag(customer: CustomerPage) -> None:
+    # Safari ends the composition before the Enter that picks a candidate; it must not send.
+    sent_at_once = customer.box.evaluate(
+        """box => {
+            const enter = { key: "Enter", keyCode: 229, bubbles: true, cancelable: true };
+            box.dispatchEvent(new CompositionEvent("compositionstart"));
+            box.value = "ㄋㄧˇ";
+            box.dispatchEvent(new CompositionEvent("compositionend"));
+            box.dispatchEvent(new KeyboardEvent("keydown", enter));
+            return box.value === "";
+        }"""
+    )
+    assert sent_at_once is False
+    assert customer.texts() == []
+    # The page's rule is about 50 ms by the browser's clock.
+    customer.page.evaluate("() => new Promise((resolve) => { setTimeout(resolve, 60); })")
+    press_enter(customer)  # some builds keep reporting 229; this is a real Enter
+    customer.sees("ㄋㄧˇ")
+
+    # An Enter between start and end of a composition does not send, whatever its flags.
+    customer.box.evaluate(
+        """box => {
+            box.dispatchEvent(new CompositionEvent("compositionstart"));
+            box.value = "にほん";
+        }"""
+    )
+    press_enter(customer, key_code=13)
+    expect(customer.box).to_have_value("にほん")
+    customer.box.evaluate('box => box.dispatchEvent(new CompositionEvent("compositionend"))')
+    press_enter(customer, key_code=13)
+    customer.sees("にほん")
+
+
+# As Safari does it: the composition ends before its Enter, which has only the key code 229.
+PICK = """(box) => {
+    const tell = (event) => box.dispatchEvent(event);
+    tell(new CompositionEvent("compositionstart", { bubbles: true }));
+    box.value += "tent";
+    tell(new InputEvent("input", { bubbles: true, isComposing: true }));
+    tell(new CompositionEvent("compositionend", { bubbles: true }));
+    tell(new KeyboardEvent("keydown",
+        { key: "Enter", keyCode: 229, bubbles: true, cancelable: true }));
+    return box.value;
+}"""
+
+
+def test_enter_that_picks_a_candidate_chooses_no_reply(windows: Windows, urls: list[str]) -> None:
+    """The saved replies open on every character that input methods produce for a slash."""
+    windows.peers.customer(urls[0], "Lin", "hello")
+    desk = windows.desk(urls[0])
+    are_guarded(desk.page, "search-text", "text", "note-text")
+    reply = {"name": "tent", "en": "Tents are waterproof.", "zh": ""}
+    assert desk.page.request.post(f"{urls[0]}/api/replies?user=super_admin", data=reply).ok
+    desk.select("Lin")
+    for slash in "/／、":
+        desk.box.fill("")
+        desk.page.keyboard.insert_text(slash)
+        expect(desk.page.get_by_role("option", name="tent")).to_be_visible()
+        assert desk.box.evaluate(PICK) == f"{slash}tent"
+    # The page's rule is about 50 ms by the browser's clock.
+    desk.page.evaluate("() => new Promise((resolve) => { setTimeout(resolve, 60); })")
+    desk.box.press("Enter")
+    expect(desk.box).to_have_value("Tents are waterproof.")
 
 
 def choose_enter(customer: CustomerPage, choice: str) -> None:
@@ -212,8 +165,20 @@ def choose_enter(customer: CustomerPage, choice: str) -> None:
     customer.page.keyboard.press("Escape")
 
 
-def test_enter_may_make_a_new_line(customer: CustomerPage) -> None:
-    """Ctrl+Enter, Cmd+Enter or the button then sends; the setting survives a reload."""
+def test_enter_sends_or_makes_a_new_line(customer: CustomerPage) -> None:
+    # By default Shift+Enter makes a new line, and Enter sends unless the text is blank.
+    customer.say("")
+    customer.say("  \n ")
+    customer.box.clear()
+    customer.box.press_sequentially("up")
+    customer.box.press("Shift+Enter")
+    customer.box.press_sequentially("down")
+    customer.box.press("Enter")
+    customer.sees("up\ndown")
+    expect(customer.box).to_have_value("")
+    assert customer.texts() == ["up\ndown"]
+
+    # Otherwise Ctrl+Enter or Cmd+Enter sends; the setting survives a reload.
     expect(customer.box).to_have_attribute("enterkeyhint", "send")
     choose_enter(customer, "Inserts a new line")
     expect(customer.box).to_have_attribute("enterkeyhint", "enter")

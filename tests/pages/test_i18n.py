@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from html.parser import HTMLParser
 
 import pytest
@@ -10,7 +11,7 @@ from playwright.sync_api import Page, Route, expect
 
 from tests.pages.templates import HTML, PAGES
 from tests.support.browser.pages import Windows
-from tests.support.browser.staff import Staff
+from tests.support.browser.staff import Staff, staffed
 from zmqchat.errors import CloseCode, ErrorCode, may_reconnect
 from zmqchat.i18n.catalogues import languages, read_catalogue
 from zmqchat.web.bundle import PAGE_CATALOGUES, page_scripts
@@ -43,6 +44,12 @@ LITERAL = re.compile(r'"((?:[^"\\\n]|\\.)*)"|`((?:[^`\\]|\\.)*)`')
 # Error messages are for the console; pages show translated texts instead.
 THROWN = re.compile(r"(?:new (?:Error|Refused|Unreachable|Limited)\()[^;]*;", re.DOTALL)
 VISIBLE = re.compile(r"[^\W\d_]{2,}[,.:;!?…]* [^\W\d_]+|[\u3000-\u9fff]|^[A-Z][a-z]+[.…]$")
+
+
+@pytest.fixture(scope="module")
+def staff(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Staff]:
+    with staffed(tmp_path_factory.mktemp("staff"), nodes=1) as staff:
+        yield staff
 
 
 def keys_in(catalogues) -> list[str]:
@@ -173,14 +180,11 @@ def test_customer_page_is_fully_translated(windows: Windows, urls: list[str]) ->
 
 def test_desk_is_fully_translated(windows: Windows, staff: Staff) -> None:
     """Every text is a phrase, a name, a message or a time."""
-    customer = windows.customer(staff.urls[1])
-    customer.enter("Kitty")
-    customer.say("hello there")
-    customer.sees("hello there")
+    customer = windows.peers.customer(staff.urls[0], "Kitty", "hello there")
     agent = staff.hire("Anna")
     desk = staff.desk(windows, agent, prepare=mark_words)
     desk.page.locator("#all-tab").click()
-    desk.page.locator(f"#all-panel [data-name={customer.identity['user']}]").click()
+    desk.page.locator(f"#all-panel [data-name={customer.user}]").click()
     desk.sees("hello there")
     persons = desk.page.locator(".person :is(.name, .account, .tag), option")
     people = persons.all_text_contents()
@@ -192,7 +196,7 @@ def test_desk_is_fully_translated(windows: Windows, staff: Staff) -> None:
         "English (United States)",
         "Anna",
         agent,
-        customer.identity["user"],
+        customer.user,
         "hello there",
         *OWN_NAMES,
     }
@@ -238,28 +242,24 @@ def test_times_use_the_regional_format(
     assert shown.replace("\u202f", " ") == clock
 
 
-def test_translation_fails_to_load(windows: Windows, urls: list[str]) -> None:
-    """The page keeps its language, shows an error and allows a retry."""
-    windows.expect_outage()
-    page = windows.page(f"{urls[0]}/")
-    page.route("**/i18n/zh.js", lambda route: route.abort())
-    page.get_by_role("button", name="Settings").click()
-    page.get_by_role("combobox", name="Language").select_option("zh")
-    expect(page.get_by_role("combobox", name="Language")).to_have_value("en")
-    page.unroute("**/i18n/zh.js")
-    page.get_by_role("combobox", name="Language").select_option("zh")
-    expect(page.get_by_role("button", name="设置")).to_be_visible()
-
-
 def test_the_language_is_switched(windows: Windows, urls: list[str]) -> None:
-    """The page updates at once, typed text stays, and the choice survives a reload."""
+    """The page updates at once, typed text stays, and the choice survives a reload.
+
+    If the translation fails to load, the page keeps its language and allows a retry.
+    """
+    windows.expect_outage()
     customer = windows.customer(urls[0], node=urls[0])
     customer.enter("Lola")
     customer.say("hello")
     customer.sees("hello")
     customer.box.fill("half a sent")
     customer.page.get_by_role("button", name="Settings").click()
-    customer.page.get_by_role("combobox", name="Language").select_option("zh")
+    language = customer.page.get_by_role("combobox", name="Language")
+    customer.page.route("**/i18n/zh.js", lambda route: route.abort())
+    language.select_option("zh")
+    expect(language).to_have_value("en")
+    customer.page.unroute("**/i18n/zh.js")
+    language.select_option("zh")
     expect(customer.status).to_have_text("已连接")
     expect(customer.page.locator("html")).to_have_attribute("lang", "zh-CN")
     box = customer.page.get_by_role("textbox", name="消息")

@@ -60,7 +60,9 @@ def test_admin_monitors_the_cluster(windows: Windows, tmp_path: Path) -> None:
         expect(page.get_by_role("link", name="n2")).to_be_visible()
 
 
-def test_cluster_page_is_for_admins(windows: Windows, staff: Staff) -> None:
+def test_cluster_page_is_for_admins(windows: Windows, tmp_path: Path) -> None:
     """Agents get an explanation."""
-    page = open_cluster_page(windows, staff, Role.AGENT)
-    expect(page.get_by_role("alert")).to_have_text("Only admins can see how the cluster does.")
+    with staffed(tmp_path, nodes=1) as staff:
+        page = open_cluster_page(windows, staff, Role.AGENT)
+        expect(page.get_by_role("alert")).to_have_text("Only admins can see how the cluster does.")
+        windows.close()

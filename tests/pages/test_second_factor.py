@@ -44,6 +44,11 @@ def open_sign_in(page, url):
     expect(page.locator("#name")).to_be_focused()  # the script has started
 
 
+def sign_in_by_request(page, staff, **credentials):
+    page.context.clear_cookies()
+    expect(page.request.post(f"{staff.urls[0]}/api/sign-in", data=credentials)).to_be_ok()
+
+
 def click(scope, name):
     scope.get_by_role("button", name=name, exact=True).click()
 
@@ -96,9 +101,10 @@ def test_required_app_recovery_code_and_reset(windows, staff):
     windows.expect_outage()
     name, url = staff.hire("Anna"), f"{staff.urls[0]}/sign-in"
     admin = staff.hire("Olga", role=Role.ADMIN)
-    page = windows.page(f"{url}?next=/settings/sign-in")
-    expect(page.locator("#name")).to_be_focused()
-    fill_in(page, admin)
+    page = windows.page(
+        f"{staff.urls[0]}/settings/sign-in",
+        prepare=lambda page: sign_in_by_request(page, staff, name=admin, password=PASSWORD),
+    )
     roles = page.locator(".field", has_text="Require a second factor")
     roles.get_by_label("Agent").check()
     expect(page.get_by_role("dialog")).to_contain_text("open sessions end")
@@ -132,7 +138,8 @@ def test_required_app_recovery_code_and_reset(windows, staff):
     assert save_codes(page) != codes
     expect_codes_left(page, 10)
 
-    page.goto(f"{url}?next=/team#link={staff.link(admin)}")
+    sign_in_by_request(page, staff, link=staff.link(admin))
+    page.goto(f"{staff.urls[0]}/team")
     row = page.locator(".colleague", has_text="Anna")
     click(row, "Reset 2FA")
     click(page.get_by_role("dialog"), "Reset 2FA")

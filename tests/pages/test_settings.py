@@ -32,7 +32,6 @@ MARK_SAVED = """new MutationObserver((changes) => changes.forEach(({ target }) =
 def start(tmp_path, windows):
     """Start a node with these keys in nodes.yaml."""
     windows.expect_outage()  # browsers log rejected requests
-    windows.context = {**windows.context, "timezone_id": "Europe/Berlin"}
     with contextlib.ExitStack() as stack:
 
         def start_node(sites=(), **keys):
@@ -44,14 +43,14 @@ def start(tmp_path, windows):
 
 
 def open_as(windows, staff, name, path):
-    link = staff.link(staff.hire(name, role=Role.ADMIN))
-    page = windows.page(
-        f"{staff.urls[0]}/sign-in?next={path}#link={link}",
-        prepare=lambda page: page.add_init_script(MARK_SAVED),
-    )
-    page.on("dialog", lambda dialog: dialog.accept())
-    page.wait_for_url(staff.urls[0] + path)
-    return page
+    url, link = staff.urls[0], staff.link(staff.hire(name, role=Role.ADMIN))
+
+    def prepare(page):
+        expect(page.request.post(f"{url}/api/sign-in", data={"link": link})).to_be_ok()
+        page.add_init_script(MARK_SAVED)
+        page.on("dialog", lambda dialog: dialog.accept())
+
+    return windows.page(url + path, prepare=prepare)
 
 
 def field(page, label):
@@ -93,6 +92,7 @@ def execute(staff, statement):
 
 @pytest.mark.smoke
 def test_first_start_leads_to_a_chat_on_the_website(windows, start, tmp_path):
+    windows.context = {"timezone_id": "Europe/Berlin"}
     staff = start()
     page = open_as(windows, staff, "Greta", "/welcome")
     with shop_server(tmp_path) as shop:
@@ -104,7 +104,14 @@ def test_first_start_leads_to_a_chat_on_the_website(windows, start, tmp_path):
             expect(box(page, label)).to_be_focused()
             page.keyboard.insert_text(text)
             page.keyboard.press("Enter")
-        page.get_by_label("To", exact=True).fill("5.30")
+        opens, closes = (page.get_by_label(label, exact=True) for label in ("From", "To"))
+        suggested = opens.input_value()
+        opens.clear()
+        closes.clear()
+        click(page, "Continue")
+        expect(field(page, "Opening hours")).to_contain_text("Enter both times")
+        opens.fill(suggested)
+        closes.fill("5.30")
         is_accessible(page)
         click(page, "Continue")
         page.get_by_label("Green").check()
@@ -120,9 +127,8 @@ def test_first_start_leads_to_a_chat_on_the_website(windows, start, tmp_path):
     page.wait_for_url("**/desk")
 
 
-def test_input_survives_errors_outages_conflicts_and_leaving(windows, start):
-    staff = start()
-    page, other = (open_as(windows, staff, name, "/settings") for name in ("Greta", "Ben"))
+def test_input_survives_errors_outages_and_leaving(windows, start):
+    page = open_as(windows, start(), "Greta", "/settings")
     enter(page, "Address", "www.wool,example")
     expect(field(page, "Address")).to_contain_text("Enter a website address")
     page.reload()
@@ -135,15 +141,6 @@ def test_input_survives_errors_outages_conflicts_and_leaving(windows, start):
     expect(field(page, "Name")).to_contain_text("Not saved yet")
     page.context.set_offline(False)
     is_saved(page, "Name")
-
-    enter(other, "Name", "Yarn")
-    expect(field(other, "Name")).to_contain_text(re.compile("Greta changed this.*Wool"))
-    is_accessible(other)
-    click(other, "Save mine")
-    is_saved(other, "Name")
-    enter(page, "Name", "Felt")
-    click(page, "Use theirs")
-    expect(box(page, "Name")).to_have_value("Yarn")
 
     with page.expect_file_chooser() as chooser:
         click(page, "Upload a logo")
@@ -167,6 +164,7 @@ def test_input_survives_errors_outages_conflicts_and_leaving(windows, start):
 
 
 def test_sites_locked_values_and_hours(windows, start):
+    windows.context = {"timezone_id": "Europe/Berlin"}
     staff = start(sites=[{"name": "shop", "look": {"name": "Wool"}}])
     page = open_as(windows, staff, "Greta", "/settings/website")
     expect(field(page, "Name")).to_contain_text("Set in nodes.yaml")
@@ -217,7 +215,7 @@ def test_sites_locked_values_and_hours(windows, start):
 
 
 def test_a_new_site_has_the_language_of_its_admin(windows, start):
-    windows.context = {**windows.context, "locale": "de-DE"}
+    windows.context = {"locale": "de-DE"}
     page = open_as(windows, start(), "Greta", "/settings/website")
     expect(page.frame_locator(".preview-frame").locator("html")).to_have_attribute("lang", "de")
     enter(page, "Name", "Wolle")
@@ -225,17 +223,7 @@ def test_a_new_site_has_the_language_of_its_admin(windows, start):
     assert stored(page, "site", "shop")["language"] == "de"
 
 
-def test_wizard_rejects_empty_hours(windows, start):
-    page = open_as(windows, start(), "Greta", "/welcome")
-    click(page, "Skip")
-    click(page, "Skip")
-    for label in ("From", "To"):
-        page.get_by_label(label, exact=True).clear()
-    click(page, "Continue")
-    expect(field(page, "Opening hours")).to_contain_text("Enter both times")
-
-
-def test_stale_page_does_not_replace_a_new_key(windows, start):
+def test_stale_page_replaces_neither_a_new_key_nor_a_new_value(windows, start):
     staff = start(sites=[{"name": "shop"}])
     page, stale = (open_as(windows, staff, name, "/settings/website") for name in ("Greta", "Ole"))
     expect(stale.get_by_text("There is no key yet.")).to_be_visible()
@@ -245,13 +233,16 @@ def test_stale_page_does_not_replace_a_new_key(windows, start):
     expect(stale.get_by_text("Another admin has just changed this.")).to_be_visible()
     expect(stale.get_by_role("button", name="Replace the key")).to_be_visible()
 
-
-def test_mail_password_entered_first_is_saved_with_the_server(windows, start):
-    page = open_as(windows, start(mail={"internal": True}), "Greta", "/settings/mail")
-    enter(page, "Password", PASSWORD)
-    expect(field(page, "Password")).to_contain_text("Not saved")
-    enter(page, "Server", "localhost:2525")  # without a sender, nothing is sent
-    is_saved(page, "Password")
+    enter(page, "Name", "Wool")
+    is_saved(page, "Name")
+    enter(stale, "Name", "Yarn")
+    expect(field(stale, "Name")).to_contain_text(re.compile("Greta changed this.*Wool"))
+    is_accessible(stale)
+    click(stale, "Save mine")
+    is_saved(stale, "Name")
+    enter(page, "Name", "Felt")
+    click(page, "Use theirs")
+    expect(box(page, "Name")).to_have_value("Yarn")
 
 
 def test_mail_webhooks_retention_and_upgrade_notice(windows, start, tmp_path, monkeypatch):
@@ -261,7 +252,10 @@ def test_mail_webhooks_retention_and_upgrade_notice(windows, start, tmp_path, mo
         monkeypatch.setenv("SSL_CERT_FILE", str(smtp.certificate))
         staff = start(mail={"internal": True}, webhooks=[hook.settings()])
         page = open_as(windows, staff, "Greta", "/settings/mail")
+        enter(page, "Password", "entered first")
+        expect(field(page, "Password")).to_contain_text("Not saved")
         enter(page, "Server", smtp.address)
+        is_saved(page, "Password")  # together with the server
         enter(page, "User name", USER)
         enter(page, "Password", PASSWORD)
         enter(page, "Sender's address", "chat@shop.example")

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 
 import pytest
 from playwright.sync_api import Page, expect
 
+from tests.pages.test_composing import are_guarded
 from tests.pages.traffic import RequestLog
 from tests.support.accounts import PASSWORD
 from tests.support.browser.pages import Windows
-from tests.support.browser.staff import Staff, click_sign_out, fill_in
+from tests.support.browser.staff import Staff, click_sign_out, fill_in, staffed
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -35,11 +37,22 @@ class SignIn:
         return self.asked.bodies("/api/sign-in")
 
 
+@pytest.fixture(scope="module")
+def staff(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Staff]:
+    with staffed(tmp_path_factory.mktemp("staff"), nodes=1) as staff:
+        yield staff
+
+
 @pytest.fixture
 def sign_in(windows: Windows, staff: Staff) -> SignIn:
     """Prepare the page on the first node."""
     windows.expect_outage()
     return SignIn(windows, staff)
+
+
+def skip_desk(page: Page) -> None:
+    """Serve an empty desk, where only its URL matters."""
+    page.route("**/desk", lambda route: route.fulfill(content_type="text/html"))
 
 
 def test_sign_in_by_keyboard(sign_in: SignIn) -> None:
@@ -53,15 +66,22 @@ def test_sign_in_by_keyboard(sign_in: SignIn) -> None:
     page.keyboard.press("Enter")
     expect(page.get_by_role("alert")).to_have_text("Wrong name or password.")
     expect(page.get_by_label("Password", exact=True)).to_be_focused()
-    page.keyboard.type(PASSWORD)
+    page.keyboard.insert_text(PASSWORD)
+    skip_desk(page)
     page.keyboard.press("Enter")
     page.wait_for_url(f"{sign_in.url}/desk")
     assert [attempt["password"] for attempt in sign_in.attempts()] == ["wrong", PASSWORD]
 
 
-def test_too_many_attempts(sign_in: SignIn) -> None:
-    """The page says how long to wait."""
-    page = sign_in.open()
+def test_refusals_are_explained(sign_in: SignIn, windows: Windows) -> None:
+    # A link that was used is removed from the URL, and the page offers password sign-in.
+    windows.peers.agent(sign_in.url, sign_in.link)
+    page = sign_in.open(fragment=f"#link={sign_in.link}")
+    expect(page.get_by_role("alert")).to_contain_text("This link was used already")
+    expect(page).to_have_url(f"{sign_in.url}/sign-in")
+    expect(page.get_by_label("Account")).to_be_focused()
+
+    # After too many attempts, the page says how long to wait.
     page.get_by_label("Account").fill(sign_in.name)
     page.get_by_label("Password", exact=True).fill(PASSWORD)
     # The lockout may end before the page submits, so replay the node's first refusal.
@@ -83,15 +103,6 @@ def test_one_time_link(sign_in: SignIn) -> None:
     assert sign_in.attempts() == [{"link": sign_in.link}]
 
 
-def test_a_link_that_was_used(sign_in: SignIn, windows: Windows) -> None:
-    """The page reports it, offers password sign-in and removes the link from the URL."""
-    windows.peers.agent(sign_in.url, sign_in.link)
-    page = sign_in.open(fragment=f"#link={sign_in.link}")
-    expect(page.get_by_role("alert")).to_contain_text("This link was used already")
-    expect(page).to_have_url(f"{sign_in.url}/sign-in")
-    expect(page.get_by_label("Account")).to_be_focused()
-
-
 def test_a_link_for_an_account_without_a_password(sign_in: SignIn, staff: Staff) -> None:
     """The page asks for one, since the link will not work again."""
     name = staff.hire("Rosa", password=None)
@@ -104,6 +115,7 @@ def test_a_link_for_an_account_without_a_password(sign_in: SignIn, staff: Staff)
     expect(page.locator("#agent")).to_have_text("Rosa Lind")
     click_sign_out(page)
     page.wait_for_url("**/sign-in**")
+    skip_desk(page)
     fill_in(page, name, "long enough")
     page.wait_for_url("**/desk")
 
@@ -112,8 +124,8 @@ def test_a_link_for_an_account_without_a_password(sign_in: SignIn, staff: Staff)
     ("wanted", "path"),
     [
         ("/desk%3Fa%3Db%23c", "/desk?a=b#c"),
-        ("https%3A%2F%2Fexample.com%2F", "/desk"),
-        ("%2F%2Fexample.com", "/desk"),
+        pytest.param("https%3A%2F%2Fexample.com%2F", "/desk", marks=pytest.mark.large),
+        pytest.param("%2F%2Fexample.com", "/desk", marks=pytest.mark.large),
         ("%2F%5Cexample.com", "/desk"),
         ("%2F.%2F%2Fexample.com", "//example.com"),
         ("javascript%3Aalert(1)", "/desk"),
@@ -136,6 +148,9 @@ def test_enter_that_picks_a_candidate(sign_in: SignIn, staff: Staff) -> None:
     """An IME Enter does not submit the form."""
     name = staff.hire("王")
     page = sign_in.open()
+    others = "reset-name", "reset-password", "display-name", "new-password", "email"
+    are_guarded(page, "name", "password", *others)
+    skip_desk(page)
     page.get_by_label("Password", exact=True).fill(PASSWORD)
     keyboard = page.context.new_cdp_session(page)
     page.get_by_label("Account").focus()
