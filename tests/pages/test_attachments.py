@@ -93,12 +93,24 @@ def test_picture_is_previewed_sent_and_enlarged(windows: Windows, urls: list[str
     expect(large).to_have_count(0)
     expect(picture).to_be_focused()
 
+    # A picture fills its frame: the width follows the aspect ratio.
+    for width, height in ((300, 200), (200, 300)):
+        name = f"{width}.png"
+        choose(customer, {"name": name, "mimeType": "image/png", "buffer": png(width, height)})
+        send(customer)
+        picture = picture_in(customer, name)
+        is_shown(picture)
+        box = picture.bounding_box()
+        assert box is not None
+        assert abs(box["width"] / box["height"] - width / height) < 0.02
 
-def test_desk_receives_files_without_metadata_and_with_the_right_extension(
-    windows: Windows, urls: list[str]
+
+def test_files_are_exchanged_without_metadata_and_with_the_right_extension(
+    windows: Windows, staff: Staff
 ) -> None:
-    customer = enter(windows, urls, "Arno P")
-    desk = windows.desk(urls[1])
+    """In accounts mode, where the visitor and the agent each use their own credentials."""
+    customer = enter(windows, staff.urls, "Arno P")
+    desk = staff.desk(windows, staff.hire("Anna"), node=1)
     desk.select("Arno P")
     pictures: list[FilePayload] = [
         {"name": f"photo.{kind}", "mimeType": f"image/{kind}", "buffer": content}
@@ -122,11 +134,18 @@ def test_desk_receives_files_without_metadata_and_with_the_right_extension(
     expect(desk.log.locator(".file .name")).to_have_text(["Rechnung.pdf"])
     is_shown(picture_in(desk, "misnamed.png"))
 
+    choose(desk, TEXT)
+    send(desk, "from the desk")
+    customer.sees("from the desk")
+    with customer.page.expect_download() as saved:
+        customer.page.get_by_role("button", name="Save notes.txt").click()
+    assert Path(saved.value.path()).read_bytes() == TEXT["buffer"]
 
-def test_file_is_shown_as_a_card_and_downloaded_unchanged(
+
+def test_file_is_a_card_in_the_chat_and_labelled_in_lists_and_search_results(
     windows: Windows, urls: list[str]
 ) -> None:
-    """The card has its name and size, and no other text."""
+    """The card has its name and size, and no other text; screen readers get the label too."""
     customer = enter(windows, urls, "Bela F")
     choose(customer, TEXT)
     send(customer)
@@ -140,25 +159,19 @@ def test_file_is_shown_as_a_card_and_downloaded_unchanged(
     assert saved.value.suggested_filename == "notes.txt"
     assert Path(saved.value.path()).read_bytes() == TEXT["buffer"]
 
-
-def test_files_are_labelled_in_lists_and_search_results(windows: Windows, urls: list[str]) -> None:
-    """Both visually and for screen readers."""
-    customer = enter(windows, urls, "Berta F")
-    choose(customer, {**TEXT, "name": "receipt 4711.txt"})
-    send(customer)
     desk = windows.desk(urls[1])
-    person = desk.person("Berta F")
-    expect(person.locator(".second")).to_have_text(re.compile("^File receipt 4711.txt"))
+    person = desk.person("Bela F")
+    expect(person.locator(".second")).to_have_text(re.compile("^File notes.txt"))
     expect(person.locator(".icon-file")).to_be_visible()
-    customer.say("it says 4711")
-    expect(person.locator(".second")).to_contain_text("it says 4711")
+    customer.say("it has my notes")
+    expect(person.locator(".second")).to_contain_text("it has my notes")
     expect(person.locator(".icon-file")).to_be_hidden()
     search = SearchBox(desk.page)
-    search.find("4711")
+    search.find("notes")
     hits = search.group("Messages")
-    expect(hits.filter(has_text="it says").locator(".icon-file")).to_be_hidden()
-    expect(hits.filter(has_text="receipt").locator(".icon-file")).to_be_visible()
-    expect(hits.filter(has_text="receipt").get_by_text("File", exact=True)).to_be_attached()
+    expect(hits.filter(has_text="it has").locator(".icon-file")).to_be_hidden()
+    expect(hits.filter(has_text="notes.txt").locator(".icon-file")).to_be_visible()
+    expect(hits.filter(has_text="notes.txt").get_by_text("File", exact=True)).to_be_attached()
     is_accessible(desk.page)
 
 
@@ -234,12 +247,8 @@ def test_invalid_files_are_rejected_before_upload(windows: Windows, urls: list[s
     """Checks type, size and count; the other chosen files stay."""
     customer = enter(windows, urls, "Egon")
     alert = customer.page.locator("#file-problem")
-    program: FilePayload = {
-        "name": "run.exe",
-        "mimeType": "application/x-msdownload",
-        "buffer": b"MZ",
-    }
-    choose(customer, TEXT, program)
+    mime = "application/x-msdownload"
+    choose(customer, TEXT, {"name": "run.exe", "mimeType": mime, "buffer": b"MZ"})
     expect(alert).to_have_text("run.exe: files of this kind cannot be sent.")
     expect(chosen(customer)).to_contain_text(["notes.txt"])
     choose(customer, {**TEXT, "name": "none.txt", "buffer": b""})
@@ -259,10 +268,7 @@ def test_invalid_files_are_rejected_before_upload(windows: Windows, urls: list[s
     expect(alert).to_have_text("At most 10 files can be sent at once.")
     expect(chosen(customer)).to_have_count(10)
 
-
-def test_file_types_match_the_server(windows: Windows, urls: list[str]) -> None:
-    """The page maps every extension to the same type as the server."""
-    page = windows.customer(urls[0]).page
+    # The page maps every extension to the same type as the server.
     expected = {
         f"A{extension.upper()}": [known.mime, known.is_picture, True]
         for known in FILE_TYPES.values()
@@ -275,7 +281,7 @@ def test_file_types_match_the_server(windows: Windows, urls: list[str]) -> None:
             return [name, [type, m.isPicture(type), m.getAcceptValue().includes(type)]];
         }));
     }"""
-    assert page.evaluate(classify, list(expected)) == expected
+    assert customer.page.evaluate(classify, list(expected)) == expected
 
 
 def test_files_stay_with_their_customer(windows: Windows, urls: list[str]) -> None:
@@ -317,20 +323,6 @@ def test_failed_downloads_are_reported_in_place(windows: Windows, urls: list[str
     assert (now["y"], now["height"]) == (place["y"], place["height"])
 
 
-def test_a_picture_fills_its_frame(windows: Windows, urls: list[str]) -> None:
-    """Its width follows its aspect ratio, with no letterboxing."""
-    customer = enter(windows, urls, "Moritz F")
-    for width, height in ((300, 200), (200, 300)):
-        name = f"{width}.png"
-        choose(customer, {"name": name, "mimeType": "image/png", "buffer": png(width, height)})
-        send(customer)
-        picture = picture_in(customer, name)
-        is_shown(picture)
-        box = picture.bounding_box()
-        assert box is not None
-        assert abs(box["width"] / box["height"] - width / height) < 0.02
-
-
 def with_pictures(page: Page, count: int) -> None:
     """Serve a history full of pictures."""
     rows = []
@@ -342,12 +334,14 @@ def with_pictures(page: Page, count: int) -> None:
     page.route(FILES, lambda route: route.fulfill(body=png(), content_type="image/png"))
 
 
-def test_pictures_are_loaded_lazily(windows: Windows, urls: list[str]) -> None:
+def test_pictures_are_loaded_and_decoded_lazily(windows: Windows, urls: list[str]) -> None:
     """Distant ones are released; loading shifts no layout and leaks no URLs."""
     asked: list[str] = []
 
     def prepare(page: Page) -> None:
         with_pictures(page, 60)
+        broken = re.compile(f"/api/files/.*{59:032x}")
+        page.route(broken, lambda route: route.fulfill(body=b"\x89PNG", content_type="image/png"))
         page.on("request", lambda request: asked.append(request.url))
         page.add_init_script(
             """window.open_urls = new Set();
@@ -366,6 +360,7 @@ def test_pictures_are_loaded_lazily(windows: Windows, urls: list[str]) -> None:
     customer = enter(windows, urls, "Nora F", prepare=prepare)
     is_shown(picture_in(customer, "60.png"))
     expect(picture_in(customer, "60.png")).to_be_in_viewport()
+    expect(picture_in(customer, "59.png")).to_contain_text("This picture cannot be shown.")
     loaded = [url for url in asked if "/api/files/" in url]
     assert 0 < len(loaded) < 15
     height = customer.log.evaluate("log => log.scrollHeight")
@@ -374,31 +369,3 @@ def test_pictures_are_loaded_lazily(windows: Windows, urls: list[str]) -> None:
     expect(picture_in(customer, "60.png")).to_have_attribute("data-picture", "away")
     assert customer.log.evaluate("log => log.scrollHeight") == height
     assert customer.page.evaluate("window.open_urls.size") < 15
-
-
-def test_undecodable_picture_shows_an_error(windows: Windows, urls: list[str]) -> None:
-
-    def prepare(page: Page) -> None:
-        with_pictures(page, 1)
-        page.route(FILES, lambda route: route.fulfill(body=b"\x89PNG", content_type="image/png"))
-
-    customer = enter(windows, urls, "Olga F", prepare=prepare)
-    expect(picture_in(customer, "1.png")).to_contain_text("This picture cannot be shown.")
-
-
-def test_attachments_in_accounts_mode(windows: Windows, staff: Staff) -> None:
-    """A visitor and an agent send each other files, each with their own credentials."""
-    customer = windows.customer(staff.urls[0])
-    customer.enter("Quirin F")
-    choose(customer, PICTURE)
-    send(customer, "from me")
-    customer.sees("from me")
-    desk = staff.desk(windows, staff.hire("Anna"), node=1)
-    desk.person("Quirin F").click()
-    is_shown(picture_in(desk, "图 1.png"))
-    choose(desk, TEXT)
-    send(desk, "from the desk")
-    customer.sees("from the desk")
-    with customer.page.expect_download() as saved:
-        customer.page.get_by_role("button", name="Save notes.txt").click()
-    assert Path(saved.value.path()).read_bytes() == TEXT["buffer"]

@@ -7,11 +7,11 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import FilePayload, Page, expect
+from playwright.sync_api import FilePayload, expect
 
 from tests.pages.pictures import png
 from tests.pages.test_attachments import choose, is_shown, picture_in, send
-from tests.support.browser.pages import CustomerPage, Windows
+from tests.support.browser.pages import CustomerPage, Windows, steer, unpin
 from tests.support.browser.search import SearchBox
 from tests.support.browser.staff import Staff, staffed
 
@@ -28,26 +28,13 @@ def staff(tmp_path: Path) -> Iterator[Staff]:
         yield staff
 
 
-def arrives(windows: Windows, url: str, name: str) -> CustomerPage:
-    """Open the customer page as a new visitor."""
-    customer = windows.customer(url)
-    customer.enter(name)
-    expect(customer.status).to_have_text("Connected")
-    return customer
-
-
-def node_of(page: Page, staff: Staff) -> str:
-    """The node that a page reports being connected to."""
-    name = page.locator("#status").get_attribute("data-node") or ""
-    assert name in staff.cluster.nodes, name
-    return name
-
-
 def test_a_whole_day(windows: Windows, staff: Staff) -> None:
     """From first contact to the next morning, with no lost or duplicated messages."""
     windows.expect_outage()
-    li = arrives(windows, staff.urls[2], "Li Lei")
-    wang = arrives(windows, staff.urls[0], "Wang Fang")
+    li = windows.customer(staff.urls[2], prepare=lambda page: steer(page, staff.urls[0]))
+    li.enter("Li Lei")
+    expect(li.status).to_have_text("Connected")
+    windows.peers.customer(staff.urls[0], "Wang Fang", "hello")
     anna = staff.desk(windows, staff.hire("Anna"), node=1)
     bob = staff.desk(windows, staff.hire("Bob"), node=2)
 
@@ -66,7 +53,7 @@ def test_a_whole_day(windows: Windows, staff: Staff) -> None:
     bob.box.press_sequentially("it is")
     expect(anna.page.locator("#typing")).to_have_text("Bob answering…")
     expect(li.page.locator("#typing")).to_have_text("Support is typing…")
-    bob.box.press_sequentially(" on its way")
+    bob.page.keyboard.insert_text(" on its way")
     bob.box.press("Enter")
     li.sees("it is on its way")
     expect(bob.bubble("it is on its way").locator(".note")).to_have_text("Read")
@@ -86,23 +73,24 @@ def test_a_whole_day(windows: Windows, staff: Staff) -> None:
     search.field.press("Escape")  # back to the lists
     expect(bob.bubble("我在上海,订单还没有到")).to_be_in_viewport()
 
-    # A node dies while one user is typing and another is sending.
-    while node_of(wang.page, staff) == "n3":  # n3 must serve Li Lei's page again
-        wang.page.reload()
-        expect(wang.status).to_have_text("Connected")
-    wang.say("hello")
+    # Another customer in between.
     anna.select("Wang Fang")
     anna.sees("hello")
-    wang.box.press_sequentially("half a thou")
-    dying = node_of(wang.page, staff)
-    staff.cluster.kill(dying)
+    assert anna.texts() == ["hello"]
+    anna.select("Li Lei")
+
+    # A node dies while its customer is typing and an agent is sending.
+    li.box.fill("half a thou")
+    li.is_connected("n1")
+    unpin(li.page)
+    staff.cluster.kill("n1")
     anna.say("said while a node dies")
-    expect(wang.box).to_have_value("half a thou")
-    wang.sees("said while a node dies")
-    wang.box.press_sequentially("ght")
-    wang.box.press("Enter")
+    expect(li.box).to_have_value("half a thou")
+    li.sees("said while a node dies")
+    li.box.press_sequentially("ght")
+    li.box.press("Enter")
     anna.sees("half a thought")
-    for page in (li, anna, bob, wang):
+    for page in (li, anna, bob):
         expect(page.status).to_have_text("Connected")
 
     # A reload with an unsent message.
@@ -113,23 +101,19 @@ def test_a_whole_day(windows: Windows, staff: Staff) -> None:
     li.page.reload()
     li.sees("written without a network")
 
-    # Two tabs of one visitor.
+    # The next day, in a second tab of the same visitor.
+    sent_at = li.bubble("written without a network").locator("time").get_attribute("datetime")
+    tomorrow = datetime.datetime.fromisoformat(str(sent_at)) + datetime.timedelta(days=1)
     second = CustomerPage(li.page.context.new_page())
+    second.page.clock.set_fixed_time(tomorrow)
     second.page.goto(li.page.url)
     second.sees("written without a network")
-    second.say("from the other tab")
-    li.sees("from the other tab")
-
-    # The next day.
-    second.page.clock.install()
-    sent_at = second.bubble("from the other tab").locator("time").get_attribute("datetime")
-    tomorrow = datetime.datetime.fromisoformat(str(sent_at)) + datetime.timedelta(days=1)
-    second.page.clock.set_fixed_time(tomorrow)
-    second.page.reload()
-    second.sees("from the other tab")
     expect(second.page.locator(".day").filter(has_text="Yesterday")).to_be_visible()
+    second.say("from the other tab")
 
     # Every page shows every message exactly once.
-    bob.select("Wang Fang")
-    bob.sees("half a thought")
-    assert bob.texts() == wang.texts() == ["hello", "said while a node dies", "half a thought"]
+    said = ["我在上海,订单还没有到", "I look at once", "it is on its way", "this one", ""]
+    said += ["said while a node dies", "half a thought", "written without a network"]
+    for page in (li, second, anna, bob):
+        expect(page.page.locator(".message > .text")).to_have_count(len(said) + 1)
+        assert page.texts() == [*said, "from the other tab"]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import csv
 import re
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -12,7 +13,8 @@ from playwright.sync_api import Page, expect
 from tests.pages.test_appearance import is_accessible
 from tests.pages.test_budget import MAX_PAGE_BYTES, Wire
 from tests.pages.test_cases import new_customer
-from tests.pages.traffic import Traffic
+from tests.pages.test_phone import mark_done
+from tests.pages.traffic import CASE, Traffic, wait_for
 from tests.support.browser.pages import ADDRESSES, PHONE_WIDTH_PX, DeskPage, Windows, unpin
 from tests.support.browser.staff import Staff, staffed
 from zmqchat.protocol.client_events import Role
@@ -85,11 +87,15 @@ def test_rating_reaches_the_desk_and_the_statistics(windows: Windows, staff: Sta
 
 def test_lead_shares_out_and_opens_a_colleagues_list(windows: Windows, tmp_path: Path) -> None:
     with staffed(tmp_path, nodes=1) as staff:
-        page, url = signed_in_admin(windows, staff, "Lea"), staff.urls[0]
+        url, link = staff.urls[0], staff.link(staff.hire("Lea", role=Role.ADMIN))
         for name in ("Anna", "Ben"):
             staff.peer(windows, staff.hire(name))
             windows.peers.customer(url, "Kim", "help")
-        page.goto(f"{url}/numbers")
+
+        def sign_in(page: Page) -> None:
+            expect(page.request.post(f"{url}/api/sign-in", data={"link": link})).to_be_ok()
+
+        page = windows.page(f"{url}/numbers", prepare=sign_in)
         expect(page.get_by_role("cell", name="Available")).to_have_count(2)
         is_accessible(page)
         page.get_by_role("button", name="Share out…").click()
@@ -133,42 +139,40 @@ def test_periods_and_their_comparison(windows: Windows, staff: Staff) -> None:
         assert re.search(pattern, verdict)
 
 
-@pytest.mark.parametrize("is_noticed", [True, False])
-def test_a_rating_without_a_connection(windows: Windows, staff: Staff, *, is_noticed: bool) -> None:
+def test_a_rating_without_a_connection(windows: Windows, staff: Staff) -> None:
     """It is sent on reconnect, even if it was first written to a dead connection."""
     windows.expect_outage()
     traffic = Traffic()
+    agent = staff.peer(windows, staff.hire("Olga"))
     customer = windows.customer(staff.urls[0], prepare=traffic.prepare)
-    name = "Xenia" if is_noticed else "Xaver"
-    customer.enter(name)
     customer.say("where is my stove?")
     customer.sees("where is my stove?")
-    desk = staff.desk(windows, staff.hire("Olga"))
-    desk.select(name)
-    desk.act("Done")
+    mark_done(agent, customer.identity["user"], "where is my stove?")
     good = customer.page.get_by_role("button", name="Good", exact=True)
     place = good.bounding_box()
     good.click()
     expect(customer.page.get_by_text("Thank you!")).to_be_visible()
     assert good.bounding_box() == place  # it does not move away under the pointer
-    if is_noticed:
-        customer.page.route(ADDRESSES, lambda route: route.abort())
-        traffic.wires[0].close()
-        expect(customer.status).to_contain_text("Connection lost")
-    else:
-        traffic.lets_out = lambda wire, _event: wire.number > 1
     line = customer.page.get_by_role("textbox", name="Anything to add?")
-    line.fill("warm and kind")
-    customer.page.locator("#rating-save").click()
-    if is_noticed:
-        unpin(customer.page)
-    else:
-        traffic.wires[0].close()
-    expect(desk.page.get_by_role("log")).to_contain_text("warm and kind")
-    expect(customer.page.get_by_text("We have your comment.")).to_be_visible()
-    expect(line).to_be_hidden()
-    good.click()
-    expect(line).to_have_value("warm and kind")
+
+    def comment(text: str, reconnect: Callable[[], None]) -> None:
+        line.fill(text)
+        customer.page.locator("#rating-save").click()
+        reconnect()
+        expect(customer.page.get_by_text("We have your comment.")).to_be_visible()
+        expect(line).to_be_hidden()
+        wait_for(customer, 1, lambda: [one for one in agent.received(CASE) if text in str(one)])
+        good.click()
+        expect(line).to_have_value(text)
+
+    dead = traffic.wires[-1]
+    traffic.lets_out = lambda wire, _event: wire is not dead
+    comment("written to a dead connection", dead.close)
+
+    customer.page.route(ADDRESSES, lambda route: route.abort())
+    traffic.wires[-1].close()
+    expect(customer.status).to_contain_text("Connection lost")
+    comment("written without a connection", lambda: unpin(customer.page))
 
 
 def test_statistics_are_for_admins(windows: Windows, staff: Staff) -> None:

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from typing import Literal
-
 import pytest
-from playwright.sync_api import expect
+from playwright.sync_api import Frame, Page, expect
 
 from tests.pages.test_phone import LARGE_TEXT, TOUCH, ZOOMS, can_write
 from tests.support.browser.pages import PHONE_WIDTH_PX, Windows
 from tests.support.browser.sites import (
     DENY_FRAMES,
     Shop,
+    Widget,
     finish_animations,
     is_accessible,
     open_page,
@@ -20,6 +19,17 @@ from tests.support.browser.sites import (
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 TARGET_PX = 44
+SET_DARK = "(root, isDark) => root.toggleAttribute('dark', isDark)"
+
+
+def is_accessible_in_both_themes(page: Page, *frames: Frame) -> None:
+    for scheme in ("dark", "light"):
+        page.emulate_media(color_scheme=scheme, reduced_motion="reduce")
+        # The launcher reads the system's theme only at its start.
+        page.locator("zmqchat-widget").evaluate(SET_DARK, scheme == "dark")
+        for part in (page, *frames):
+            part.wait_for_function(f"matchMedia('(prefers-color-scheme: {scheme})').matches")
+            is_accessible(part)
 
 
 def test_keyboard_focus(windows: Windows, shop: Shop) -> None:
@@ -52,11 +62,13 @@ def test_keyboard_focus(windows: Windows, shop: Shop) -> None:
     expect(page.locator("#own")).to_be_focused()  # the focus is not stolen
 
 
-def test_chat_fills_a_phone_screen(windows: Windows, shop: Shop) -> None:
-    """With the keyboard open, it fills the remaining space."""
+def test_chat_fills_a_phone_screen_until_back(windows: Windows, shop: Shop) -> None:
+    """It leaves room for the keyboard. Once it is closed, by any means, Back leaves the page."""
     widget = open_page(windows, shop.origin + shop.page())
     page = widget.page
     page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": 844})
+    before, address = page.url, f"{shop.origin}/second"
+    page.evaluate("(next) => history.pushState({ index: 1 }, '', next)", address)
     widget.launcher.click()
     widget.is_new()
     for height in (844, 420):
@@ -73,25 +85,14 @@ def test_chat_fills_a_phone_screen(windows: Windows, shop: Shop) -> None:
         expect(widget.box).to_be_in_viewport()
         expect(widget.frame.get_by_role("button", name="Close chat")).to_be_in_viewport()
     expect(widget.launcher).to_be_hidden()
-    widget.frame.get_by_role("button", name="Close chat").click()
-    expect(widget.launcher).to_be_visible()
-    expect(widget.iframe).to_be_hidden()
 
-
-def test_back_on_a_phone(windows: Windows, shop: Shop) -> None:
-    """Back closes the chat; once it is closed, by any means, Back leaves the page."""
-    widget = open_page(windows, shop.origin + shop.page())
-    page = widget.page
-    page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": 844})
-    before, address = page.url, f"{shop.origin}/second"
-    page.evaluate("(next) => history.pushState({ index: 1 }, '', next)", address)
-    widget.launcher.click()
-    expect(widget.box).to_be_visible()
     page.go_back()
     expect(widget.launcher).to_be_visible()
     assert (page.url, page.evaluate("history.state")) == (address, {"index": 1})
     widget.launcher.click()
     widget.frame.get_by_role("button", name="Close chat").click()
+    expect(widget.launcher).to_be_visible()
+    expect(widget.iframe).to_be_hidden()
     page.wait_for_function("!history.state.zmqchat")
     assert page.evaluate("history.state") == {"index": 1}
     page.go_back()
@@ -112,25 +113,26 @@ def test_a_phone_with_large_text(windows: Windows, shop: Shop, kind: str) -> Non
     expect(widget.frame.get_by_role("button", name="Close chat")).to_be_in_viewport(ratio=1)
 
 
-@pytest.mark.parametrize("scheme", ["light", "dark"])
-def test_widget_is_accessible(
-    windows: Windows, shop: Shop, scheme: Literal["light", "dark"]
-) -> None:
+def test_widget_is_accessible(windows: Windows, shop: Shop) -> None:
     """The page with the launcher, and the chat in its frame, on a screen and on a phone."""
-    widget = open_page(windows, shop.origin + shop.page())
-    page = widget.page
-    page.emulate_media(color_scheme=scheme, reduced_motion="reduce")
-    is_accessible(page)
+
+    def prepare(page: Page) -> None:
+        page.add_init_script(DENY_FRAMES)
+        page.emulate_media(color_scheme="dark")
+
+    page = windows.page(shop.origin + shop.page(), prepare=prepare)
+    widget = Widget(page)
+    expect(page.locator("zmqchat-widget")).to_have_attribute("dark", "")
+    is_accessible_in_both_themes(page)
     widget.enter("Ute")
     widget.say("readable")
     expect(widget.status).to_contain_text("Connected")
     for width in (1280, PHONE_WIDTH_PX):
         page.set_viewport_size({"width": width, "height": 720})
-        is_accessible(page)
         handle = widget.iframe.element_handle()
         frame = handle.content_frame() if handle else None
         assert frame is not None
-        is_accessible(frame)
+        is_accessible_in_both_themes(page, frame)
         assert frame.evaluate("document.documentElement.scrollWidth <= innerWidth")
         targets = frame.locator("button:visible, input:visible, textarea:visible").all()
         boxes = [target.bounding_box() for target in targets]

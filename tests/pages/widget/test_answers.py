@@ -88,17 +88,19 @@ def test_from_a_tapped_question_to_the_rating(windows, tmp_path):
         staff = Staff(cluster)
         agent = staff.peer(windows, AGENT)
         agent.request("/api/profile", {"displayName": "Anna Lind"})
-        widget = open_page(windows, shop.origin + shop.page())
-        page, frame, address = widget.page, widget.frame, widget.page.url
-        page.request.post(f"{shop.chat}/api/sign-in", data={"link": staff.link(AGENT)})
-        page.goto(f"{shop.chat}/profile")
+        link = {"link": staff.link(AGENT)}
+        page = windows.page(
+            f"{shop.chat}/profile",
+            prepare=lambda page: page.request.post(f"{shop.chat}/api/sign-in", data=link),
+        )
         picture = {"name": "anna.png", "mimeType": "image/png", "buffer": png()}
         page.locator("[type=file]").set_input_files(picture)
         expect(page.get_by_role("button", name="Remove", exact=True)).to_be_visible()
         with page.expect_response("**/api/profile"):
             page.get_by_role("switch", name="Show my photo").check()
-        page.goto(address)
-        page.context.clear_cookies()
+        page.close()
+        widget = open_page(windows, shop.origin + shop.page())
+        page, frame = widget.page, widget.frame
         questions = {"en": "Where is my order?\nWhen do you open?", "de": "Wo ist mein Paket?"}
         agent.request("/api/settings/site/shop", {"changes": {"questions": questions}})
         agent.request("/api/settings/support/-", {"changes": {"show_agents": True}})
