@@ -83,9 +83,7 @@ def check_layout(place, ready):
         wait_until(lambda: not defects(), f"no defects in {place.url} at {size}", state=defects)
 
 
-@pytest.mark.parametrize(
-    "language", ["ar", "th", pytest.param(longest_language("common"), marks=pytest.mark.large)]
-)
+@pytest.mark.parametrize("language", sorted({longest_language("common"), "ar", "th"}))
 def test_customer_pages(windows, shop, staff, language):
     agent = staff.peer(windows, AGENT)
     widget = open_page(windows, shop.origin + shop.page(lang=language))
