@@ -63,5 +63,5 @@ def test_compiled_wheel_passes_the_tests(tmp_path):
     )
     tests = (f"tests/{name}" for name in TESTS)
     options = ("--quiet", "--exitfirst", "--basetemp=temp", "--assert=plain")
-    uncompiled = ("--ignore-glob=*_rules.py", "--ignore-glob=*_tracker.py")
+    uncompiled = ("--ignore-glob=*_rules.py",)
     run(*python, "pytest", *options, *uncompiled, *tests, cwd=tmp_path, CI="true")

@@ -15,7 +15,7 @@ import random
 from collections.abc import Callable, Iterable
 
 from zmqchat.mesh.bus import DRAIN_LIMIT, BusCounts, Peer, Sink
-from zmqchat.mesh.receiving import FrameDispatcher, chat_topics, control_topics
+from zmqchat.mesh.dispatch import FrameDispatcher, chat_topics, control_topics
 from zmqchat.protocol.mesh_codec import TOPIC_CHAT, Codec
 from zmqchat.protocol.mesh_frames import ChatFrame, Control, uses_chat_sockets
 

@@ -23,11 +23,12 @@ import zmq
 from zmqchat.errors import StartError
 from zmqchat.mesh.authenticator import Authenticator
 from zmqchat.mesh.bus import BusCounts, Peer, Sink
+from zmqchat.mesh.dispatch import FrameDispatcher, chat_topics, control_topics
 from zmqchat.mesh.host_names import HostResolver, LookupFunction, look_up
 from zmqchat.mesh.keys import NO_KEYS, Keys
 from zmqchat.mesh.links import Links, LinkState, Monitor
 from zmqchat.mesh.parcel import PARCEL_BYTES, Unpacker, pack
-from zmqchat.mesh.receiving import FrameDispatcher, SocketReader, chat_topics, control_topics
+from zmqchat.mesh.receiving import SocketReader
 from zmqchat.mesh.socket_options import LINGER_MS, bind, open_socket
 from zmqchat.protocol.mesh_codec import Codec, node_topic
 from zmqchat.protocol.mesh_frames import (
