@@ -1,34 +1,46 @@
 """Parcels: batches of chat frames in one ZeroMQ message.
 
-Chat frames published in the same event-loop iteration, for example after a commit, are sent as one
-parcel. Separate sends would wake a ZeroMQ thread each time, which costs more than encoding.
+Chat frames published in the same event-loop iteration, for example after a commit, are sent
+together at its end. Separate sends would wake a ZeroMQ thread each time, which costs more than
+encoding.
 """
 
 from __future__ import annotations
 
 import collections
 import functools
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
+from typing import Final
 
 import zmq
 
 from zmqchat.protocol.mesh_codec import TOPIC_CHAT
 
-# A parcel is sent once it reaches this size. ZeroMQ's queue limits count messages, not bytes, so
+# A parcel is full once it reaches this size. ZeroMQ's queue limits count messages, not bytes, so
 # this size bounds the memory used for a peer that has stopped reading.
-PARCEL_BYTES = 4096
+PARCEL_BYTES: Final = 4096
 # A zero byte after the ZeroMQ topic marks a parcel; a single frame has its version number there.
-_PARCEL_PREFIX = TOPIC_CHAT + b"\0"
-_LENGTH_BYTES = 4  # size of the length prefix in bytes
+_PARCEL_PREFIX: Final = TOPIC_CHAT + b"\0"
+_LENGTH_BYTES: Final = 4  # size of the length prefix in bytes
 
 
-def pack(frames: Sequence[bytes]) -> bytes:
-    """Join length-prefixed chat frames into a parcel; return a single frame unchanged."""
-    if len(frames) == 1:
-        return frames[0]
+def pack(frames: Sequence[bytes]) -> list[bytes]:
+    """Join length-prefixed chat frames into parcels. A frame that is alone stays unchanged."""
+    parcels: list[bytes] = []
+    start = size = 0
+    for index, frame in enumerate(frames):
+        size += len(frame)
+        if size >= PARCEL_BYTES or index == len(frames) - 1:
+            parcels.append(frame if index == start else _join(frames[start : index + 1]))
+            start, size = index + 1, 0
+    return parcels
+
+
+def _join(frames: Sequence[bytes]) -> bytes:
     pieces = [_PARCEL_PREFIX]
     for frame in frames:
-        pieces += (len(frame).to_bytes(_LENGTH_BYTES, "big"), frame)
+        pieces.append(len(frame).to_bytes(_LENGTH_BYTES, "big"))
+        pieces.append(frame)
     return b"".join(pieces)
 
 
@@ -36,13 +48,15 @@ def is_parcel(message: bytes) -> bool:
     return message.startswith(_PARCEL_PREFIX)
 
 
-def unpack(parcel: bytes) -> Iterator[bytes]:
-    """Yield the frames of a parcel; if the parcel is truncated, so is the last frame."""
+def unpack(parcel: bytes) -> list[bytes]:
+    """Return the frames of a parcel; if the parcel is truncated, so is the last frame."""
+    frames: list[bytes] = []
     start = len(_PARCEL_PREFIX)
     while start < len(parcel):
         end = start + _LENGTH_BYTES + int.from_bytes(parcel[start : start + _LENGTH_BYTES], "big")
-        yield parcel[start + _LENGTH_BYTES : end]
+        frames.append(parcel[start + _LENGTH_BYTES : end])
         start = end
+    return frames
 
 
 class Unpacker:

@@ -27,7 +27,7 @@ from zmqchat.mesh.dispatch import FrameDispatcher, chat_topics, control_topics
 from zmqchat.mesh.host_names import HostResolver, LookupFunction, look_up
 from zmqchat.mesh.keys import NO_KEYS, Keys
 from zmqchat.mesh.links import Links, LinkState, Monitor
-from zmqchat.mesh.parcel import PARCEL_BYTES, Unpacker, pack
+from zmqchat.mesh.parcel import Unpacker, pack
 from zmqchat.mesh.receiving import SocketReader
 from zmqchat.mesh.socket_options import LINGER_MS, bind, open_socket
 from zmqchat.protocol.mesh_codec import Codec, node_topic
@@ -66,8 +66,7 @@ class _ZeroMqBus:
         self._loop: asyncio.AbstractEventLoop | None = None  # None until `start` is called
         self._resolver = HostResolver(look_up)
         self._links: list[Links] = []
-        self._parcel: list[bytes] = []  # chat frames to send in this event-loop iteration
-        self._parcel_bytes = 0
+        self._unsent: list[bytes] = []  # chat frames to send in this event-loop iteration
         self._control = self._subscribe(control_topics(codec.node), self._on_control_link)
         self._chat = self._subscribe(chat_topics(codec.node))
         self._subscribers = (self._control, self._chat)
@@ -94,32 +93,30 @@ class _ZeroMqBus:
             reader.start()
 
     def publish_chat(self, chat: ChatFrame) -> None:
-        frame = self._codec.encode_chat(chat)
+        self._unsent.append(self._codec.encode_chat(chat))
         self.counts.sent += 1
-        self._parcel.append(frame)
-        self._parcel_bytes += len(frame)
-        if self._loop is None or self._parcel_bytes >= PARCEL_BYTES:
-            self._send_parcel()
-        elif len(self._parcel) == 1:
-            self._loop.call_soon(self._send_parcel)
+        if self._loop is None:
+            self._send_parcels()
+        elif len(self._unsent) == 1:
+            self._loop.call_soon(self._send_parcels)
 
     def publish_control(self, control: Control, to_node: int | None = None) -> None:
-        self._send_parcel()  # flush first, since a heartbeat reports how many chat frames were sent
+        self._send_parcels()  # first, since a heartbeat reports how many chat frames were sent
         send = self._send_chat if uses_chat_sockets(control) else self._send_control
         send(self._codec.encode_control(control, to_node), zmq.DONTWAIT)
         self.counts.sent += 1
 
     def close(self) -> None:
         if not self._context.closed:
-            self._send_parcel()
+            self._send_parcels()
             self._close_sockets()
 
-    def _send_parcel(self) -> None:
-        if self._parcel and not self._context.closed:
-            # A PUB never waits, with or without DONTWAIT: it drops frames if a queue is full.
-            self._send_chat(pack(self._parcel), zmq.DONTWAIT)
-            self._parcel.clear()
-            self._parcel_bytes = 0
+    def _send_parcels(self) -> None:
+        if self._unsent and not self._context.closed:
+            frames, self._unsent = self._unsent, []
+            for parcel in pack(frames):
+                # A PUB never waits, with or without DONTWAIT: it drops frames if a queue is full.
+                self._send_chat(parcel, zmq.DONTWAIT)
 
     def _close_sockets(self, linger_ms: int | None = None) -> None:
         for reader in self._readers:
@@ -281,7 +278,7 @@ class ForwardedBus(_ZeroMqBus):
         are lost.
         """
         if not self._context.closed:
-            self._send_parcel()
+            self._send_parcels()
             self._await_echoes()
             self._close_sockets(linger_ms=0)
 
