@@ -6,6 +6,7 @@ import asyncio
 import functools
 import math
 from collections.abc import Callable, Mapping
+from typing import Final
 
 from prometheus_client import Histogram
 
@@ -29,12 +30,16 @@ from zmqchat.store.database import WRITE_TIMEOUT_S, Store
 from zmqchat.store.records import Draft, Outcome, Side, Stored
 from zmqchat.store.visibility import Viewer
 
-SAMPLE_EVERY = 16  # measure one in this many deliveries, since measuring adds 10% to the cost
-MAX_SAMPLE_AGE_S = 0.1  # always take a sample if the previous one is older than this
+SAMPLE_EVERY: Final = (
+    16  # measure one in this many deliveries, since measuring adds 10% to the cost
+)
+MAX_SAMPLE_AGE_S: Final = 0.1  # always take a sample if the previous one is older than this
 LATENCY_BUCKETS = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0)
 
 # Cached, because looking up an enum member is slow.
-_MESSAGE, _ALL, _BOT = ChatKind.MESSAGE, Audience.ALL, Role.BOT
+_MESSAGE: Final = ChatKind.MESSAGE
+_ALL: Final = Audience.ALL
+_BOT: Final = Role.BOT
 
 
 class Delivery:

@@ -158,9 +158,9 @@ class Feeds:
         buffers, conversation = self._buffers, frame.conversation
         if not buffers.has_started(conversation) and not self._start_feed(frame):
             return
-        deliverable = buffers.offer(conversation, frame.seq, event, self._now())
-        if deliverable:
-            self._deliver(conversation, frame.seq, frame.seq + len(deliverable) - 1, deliverable)
+        seq, now = frame.seq, self._now()
+        deliverable = buffers.offer(conversation, seq, event, now)
+        self._deliver(conversation, seq, seq + len(deliverable) - 1, deliverable, now)
         if len(deliverable) != 1:
             self._arm_timer()
 
@@ -178,14 +178,14 @@ class Feeds:
         self._arm_timer()
 
     def _deliver(
-        self, conversation: str, first_seq: int, last_seq: int, events: Sequence[bytes]
+        self, conversation: str, first_seq: int, last_seq: int, events: Sequence[bytes], now: float
     ) -> None:
         """Deliver the available messages from ``first_seq`` to ``last_seq``."""
         if not events:
             return
         hub = self._hub
         sessions = hub.session_numbers(conversation)
-        self._trace((self._now(), DELIVERED, conversation, first_seq, last_seq, sessions))
+        self._trace((now, DELIVERED, conversation, first_seq, last_seq, sessions))
         for event in events:
             hub.deliver(conversation, event)
         if hub.restricted:
@@ -251,7 +251,7 @@ class Feeds:
             # afterwards.
             head = min(head, lowest - 1)
         deliverable = self._buffers.start(conversation, head, self._now())
-        self._deliver(conversation, head + 1, head + len(deliverable), deliverable)
+        self._deliver(conversation, head + 1, head + len(deliverable), deliverable, self._now())
         self._arm_timer()
 
     async def _read_head(self, conversation: str, before_ms: int | None) -> int:
@@ -298,5 +298,5 @@ class Feeds:
                     (self._now(), Step.RECOVERED, gap.conversation, min(events), max(events), ())
                 )
             last_seq = self._buffers.next_seq(gap.conversation) - 1
-            self._deliver(gap.conversation, gap.first, last_seq, deliverable)
+            self._deliver(gap.conversation, gap.first, last_seq, deliverable, self._now())
         self._arm_timer()

@@ -61,7 +61,8 @@ class ReorderBuffers(Generic[T]):
 
     def next_seq(self, conversation: str) -> int:
         """Return the seq to be delivered next, or 0 if it is unknown."""
-        return self._buffers[conversation].next_seq if conversation in self._buffers else 0
+        buffer = self._buffers.get(conversation)
+        return 0 if buffer is None else buffer.next_seq
 
     def conversations(self) -> list[str]:
         return list(self._buffers)

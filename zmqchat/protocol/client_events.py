@@ -347,4 +347,4 @@ def iso_time(unix_ms: int) -> str:
     """
     seconds, milliseconds = divmod(unix_ms, 1000)
     utc = datetime.datetime.fromtimestamp(seconds, datetime.UTC)
-    return f"{utc:%Y-%m-%dT%H:%M:%S}.{milliseconds:03d}Z"
+    return f"{utc.isoformat()[:19]}.{milliseconds:03d}Z"

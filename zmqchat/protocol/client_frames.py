@@ -163,14 +163,21 @@ def encode_customer(conversation: str, display_name: str) -> bytes:
 # -- frames -------------------------------------------------------------------------------------
 
 
+def _header(size: int) -> bytes:
+    if size < 126:
+        return b"\x81%c" % size
+    if size < 65536:
+        return b"\x81\x7e" + size.to_bytes(2, "big")
+    return b"\x81\x7f" + size.to_bytes(8, "big")
+
+
+_SHORT_HEADERS = [_header(size) for size in range(1024)]
+
+
 def text_frame(payload: bytes) -> bytes:
     """Wrap a payload in a WebSocket text frame. Frames sent by a server are not masked."""
     size = len(payload)
-    if size < 126:
-        return b"\x81%c%b" % (size, payload)
-    if size < 65536:
-        return b"\x81\x7e" + size.to_bytes(2, "big") + payload
-    return b"\x81\x7f" + size.to_bytes(8, "big") + payload
+    return (_SHORT_HEADERS[size] if size < len(_SHORT_HEADERS) else _header(size)) + payload
 
 
 def _frame(key: Key, data: object) -> bytes:

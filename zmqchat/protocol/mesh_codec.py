@@ -21,7 +21,7 @@ import enum
 import hashlib
 import struct
 import zlib
-from typing import Any
+from typing import Any, Final
 
 import msgspec
 
@@ -46,16 +46,16 @@ from zmqchat.protocol.mesh_frames import (
     uses_chat_sockets,
 )
 
-VERSION = 1
-COMPRESS_OVER_BYTES = 4096
+VERSION: Final = 1
+COMPRESS_OVER_BYTES: Final = 4096
 # JSON escapes can make 64 KiB of text six times longer, and the other fields need space, too.
-MAX_FRAME_BYTES = 512 * 1024
+MAX_FRAME_BYTES: Final = 512 * 1024
 
-TOPIC_CHAT = b"m/"
+TOPIC_CHAT: Final = b"m/"
 TOPIC_HEARTBEAT = b"h/"
 TOPIC_PRESENCE = b"p/"
 TOPIC_TAKEOVER = b"k/"  # logins, and notices of changes in the database
-TOPIC_NODE = b"n/"
+TOPIC_NODE: Final = b"n/"
 
 DROP_REASONS = ("truncated", "version", "cluster", "type", "malformed", "too_large")
 
@@ -109,14 +109,17 @@ _TOPICS: dict[type, bytes] = {
 }
 _encode_msgpack = msgspec.msgpack.Encoder().encode
 
-_HEADER = struct.Struct(">BBBxIHQQ")
-_CHAT = struct.Struct(">BBQH")
-_COMPRESSED = 1
-_REPUBLISHED = 2
+_HEADER: Final = struct.Struct(">BBBxIHQQ")
+_CHAT: Final = struct.Struct(">BBQH")
+_HEADER_BYTES: Final = _HEADER.size
+_CHAT_BYTES: Final = _CHAT.size
+_COMPRESSED: Final = 1
+_REPUBLISHED: Final = 2
 
-_UNNUMBERED_KIND, _CHAT_TYPE = ChatKind.TYPING, FrameType.CHAT
-_KINDS: dict[int, ChatKind] = {kind.value: kind for kind in ChatKind}
-_AUDIENCES: dict[int, Audience] = {audience.value: audience for audience in Audience}
+_UNNUMBERED_KIND: Final = ChatKind.TYPING
+_CHAT_TYPE: Final = int(FrameType.CHAT)
+_KINDS: Final[dict[int, ChatKind]] = {kind.value: kind for kind in ChatKind}
+_AUDIENCES: Final[dict[int, Audience]] = {audience.value: audience for audience in Audience}
 
 
 def cluster_tag(cluster: str) -> int:
@@ -162,7 +165,7 @@ class Codec:
             topic + self._pack_header(_FRAME_TYPES[type(control)], flags, self.control_oseq) + body
         )
 
-    def _pack_header(self, frame_type: FrameType, flags: int, oseq: int) -> bytes:
+    def _pack_header(self, frame_type: int, flags: int, oseq: int) -> bytes:
         return _HEADER.pack(
             VERSION, frame_type, flags, self._tag, self.node, self.incarnation, oseq
         )
@@ -170,7 +173,7 @@ class Codec:
     def decode(self, frame: bytes) -> tuple[Header, ChatFrame | Control] | None:
         """Decode a frame, or return None if this node sent it; raise `BadFrame` if invalid."""
         start = 2 if not frame.startswith(TOPIC_NODE) else frame.find(b"/", 2) + 1
-        if start == 0 or len(frame) < start + _HEADER.size:
+        if start == 0 or len(frame) < start + _HEADER_BYTES:
             raise BadFrame("truncated")
         version, frame_type, flags, tag, node, incarnation, oseq = _HEADER.unpack_from(frame, start)
         if version != VERSION:
@@ -181,7 +184,7 @@ class Codec:
             return None
         if node > MAX_NODE:
             raise BadFrame("malformed")
-        start += _HEADER.size
+        start += _HEADER_BYTES
         header = Header(node, incarnation, oseq)
         if frame_type == _CHAT_TYPE:
             return header, _decode_chat(frame, start, flags)
@@ -191,14 +194,14 @@ class Codec:
 
 
 def _decode_chat(frame: bytes, start: int, flags: int) -> ChatFrame:
-    if len(frame) < start + _CHAT.size:
+    if len(frame) < start + _CHAT_BYTES:
         raise BadFrame("truncated")
     kind_number, audience_number, seq, length = _CHAT.unpack_from(frame, start)
     kind = _KINDS.get(kind_number)
     audience = _AUDIENCES.get(audience_number)
     if kind is None or audience is None:
         raise BadFrame("type")
-    start += _CHAT.size
+    start += _CHAT_BYTES
     end = start + length
     if len(frame) < end:
         raise BadFrame("truncated")

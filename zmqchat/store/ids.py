@@ -59,4 +59,4 @@ def format_id(message_id: int) -> str:
     >>> format_id(1 << 22)
     '0000000000400000'
     """
-    return f"{message_id:016x}"
+    return message_id.to_bytes(8, "big").hex()
