@@ -10,9 +10,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.store.stores import TempSqlite, opened
+from tests.store.stores import TempSqlite, draft, opened, send
+from tests.support.client import until
 from tests.support.processes import PATIENCE_S
 from zmqchat.store.threads import NICE, POOL_SIZE
+from zmqchat.store.writer import BUSY_JOBS, BUSY_SWITCH_INTERVAL_S
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux has a priority per thread")
@@ -30,3 +32,16 @@ async def test_slow_reads_do_not_block_a_write(tmp_path: Path) -> None:
         reads = [store.read(lambda _: written.wait(PATIENCE_S)) for _ in range(POOL_SIZE)]
         *results, _ = await asyncio.gather(*reads, store.write(lambda _: written.set()))
         assert all(results)
+
+
+async def test_threads_switch_less_often_while_batches_are_large(tmp_path: Path) -> None:
+    default_s = sys.getswitchinterval()
+    sys.setswitchinterval(0.0001)
+    try:
+        async with opened(TempSqlite(tmp_path)) as store:
+            for count, expected_s in ((BUSY_JOBS, BUSY_SWITCH_INTERVAL_S), (1, 0.0001)):
+                await until("an idle writer", lambda: store._writer._queue._is_waiting, str)
+                await asyncio.gather(*(send(store, draft("u1", "hi")) for _ in range(count)))
+                assert sys.getswitchinterval() == pytest.approx(expected_s, rel=0.05)
+    finally:
+        sys.setswitchinterval(default_s)

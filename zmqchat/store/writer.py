@@ -16,6 +16,7 @@ import asyncio
 import collections
 import contextlib
 import logging
+import sys
 import threading
 import time
 from collections.abc import Callable, Sequence, Sized
@@ -36,6 +37,10 @@ log = logging.getLogger(__name__)
 
 MAX_BATCH_JOBS = 500  # per commit: messages, read marks and logins
 MAX_BATCH_BYTES = 1024 * 1024
+# A large batch indicates heavy load. The event loop and this thread then take longer turns with the
+# GIL, since frequent switches cost them a tenth of their CPU time.
+BUSY_JOBS = 32
+BUSY_SWITCH_INTERVAL_S = 0.001
 MAX_DUPLICATE_KEY_RETRIES = 5  # after this many duplicate-key errors a retry won't help
 
 # A commit waits for the disk: 1 ms on a fast one, 50 ms on a slow one.
@@ -134,7 +139,10 @@ class Writer:
             )
 
     def _run(self) -> None:
+        normal_interval_s = sys.getswitchinterval()
+        busy_interval_s = max(normal_interval_s, BUSY_SWITCH_INTERVAL_S)
         while jobs := self._queue.take(MAX_BATCH_JOBS, MAX_BATCH_BYTES):
+            sys.setswitchinterval(busy_interval_s if len(jobs) >= BUSY_JOBS else normal_interval_s)
             self._assign_ids(jobs)
             with self.counts.commit_seconds.time():
                 self._write(jobs)
