@@ -111,6 +111,8 @@ _encode_msgpack = msgspec.msgpack.Encoder().encode
 
 _HEADER: Final = struct.Struct(">BBBxIHQQ")
 _CHAT: Final = struct.Struct(">BBQH")
+# The topic and both headers of a chat frame, since one call is faster than two.
+_CHAT_HEADERS: Final = struct.Struct(f">2s{_HEADER.format[1:]}{_CHAT.format[1:]}")
 _HEADER_BYTES: Final = _HEADER.size
 _CHAT_BYTES: Final = _CHAT.size
 _COMPRESSED: Final = 1
@@ -148,9 +150,21 @@ class Codec:
             oseq = 0
         else:
             oseq = self.chat_oseq = self.chat_oseq + 1
-        header = self._pack_header(_CHAT_TYPE, flags, oseq)
-        routing = _CHAT.pack(chat.kind, chat.audience, chat.seq, len(conversation))
-        return b"".join((TOPIC_CHAT, header, routing, conversation, body))
+        headers = _CHAT_HEADERS.pack(
+            TOPIC_CHAT,
+            VERSION,
+            _CHAT_TYPE,
+            flags,
+            self._tag,
+            self.node,
+            self.incarnation,
+            oseq,
+            chat.kind,
+            chat.audience,
+            chat.seq,
+            len(conversation),
+        )
+        return headers + conversation + body
 
     def encode_control(self, control: Control, to_node: int | None = None) -> bytes:
         body, flags = _encode_msgpack(control), 0
@@ -161,14 +175,16 @@ class Codec:
         else:
             topic = node_topic(to_node, via_chat_link=uses_chat_sockets(control))
         self.control_oseq += 1
-        return (
-            topic + self._pack_header(_FRAME_TYPES[type(control)], flags, self.control_oseq) + body
+        header = _HEADER.pack(
+            VERSION,
+            _FRAME_TYPES[type(control)],
+            flags,
+            self._tag,
+            self.node,
+            self.incarnation,
+            self.control_oseq,
         )
-
-    def _pack_header(self, frame_type: int, flags: int, oseq: int) -> bytes:
-        return _HEADER.pack(
-            VERSION, frame_type, flags, self._tag, self.node, self.incarnation, oseq
-        )
+        return topic + header + body
 
     def decode(self, frame: bytes) -> tuple[Header, ChatFrame | Control] | None:
         """Decode a frame, or return None if this node sent it; raise `BadFrame` if invalid."""

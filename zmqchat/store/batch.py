@@ -202,15 +202,14 @@ class Batch:
 
     def _split_duplicates(self) -> None:
         """Move drafts that repeat an earlier key in this batch to ``_batch_duplicates``."""
-        drafts, self._pending = self._pending, []
-        for index, job in drafts:
+        for index, job in self._pending:
             draft = job.draft
-            if draft.client_id is not None:
-                key = (draft.conversation, draft.author, draft.client_id)
+            if (client_id := draft.client_id) is not None:
+                key = (draft.conversation, draft.author, client_id)
                 if self._first_index.setdefault(key, index) != index:
                     self._batch_duplicates.append((index, job, key))
-                    continue
-            self._pending.append((index, job))
+        if repeated := {index for index, _, _ in self._batch_duplicates}:
+            self._pending = [(index, job) for index, job in self._pending if index not in repeated]
 
     def _resolve_existing(
         self, cursor: Cursor, statements: Statements, heads: dict[str, HeadRow]

@@ -35,7 +35,7 @@ def build_message(job: MessageJob, seq: int, create_time: str, file: FileRow | N
         draft.client_id,
         kind,
         attachment,
-        reply_to=draft.reply_to,
+        draft.reply_to,
     )
 
 

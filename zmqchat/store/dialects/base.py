@@ -213,7 +213,7 @@ class Statements(Protocol):
         """Insert empty conversations, except those that another transaction has just inserted."""
 
     def update_heads(
-        self, cursor: Cursor, columns: tuple[str, ...], rows: Sequence[Iterable[Any]]
+        self, cursor: Cursor, columns: tuple[str, ...], rows: Sequence[tuple[Any, ...]]
     ) -> None:
         """Write `SEQ_COLUMNS` or `CASE_COLUMNS` of conversations that are already locked."""
 

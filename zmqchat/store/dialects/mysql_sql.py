@@ -101,7 +101,7 @@ class MysqlStatements:
         _execute(cursor, sql, one_column(customers))
 
     def update_heads(
-        self, cursor: Cursor, columns: tuple[str, ...], rows: Sequence[Iterable[Any]]
+        self, cursor: Cursor, columns: tuple[str, ...], rows: Sequence[tuple[Any, ...]]
     ) -> None:
         """Update existing rows with an upsert, since UPDATE takes only one set of values."""
         values = ",".join(["%s"] * len(columns))

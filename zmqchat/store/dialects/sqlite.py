@@ -39,6 +39,7 @@ LOCK_POLL_INTERVAL_S = 0.0002  # interval between attempts to take the write loc
 LOCK_TIMEOUT_S = 2.0  # timeout for the write lock; the writer thread then retries
 READ_TIMEOUT_S = 5  # read timeout, which applies for example during crash recovery
 MIGRATION_LOCK_TIMEOUT_S = 60.0
+CACHED_STATEMENTS = 256  # each statement of a batch has a variant per size
 MIN_SQLITE_VERSION = (3, 33)  # the first version with UPDATE … FROM
 
 MIN_FREE_BYTES = 10_000_000  # the write-ahead log alone needs several megabytes
@@ -143,6 +144,7 @@ class SqliteDialect:
         pragmas = _PRAGMAS | (_COMMAND_PRAGMAS if no_timeout else {})
         options: dict[str, Any] = {"pragmas": pragmas, "check_same_thread": False}
         if for_writing:
+            options["cached_statements"] = CACHED_STATEMENTS
             return FairDatabase(str(self.path), no_timeout=no_timeout, **options)
         return peewee.SqliteDatabase(str(self.path), timeout=READ_TIMEOUT_S, **options)
 

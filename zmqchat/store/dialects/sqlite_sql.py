@@ -4,7 +4,7 @@
 Python releases the GIL at every step of a statement, and then competes with the event loop to get
 it back. On a busy node, writing or fetching a batch of 200 rows one by one takes a second. Rows
 are therefore inserted with multi-row statements, and conversation rows are fetched as one JSON
-value. Statements have 1, 2, 4 … 256 rows, so that all variants fit in the statement cache.
+value. Statements come in 28 sizes, so that the variants fit in the statement cache.
 
 Searches use FTS5, which reads exact matches lazily, but prefix matches all at once.
 The search expression contains only generated tokens, never user input.
@@ -15,8 +15,8 @@ from __future__ import annotations
 import functools
 import math
 import time
-from collections.abc import Iterable, Sequence
-from typing import Any
+from collections.abc import Sequence
+from typing import Any, Final
 
 import msgspec
 
@@ -43,7 +43,7 @@ from zmqchat.store.rows import FILE_COLUMNS, MESSAGE_COLUMNS, FileRow, MessageRo
 
 _MAX_ROWS = 256  # per statement; uses up to 3,328 of the 32,766 parameters that SQLite allows
 
-_NULL = math.nan  # SQLite stores NaN as NULL, and Python binds it ten times faster than None
+_NULL: Final = math.nan  # SQLite stores NaN as NULL, and Python binds it ten times faster than None
 
 # OR FAIL avoids the statement journal that SQLite keeps to undo a failed statement. The whole batch
 # is rolled back on failure anyway.
@@ -113,7 +113,7 @@ class SqliteStatements:
         _execute(cursor, f"INSERT {conversation_insert_sql('?')}", one_column(customers))
 
     def update_heads(
-        self, cursor: Cursor, columns: tuple[str, ...], rows: Sequence[Iterable[Any]]
+        self, cursor: Cursor, columns: tuple[str, ...], rows: Sequence[tuple[Any, ...]]
     ) -> None:
         _execute(cursor, _head_update_sql(columns), rows)
 
@@ -170,12 +170,14 @@ def _head_update_sql(columns: tuple[str, ...]) -> str:
     )
 
 
-def _execute(cursor: Cursor, sql: str, rows: Sequence[Iterable[Any]]) -> list[tuple[Any, ...]]:
-    """Run a statement over all rows, in chunks whose size is a power of two."""
+def _execute(cursor: Cursor, sql: str, rows: Sequence[tuple[Any, ...]]) -> list[tuple[Any, ...]]:
+    """Run a statement over all rows, in chunks whose size has at most three significant bits."""
     results: list[tuple[Any, ...]] = []
     start = 0
     while start < len(rows):
-        size = min(_MAX_ROWS, 1 << (len(rows) - start).bit_length() - 1)
+        remaining = min(_MAX_ROWS, len(rows) - start)
+        low_bits = max(0, remaining.bit_length() - 3)
+        size = remaining >> low_bits << low_bits
         values = [_NULL if x is None else x for row in rows[start : start + size] for x in row]
         cursor.execute(_cached_sql(sql, size), values)
         results += cursor.fetchall()
