@@ -70,6 +70,7 @@ def queue(windows: Windows, staff: Staff) -> Iterator[list[Peer]]:
     """Ada, Bea and Cem wait, in this order, and no other customer does."""
     peers = [windows.peers.customer(staff.urls[0], name, "hi") for name in ("Ada", "Bea", "Cem")]
     yield peers
+    windows.close()  # an open desk would request the erased conversations
     for peer in peers:
         staff.erase(peer.user)
 
