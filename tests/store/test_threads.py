@@ -14,7 +14,7 @@ from tests.store.stores import TempSqlite, draft, opened, send
 from tests.support.client import until
 from tests.support.processes import PATIENCE_S
 from zmqchat.store.threads import NICE, POOL_SIZE
-from zmqchat.store.writer import BUSY_JOBS, BUSY_SWITCH_INTERVAL_S
+from zmqchat.store.writer import BUSY_COMMIT_DELAY_S, BUSY_JOBS, BUSY_SWITCH_INTERVAL_S
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux has a priority per thread")
@@ -34,8 +34,12 @@ async def test_slow_reads_do_not_block_a_write(tmp_path: Path) -> None:
         assert all(results)
 
 
-async def test_threads_switch_less_often_while_batches_are_large(tmp_path: Path) -> None:
-    default_s = sys.getswitchinterval()
+async def test_writer_saves_cpu_time_only_while_batches_are_large(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Threads switch less often, and the next commit is delayed."""
+    default_s, delays_s = sys.getswitchinterval(), []
+    monkeypatch.setattr("time.sleep", delays_s.append)
     sys.setswitchinterval(0.0001)
     try:
         async with opened(TempSqlite(tmp_path)) as store:
@@ -43,5 +47,7 @@ async def test_threads_switch_less_often_while_batches_are_large(tmp_path: Path)
                 await until("an idle writer", lambda: store._writer._queue._is_waiting, str)
                 await asyncio.gather(*(send(store, draft("u1", "hi")) for _ in range(count)))
                 assert sys.getswitchinterval() == pytest.approx(expected_s, rel=0.05)
+        assert delays_s.count(BUSY_COMMIT_DELAY_S) == 1
     finally:
+        monkeypatch.undo()
         sys.setswitchinterval(default_s)

@@ -41,6 +41,9 @@ MAX_BATCH_BYTES = 1024 * 1024
 # GIL, since frequent switches cost them a tenth of their CPU time.
 BUSY_JOBS = 32
 BUSY_SWITCH_INTERVAL_S = 0.001
+# A commit costs as much as twenty messages. Under heavy load, the writer therefore waits for more
+# jobs before it starts a batch that would be smaller than the previous one.
+BUSY_COMMIT_DELAY_S = 0.003
 MAX_DUPLICATE_KEY_RETRIES = 5  # after this many duplicate-key errors a retry won't help
 
 # A commit waits for the disk: 1 ms on a fast one, 50 ms on a slow one.
@@ -148,6 +151,8 @@ class Writer:
                 self._write(jobs)
             self.counts.batches += 1
             self._queue.mark_finished(jobs)
+            if len(jobs) >= BUSY_JOBS and len(self._queue) < len(jobs):
+                time.sleep(BUSY_COMMIT_DELAY_S)
         self._disconnect()
 
     def _assign_ids(self, jobs: Sequence[Job]) -> None:
