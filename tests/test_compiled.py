@@ -19,7 +19,7 @@ TESTS = (
     "protocol/test_names.py",
     *(
         f"store/test_{name}.py"
-        for name in ("events", "ids", "logins", "queue", "reads", "thanks", "writes")
+        for name in ("events", "ids", "logins", "queue", "reads", "search", "thanks", "writes")
     ),
     "web/limits/test_rates.py",
     "web/server/test_frames.py",
