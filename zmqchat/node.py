@@ -51,6 +51,7 @@ DATABASE_RETRY_S = 2.0  # delay between connection attempts while the server is 
 GC_THRESHOLDS = (10_000, 2, 1000)
 # How long a thread may hold the GIL while others wait. Acknowledging a message takes a dozen thread
 # switches. During a search, each switch would otherwise take Python's default of 5 ms.
+# Under heavy load, `store.writer` raises the interval.
 SWITCH_INTERVAL_S = 0.0001
 
 

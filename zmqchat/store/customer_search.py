@@ -118,7 +118,7 @@ def _by_words(
     first, *others = prefixes  # start with the longest word, which is the most selective
     word: Any = source.word
     first_matches = word.select(word.owner).where(has_prefix(word, first))
-    if is_whole_word:  # only punctuation may follow, and that sorts before digits and letters
+    if is_whole_word:  # allow a hyphen, comma or full stop after it, which all sort before "0"
         first_matches = first_matches.where(word.word < first + "0")
     first_matches = (
         first_matches.order_by(word.word, word.owner).limit(MAX_FIRST_MATCHES).alias("first")

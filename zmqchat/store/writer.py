@@ -38,11 +38,11 @@ log = logging.getLogger(__name__)
 MAX_BATCH_JOBS = 500  # per commit: messages, read marks and logins
 MAX_BATCH_BYTES = 1024 * 1024
 # A large batch indicates heavy load. The event loop and this thread then take longer turns with the
-# GIL, since frequent switches cost them a tenth of their CPU time.
+# GIL, since every switch costs CPU time.
 BUSY_JOBS = 32
 BUSY_SWITCH_INTERVAL_S = 0.001
-# A commit costs as much as twenty messages. Under heavy load, the writer therefore waits for more
-# jobs before it starts a batch that would be smaller than the previous one.
+# Each commit has a high fixed cost. Under heavy load, the writer therefore waits for more jobs
+# before it starts a batch that would be smaller than the previous one.
 BUSY_COMMIT_DELAY_S = 0.003
 MAX_DUPLICATE_KEY_RETRIES = 5  # after this many duplicate-key errors a retry won't help
 

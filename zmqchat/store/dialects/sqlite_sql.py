@@ -43,7 +43,7 @@ from zmqchat.store.rows import FILE_COLUMNS, MESSAGE_COLUMNS, FileRow, MessageRo
 
 _MAX_ROWS = 256  # per statement; uses up to 3,328 of the 32,766 parameters that SQLite allows
 
-_NULL: Final = math.nan  # SQLite stores NaN as NULL, and Python binds it ten times faster than None
+_NULL: Final = math.nan  # SQLite stores NaN as NULL, and Python binds it faster than None
 
 # OR FAIL avoids the statement journal that SQLite keeps to undo a failed statement. The whole batch
 # is rolled back on failure anyway.
