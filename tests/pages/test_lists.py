@@ -135,13 +135,13 @@ def test_lists_are_replaced_on_reload(windows: Windows, urls: list[str]) -> None
                 row.update(
                     lastSeq=1,
                     deskReadSeq=0,
-                    lastMessage={**row["lastMessage"], "seq": 1, "msg": "anew"},
+                    lastMessage={**row["lastMessage"], "seq": 1, "msg": "a new start"},
                 )
         route.fulfill(json=answer)
 
     desk.page.route("**/api/conversations*", erased)
     traffic.wires[0].answer({"key": ERASED, "data": {"conversation": None}})
-    expect(desk.person("Ines").locator(".line")).to_have_text("anew")
+    expect(desk.person("Ines").locator(".line")).to_have_text("a new start")
     expect(desk.person("Ines").locator(".unread")).to_have_text("1 unread")
 
 

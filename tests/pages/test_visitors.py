@@ -250,8 +250,8 @@ def test_erased_while_the_page_is_open(visit: Visit, staff: Staff) -> None:
     starts_over(customer, user)
     assert visit.traffic.received(ERASED) == [{"conversation": user}]
 
-    customer.say("anew")
-    customer.sees("anew")
+    customer.say("a new start")
+    customer.sees("a new start")
     user, wire = customer.identity["user"], visit.traffic.wires[-1]
 
     def report_unspecified_erasure() -> None:
@@ -260,7 +260,7 @@ def test_erased_while_the_page_is_open(visit: Visit, staff: Staff) -> None:
         wait_for(customer, readings + 1, lambda: visit.asked.proofs("getHistoryChat"))
 
     report_unspecified_erasure()  # of another user
-    customer.sees("anew")
+    customer.sees("a new start")
     visit.traffic.lets_in = lambda _wire, event: event["key"] != ERASED
     staff.erase(user)
     report_unspecified_erasure()
