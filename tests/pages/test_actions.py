@@ -274,6 +274,10 @@ def test_what_is_addressed_to_me_comes_first(windows, staff, queue):
     page, reminder = desk.page, desk.page.locator("#unopened")
     desk.open_tab("Waiting")
     desk.select("Ada")
+    dan = windows.peers.customer(staff.urls[0], "Dan", "hi")
+    expect(desk.person("Dan")).to_be_visible()
+    staff.erase(dan.user)
+    expect(desk.person("Dan")).to_have_count(0)  # the other rows stay frozen
     colleague.say("one moment", to=cem.user)
     expect(page.locator("#waiting-panel .departed .name")).to_have_text(["Cem"])
     page.get_by_role("heading", name="Ada").hover()  # releases the order of the rows

@@ -62,6 +62,11 @@ export class CustomerList {
     this.#list.reveal(name);
   }
 
+  /** @param {(name: string) => boolean} isGone */
+  remove(isGone) {
+    this.#order.remove(isGone);
+  }
+
   /** Unfreeze the row order, even if the pointer is over the list. */
   reset() {
     this.#order.reset();

@@ -133,7 +133,13 @@ export class Lists {
     this.#onChanged();
   }
 
-  /** Unfreeze the row order, after a filter change or after a customer was erased. */
+  /** @param {(name: string) => boolean} isGone selects erased or hidden customers */
+  remove(isGone) {
+    for (const name of LISTS) this.#lists[name].remove(isGone);
+    this.#onChanged();
+  }
+
+  /** Unfreeze the row order, after a filter change. */
   reset() {
     for (const name of LISTS) this.#lists[name].reset();
   }

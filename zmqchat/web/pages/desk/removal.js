@@ -46,11 +46,11 @@ export class RemovalHandler {
 
   /** Reload everything: a customer was erased, and the node does not know which one. */
   async onUnknownErased() {
-    const { chat, inbox, lists, presence } = this.#components;
+    const { chat, inbox, lists, presence, roster } = this.#components;
     chat.reopen();
     await inbox.reload(true);
     await presence.reload();
-    lists.reset();
+    lists.remove((name) => !roster.has(name) && !presence.people.has(name));
   }
 
   /** @param {string} conversation */
@@ -97,7 +97,7 @@ export class RemovalHandler {
       search.forget(conversation);
       mentions?.forget(conversation);
     }
-    lists.reset();
-    this.#onChanged();
+    const removed = new Set(conversations);
+    lists.remove((name) => removed.has(name));
   }
 }

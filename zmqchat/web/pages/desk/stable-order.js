@@ -54,7 +54,12 @@ export class StableOrder {
     return this.#order;
   }
 
-  /** Unfreeze the order, after a filter change or after a customer was erased. */
+  /** @param {(key: string) => boolean} isGone selects rows that must not stay, even if frozen */
+  remove(isGone) {
+    this.#order = this.#order.filter((key) => !isGone(key));
+  }
+
+  /** Unfreeze the order, after a filter change. */
   reset() {
     clearTimeout(this.#timer);
     this.#frozenUntil = -Infinity;
