@@ -20,15 +20,16 @@ from zmqchat.protocol.client_events import (
     ResumeHeads,
     Send,
     Typing,
-    decode_event,
 )
+from zmqchat.protocol.event_decoder import decode_event
+from zmqchat.protocol.server_events import Head, PresenceChange, Welcome
 
 MESSAGE = Message("ab", 3, "u1", "u1", "desk", None, "hi", "2026-12-01", "c1", "text")
 CASE = Case(Status.OPEN, None, "anna", 7, 1)
-WELCOME = frames.Welcome(
+WELCOME = Welcome(
     "n1", ["http://n1"], "s", None, "u1", "Zoé", "bot", None, 1, "e", 2, desk_here=True
 )
-CHANGE = frames.PresenceChange(Key.OPEN, ["u1"], [], [], 1, 1)
+CHANGE = PresenceChange(Key.OPEN, ["u1"], [], [], 1, 1)
 FRAMES = {
     Key.WELCOME: frames.welcome_frame(WELCOME),
     Key.OPEN: frames.presence_change_frame(CHANGE),
@@ -43,7 +44,7 @@ FRAMES = {
     ),
     Key.READ: frames.text_frame(frames.encode_read("u1", 3, "desk")),
     Key.RESUME: frames.resumed_heads_frame(
-        [frames.Head("u1", 3, 0, 0, "2026-12-01", CASE)], 4, complete=True
+        [Head("u1", 3, 0, 0, "2026-12-01", CASE)], 4, complete=True
     ),
     Key.DRAIN: frames.drain_frame("n2", "http://n2", 5),
     Key.ERASED: frames.erased_frame(None),

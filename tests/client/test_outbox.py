@@ -10,7 +10,7 @@ from tests.web.one_node import one_node
 from zmqchat.client import Client, ErrorCode, Name, Refused, Unanswered, Unreachable
 from zmqchat.client.session import NodeSession
 from zmqchat.protocol.client_events import Send
-from zmqchat.protocol.client_frames import Ack
+from zmqchat.protocol.server_events import Ack
 
 BUSY = Refused(ErrorCode.BUSY)
 

@@ -22,11 +22,10 @@ from zmqchat.protocol.client_events import (
     ResumeHeads,
     Send,
     Typing,
-    decode_event,
-    extract_client_id,
     iso_time,
 )
 from zmqchat.protocol.client_frames import encode_message
+from zmqchat.protocol.event_decoder import decode_event, extract_client_id
 from zmqchat.protocol.names import is_blank
 
 BARE = {"msg": "hi", "sender": "u1", "receiver": "super_admin"}

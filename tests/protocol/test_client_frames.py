@@ -9,7 +9,6 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Case, Status
 from zmqchat.protocol.client_events import Message, iso_time
 from zmqchat.protocol.client_frames import (
-    Head,
     ack_frame,
     encode_message,
     encode_read,
@@ -21,6 +20,7 @@ from zmqchat.protocol.client_frames import (
     resumed_frame,
     resumed_heads_frame,
 )
+from zmqchat.protocol.server_events import Head
 
 
 def decode_frame(frame: bytes) -> Any:

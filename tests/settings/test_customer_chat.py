@@ -5,7 +5,7 @@ import itertools
 from tests.settings.admin import admin_node
 from tests.support.accounts import ask, connected, data_of, visitor
 from zmqchat.protocol.client_events import Key, Role
-from zmqchat.protocol.client_frames import PublicProfile
+from zmqchat.protocol.server_events import PublicProfile
 from zmqchat.settings.public_profiles import public_profiles
 from zmqchat.store.teams import StaffMember
 

@@ -11,7 +11,7 @@ from tests.store.stores import TempDatabase, draft, opened, store_draft
 from tests.store.test_files import upload, with_file
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.protocol.client_frames import Receipt
+from zmqchat.protocol.server_events import Receipt
 from zmqchat.store import files, privacy, scheduled
 from zmqchat.store.database import Store
 from zmqchat.store.models import EndedWaitTable

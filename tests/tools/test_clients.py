@@ -7,8 +7,9 @@ import pytest
 from tests.tools.bench.clients import Stream, read_message
 from tests.tools.bench.entrances import Entrance
 from tests.tools.bench.relay import percentiles
-from zmqchat.protocol.client_events import Message, Send, decode_event
+from zmqchat.protocol.client_events import Message, Send
 from zmqchat.protocol.client_frames import encode_message
+from zmqchat.protocol.event_decoder import decode_event
 
 
 def _stream(*counters: int) -> Stream:

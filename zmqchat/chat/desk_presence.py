@@ -13,11 +13,8 @@ from zmqchat.cluster.cluster import Cluster
 from zmqchat.cluster.online import OnlineChange, OnlineStatus, OnlineUsers
 from zmqchat.errors import StoreUnavailable
 from zmqchat.protocol.client_events import Key
-from zmqchat.protocol.client_frames import (
-    PresenceChange,
-    presence_change_frame,
-    presence_lists_frame,
-)
+from zmqchat.protocol.client_frames import presence_change_frame, presence_lists_frame
+from zmqchat.protocol.server_events import PresenceChange
 from zmqchat.store import accounts, conversations
 from zmqchat.store.database import Store
 from zmqchat.store.visibility import UNRESTRICTED, Viewer

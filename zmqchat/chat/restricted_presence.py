@@ -18,7 +18,7 @@ from zmqchat.chat.hub import Hub, Session
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.cluster.online import OnlineStatus
 from zmqchat.protocol.client_events import Key
-from zmqchat.protocol.client_frames import PresenceChange
+from zmqchat.protocol.server_events import PresenceChange
 from zmqchat.store import accounts, owners
 from zmqchat.store.database import Store
 from zmqchat.store.owners import Owner, is_visible

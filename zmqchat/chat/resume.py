@@ -19,7 +19,8 @@ from zmqchat.chat.permissions import check_is_agent, check_may_read
 from zmqchat.chat.trace import Step, Trace
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.protocol.client_events import Resume, ResumeHeads, Role, iso_time
-from zmqchat.protocol.client_frames import Head, edit_frame, resumed_frame, resumed_heads_frame
+from zmqchat.protocol.client_frames import edit_frame, resumed_frame, resumed_heads_frame
+from zmqchat.protocol.server_events import Head
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store import conversations, earlier_texts, erased_names, read_log
 from zmqchat.store.database import Store

@@ -22,7 +22,7 @@ from zmqchat.config import Limits
 from zmqchat.errors import Refused, StoreUnavailable
 from zmqchat.log import RateLimitedLog
 from zmqchat.protocol.client_events import Message, Send
-from zmqchat.protocol.client_frames import Receipt
+from zmqchat.protocol.server_events import Receipt
 from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store import owners, scheduled
 from zmqchat.store.database import Store

@@ -27,7 +27,7 @@ from zmqchat.protocol.client_events import (
     Role,
     iso_time,
 )
-from zmqchat.protocol.client_frames import Welcome
+from zmqchat.protocol.server_events import Welcome
 
 log = logging.getLogger(__name__)
 

@@ -31,7 +31,7 @@ from zmqchat.client.transmitter import RECEIPT_DECODER, Transmitter
 from zmqchat.errors import ErrorCode, Refused, Unreachable, ZmqchatError
 from zmqchat.protocol.cases import Case, CaseAction, Entry
 from zmqchat.protocol.client_events import MarkRead, Message, Rate, Role, Send, Typing
-from zmqchat.protocol.client_frames import Receipt, ScheduledMessage, Welcome
+from zmqchat.protocol.server_events import Receipt, ScheduledMessage, Welcome
 
 FLUSH_TIMEOUT_S = 10.0  # timeout for pending messages when the client closes
 MAX_QUEUED_EVENTS = 1000  # maximum events queued while the program is not reading

@@ -28,7 +28,7 @@ from zmqchat.protocol.client_events import (
     Send,
     Typing,
 )
-from zmqchat.protocol.client_frames import Ack, Head, PresenceChange, Welcome
+from zmqchat.protocol.server_events import Ack, Head, PresenceChange, Welcome
 
 log = logging.getLogger(__name__)
 

@@ -15,7 +15,7 @@ from zmqchat.client.rest import Rest, node_url
 from zmqchat.client.session import NodeSession
 from zmqchat.errors import CloseCode, Closed, Limited, Unreachable, may_reconnect
 from zmqchat.protocol.client_events import PROOF_PREFIX, PROTOCOL_V1, Message
-from zmqchat.protocol.client_frames import Welcome
+from zmqchat.protocol.server_events import Welcome
 
 log = logging.getLogger(__name__)
 

@@ -12,7 +12,7 @@ from zmqchat.client.connection import Connection, retry_delay_s
 from zmqchat.client.events import Drain, Event, Failure, Pong, Resumed, decode, encode
 from zmqchat.errors import Refused, Unreachable
 from zmqchat.protocol.client_events import ClientEvent, Ping, Resume, ResumeHeads, Send
-from zmqchat.protocol.client_frames import Ack, Welcome
+from zmqchat.protocol.server_events import Ack, Welcome
 
 WELCOME_TIMEOUT_S = 5.0
 PING_TIMEOUT_S = 3.0

@@ -12,7 +12,7 @@ from zmqchat.client.rest import RestResponse
 from zmqchat.client.scheduling import ScheduleFields
 from zmqchat.errors import Refused, Unreachable
 from zmqchat.protocol.client_events import Message, Send
-from zmqchat.protocol.client_frames import Ack, Receipt
+from zmqchat.protocol.server_events import Ack, Receipt
 
 RECEIPT_DECODER = Decoder(RestResponse[Receipt])
 

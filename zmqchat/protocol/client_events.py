@@ -1,7 +1,8 @@
-"""JSON events from clients: their format and limits. For permissions see `chat.permissions`.
+"""JSON events from clients: their format and limits.
 
 Legacy clients use the protocol of the original application (ATP), and send a message as an object
-without ``key``. Events to clients are in `client_frames`.
+without ``key``. `event_decoder` decodes the events, and `chat.permissions` checks who may send
+them. Events to clients are in `server_events`.
 
 A *seq* is a message's sequence number in its conversation. The *desk account* is the one account
 that customers write to; it stands for all agents.
@@ -12,14 +13,11 @@ from __future__ import annotations
 import datetime
 import enum
 import functools
-import re
 from typing import Annotated
 
 import msgspec
 
-from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Rating, Route
-from zmqchat.protocol.names import check_name, is_blank
 
 PROTOCOL_V1 = "zmqchat.v1"  # WebSocket subprotocol that enables events beyond the ATP protocol
 PROOF_PREFIX = "c."  # marks the subprotocol value that carries a login proof; see `tokens`
@@ -28,8 +26,6 @@ MAX_RATING_BYTES = 1000  # maximum size of a rating's comment
 MAX_NUMBER = 2**63 - 1  # largest seq or timestamp that the database can store
 EDIT_WINDOW_MS = 15 * 60 * 1000  # how long an author can edit or withdraw a message
 WITHDRAWN_TEXT = "[withdrawn]"  # shown by clients that ignore `Message.withdrawn`
-
-_FILE_ID = re.compile("[0-9a-f]{32}")
 
 Number = Annotated[int, msgspec.Meta(ge=0, le=MAX_NUMBER)]
 Seq = Annotated[int, msgspec.Meta(ge=1, le=MAX_NUMBER)]
@@ -190,7 +186,9 @@ class Looking(msgspec.Struct, frozen=True, gc=False):
 ClientEvent = Send | MarkRead | Typing | Resume | ResumeHeads | Ping | Rate | Looking
 
 
-class _IncomingEvent(msgspec.Struct, rename="camel", gc=False):
+class IncomingEvent(msgspec.Struct, rename="camel", gc=False):
+    """Any event with its ``data`` still encoded, or a legacy message, which has no ``key``."""
+
     key: int | msgspec.UnsetType = msgspec.UNSET
     msg: str | msgspec.UnsetType = msgspec.UNSET
     sender: str | msgspec.UnsetType = msgspec.UNSET
@@ -199,143 +197,19 @@ class _IncomingEvent(msgspec.Struct, rename="camel", gc=False):
     data: msgspec.Raw = msgspec.Raw(b"")
 
 
-class _ResumeFields(msgspec.Struct):
+class ResumeFields(msgspec.Struct):
+    """The payload of RESUME, which becomes a `Resume` or a `ResumeHeads`."""
+
     conversation: str | msgspec.UnsetType = msgspec.UNSET
     after: Number | msgspec.UnsetType = msgspec.UNSET
     since: Number | msgspec.UnsetType = msgspec.UNSET
 
 
-class _ClientId(msgspec.Struct, rename="camel", gc=False):
+class ClientIdField(msgspec.Struct, rename="camel", gc=False):
+    """Only the client id of an event, which may be invalid otherwise."""
+
     client_id: str | None = None
-    data: _ClientId | None = None
-
-
-_MESSAGE = int(Key.MESSAGE)  # cached, since enum lookups are slow
-_decode_client_id = msgspec.json.Decoder(_ClientId).decode
-_decode_incoming = msgspec.json.Decoder(_IncomingEvent).decode
-_decode_send = msgspec.json.Decoder(Send).decode
-_decode_read = msgspec.json.Decoder(MarkRead).decode
-_decode_rate = msgspec.json.Decoder(Rate).decode
-_decode_looking = msgspec.json.Decoder(Looking).decode
-_decode_typing = msgspec.json.Decoder(Typing).decode
-_decode_resume = msgspec.json.Decoder(_ResumeFields).decode
-
-
-def decode_event(text: bytes | str, max_message_bytes: int = MAX_MESSAGE_BYTES) -> ClientEvent:
-    """Decode and validate an event from a client; raise `Refused` with the reason.
-
-    ``max_message_bytes`` is the maximum length of a message's text, in UTF-8.
-
-    >>> decode_event('{"msg":"hi","sender":"u1","receiver":"super_admin"}').msg
-    'hi'
-    """
-    try:
-        event = _decode_incoming(text)
-        if event.key is msgspec.UNSET:
-            return validate_send(_parse_legacy_send(event), max_message_bytes)
-        if event.key == _MESSAGE:
-            return validate_send(_decode_send(_require_data(event)), max_message_bytes)
-        if event.key == Key.READ:
-            read = _decode_read(_require_data(event))
-            check_name(read.conversation, "conversation")
-            return read
-        if event.key == Key.TYPING:
-            typing = _decode_typing(_require_data(event))
-            if typing.conversation is not None:
-                check_name(typing.conversation, "conversation")
-            return typing
-        if event.key == Key.RESUME:
-            return _validate_resume(_decode_resume(_require_data(event)))
-        if event.key == Key.RATE:
-            return _validate_rate(_decode_rate(_require_data(event)))
-        if event.key == Key.PING:
-            return Ping()
-        if event.key == Key.LOOKING:
-            return _decode_looking(_require_data(event))
-    except msgspec.ValidationError as error:
-        raise Refused(ErrorCode.BAD_EVENT, _error_text(error), extract_client_id(text)) from None
-    except (msgspec.DecodeError, UnicodeDecodeError) as error:
-        raise Refused(ErrorCode.BAD_JSON, str(error)) from None
-    except RecursionError:
-        raise Refused(ErrorCode.BAD_JSON, "nested too deeply") from None
-    keys = (Key.MESSAGE, Key.TYPING, Key.READ, Key.RESUME, Key.PING, Key.RATE)
-    accepted = f"{', '.join(f'{key:d}' for key in keys)} or {Key.LOOKING:d}"
-    raise Refused(
-        ErrorCode.UNKNOWN_KEY,
-        f"{event.key}; expected {accepted}, or none for a message",
-    )
-
-
-def _parse_legacy_send(event: _IncomingEvent) -> Send:
-    if (
-        event.msg is msgspec.UNSET
-        or event.sender is msgspec.UNSET
-        or event.receiver is msgspec.UNSET
-    ):
-        missing = next(
-            name for name in ("msg", "sender", "receiver") if getattr(event, name) is msgspec.UNSET
-        )
-        raise msgspec.ValidationError(f"Object missing required field `{missing}`")
-    return Send(event.msg, event.sender, event.receiver, event.client_id)
-
-
-def _require_data(event: _IncomingEvent) -> msgspec.Raw:
-    if not event.data:
-        raise msgspec.ValidationError("Object missing required field `data`")
-    return event.data
-
-
-def extract_client_id(text: bytes | str) -> str | None:
-    """Return the client id of a rejected event, without validating its other fields."""
-    try:
-        decoded = _decode_client_id(text)
-        client_id = decoded.client_id if decoded.data is None else decoded.data.client_id
-        return None if client_id is None else check_name(client_id)
-    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError, Refused):
-        return None
-
-
-def validate_send(send: Send, max_message_bytes: int) -> Send:
-    """Validate and normalize a message, or raise `Refused`."""
-    client_id = send.client_id
-    if client_id is not None:
-        check_name(client_id, "clientId")
-    text = send.msg
-    # A character has at most four bytes in UTF-8, so most texts need not be encoded here.
-    if len(text) * 4 > max_message_bytes:
-        size = len(text.encode())
-        if size > max_message_bytes:
-            raise Refused(
-                ErrorCode.MESSAGE_TOO_LARGE,
-                f"{size} bytes; the limit is {max_message_bytes}",
-                client_id,
-            )
-    if is_blank(text):
-        if send.file is None:
-            raise Refused(ErrorCode.EMPTY_MESSAGE, client_id=client_id)
-        send = msgspec.structs.replace(send, msg="")
-    if send.file is not None and not _FILE_ID.fullmatch(send.file):
-        raise Refused(ErrorCode.NO_FILE, "invalid upload id", client_id)
-    return send
-
-
-def _validate_rate(rate: Rate) -> Rate:
-    if (size := len(rate.msg.encode())) > MAX_RATING_BYTES:
-        raise Refused(ErrorCode.MESSAGE_TOO_LARGE, f"{size} bytes; the limit is {MAX_RATING_BYTES}")
-    return msgspec.structs.replace(rate, msg=" ".join(rate.msg.split()))
-
-
-def _validate_resume(resume: _ResumeFields) -> Resume | ResumeHeads:
-    conversation, after, since = resume.conversation, resume.after, resume.since
-    if since is not msgspec.UNSET and conversation is after is msgspec.UNSET:
-        return ResumeHeads(since)
-    if conversation is msgspec.UNSET or after is msgspec.UNSET or since is not msgspec.UNSET:
-        raise msgspec.ValidationError("Expected fields `conversation` and `after`, or `since`")
-    return Resume(check_name(conversation, "conversation"), after)
-
-
-def _error_text(error: msgspec.ValidationError) -> str:
-    return str(error).replace("`$.", "`").replace("$.", "")
+    data: ClientIdField | None = None
 
 
 @functools.lru_cache(maxsize=1024)

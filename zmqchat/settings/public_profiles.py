@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable
 
-from zmqchat.protocol.client_frames import PublicProfile
+from zmqchat.protocol.server_events import PublicProfile
 from zmqchat.store.records import PICTURE_PATH
 from zmqchat.store.teams import StaffMember
 

@@ -11,7 +11,7 @@ from typing import Protocol
 
 from zmqchat.config import Config, TeamConfig
 from zmqchat.protocol.client_events import Role
-from zmqchat.protocol.client_frames import PublicProfile
+from zmqchat.protocol.server_events import PublicProfile
 from zmqchat.settings.public_profiles import public_profiles
 from zmqchat.store.teams import StaffMember
 from zmqchat.store.visibility import Viewer

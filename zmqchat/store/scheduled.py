@@ -20,7 +20,7 @@ from peewee import fn
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Case
 from zmqchat.protocol.client_events import Message, iso_time
-from zmqchat.protocol.client_frames import Receipt, ScheduledMessage
+from zmqchat.protocol.server_events import Receipt, ScheduledMessage
 from zmqchat.store import conversations, files, waits
 from zmqchat.store.case_entries import lock_case, read_case, update_case
 from zmqchat.store.dialects.base import Clock, Database

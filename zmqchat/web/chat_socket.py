@@ -24,10 +24,12 @@ from zmqchat.chat.hub import Session
 from zmqchat.chat.permissions import Identity
 from zmqchat.errors import CloseCode, ErrorCode, Limited, Refused, StoreUnavailable
 from zmqchat.log import RateLimitedLog
-from zmqchat.protocol.client_events import PROTOCOL_V1, decode_event, extract_client_id
-from zmqchat.protocol.client_frames import Welcome, erased_frame, error_frame, welcome_frame
+from zmqchat.protocol.client_events import PROTOCOL_V1
+from zmqchat.protocol.client_frames import erased_frame, error_frame, welcome_frame
+from zmqchat.protocol.event_decoder import decode_event, extract_client_id
 from zmqchat.protocol.mesh_frames import NodeState
 from zmqchat.protocol.names import name_problem
+from zmqchat.protocol.server_events import Welcome
 from zmqchat.protocol.tokens import find_proof
 from zmqchat.tasks import retrieve_exception
 from zmqchat.web.auth.authentication import BadTicket

@@ -12,16 +12,10 @@ import msgspec
 from zmqchat.chat.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Route
-from zmqchat.protocol.client_events import (
-    Announcement,
-    Number,
-    Recipients,
-    Send,
-    Seq,
-    validate_send,
-)
-from zmqchat.protocol.client_frames import Receipt, ScheduledMessage
+from zmqchat.protocol.client_events import Announcement, Number, Recipients, Send, Seq
+from zmqchat.protocol.event_decoder import validate_send
 from zmqchat.protocol.names import check_name
+from zmqchat.protocol.server_events import Receipt, ScheduledMessage
 from zmqchat.store import scheduled
 from zmqchat.store.paging import first_page
 from zmqchat.web.auth.rights import Right

@@ -6,9 +6,9 @@ import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
-from zmqchat.protocol.client_frames import PublicProfile
 from zmqchat.protocol.customer_profile import check_email
 from zmqchat.protocol.names import parse_name
+from zmqchat.protocol.server_events import PublicProfile
 from zmqchat.store import accounts, profiles
 from zmqchat.store.records import AccountRecord
 from zmqchat.web.auth.api import AuthHandler, SignedIn

@@ -18,7 +18,7 @@ from zmqchat.client import Client, Closed, Message, Name, Receipt
 from zmqchat.client.connection import Connection
 from zmqchat.client.events import decode, encode
 from zmqchat.protocol.client_events import Send
-from zmqchat.protocol.client_frames import Ack
+from zmqchat.protocol.server_events import Ack
 
 PACES_S = ((0.5, 1.5), (4.0, 16.0))  # message intervals of busy and of quiet customers
 ANSWERED = 3  # the desk answers every third message

@@ -1,0 +1,107 @@
+"""The payloads that a node sends to clients. `client_frames` encodes them.
+
+A *seq* is a message's sequence number in its conversation. If a user is limited to one session,
+a *login* is a page's claim to that session.
+"""
+
+from __future__ import annotations
+
+import msgspec
+
+from zmqchat.protocol.cases import Case
+from zmqchat.protocol.client_events import Key, Message
+from zmqchat.protocol.names import DESK
+
+
+class Ack(msgspec.Struct, rename="camel", gc=False):
+    """The ACK payload, confirming that a message was stored."""
+
+    client_id: str
+    id: str
+    seq: int
+    create_time: str
+    duplicate: bool
+
+
+class Head(msgspec.Struct, frozen=True, rename="camel", gc=False):
+    """A conversation's state, sent to an agent's client when it resumes."""
+
+    conversation: str
+    seq: int  # seq of the newest message
+    customer_read: int  # seq up to which the customer has read
+    desk_read: int  # seq up to which the agents have read
+    updated_at: str  # when the conversation last changed, ISO 8601
+    case: Case
+
+
+class Welcome(msgspec.Struct, rename="camel"):
+    """The WELCOME payload: this node, the failover nodes and the user."""
+
+    node: str
+    nodes: list[str]  # URLs of live nodes, this one first
+    session: str
+    # Proves to nodes that a reconnect continues this login; null if several sessions are allowed.
+    continue_: str | None = msgspec.field(name="continue")
+    user: str
+    display_name: str
+    role: str  # "customer", "agent" or "admin"
+    renewal: str | None  # an agent's bearer token, valid on all nodes
+    ping_interval_ms: int
+    database_epoch: str  # changes when a backup is restored, which invalidates earlier seqs
+    time: int  # the database's clock, milliseconds since 1970
+    desk_here: bool = False  # whether an agent is available; not sent by nodes before 0.2
+    desk: str = DESK  # the account that customers write to; not sent by older nodes
+    accepts_looking: bool = False  # whether this session may send LOOKING
+
+
+class Receipt(msgspec.Struct, frozen=True, rename="camel"):
+    """The state of a message that was sent over REST."""
+
+    client_id: str
+    message: Message | None = None  # set once the message has been delivered
+    due_at: str | None = None  # ISO 8601, if it is scheduled
+    held_until: str | None = None  # ISO 8601; when a held message expires if not released
+    duplicate: bool = False  # whether this client id had already been submitted
+
+
+class ScheduledMessage(msgspec.Struct, frozen=True, rename="camel"):
+    """A scheduled message that has not been delivered yet; see `Receipt`."""
+
+    client_id: str
+    receiver: str
+    msg: str
+    file: str | None
+    due_at: str | None = None
+    held_until: str | None = None
+
+
+class PresenceChange(msgspec.Struct, rename="camel"):
+    """OPEN or CLOSE for ``zmqchat.v1``: lists only changes, and has no ``data`` wrapper."""
+
+    key: int
+    opened: list[str]
+    closed: list[str]
+    unknown: list[str]  # users on unreachable nodes
+    online: int  # customers online in the whole cluster
+    list_version: int  # per-node counter, incremented with each event
+    # Only for users in `opened` whose display name differs from their account name.
+    display_names: dict[str, str] = {}
+
+
+class PublicProfile(msgspec.Struct, frozen=True, rename="camel"):
+    """An agent as shown to customers."""
+
+    first_name: str
+    picture: str | None  # the picture's URL
+
+
+class MessageEnvelope(msgspec.Struct, tag_field="key", tag=int(Key.MESSAGE), gc=False):
+    """A complete MESSAGE event; a struct is encoded faster than a dict."""
+
+    data: Message
+
+
+class AckEnvelope(msgspec.Struct, tag_field="key", tag=int(Key.ACK), gc=False):
+    """A complete ACK event."""
+
+    data: Ack
