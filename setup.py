@@ -15,15 +15,19 @@ from setuptools.errors import OptionError
 LIBRARY = "zmqchat.hot_path"  # `zmqchat.process.is_compiled` looks for it
 # mypyc cannot compile modules that define msgspec structs or subclass Tornado's classes.
 COMPILED_MODULES = (
+    "chat/chat.py",
     "chat/delivery.py",
     "chat/event_filter.py",
     "chat/feeds.py",
     "chat/frame_tracker.py",
     "chat/hub.py",
     "chat/permissions.py",
+    "chat/recovery.py",
     "chat/reorder.py",
     "mesh/dispatch.py",
     "mesh/parcel.py",
+    "protocol/client_frames.py",
+    "protocol/event_decoder.py",
     "protocol/mesh_codec.py",
     "protocol/names.py",
     "store/batch.py",

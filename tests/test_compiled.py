@@ -15,8 +15,10 @@ from zmqchat import __version__
 TESTS = (
     "chat",
     "mesh/test_parcel.py",
-    "protocol/test_mesh_codec.py",
-    "protocol/test_names.py",
+    *(
+        f"protocol/test_{name}.py"
+        for name in ("client_events", "client_frames", "mesh_codec", "names")
+    ),
     *(
         f"store/test_{name}.py"
         for name in ("events", "ids", "logins", "queue", "reads", "search", "thanks", "writes")
