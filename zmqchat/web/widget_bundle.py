@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import functools
+import itertools
 import json
 import re
+import string
 
 from zmqchat.web.bundle import PAGES_DIR, read_minified
 
@@ -62,5 +64,6 @@ def _shorten_variables(code: str) -> str:
         set(_DECLARATION.findall(without_strings)) - reserved,
         key=lambda name: (-without_strings.count(name), name),
     )
-    short = _SHORTER_EQUIVALENTS | {name: f"${number:x}" for number, name in enumerate(names)}
+    suffixes = itertools.chain(string.digits, string.ascii_letters, itertools.count(10))
+    short = _SHORTER_EQUIVALENTS | {name: f"${next(suffixes)}" for name in names}
     return _STRING_OR_VARIABLE.sub(lambda match: short.get(match[0], match[0]), code)
