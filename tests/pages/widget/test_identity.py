@@ -18,6 +18,9 @@ from tests.support.browser.sites import (
 )
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+RELOAD_SLOWLY = """() => addEventListener("pagehide", () => {
+    for (const end = Date.now() + 800; Date.now() < end; );
+})"""
 
 
 def test_users_of_the_site(windows: Windows, shop: Shop, nodes: list[str]) -> None:
@@ -111,7 +114,10 @@ def test_expired_identity(windows: Windows, shop: Shop) -> None:
 
 
 def test_recovery_from_a_refused_identity(windows: Windows, shop: Shop) -> None:
-    """The host page can replace an invalid token; reconnecting repeats a refused renewal."""
+    """The host page can replace an invalid token; reconnecting repeats a refused renewal.
+
+    The chat is opened while its frame reloads, which must not leave it blank.
+    """
     windows.expect_outage()  # the browser logs the rejection as a console error
     bad, good = (
         f'zmqchat("identify", {who("5", "Wei", secret=key)})' for key in ("x" * 32, SECRET)
@@ -119,10 +125,13 @@ def test_recovery_from_a_refused_identity(windows: Windows, shop: Shop) -> None:
     widget = open_page(windows, shop.origin + shop.page(bad))
     (error,) = widget.wait_for("error")
     assert error["code"] == "unauthenticated"
-    widget.page.evaluate(good)
-    widget.launcher.click()
-    expect(widget.frame.locator("#who")).to_have_text("Wei")
+    expect(widget.status).to_have_text("Connected")  # as an anonymous visitor
+    widget.frame.locator("html").evaluate(RELOAD_SLOWLY)
+    with widget.page.expect_request("**/chat?*"):
+        widget.page.evaluate(good)
+    widget.page.evaluate('setTimeout(() => zmqchat("open"), 300)')  # during "pagehide"
     widget.say("still me")
+    assert widget.user == "shop:5"
 
     widget.page.evaluate(END_IDENTITY)
     refusal = {"code": 0, "msg": "too many", "error": "rate_limited"}

@@ -245,7 +245,7 @@
     here(data) { // the frame has loaded and is ready to start
       isBlank = data.isBlank;
       clearTimeout(timer);
-      if (isOpen && hasFocus() && frame) frame.focus();
+      if (isOpen && frame) showFrame(frame, hasFocus());
       isReady = true;
       attempts = 0;
       error = "";

@@ -87,3 +87,15 @@ function createView({ toggle, close, retry, onRemount }) {
     panel.style.top = shouldFit ? `${viewport.offsetTop}px` : "";
   }
 }
+
+/**
+ * Hide a frame and show it again: Chromium never renders a page that became visible as it loaded.
+ * @param {HTMLIFrameElement} frame
+ * @param {boolean} shouldFocus
+ */
+function showFrame(frame, shouldFocus) {
+  frame.hidden = true;
+  frame.getClientRects(); // applies the style
+  frame.hidden = false;
+  if (shouldFocus) frame.focus();
+}
