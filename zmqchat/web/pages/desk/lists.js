@@ -265,7 +265,9 @@ export class Lists {
   #buildLists(waiting) {
     const { roster, presence, names, mentions } = this.#sources;
     const { compare } = new Intl.Collator(currentLocale());
-    const withoutMessages = [...presence.people.keys()].filter((name) => !roster.has(name));
+    // The node reports a hidden customer as offline only a moment after hiding the conversation.
+    const present = [...presence.people.keys()].filter((name) => !roster.isHidden(name));
+    const withoutMessages = present.filter((name) => !roster.has(name));
     withoutMessages.sort((left, right) => compare(names.get(left), names.get(right)));
     const isDone = (/** @type {string} */ name) => roster.summary(name).case?.status === "done";
     const isMine = (/** @type {string} */ name) => this.#isMine(name);

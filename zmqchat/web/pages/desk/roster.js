@@ -87,6 +87,11 @@ export class Roster {
     this.#hidden.add(name);
   }
 
+  /** @param {string} name */
+  isHidden(name) {
+    return this.#hidden.has(name);
+  }
+
   /** @param {string} name a conversation named in an event, and therefore visible */
   unhide(name) {
     this.#hidden.delete(name);
