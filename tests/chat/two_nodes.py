@@ -102,20 +102,24 @@ class QuietCluster(Cluster):
         return (conversation, audience) not in self.nowhere
 
 
-class Node(Chat):
+class Node:
     """One of two nodes that share a database; tests start its periodic tasks."""
 
     def __init__(self, config: Config, store: Store, bus: MemoryBus, record: NodeRecord) -> None:
         self.quiet = QuietCluster(store, bus, record)
         sources = SettingsSources(config, read_file_secrets(config), SecretCipher(SECRET))
         settings = LiveSettings(sources, store, lambda: bus.publish_control(DatabaseChanged()))
-        super().__init__(settings, store, bus, self.quiet, SECRET, random.Random(1))
+        # Not a base class, since a compiled class cannot be subclassed.
+        self._chat = Chat(settings, store, bus, self.quiet, SECRET, random.Random(1))
         self.settings = settings
         self.store = store
         self.bus = bus
         self._record = record
         self._loops = Tasks()
         self._sessions = 0
+
+    def __getattr__(self, name: str):
+        return getattr(self._chat, name)
 
     def repeat(self, part: PeriodicTask) -> None:
         """Start periodic tasks."""
