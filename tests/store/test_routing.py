@@ -7,7 +7,7 @@ import asyncio
 import pytest
 from msgspec.structs import replace
 
-from tests.store.stores import TempMysql, draft, opened, send, store_draft
+from tests.store.stores import TempMysql, draft, one_batch, opened, send, store_draft
 from zmqchat.config import Routing, TeamConfig
 from zmqchat.errors import Refused
 from zmqchat.protocol.cases import AssignmentReason, CaseAction, Route
@@ -118,6 +118,12 @@ async def test_a_returning_customer_is_queued_again(db):
         assert (await store_draft(store, draft("u", "again"))).case.assignee is None
         (case,) = await store.read(assignment.waiting_cases)
         assert case.previous_agent == "anna"
+
+        await store.write(cases.act, "u", CaseAction.DONE, ANNA)
+        async with one_batch(store, db):
+            sent = [send(store, draft("u", "x", agent=agent)) for agent in ("anna", None)]
+        _, last = await asyncio.gather(*sent)
+        assert last.case.assignee is None
 
 
 async def test_competing_nodes_keep_the_limit_and_a_single_owner(db):
