@@ -54,6 +54,8 @@ async def test_schedule_list_and_cancel(tmp_path: Path) -> None:
             customer.send_and_forget("never", level=19)
         with pytest.raises(ValueError, match="expected one of"):
             customer.send_and_forget("never", level=1, delay=1)
+        with pytest.raises(ValueError, match="unknown argument: dealy"):
+            customer.send_and_forget("never", dealy=1)
 
 
 async def test_prepared_message_is_sent_only_if_block_succeeds(tmp_path: Path) -> None:

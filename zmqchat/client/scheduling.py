@@ -22,6 +22,8 @@ def schedule_fields(when: DeliveryTime) -> ScheduleFields | None:
     """Return the REST fields of a delivery time; raise `ValueError` if it is invalid."""
     if not when:
         return None
+    if unknown := when.keys() - DeliveryTime.__optional_keys__:
+        raise ValueError(f"unknown argument: {', '.join(sorted(unknown))}")
     if len(when) > 1:
         raise ValueError(f"expected one of delay, deliver_at and level, got {', '.join(when)}")
     if "delay" in when:
