@@ -115,10 +115,14 @@ async def test_conns_kick_and_drain(tmp_path: Path, run: Run) -> None:
         assert await asyncio.to_thread(cluster.processes["n1"].wait) == 0
         unknown = await asyncio.to_thread(run, "drain", "n1")
         assert unknown.err == ["zmqchat: node 'n1' is not running; running nodes: n2"]
+        (typo,) = (await asyncio.to_thread(run, "drain", "n9")).err
+        assert typo.startswith("zmqchat: node 'n9' is neither configured nor running")
         status = await asyncio.to_thread(run, "status")
         assert status.code == ERROR
         assert "! n1 is not running" in status.out.splitlines()
         await again.close()
+        assert await asyncio.to_thread(cluster.processes["n2"].stop) == 0
+        assert (await asyncio.to_thread(run, "conns")).err == ["no node is running"]
 
 
 async def test_configured_nodes_are_queried_without_database(

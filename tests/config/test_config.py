@@ -328,6 +328,7 @@ def test_node_count_is_limited(tmp_path: Path) -> None:
             "line 4, column 3: duplicate key c, first defined on line 3",
         ),
         ("a: 1\n'a': 2\n", "line 2, column 1: duplicate key a, first defined on line 1"),
+        ("a:\n  - b: 1\n   c: 2\n", "line 3, column 4: unexpected text; check the indentation"),
         ("{a: 1, a: 2}\n", "line 1, column 8: duplicate key a, first defined on line 1"),
         ("? [a]\n: 1\n", "line 1, column 3: while constructing a mapping, found unhashable key"),
         ("a: !!python/object:os.system x", "line 1, column 4: could not determine a constructor"),

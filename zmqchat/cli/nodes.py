@@ -46,10 +46,12 @@ def query_nodes(
     live_names = [node.name for node in live_nodes]
     for name in names:
         if name not in live_names:
-            running = (
-                f"running nodes: {', '.join(live_names)}" if live_names else "neither is any other"
-            )
-            raise StartError(f"node {name!r} is not running; {running}")
+            running = f"running nodes: {', '.join(live_names) or 'none'}"
+            is_configured = any(node.name == name for node in cfg.nodes)
+            state = "not running" if is_configured else "neither configured nor running"
+            raise StartError(f"node {name!r} is {state}; {running}")
+    if not live_nodes:
+        click.echo("no node is running", err=True)
     selected = [node for node in live_nodes if not names or node.name in names]
     return asyncio.run(
         request_all(selected, path, auth_header, body, timeout_s=timeout_s, tls=cfg.tls)

@@ -10,20 +10,20 @@ from msgspec import Meta
 from zmqchat.config.formats import EMAIL, LANGUAGE
 from zmqchat.config.key_specs import EDITABLE
 
-_Delay = Annotated[int, Meta(ge=0, le=86_400), "Seconds from the start of the alert to this step."]
+_Delay = Annotated[int, Meta(ge=0, le=86_400), "Seconds between the first alert and this one."]
 _Push = Annotated[bool, "Send a push notification to each agent's devices."]
 _Email = Annotated[bool, "Send an e-mail to each agent."]
 
 
 class AssigneeStep(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Immediately alerts the assignee or, for unassigned conversations, all agents on duty."""
+    """First alert: immediately, to the assignee or, if there is none, to all agents on duty."""
 
     push: _Push = True
     email: _Email = False
 
 
 class OnDutyStep(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Alerts all agents on duty in the conversation's team."""
+    """Second alert: to all agents on duty in the conversation's team."""
 
     after_s: _Delay = 120
     push: _Push = True
@@ -31,7 +31,7 @@ class OnDutyStep(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class TeamStep(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Alerts the team's e-mail address and chat channels."""
+    """Third alert: to the team's e-mail address and chat channels."""
 
     after_s: _Delay = 600
     email: Annotated[

@@ -148,7 +148,8 @@ class Limits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     identities_per_address_per_min: Annotated[
         _Rate,
         "New visitors per IP address per minute on a node; also the burst size. The same rate"
-        " applies to renewing or renaming a visitor. Excess requests get status 429.",
+        " applies to renewing a visitor's identity, and to name changes. Excess requests get"
+        " status 429.",
     ] = 60
     header_timeout_s: Annotated[
         _Seconds,

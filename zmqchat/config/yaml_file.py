@@ -95,6 +95,8 @@ def read_yaml(path: Path, *, strict: bool = False) -> object:
         mark = error.problem_mark or error.context_mark
         position = f"{_error_position(text, error)}: " if mark else ""
         cause = " ".join(", ".join(filter(None, [error.context, error.problem])).split())
+        if "expected <block end>" in cause:
+            cause = "unexpected text; check the indentation and the quotes"
         problem = f"{position}{cause}"
         if typo := _find_typo(text):
             # A match on another line may just be part of a string value.

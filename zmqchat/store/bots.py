@@ -25,7 +25,8 @@ def renew(transactions: Transactions, name: str, display_name: str | None) -> Ac
         database = transactions.database
         existing = accounts.find(database, name)
         if existing is not None and existing.role is not Role.BOT:
-            raise Refused(ErrorCode.NAME_IN_USE, f"{name!r} is not a bot")
+            text = f"{name!r} is not a bot, and only bots can have a token"
+            raise Refused(ErrorCode.NAME_IN_USE, text)
         if existing is None:
             accounts.check_name_available(database, name)
         account = existing or accounts.get_or_create(transactions, now_ms, name, Role.AGENT, name)
