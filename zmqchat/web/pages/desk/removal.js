@@ -46,10 +46,16 @@ export class RemovalHandler {
 
   /** Reload everything: a customer was erased, and the node does not know which one. */
   async onUnknownErased() {
-    const { chat, inbox, lists, presence, roster } = this.#components;
+    const { chat, inbox, presence } = this.#components;
     chat.reopen();
     await inbox.reload(true);
     await presence.reload();
+    this.removeUnlisted();
+  }
+
+  /** Remove the rows of customers whom the node no longer lists. Call after reloading. */
+  removeUnlisted() {
+    const { lists, presence, roster } = this.#components;
     lists.remove((name) => !roster.has(name) && !presence.people.has(name));
   }
 

@@ -102,7 +102,9 @@ export function handleServerEvents() {
 /** Reload everything that depends on the agent's teams and role. */
 async function onAccessChanged() {
   search.close();
-  const loads = [inbox.reload(), presence.reload(), directory?.reload(), mentions?.reload()];
+  const reloaded = Promise.all([inbox.reload(), presence.reload()]);
+  const pruned = reloaded.then(() => removal.removeUnlisted());
+  const loads = [pruned, directory?.reload(), mentions?.reload()];
   for (const load of [...loads, entries.open(chat.name)]) reportErrors(load);
   const current = await currentAccount();
   if (Boolean(current.auditor) === isReadOnly) showForRole(current);
