@@ -18,9 +18,12 @@ from tests.support.browser.sites import (
 )
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
-RELOAD_SLOWLY = """() => addEventListener("pagehide", () => {
-    for (const end = Date.now() + 800; Date.now() < end; );
-})"""
+RELOAD_SLOWLY = """(root) => {
+    root.dataset.old = "";
+    addEventListener("pagehide", () => {
+        for (const end = Date.now() + 800; Date.now() < end; );
+    });
+}"""
 
 
 def test_users_of_the_site(windows: Windows, shop: Shop, nodes: list[str]) -> None:
@@ -130,6 +133,7 @@ def test_recovery_from_a_refused_identity(windows: Windows, shop: Shop) -> None:
     with widget.page.expect_request("**/chat?*"):
         widget.page.evaluate(good)
     widget.page.evaluate('setTimeout(() => zmqchat("open"), 300)')  # during "pagehide"
+    expect(widget.frame.locator("html:not([data-old])")).to_be_attached()
     widget.say("still me")
     assert widget.user == "shop:5"
 
