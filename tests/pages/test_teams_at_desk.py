@@ -8,6 +8,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.pages.test_appearance import is_accessible
+from tests.pages.traffic import Traffic, everything
 from tests.support.browser import sites
 from tests.support.browser.staff import Staff
 from zmqchat.protocol.client_events import Key, Role
@@ -52,7 +53,8 @@ def company(tmp_path, windows):
 
 def test_conversation_disappears_and_returns_with_its_draft(company, windows):
     customer = windows.peers.customer(company.urls[0], "Mia", "Where is my parcel?")
-    desk = company.desk(windows, company.tom)
+    traffic = Traffic(lets_in=lambda _wire, event: event["key"] != Key.CLOSE)
+    desk = company.desk(windows, company.tom, prepare=traffic.prepare)
     page, notice = desk.page, desk.page.locator("#hidden-notice")
     desk.open_tab("Waiting")
     expect(desk.person("Mia")).to_contain_text("Support")
@@ -70,6 +72,8 @@ def test_conversation_disappears_and_returns_with_its_draft(company, windows):
     expect(notice).to_contain_text("Assigned to Sales. Your draft")
     is_accessible(page)
     expect(page.locator("#all-count")).to_have_text("0")
+    expect(page.locator("#online-count")).to_have_text("0")  # without waiting for CLOSE
+    traffic.lets_in = everything
     expect(page.locator(".message")).to_have_count(0)
 
     company.give(customer, "support")
