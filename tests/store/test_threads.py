@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+import sqlite3
 import sys
 import threading
 from pathlib import Path
@@ -32,6 +33,29 @@ async def test_slow_reads_do_not_block_a_write(tmp_path: Path) -> None:
         reads = [store.read(lambda _: written.wait(PATIENCE_S)) for _ in range(POOL_SIZE)]
         *results, _ = await asyncio.gather(*reads, store.write(lambda _: written.set()))
         assert all(results)
+
+
+async def test_sqlite_writes_keep_their_connection_until_one_fails(tmp_path: Path) -> None:
+    """Closing the store closes these connections too, and SQLite then deletes its log."""
+
+    def connection_of(transactions):
+        with transactions.write():
+            return transactions.database.connection()
+
+    def fail(transactions):
+        failed.append(connection_of(transactions))
+        raise LookupError
+
+    db, failed = TempSqlite(tmp_path), []
+    async with opened(db) as store:
+        used = [await store.write(connection_of) for _ in range(2 * POOL_SIZE)]
+        assert len(set(used)) <= POOL_SIZE
+        with pytest.raises(LookupError):
+            await store.write(fail)
+        with pytest.raises(sqlite3.ProgrammingError, match="closed"):
+            failed[0].cursor()
+        assert await store.write(connection_of) not in failed
+    assert not db.path.with_suffix(".db-wal").exists()
 
 
 async def test_writer_saves_cpu_time_only_while_batches_are_large(

@@ -21,6 +21,7 @@ from zmqchat.store.dialects.base import Clock, Database, Dialect
 from zmqchat.store.erased_names import ErasedNames
 from zmqchat.store.events import Events, Receiver
 from zmqchat.store.ids import MessageIds
+from zmqchat.store.kept_connections import KeptConnections
 from zmqchat.store.migrate import SchemaState
 from zmqchat.store.queue import LoginJob, MessageJob, ReadMarkJob
 from zmqchat.store.records import (
@@ -96,6 +97,7 @@ class Store:
         self._transactions = Transactions(
             self._writer.database, dialect.statements, self._clock, names, self._database, events
         )
+        self._write_connections = KeptConnections(self._writer.database)
         self._indexer = Indexer(self._transactions, dialect.search, self._clock)
 
     @classmethod
@@ -117,6 +119,7 @@ class Store:
         await asyncio.to_thread(self._writer.close, deadline_s)
         await asyncio.to_thread(self._threads.close)
         self._indexer.close()
+        await asyncio.to_thread(self._write_connections.close)
 
     async def read(
         self,
@@ -142,9 +145,12 @@ class Store:
         The function is retried for `WRITE_TIMEOUT_S` while the database rejects writes, for example
         during a failover.
         """
-        return await self._threads.write(
-            lambda: function(self._transactions, *args, **kwargs), WRITE_TIMEOUT_S
-        )
+
+        def run() -> _Result:
+            with self._write_connections.use():
+                return function(self._transactions, *args, **kwargs)
+
+        return await self._threads.write(run, WRITE_TIMEOUT_S)
 
     async def register(self, name: str, *, http: str, url: str, mesh: str) -> NodeRecord:
         """Register a new incarnation (run) of a node. Call this before storing messages."""

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import contextlib
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
-import peewee
-
+from zmqchat.store.kept_connections import KeptConnections
 from zmqchat.store.transactions import Transactions
 
 
@@ -22,43 +20,25 @@ class IndexWriter:
     def __init__(self, transactions: Transactions) -> None:
         self._transactions = transactions
         self.lock_time_s = 0.0  # total time spent inside write transactions
-        self._connection: contextlib.ExitStack | None = None  # SQLite only; used by the worker
+        # No fsync, since lost index entries are rebuilt.
+        self._connections = KeptConnections(transactions.database, synchronous="NORMAL")
         # Threads inherit their creator's priority, so start the worker thread now.
         self._thread = ThreadPoolExecutor(1, "index")
         self._thread.submit(int).result()  # int() is a no-op task
 
     def close(self) -> None:
         """Wait for the current transaction to finish."""
-        with contextlib.suppress(RuntimeError):  # already closed
-            self._thread.submit(self._disconnect)
         self._thread.shutdown()
+        self._connections.close()
 
     def write(self, change: Callable[[], bool]) -> bool:
         """Call ``change`` in a transaction that locks out erasures, and return its result."""
         return self._thread.submit(self._write, change).result()
 
     def _write(self, change: Callable[[], bool]) -> bool:
-        try:
-            self._connect()
-            with self._transactions.write():
-                started = time.monotonic()
-                try:
-                    return change()
-                finally:
-                    self.lock_time_s += time.monotonic() - started
-        except Exception:
-            self._disconnect()  # a file that was opened read-only may be writable when reopened
-            raise
-
-    def _connect(self) -> None:
-        """Keep SQLite's connection open, because a new one has to parse the whole schema."""
-        database = self._transactions.database
-        if self._connection is None and isinstance(database, peewee.SqliteDatabase):
-            self._connection = contextlib.ExitStack()
-            self._connection.enter_context(database.connection_context())
-            database.pragma("synchronous", "NORMAL")  # no fsync: lost index entries are rebuilt
-
-    def _disconnect(self) -> None:
-        connection, self._connection = self._connection, None
-        if connection is not None:
-            connection.close()
+        with self._connections.use(), self._transactions.write():
+            started = time.monotonic()
+            try:
+                return change()
+            finally:
+                self.lock_time_s += time.monotonic() - started

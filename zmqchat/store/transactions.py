@@ -6,8 +6,6 @@ import contextlib
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
 
-import peewee
-
 from zmqchat.errors import StartError
 from zmqchat.store import migrate
 from zmqchat.store.dialects import dialect_from_url
@@ -87,14 +85,9 @@ def open_database(url: str, *, may_create: bool = False) -> Iterator[Transaction
         raise StartError(f"database {dialect.location} does not exist yet")
     # CLI commands may scan the whole database, so they get no query timeout.
     database = dialect.database(for_writing=True, no_timeout=True)
-    try:
-        with as_start_error(dialect):
-            with database.connection_context():
-                state = migrate.schema_state(database)
-            if state is not SchemaState.CURRENT:
-                raise StartError(f"database {dialect.location}: its schema is {state.value}")
-            statements = dialect.statements
-            yield Transactions(database, statements, statements.now_ms, ErasedNames.load(database))
-    finally:
-        with contextlib.suppress(peewee.PeeweeException, *dialect.errors):
-            database.close()
+    with as_start_error(dialect), database.connection_context():
+        state = migrate.schema_state(database)
+        if state is not SchemaState.CURRENT:
+            raise StartError(f"database {dialect.location}: its schema is {state.value}")
+        statements = dialect.statements
+        yield Transactions(database, statements, statements.now_ms, ErasedNames.load(database))
