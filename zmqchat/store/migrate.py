@@ -15,7 +15,7 @@ from typing import Any
 import msgspec
 import peewee
 from peewee import fn
-from playhouse.migrations import Runner
+from playhouse.migrations import Migration, Runner
 
 from zmqchat.errors import StartError
 from zmqchat.store.dialects import dialect_from_url
@@ -67,24 +67,28 @@ class _Runner(Runner):
         return [script for script in all_migrations if (script.idx in _BREAKING) is self._breaking]
 
 
-def _list_migrations(database: Database, scripts: Path) -> list[tuple[Any, _Runner]]:
-    """Return all migrations in numerical order, each with its runner."""
-    runners = [_Runner(database, scripts, breaking=breaking) for breaking in (True, False)]
-    pairs = [(script, runner) for runner in runners for script in runner.status()]
-    return sorted(pairs, key=lambda pair: pair[0].idx)
+def _compare(database: Database, scripts: Path) -> tuple[list[Migration], list[str]]:
+    """Return the pending migrations in numerical order, and the names of unknown applied ones."""
+    known = Migration.load_directory(scripts)
+    applied = {
+        name
+        for table in set(TABLES).intersection(database.get_tables())
+        for (name,) in database.execute_sql(f"SELECT name FROM {table}")  # nosec B608 # noqa: S608 - one of TABLES
+    }
+    pending = [script for script in known if script.name not in applied]
+    return pending, sorted(applied - {script.name for script in known})
 
 
 def _run(dialect: Dialect, database: Database, scripts: Path) -> list[str]:
-    status = _list_migrations(database, scripts)
-    unknown = [script.name for script, _ in status if script.path is None]
-    pending = [(script, runner) for script, runner in status if script.applied is None]
+    pending, unknown = _compare(database, scripts)
     if unknown:
         raise StartError(
             f"database {dialect.location}: a newer zmqchat has changed its tables"
             f" ({', '.join(unknown)}); install that version or a later one"
         )
     applied: list[str] = []
-    for script, runner in pending:
+    for script in pending:
+        runner = _Runner(database, scripts, breaking=script.idx in _BREAKING)
         # The outer transaction lets a failed check roll back the script's changes.
         with runner.migrator.migration_context():
             applied += runner.up(script.name)
@@ -103,12 +107,10 @@ def load_erased_names(dialect: Dialect) -> ErasedNames:
 
 
 def schema_state(database: Database, scripts: Path = SCRIPTS) -> SchemaState:
-    status = [script for script, _ in _list_migrations(database, scripts)]
-    if any(script.path is None for script in status):
+    pending, unknown = _compare(database, scripts)
+    if unknown:
         return SchemaState.NEWER
-    if any(script.applied is None for script in status):
-        return SchemaState.PENDING
-    return SchemaState.CURRENT
+    return SchemaState.PENDING if pending else SchemaState.CURRENT
 
 
 _COUNTED_TABLES = {"nodes": NodeTable, "conversations": ConversationTable, "messages": MessageTable}
