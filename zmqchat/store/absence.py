@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import UserTable, fetch_rows
+from zmqchat.store.models import UserTable
+from zmqchat.store.prepared import PreparedQuery
 from zmqchat.store.transactions import Transactions
 
 
@@ -19,7 +22,10 @@ def list_absent(database: Database) -> dict[str, bool]:
 
     The value is True for a bot.
     """
-    query = UserTable.select(UserTable.name, UserTable.is_bot).where(
-        UserTable.away_at.is_null(False)
-    )
-    return {name: bool(is_bot) for name, is_bot in fetch_rows(database, query)}
+    return {name: bool(is_bot) for name, is_bot in _select_absent(database)}
+
+
+@PreparedQuery
+def _select_absent() -> Any:
+    is_absent = UserTable.away_at.is_null(False)
+    return UserTable.select(UserTable.name, UserTable.is_bot).where(is_absent)

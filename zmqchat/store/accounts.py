@@ -21,6 +21,7 @@ from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import UserTable
 from zmqchat.store.paging import batched
 from zmqchat.store.passwords import hash_password, validate_new_password
+from zmqchat.store.prepared import PreparedQuery
 from zmqchat.store.records import AccountRecord, AuditEntry
 from zmqchat.store.roles import enabled_columns, role_columns, role_name
 from zmqchat.store.rows import ACCOUNT_ROW, account_from_row
@@ -238,8 +239,12 @@ def audited(
 
 
 def find(database: Database, name: str) -> AccountRecord | None:
-    accounts = read(database, UserTable.name == name)
-    return accounts[0] if accounts else None
+    return next(map(account_from_row, _select_account(database, name)), None)
+
+
+@PreparedQuery
+def _select_account(name: str) -> Any:
+    return UserTable.select(*ACCOUNT_ROW).where(UserTable.name == name)
 
 
 def find_for_sign_in(database: Database, name: str) -> AccountRecord | None:

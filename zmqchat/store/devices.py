@@ -17,7 +17,14 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.store import access_checks, settings
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import AUDITOR_DISABLED_AT, DeviceTable, SignOutTable, UserTable
+from zmqchat.store.models import (
+    AUDITOR_DISABLED_AT,
+    DeviceTable,
+    SignOutTable,
+    UserTable,
+    fetch_rows,
+)
+from zmqchat.store.prepared import PreparedQuery
 from zmqchat.store.transactions import Transactions
 
 # How long a sign-in lasts after its last use.
@@ -95,7 +102,7 @@ def record_use(
     """
     database, matches_sign_in = transactions.database, DeviceTable.sign_in == sign_in
     cutoff_ms = transactions.now_ms() - USE_UPDATE_INTERVAL_MS
-    for device in _read(transactions.reader, matches_sign_in, _is_signed_in()):
+    for device in map(_to_device, _select_signed_in(transactions.reader, sign_in)):
         if device.used_at_ms > cutoff_ms and update.apply(device) == device:
             return device  # the usual case, without a write transaction
     with transactions.exclusive() as now_ms:
@@ -230,19 +237,25 @@ def _is_signed_in() -> Any:
 
 
 def _read(database: Database, *conditions: Any) -> list[Device]:
-    query = DeviceTable.select(DeviceTable, UserTable.name).join(UserTable).where(*conditions)
-    rows: Any = query.order_by(DeviceTable.used_at.desc(), DeviceTable.id.desc()).objects()
-    return [
-        Device(
-            row.key,
-            row.name,
-            row.sign_in,
-            row.label,
-            row.is_installed,
-            row.used_at,
-            row.expires_at,
-            row.language,
-            PushSubscription(row.endpoint, row.p256dh, row.auth) if row.endpoint else None,
-        )
-        for row in rows.bind(database)
-    ]
+    return [_to_device(row) for row in fetch_rows(database, _select(*conditions))]
+
+
+@PreparedQuery
+def _select_signed_in(sign_in: str) -> Any:
+    return _select(DeviceTable.sign_in == sign_in, _is_signed_in())
+
+
+def _select(*conditions: Any) -> Any:
+    table = DeviceTable
+    owner = (table.key, UserTable.name, table.sign_in, table.label)
+    use = (table.is_installed, table.used_at, table.expires_at, table.language)
+    query = table.select(*owner, *use, table.endpoint, table.p256dh, table.auth).join(UserTable)
+    return query.where(*conditions).order_by(table.used_at.desc(), table.id.desc())
+
+
+def _to_device(row: tuple[Any, ...]) -> Device:
+    key, user, sign_in, label, is_installed, used_at, expires_at, language, *push = row
+    subscription = PushSubscription(*push) if push[0] else None
+    return Device(
+        key, user, sign_in, label, bool(is_installed), used_at, expires_at, language, subscription
+    )

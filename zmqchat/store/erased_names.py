@@ -8,10 +8,12 @@ from __future__ import annotations
 
 import hmac
 import secrets
+from typing import Any
 
 from zmqchat.store import settings
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import ErasureTable, fetch_rows
+from zmqchat.store.prepared import PreparedQuery
 from zmqchat.store.records import Erasure
 from zmqchat.store.settings import ERASE_KEY
 
@@ -38,8 +40,12 @@ class ErasedNames:
         return f"erased-{self.hash_name(name)[:PSEUDONYM_CHARS]}"
 
     def is_erased(self, database: Database, name: str) -> bool:
-        query = ErasureTable.select().where(ErasureTable.name_hash == self.hash_name(name))
-        return bool(query.bind(database).exists())
+        return bool(_select_erasure(database, self.hash_name(name)))
+
+
+@PreparedQuery
+def _select_erasure(name_hash: str) -> Any:
+    return ErasureTable.select(ErasureTable.name_hash).where(ErasureTable.name_hash == name_hash)
 
 
 def erased_since(database: Database, since_ms: int) -> list[Erasure]:

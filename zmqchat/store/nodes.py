@@ -9,6 +9,7 @@ from __future__ import annotations
 import hashlib
 import secrets
 from collections.abc import Collection
+from typing import Any
 
 import msgspec
 import peewee
@@ -17,7 +18,8 @@ from zmqchat.errors import StartError
 from zmqchat.protocol.mesh_frames import MAX_NODE
 from zmqchat.store import settings
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import MessageTable, NodeTable, SettingTable, fetch_rows
+from zmqchat.store.models import MessageTable, NodeTable, SettingTable
+from zmqchat.store.prepared import PreparedQuery
 from zmqchat.store.records import NodeRecord
 from zmqchat.store.transactions import Transactions
 
@@ -146,6 +148,11 @@ def _replaced_key(name: str) -> str:
 
 def list_registered(database: Database) -> list[NodeRecord]:
     """List all nodes that ever registered, ordered by number."""
+    return [NodeRecord(*row) for row in _select_registered(database)]
+
+
+@PreparedQuery
+def _select_registered() -> Any:
     columns = (
         NodeTable.number,
         NodeTable.name,
@@ -154,8 +161,7 @@ def list_registered(database: Database) -> list[NodeRecord]:
         NodeTable.url,
         NodeTable.mesh,
     )
-    query = NodeTable.select(*columns).order_by(NodeTable.number)
-    return [NodeRecord(*row) for row in fetch_rows(database, query)]
+    return NodeTable.select(*columns).order_by(NodeTable.number)
 
 
 def list_outdated(database: Database) -> list[str]:

@@ -14,6 +14,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import ReadLogTable, fetch_rows
 from zmqchat.store.paging import MAX_PARAMETERS
+from zmqchat.store.prepared import PreparedQuery
 from zmqchat.store.purge import DAY_MS
 from zmqchat.store.timed_worker import TimedJob
 from zmqchat.store.transactions import Transactions
@@ -115,8 +116,13 @@ def _select_expired(cutoff_ms: int) -> Any:
     return ReadLogTable.select(ReadLogTable.id).where(ReadLogTable.at < cutoff_ms)
 
 
+@PreparedQuery
+def _select_one_expired(cutoff_ms: int) -> Any:
+    return _select_expired(cutoff_ms).limit(1)
+
+
 def _is_expiry_due(database: Database, cutoff_ms: int) -> bool:
-    return _select_expired(cutoff_ms).bind(database).exists() and not restore_hold.is_held(database)
+    return bool(_select_one_expired(database, cutoff_ms)) and not restore_hold.is_held(database)
 
 
 def _delete_expired(transactions: Transactions, cutoff_ms: int) -> None:

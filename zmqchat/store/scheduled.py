@@ -26,6 +26,7 @@ from zmqchat.store.case_entries import lock_case, read_case, update_case
 from zmqchat.store.dialects.base import Clock, Database
 from zmqchat.store.drafts import reply_problem
 from zmqchat.store.models import ConversationTable, MessageTable, ScheduledMessageTable, fetch_rows
+from zmqchat.store.prepared import PreparedQuery
 from zmqchat.store.records import Draft
 from zmqchat.store.transactions import Transactions
 
@@ -174,17 +175,26 @@ def _involves(name: str) -> Any:
 
 def seconds_until_due(database: Database, node: int, clock: Clock) -> float:
     """Return the seconds until a node must deliver its next message, or infinity."""
-    query = ScheduledMessageTable.select(fn.MIN(_due_at))
-    first_due_at = query.bind(database).scalar()
+    ((first_due_at,),) = _select_first_due(database)
     if first_due_at is None:
         return math.inf
-    local_due_at = query.where(ScheduledMessageTable.node == node).bind(database).scalar()
+    ((local_due_at,),) = _select_first_due_on(database, node)
     due_at = (
         first_due_at + TAKEOVER_DELAY_MS
         if local_due_at is None
         else min(local_due_at, first_due_at + TAKEOVER_DELAY_MS)
     )
     return float(due_at - clock(database.cursor())) / 1000
+
+
+@PreparedQuery
+def _select_first_due() -> Any:
+    return ScheduledMessageTable.select(fn.MIN(_due_at))
+
+
+@PreparedQuery
+def _select_first_due_on(node: int) -> Any:
+    return ScheduledMessageTable.select(fn.MIN(_due_at)).where(ScheduledMessageTable.node == node)
 
 
 def claim_due(

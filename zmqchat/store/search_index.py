@@ -39,6 +39,7 @@ from zmqchat.store.models import (
 )
 from zmqchat.store.ngrams import tokenize
 from zmqchat.store.note_search import NOTES
+from zmqchat.store.prepared import PreparedQuery
 from zmqchat.store.records import LOOK_BACK_MS
 from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
@@ -65,7 +66,11 @@ _INDEXED_SEQ = fn.COALESCE(IndexProgressTable.seq, 0)
 
 
 def _read_spans(database: Database, where: Any, order_by: Any, limit: int) -> list[Span]:
-    query = (
+    return [Span(*row) for row in fetch_rows(database, _select_spans(where, order_by, limit))]
+
+
+def _select_spans(where: Any, order_by: Any, limit: int) -> Any:
+    return (
         ConversationTable.select(
             ConversationTable.id,
             _INDEXED_SEQ + 1,
@@ -81,7 +86,6 @@ def _read_spans(database: Database, where: Any, order_by: Any, limit: int) -> li
         .order_by(order_by)
         .limit(limit)
     )
-    return [Span(*row) for row in fetch_rows(database, query)]
 
 
 def indexed_until(database: Database) -> int:
@@ -90,10 +94,13 @@ def indexed_until(database: Database) -> int:
 
 
 def newest_change_ms(database: Database) -> int:
-    query = ConversationTable.select(ConversationTable.updated_at).order_by(
-        ConversationTable.updated_at.desc()
-    )
-    return query.limit(1).bind(database).scalar() or 0
+    return next((changed_at for (changed_at,) in _select_newest_change(database)), 0)
+
+
+@PreparedQuery
+def _select_newest_change() -> Any:
+    changed = ConversationTable.updated_at
+    return ConversationTable.select(changed).order_by(changed.desc()).limit(1)
 
 
 def list_recent_spans(
@@ -107,9 +114,14 @@ def list_recent_spans(
 
 def list_unindexed_spans(database: Database, since_ms: int, limit: int) -> list[Span]:
     """List the unindexed spans of conversations changed since ``since_ms``, oldest first."""
+    return [Span(*row) for row in _select_unindexed(database, since_ms - LOOK_BACK_MS, limit)]
+
+
+@PreparedQuery
+def _select_unindexed(since_ms: int, limit: int) -> Any:
     changed = ConversationTable.updated_at
-    is_behind = (changed >= since_ms - LOOK_BACK_MS) & (ConversationTable.last_seq > _INDEXED_SEQ)
-    return _read_spans(database, is_behind, changed, limit)
+    is_behind = (changed >= since_ms) & (ConversationTable.last_seq > _INDEXED_SEQ)
+    return _select_spans(is_behind, changed, limit)
 
 
 def list_spans_before(database: Database, conversation: int, limit: int) -> list[Span]:
@@ -223,10 +235,8 @@ class Indexer:
         return self._stored_recently(BUSY_MESSAGES, BUSY_MS)
 
     def _stored_recently(self, messages: int, within_ms: int) -> bool:
-        recent = MessageTable.id >= lowest_id(time.time_ns() // 1_000_000 - within_ms)
-        query = MessageTable.select(MessageTable.id).where(recent).order_by(MessageTable.id)
-        nth_message = query.limit(1).offset(messages - 1).bind(self._transactions.reader)
-        return nth_message.scalar() is not None
+        first_id = lowest_id(time.time_ns() // 1_000_000 - within_ms)
+        return bool(_select_message_after(self._transactions.reader, first_id, messages - 1))
 
     def step(self) -> bool:
         """Index some messages; return whether there may be more."""
@@ -305,6 +315,12 @@ class Indexer:
             SettingTable.key == settings.SEARCH_SINCE
         )
         update.execute(database)
+
+
+@PreparedQuery
+def _select_message_after(first_id: int, skipped: int) -> Any:
+    query = MessageTable.select(MessageTable.id).where(MessageTable.id >= first_id)
+    return query.order_by(MessageTable.id).limit(1).offset(skipped)
 
 
 def _next_batch(

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import SettingTable
+from zmqchat.store.prepared import PreparedQuery
 
 DATABASE_EPOCH = "database_epoch"  # a random id of the database, which a restore changes
 SEARCH_SINCE = "search_since"  # conversations changed before this time are fully indexed
@@ -29,9 +32,12 @@ def set_default(database: Database, key: str, value: str) -> str:
 
 
 def get(database: Database, key: str) -> str | None:
-    query = SettingTable.select(SettingTable.value).where(SettingTable.key == key)
-    value: str | None = query.bind(database).scalar()
-    return value
+    return next((value for (value,) in _select_value(database, key)), None)
+
+
+@PreparedQuery
+def _select_value(key: str) -> Any:
+    return SettingTable.select(SettingTable.value).where(SettingTable.key == key)
 
 
 def put(database: Database, key: str, value: str) -> None:

@@ -33,6 +33,7 @@ from zmqchat.store.case_entries import (
 from zmqchat.store.database import Store
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import CaseEntryTable, ConversationTable, EndedWaitTable, fetch_rows
+from zmqchat.store.prepared import PreparedQuery
 from zmqchat.store.timed_worker import TimedJob
 from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer
@@ -134,8 +135,12 @@ def purge_reminders(database: Database, purged_entries: Sequence[int]) -> None:
 
 def list_due(database: Database, now_ms: int) -> list[str]:
     """List the conversations for which `advance` must be called."""
-    query = ConversationTable.select(ConversationTable.customer).where(_is_due(now_ms))
-    return [name for (name,) in fetch_rows(database, query.limit(MAX_CASES_PER_STEP))]
+    return [name for (name,) in _select_due(database, now_ms, MAX_CASES_PER_STEP)]
+
+
+@PreparedQuery
+def _select_due(now_ms: int, limit: int) -> Any:
+    return ConversationTable.select(ConversationTable.customer).where(_is_due(now_ms)).limit(limit)
 
 
 def _is_due(now_ms: int) -> Any:

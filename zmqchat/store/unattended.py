@@ -16,6 +16,7 @@ from zmqchat.store.models import (
     MessageTable,
     fetch_rows,
 )
+from zmqchat.store.prepared import PreparedQuery
 
 MAX_AGE_MS = 30 * 24 * 3600 * 1000  # older waits cause no alerts
 _ALERT_RESET_ACTIONS = [
@@ -57,7 +58,12 @@ class UnattendedCase(NamedTuple):
 
 
 def has_waiting_cases(database: Database, now_ms: int) -> bool:
-    return bool(ConversationTable.select().where(_is_waiting(now_ms)).exists(database))
+    return bool(_select_one_waiting(database, now_ms))
+
+
+@PreparedQuery
+def _select_one_waiting(now_ms: int) -> Any:
+    return ConversationTable.select(ConversationTable.id).where(_is_waiting(now_ms)).limit(1)
 
 
 def fingerprint(database: Database, now_ms: int) -> object:

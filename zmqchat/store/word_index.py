@@ -9,6 +9,7 @@ from zmqchat.store import settings
 from zmqchat.store.dialects.base import Clock, Database
 from zmqchat.store.index_writer import IndexWriter
 from zmqchat.store.models import SettingTable, Table, fetch_rows
+from zmqchat.store.prepared import PreparedQuery
 from zmqchat.store.records import LOOK_BACK_MS
 from zmqchat.store.transactions import Transactions
 
@@ -30,6 +31,15 @@ class WordSource(NamedTuple):
     def model(self) -> Any:
         return self.changed_at.model
 
+    def select_changed(self, since_ms: int, last_id: int, limit: int) -> Any:
+        """Select the rows that follow a position in the order of their changes."""
+        changed, key = self.changed_at, self.model.id
+        query = self.model.select(key, changed, *self.columns)
+        is_after_position = (changed > since_ms) | (key > last_id)
+        return (
+            query.where(changed >= since_ms, is_after_position).order_by(changed, key).limit(limit)
+        )
+
 
 def has_prefix(table: Any, prefix: str) -> Any:
     """Build a condition on a word table that can use its index."""
@@ -49,22 +59,18 @@ class WordIndexer:
         self._writer = writer
         self._clock = clock
         self._source = source
+        self._select_changed = PreparedQuery(source.select_changed)
         self._position: tuple[int, int] | None = None  # time and id of the last row that was read
 
     def step(self) -> bool:
         """Index some rows, oldest change first; return whether there may be more."""
-        reader, model = self._transactions.reader, self._source.model
-        changed, key = self._source.changed_at, model.id
+        reader = self._transactions.reader
         if self._position is None:
             stored_ms = int(settings.get(reader, self._source.since) or 0)
             self._position = (max(0, stored_ms - LOOK_BACK_MS), 0)
         since_ms, last_id = self._position
         committed_before_ms = self._clock(reader.cursor()) - LOOK_BACK_MS
-        is_after_position = (changed > since_ms) | (key > last_id)
-        query = model.select(key, changed, *self._source.columns).where(
-            changed >= since_ms, is_after_position
-        )
-        rows = fetch_rows(reader, query.order_by(changed, key).limit(BATCH_ROWS))
+        rows = self._select_changed(reader, since_ms, last_id, BATCH_ROWS)
         new_words = self._extract_batch(rows)
         if rows:
             last_id, last_change_ms, *_ = rows[len(new_words) - 1]

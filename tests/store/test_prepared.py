@@ -1,0 +1,38 @@
+"""Queries whose SQL is built only once."""
+
+from __future__ import annotations
+
+import pytest
+
+from zmqchat.store import settings
+from zmqchat.store.models import SettingTable
+from zmqchat.store.prepared import PreparedQuery
+from zmqchat.store.transactions import open_database
+
+
+def test_query_is_built_once_and_gets_each_calls_arguments(db):
+    builds = []
+
+    @PreparedQuery
+    def select_keys(limit, value):
+        builds.append(limit)
+        matches = SettingTable.key.startswith("x") & (SettingTable.value == value)
+        query = SettingTable.select(SettingTable.key).where(matches | (SettingTable.key == value))
+        return query.order_by(SettingTable.key).limit(limit)
+
+    with open_database(db.url) as transactions, transactions.write():
+        database = transactions.database
+        for key, value in (("x1", "7"), ("x2", "7"), ("x3", "07"), ("x4", "it's 5%s?"), ("y", "7")):
+            settings.put(database, key, value)
+        assert select_keys(database, 9, "7") == [("x1",), ("x2",)]
+        assert select_keys(database, 1, "7") == [("x1",)]
+        assert select_keys(database, 9, "y") == [("y",)]
+        assert select_keys(database, 9, "it's 5%s?") == [("x4",)]
+        assert select_keys(database, 9, 7) == [("x1",), ("x2",)]  # compared as text, unlike "07"
+    assert len(builds) == 1
+
+
+def test_query_cannot_depend_on_an_argument(db):
+    query = PreparedQuery(lambda is_all: SettingTable.select().limit(None if is_all else 1))
+    with open_database(db.url) as transactions, pytest.raises(TypeError, match="cannot depend"):
+        query(transactions.database, 0)
