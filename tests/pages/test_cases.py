@@ -116,7 +116,7 @@ def test_assigning_by_keyboard_to_a_colleague_who_is_away(windows: Windows, staf
     staff.hire("Yusuf")
     anna = staff.desk(windows, staff.hire("Anna"))
     held: list[Route] = []
-    anna.page.route("**/action-panel.css", lambda route: held.append(route))  # noqa: PLW0108
+    anna.page.route("**/desk-lazy.css", lambda route: held.append(route))  # noqa: PLW0108
     anna.select("Kay Trail")
     anna.box.fill("a draft")
     anna.page.keyboard.press("Alt+o")

@@ -1,11 +1,9 @@
 /** The overflow menu, which lists the action buttons that CSS has hidden for lack of space. */
 
 import { byId, make } from "../ui/dom.js";
-import { loadStyles } from "../ui/on-demand.js";
 import { Popover } from "../ui/popover.js";
 import { t } from "../i18n.js";
-
-await loadStyles("desk-dialogs.css");
+import "./lazy-styles.js";
 
 /**
  * @param {HTMLElement} anchor

@@ -11,11 +11,9 @@ import { describeError } from "../net/failures.js";
 import { make, setText } from "../ui/dom.js";
 import { hasTouchKeyboard } from "../ui/enter-key.js";
 import { watchComposition } from "../ui/ime.js";
-import { loadStyles } from "../ui/on-demand.js";
 import { Popover } from "../ui/popover.js";
 import { showError } from "../ui/toasts.js";
-
-await loadStyles("action-panel.css");
+import "./lazy-styles.js";
 
 /** @type {Map<string, string>} unsent notes, by panel and conversation */
 const drafts = new Map();

@@ -12,11 +12,9 @@ import { t, watchLanguage } from "../i18n.js";
 import { describeError } from "../net/failures.js";
 import { byId, make, setText } from "../ui/dom.js";
 import { Listbox } from "../ui/listbox.js";
-import { loadStyles } from "../ui/on-demand.js";
 import { buildGroups } from "./search-groups.js";
 import { SearchRequest } from "./search-request.js";
-
-await loadStyles("search-results.css");
+import "./lazy-styles.js";
 
 const DEBOUNCE_MS = 250;
 const PREVIEW_ROWS = 5; // per group, so that the later groups are in view

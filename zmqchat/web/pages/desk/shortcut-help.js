@@ -5,10 +5,8 @@
  */
 
 import { make } from "../ui/dom.js";
-import { loadStyles } from "../ui/on-demand.js";
 import { t } from "../i18n.js";
-
-await loadStyles("desk-dialogs.css");
+import "./lazy-styles.js";
 
 /**
  * @param {HelpRow[]} shortcuts

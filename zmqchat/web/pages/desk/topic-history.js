@@ -17,12 +17,10 @@ import { nullIfNotFound } from "../net/rest.js";
 import { api } from "../chat/session.js";
 import { byId, make } from "../ui/dom.js";
 import { labelChip } from "../ui/label-chip.js";
-import { loadStyles } from "../ui/on-demand.js";
 import { dateFormatter, formatList, t } from "../i18n.js";
 import { chat, entries, navigation, render, reportErrors } from "./components.js";
 import { labels } from "./label-directory.js";
-
-await loadStyles("topics.css");
+import "./lazy-styles.js";
 
 const MAX_EARLIER_TOPICS = 10;
 const RATINGS = Object.freeze(/** @type {const} */ ({ good: "topics.good", bad: "topics.bad" }));

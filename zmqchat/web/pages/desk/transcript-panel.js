@@ -4,12 +4,10 @@ import { saveBlob } from "../compose/download.js";
 import { conversationPath } from "../net/api.js";
 import { describeError } from "../net/failures.js";
 import { make, setText } from "../ui/dom.js";
-import { loadStyles } from "../ui/on-demand.js";
 import { Popover } from "../ui/popover.js";
 import { showError } from "../ui/toasts.js";
 import { currentLanguage, t } from "../i18n.js";
-
-await loadStyles("transcript-panel.css");
+import "./lazy-styles.js";
 
 /**
  * @param {HTMLElement} anchor

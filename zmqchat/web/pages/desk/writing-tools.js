@@ -5,7 +5,6 @@ import { closestBubble } from "../chat/message-toolbar.js";
 import { api } from "../chat/session.js";
 import { describeError } from "../net/failures.js";
 import { byId, make } from "../ui/dom.js";
-import { loadStyles } from "../ui/on-demand.js";
 import { Popover } from "../ui/popover.js";
 import { showError } from "../ui/toasts.js";
 import { dateFormatter, t } from "../i18n.js";
@@ -15,8 +14,7 @@ import { account, chat, isReadOnly, mentions, noteForm } from "./components.js";
 import { ScheduledList } from "./scheduled-list.js";
 import { openSendLaterPanel } from "./send-later-panel.js";
 import { activateThanksBar } from "./thanks-bar.js";
-
-await loadStyles("writing-tools.css");
+import "./lazy-styles.js";
 
 const formatTime = dateFormatter({ timeStyle: "medium" });
 
