@@ -7,6 +7,7 @@ Each command imports its implementation when it runs, so that the other commands
 
 from __future__ import annotations
 
+import gc
 import logging
 import os
 import signal
@@ -181,7 +182,10 @@ def node(
     notify_while_starting()
     _set_up_logging(cfg.log, process.name)
 
+    gc.disable()  # importing leaves little garbage, and collecting would delay the start
     from zmqchat.node import run
+
+    gc.enable()
 
     # `zmqchat up` does not retry a failed start, so its nodes wait for the database instead.
     run(cfg, process, insecure=insecure, wait_for_db=parent is not None)
