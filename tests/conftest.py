@@ -32,6 +32,7 @@ from tests.support import mysql
 from tests.support.databases import MISSING, MariaServer, MysqlServer, Server, is_installed
 from tests.support.processes import PATIENCE_S, read_thread_files, shared_pids
 from tests.support.scheduling import prefer_throughput
+from zmqchat.node import GC_THRESHOLDS
 
 T = TypeVar("T")
 
@@ -40,6 +41,11 @@ T = TypeVar("T")
 THREADED = {"store", "mesh"}
 BROWSER_WORKERS = 2
 LONGEST_FILE = "tests/test_compiled.py"  # started late, it would run alone for a minute
+# Short files that never wait. They run last, and keep the cores busy while other workers finish.
+FILLERS = (
+    *(f"tests/{folder}/" for folder in ("cluster", "config", "fuzz", "i18n", "protocol")),
+    *(f"tests/{name}.py" for name in ("test_architecture", "test_language", "tools/test_figures")),
+)
 
 PATIENT = hypothesis.settings(
     deadline=None, suppress_health_check=[hypothesis.HealthCheck.too_slow]
@@ -50,8 +56,10 @@ hypothesis.settings.register_profile("fuzz", PATIENT, max_examples=2000)
 hypothesis.settings.load_profile("ci" if os.environ.get("CI") else "zmqchat")
 
 
-# In debug mode, recording a full stack for each callback would take a third of the test time.
-asyncio.constants.DEBUG_STACK_DEPTH = 1  # type: ignore[attr-defined]  # it is not documented
+# In debug mode, recording the stack for each callback would take a third of the test time.
+asyncio.format_helpers.extract_stack = lambda *_, **__: []
+
+gc.set_threshold(*GC_THRESHOLDS)  # as in a node
 
 # In the background or under nohup, child processes would ignore the signals that tests send.
 signal.signal(signal.SIGHUP, signal.SIG_DFL)
@@ -155,6 +163,8 @@ def pytest_configure(config: pytest.Config) -> None:
             mysql.fetch()
         except mysql.FetchError as error:
             raise pytest.UsageError(str(error)) from None
+    # No test contacts a public server, and every process would load the public CAs twice.
+    os.environ["SSL_CERT_FILE"] = os.devnull
 
 
 def pytest_itemcollected(item: pytest.Function) -> None:
@@ -195,8 +205,10 @@ class TwoEndedScheduling(LoadFileScheduling):
     """
 
     def _assign_work_unit(self, node) -> None:
-        if int(node.gateway.id.removeprefix("gw")) >= BROWSER_WORKERS:
-            self.workqueue.move_to_end(next(reversed(self.workqueue)), last=False)
+        files = [file for file in self.workqueue if not file.startswith(FILLERS)]
+        has_browser = int(node.gateway.id.removeprefix("gw")) < BROWSER_WORKERS
+        if files:
+            self.workqueue.move_to_end(files[0 if has_browser else -1], last=False)
         super()._assign_work_unit(node)
 
 

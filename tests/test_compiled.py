@@ -27,6 +27,11 @@ TESTS = (
     "web/server/test_frames.py",
     "web/test_chat_socket.py",
 )
+# Optimising would double the build time, and so would these diagnostics of generated code.
+QUICK_BUILD = {
+    "MYPYC_OPT_LEVEL": "0",
+    "CFLAGS": "-fwrapv -Wno-misleading-indentation -ftrack-macro-expansion=0",
+}
 
 
 @pytest.mark.parametrize(
@@ -53,8 +58,7 @@ def test_checkout_cannot_be_compiled(tmp_path, arguments):
 def test_compiled_wheel_passes_the_tests(tmp_path):
     if shutil.which("gcc") is None:
         pytest.skip("gcc is missing")
-    # Optimising would double the build time.
-    programs = install_release(tmp_path, ZMQCHAT_COMPILE="1", MYPYC_OPT_LEVEL="0")
+    programs = install_release(tmp_path, ZMQCHAT_COMPILE="1", **QUICK_BUILD)
     unused = shutil.ignore_patterns("node_modules", "screenshots")
     for folder in ("docs", "tests"):
         shutil.copytree(ROOT / folder, tmp_path / folder, ignore=unused)

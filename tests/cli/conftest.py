@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 import pytest
 
+from tests.support.accounts import cheap_hashes
 from zmqchat.cli import main
 
 NODES = "nodes:\n  - {name: n1, http: '127.0.0.1:0'}\n"
@@ -43,6 +44,7 @@ def run(
 
     root = logging.getLogger()
     handlers, level = list(root.handlers), root.level
-    yield command
+    with cheap_hashes():
+        yield command
     root.handlers[:] = handlers  # a handler may hold this test's captured stderr
     root.setLevel(level)

@@ -17,7 +17,6 @@ from typing import Any, Protocol
 import peewee
 import pymysql
 
-from tests.support.client import until
 from tests.support.databases import Server
 from tests.support.processes import wait_until
 from zmqchat.store.database import Store
@@ -354,6 +353,8 @@ async def opened(db: TempDatabase, name: str = "n1", **options: Any) -> AsyncIte
 @contextlib.asynccontextmanager
 async def one_batch(store: Store, db: TempDatabase) -> AsyncIterator[None]:
     """Stall the writer, so that all jobs queued in the block form one batch."""
+    from tests.support.client import until  # noqa: PLC0415 - would slow down each `store_process`
+
     with db.held():
         first = send(store, draft("first", "takes the writer to where it is held up"))
         waiting = store._writer._queue._jobs

@@ -17,6 +17,7 @@ from tests.store.stores import (
     send,
     store_draft,
 )
+from tests.support.accounts import cheap_hashes
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.store import accounts, audit_log, conversations, erased_names
@@ -31,7 +32,7 @@ def add(
     db: TempDatabase, name: str, role: Role = Role.AGENT, password: str | None = PASSWORD
 ) -> None:
     """Make an account as a command does."""
-    with open_database(db.url) as transactions:
+    with cheap_hashes(), open_database(db.url) as transactions:
         accounts.add_user(transactions, name, role=role, display_name="Ann", password=password)
 
 

@@ -15,6 +15,7 @@ import gc
 import hashlib
 import importlib
 import json
+import mimetypes
 import os
 import re
 import shutil
@@ -136,12 +137,15 @@ def _warm_up() -> None:
     """Do the imports and fill the caches that every node needs."""
     for module in MODULES:
         importlib.import_module(module)
-    from zmqchat.config.printing import default_yaml  # noqa: PLC0415 - only the server needs them
+    from zmqchat.config.loading import default_config  # noqa: PLC0415 - only the server needs them
+    from zmqchat.config.printing import default_yaml  # noqa: PLC0415
     from zmqchat.i18n.catalogues import languages  # noqa: PLC0415
     from zmqchat.web import bundle, html_pages, routes, static  # noqa: PLC0415
 
     default_yaml()  # reads the whole schema
-    for page in ("customer", "desk", "framed", "settings", "sign-in"):
+    default_config("127.0.0.1:0", {})
+    mimetypes.init()
+    for page in ("customer", "desk", "framed", "profile", "settings", "sign-in", "statistics"):
         bundle.page_scripts(f"{page}.js", static.version())
         html_pages._templates.load(f"{page}.html")
     for catalogue in bundle.PAGE_CATALOGUES:

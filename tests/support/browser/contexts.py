@@ -21,10 +21,15 @@ SILENT_AUDIO = """window.AudioContext = class extends AudioContext {
     }
 }"""
 
+# A blinking caret draws two frames per second.
+STEADY_CARET = """const sheet = new CSSStyleSheet();
+sheet.replaceSync("html { caret-animation: manual }");
+document.adoptedStyleSheets.push(sheet)"""
+
 
 def new_context(browser: Browser, **options: Any) -> BrowserContext:
     context = browser.new_context(**options)
-    context.add_init_script(SILENT_AUDIO)
+    context.add_init_script(f"{SILENT_AUDIO};\n{STEADY_CARET}")
     return context
 
 

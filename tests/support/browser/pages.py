@@ -12,6 +12,7 @@ from playwright.sync_api import (
     Browser,
     BrowserContext,
     ConsoleMessage,
+    Error,
     FrameLocator,
     Locator,
     Page,
@@ -34,16 +35,43 @@ Prepare = Callable[[Page], None]
 PHONE_WIDTH_PX = 390
 # Console errors that the browser itself logs when a node is down or rejects a request.
 OUTAGE = re.compile(r"net::ERR_|WebSocket connection to .* failed|status of [45]")
-POLL_MS = 20
 # The load event does not wait for modules, which await their translations.
-HAS_STARTED = "() => !document.querySelector('html.unfilled')"
-HAS_LISTS = """() => !document.querySelector("#online-total:empty, #all-panel[aria-busy=true]")"""
+NOT_STARTED = "html.unfilled"
+LOADING_LISTS = "#online-total:empty, #all-panel[aria-busy=true]"
+UNTIL_ABSENT = """([selector, timeoutMs]) => new Promise((resolve, reject) => {
+    const check = () => {
+        if (document.readyState === "loading" || document.querySelector(selector)) return;
+        observer.disconnect();
+        clearTimeout(timer);
+        resolve();
+    };
+    const timer = setTimeout(() => reject(new Error(`still present: ${selector}`)), timeoutMs);
+    const observer = new MutationObserver(check);
+    observer.observe(document, { subtree: true, childList: true, attributes: true });
+    document.addEventListener("DOMContentLoaded", check);
+    check();
+})"""
 SEND_ALL = """(box, texts) => {
     for (const text of texts) {
         box.value = text;
         box.form.requestSubmit();
     }
 }"""
+
+
+def wait_until_absent(page: Page, selector: str) -> None:
+    """Wait until no element matches, following redirects.
+
+    `Page.wait_for_function` would first inject a second copy of Playwright's large script.
+    """
+    while True:
+        try:
+            page.evaluate(UNTIL_ABSENT, [selector, PATIENCE_S * 1000])
+        except Error as error:
+            if "Execution context was destroyed" not in error.message:
+                raise
+        else:
+            return
 
 
 class ChatPage:
@@ -140,7 +168,7 @@ class DeskPage(ChatPage):
 
     def wait_for_lists(self) -> None:
         """Wait until the desk has connected and loaded its lists, or has redirected."""
-        self.page.wait_for_function(HAS_LISTS, polling=POLL_MS)
+        wait_until_absent(self.page, LOADING_LISTS)
 
     def open_tab(self, name: str) -> None:
         """Show "Waiting", "Mine", "Online", "All" or "Snoozed"."""
@@ -269,7 +297,7 @@ class Windows:
         if prepare is not None:
             prepare(page)
         page.goto(address)
-        page.wait_for_function(HAS_STARTED, polling=POLL_MS)
+        wait_until_absent(page, NOT_STARTED)
         return page
 
     def _on_console(self, message: ConsoleMessage) -> None:

@@ -14,7 +14,7 @@ import jwt
 from axe_playwright_python.base import AXE_SCRIPT  # type: ignore[import-untyped]
 from playwright.sync_api import Frame, FrameLocator, Locator, Page, expect
 
-from tests.support.accounts import PASSWORD
+from tests.support.accounts import PASSWORD, cheap_hashes
 from tests.support.browser.contexts import NODE_HOST, SHOP_HOST
 from tests.support.browser.pages import DeskPage, Windows, open_contact_form
 from tests.support.processes import ClusterProcesses, OwnArgv, Process
@@ -130,7 +130,7 @@ def shop_and_cluster(
             folder, nodes=2, shared=shared, own_argv=own_argv, auth=shop.settings()
         ) as cluster,
     ):
-        with open_database(f"sqlite:///{cluster.database}") as transactions:
+        with cheap_hashes(), open_database(f"sqlite:///{cluster.database}") as transactions:
             accounts.add_user(
                 transactions, AGENT, role=role, display_name="Anna", password=PASSWORD
             )
