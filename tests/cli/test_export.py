@@ -3,7 +3,9 @@
 import io
 import zipfile
 
-from zmqchat.cli.common import SUCCESS, USAGE
+import pytest
+
+from zmqchat.cli.common import ERROR, SUCCESS, USAGE
 
 
 def test_export_all(run, tmp_path, monkeypatch):
@@ -22,3 +24,13 @@ def test_export_all(run, tmp_path, monkeypatch):
         assert b"Sales" in archive.read("settings.yaml")
         assert b"export_all" in archive.read("audit-log.jsonl")
     assert run("export").code == run("export", "--all", "--user", "u1").code == USAGE
+
+
+@pytest.mark.parametrize("scope", [["--all"], ["--user", "ann"]])
+def test_export_is_not_mistaken_for_a_backup(run, monkeypatch, scope):
+    monkeypatch.setattr("sys.stdin", io.TextIOWrapper(io.BytesIO(b"a long enough password\n")))
+    assert run("init").code == run("user", "add", "ann", "--password-stdin").code == SUCCESS
+    assert run("export", *scope, "--output", "file").code == SUCCESS
+    result = run("restore", "file")
+    assert result.code == ERROR
+    assert result.err[0].endswith("not a backup; an export cannot be restored")

@@ -157,6 +157,13 @@ FROM message m JOIN conversation c ON c.id = m.conversation_id GROUP BY c.id
 HAVING MAX(m.seq) <> c.last_seq OR MAX(m.seq) - MIN(m.seq) + 1 <> COUNT(*)
 """
 
+# Files that are mistaken for a backup, by their first two bytes.
+_OTHER_FORMATS = {
+    b"\x1f\x8b": "is a gzip file; decompress it first",
+    b"PK": "is a ZIP archive, not a backup; an export cannot be restored",
+    b'{"': "contains JSON, not a backup; an export cannot be restored",
+}
+
 
 def verify(file: Path, report: ProgressCallback = ignore_progress) -> tuple[Manifest, list[str]]:
     """Verify a backup; return its manifest, and every problem found.
@@ -178,10 +185,10 @@ def verify(file: Path, report: ProgressCallback = ignore_progress) -> tuple[Mani
             return manifest, structure_check.result() + problems
     except (sqlite3.Error, msgspec.DecodeError) as error:
         with file.open("rb") as content:
-            is_gzip = content.read(2) == b"\x1f\x8b"
-        if is_gzip:
-            raise StartError(f"{file} is a gzip file; decompress it first") from error
-        raise StartError(f"{file} is damaged, or is not a backup: {error}") from error
+            problem = _OTHER_FORMATS.get(
+                content.read(2), f"is damaged, or is not a backup: {error}"
+            )
+        raise StartError(f"{file} {problem}") from error
 
 
 def _open_read_only(file: Path) -> contextlib.closing[sqlite3.Connection]:
