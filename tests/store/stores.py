@@ -189,7 +189,8 @@ class TempMysql:
         """Kill all connections to this database, and wait until they are gone."""
         theirs = f"SELECT id FROM information_schema.processlist WHERE db = '{self.name}'"
         for (number,) in self.server.run(theirs):
-            self.server.run(f"KILL {number}")
+            with contextlib.suppress(pymysql.OperationalError):  # it has just ended
+                self.server.run(f"KILL {number}")
         wait_until(
             lambda: not self.server.run(theirs),
             "connections to end",

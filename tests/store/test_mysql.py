@@ -37,6 +37,7 @@ from zmqchat.store.dialects.base import Dialect, ErrorKind
 from zmqchat.store.migrate import SCRIPTS, inspect_database, migrate
 from zmqchat.store.models import tables
 from zmqchat.store.records import Side
+from zmqchat.store.transactions import open_database
 
 PASSWORD = "pass@wörd/?"
 NAMES = sorted(file.stem for file in SCRIPTS.glob("0*.py"))
@@ -277,6 +278,14 @@ async def test_reconnects_after_server_closes_connections(db: TempMysql) -> None
         assert (await store_draft(store, draft("u1", "two"))).message.seq == 2
         assert store.counts.retries == 1
         assert set((await store.problems()).values()) == {None}
+
+
+def test_command_survives_a_disconnect_between_transactions(db: TempMysql) -> None:
+    """It may wait for a confirmation, or copy a backup, for longer than an idle timeout."""
+    with open_database(db.url, may_create=True) as transactions:
+        db.cut_off()
+        accounts.ensure_desk_account(transactions, "desk", "Desk")
+    assert db.run("SELECT name FROM user") == [("desk",)]
 
 
 @pytest.mark.long

@@ -15,8 +15,8 @@ from zmqchat.store.dialects.base import Database
 class KeptConnections:
     """One connection per thread, on which the ``pragmas`` are set.
 
-    Connections to a database server are not kept: after a failover, a write would first have to
-    wait for its stale connection to time out.
+    Connections to a database server are not kept: after a failover or an idle timeout, the next
+    write would fail on a stale connection.
     """
 
     def __init__(self, database: Database, **pragmas: str) -> None:

@@ -6,12 +6,15 @@ import contextlib
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
 
+import peewee
+
 from zmqchat.errors import StartError
 from zmqchat.store import migrate
 from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.dialects.base import Clock, Cursor, Database, Statements, as_start_error
 from zmqchat.store.erased_names import ErasedNames
 from zmqchat.store.events import Events
+from zmqchat.store.kept_connections import KeptConnections
 from zmqchat.store.migrate import SchemaState
 
 ProgressCallback = Callable[[str], None]  # receives the progress of a long operation
@@ -85,9 +88,14 @@ def open_database(url: str, *, may_create: bool = False) -> Iterator[Transaction
         raise StartError(f"database {dialect.location} does not exist yet")
     # CLI commands may scan the whole database, so they get no query timeout.
     database = dialect.database(for_writing=True, no_timeout=True)
-    with as_start_error(dialect), database.connection_context():
-        state = migrate.schema_state(database)
-        if state is not SchemaState.CURRENT:
-            raise StartError(f"database {dialect.location}: its schema is {state.value}")
-        statements = dialect.statements
-        yield Transactions(database, statements, statements.now_ms, ErasedNames.load(database))
+    try:
+        with as_start_error(dialect), KeptConnections(database).use():
+            with database.connection_context():
+                state = migrate.schema_state(database)
+            if state is not SchemaState.CURRENT:
+                raise StartError(f"database {dialect.location}: its schema is {state.value}")
+            statements = dialect.statements
+            yield Transactions(database, statements, statements.now_ms, ErasedNames.load(database))
+    finally:
+        with contextlib.suppress(peewee.PeeweeException, *dialect.errors):
+            database.close()
