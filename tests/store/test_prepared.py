@@ -10,7 +10,7 @@ from zmqchat.store.prepared import PreparedQuery
 from zmqchat.store.transactions import open_database
 
 
-def test_query_is_built_once_and_gets_each_calls_arguments(db):
+def test_query_is_built_once_and_runs_with_new_arguments(db):
     builds = []
 
     @PreparedQuery
@@ -32,7 +32,10 @@ def test_query_is_built_once_and_gets_each_calls_arguments(db):
     assert len(builds) == 1
 
 
-def test_query_cannot_depend_on_an_argument(db):
+def test_unsupported_arguments_are_rejected(db):
     query = PreparedQuery(lambda is_all: SettingTable.select().limit(None if is_all else 1))
-    with open_database(db.url) as transactions, pytest.raises(TypeError, match="cannot depend"):
-        query(transactions.database, 0)
+    with open_database(db.url) as transactions:
+        with pytest.raises(TypeError, match="cannot depend"):
+            query(transactions.database, 0)
+        with pytest.raises(TypeError, match="only positional"):
+            query(transactions.database, is_all=0)

@@ -36,7 +36,7 @@ async def test_slow_reads_do_not_block_a_write(tmp_path: Path) -> None:
 
 
 async def test_sqlite_writes_keep_their_connection_until_one_fails(tmp_path: Path) -> None:
-    """Closing the store closes these connections too, and SQLite then deletes its log."""
+    """They close with the store, and SQLite then deletes its write-ahead log."""
 
     def connection_of(transactions):
         with transactions.write():

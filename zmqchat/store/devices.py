@@ -247,9 +247,19 @@ def _select_signed_in(sign_in: str) -> Any:
 
 def _select(*conditions: Any) -> Any:
     table = DeviceTable
-    owner = (table.key, UserTable.name, table.sign_in, table.label)
-    use = (table.is_installed, table.used_at, table.expires_at, table.language)
-    query = table.select(*owner, *use, table.endpoint, table.p256dh, table.auth).join(UserTable)
+    query = table.select(
+        table.key,
+        UserTable.name,
+        table.sign_in,
+        table.label,
+        table.is_installed,
+        table.used_at,
+        table.expires_at,
+        table.language,
+        table.endpoint,
+        table.p256dh,
+        table.auth,
+    ).join(UserTable)
     return query.where(*conditions).order_by(table.used_at.desc(), table.id.desc())
 
 

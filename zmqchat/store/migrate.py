@@ -67,7 +67,7 @@ class _Runner(Runner):
         return [script for script in all_migrations if (script.idx in _BREAKING) is self._breaking]
 
 
-def _compare(database: Database, scripts: Path) -> tuple[list[Migration], list[str]]:
+def _pending_and_unknown(database: Database, scripts: Path) -> tuple[list[Migration], list[str]]:
     """Return the pending migrations in numerical order, and the names of unknown applied ones."""
     known = Migration.load_directory(scripts)
     applied = {
@@ -80,7 +80,7 @@ def _compare(database: Database, scripts: Path) -> tuple[list[Migration], list[s
 
 
 def _run(dialect: Dialect, database: Database, scripts: Path) -> list[str]:
-    pending, unknown = _compare(database, scripts)
+    pending, unknown = _pending_and_unknown(database, scripts)
     if unknown:
         raise StartError(
             f"database {dialect.location}: a newer zmqchat has changed its tables"
@@ -107,7 +107,7 @@ def load_erased_names(dialect: Dialect) -> ErasedNames:
 
 
 def schema_state(database: Database, scripts: Path = SCRIPTS) -> SchemaState:
-    pending, unknown = _compare(database, scripts)
+    pending, unknown = _pending_and_unknown(database, scripts)
     if unknown:
         return SchemaState.NEWER
     return SchemaState.PENDING if pending else SchemaState.CURRENT

@@ -20,7 +20,8 @@ class PreparedQuery(Generic[_Args]):
     """Decorates a function that builds a SELECT from positional arguments.
 
     The function is called once per kind of database, with placeholders instead of values. It may
-    use them in SQL expressions, but must not inspect them.
+    compare them with columns, calculate with them, and use them as a limit or an offset. It must
+    not inspect them, as peewee itself does to escape a LIKE pattern or to turn None into IS NULL.
     """
 
     def __init__(self, build: Callable[_Args, Any]) -> None:
@@ -28,9 +29,11 @@ class PreparedQuery(Generic[_Args]):
         self._statements: dict[type, tuple[str, Sequence[Any]]] = {}
 
     def __call__(
-        self, database: Database, /, *args: _Args.args, **_: _Args.kwargs
+        self, database: Database, /, *args: _Args.args, **kwargs: _Args.kwargs
     ) -> list[tuple[Any, ...]]:
         """Return the rows as the driver does: a boolean column yields 0 or 1."""
+        if kwargs:
+            raise TypeError("a prepared query takes only positional arguments")
         kind = type(database)
         if kind not in self._statements:
             query = self._build(*map(_Placeholder, range(len(args))))
@@ -52,7 +55,7 @@ class _Slot(NamedTuple):
 
 
 class _Placeholder(peewee.ColumnBase):
-    """Stands for an argument while the query is built."""
+    """Stands in for an argument while the query is built."""
 
     def __init__(self, argument: int) -> None:
         super().__init__()

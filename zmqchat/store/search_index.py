@@ -236,7 +236,7 @@ class Indexer:
 
     def _stored_recently(self, messages: int, within_ms: int) -> bool:
         first_id = lowest_id(time.time_ns() // 1_000_000 - within_ms)
-        return bool(_select_message_after(self._transactions.reader, first_id, messages - 1))
+        return bool(_select_nth_message(self._transactions.reader, first_id, messages - 1))
 
     def step(self) -> bool:
         """Index some messages; return whether there may be more."""
@@ -318,9 +318,9 @@ class Indexer:
 
 
 @PreparedQuery
-def _select_message_after(first_id: int, skipped: int) -> Any:
+def _select_nth_message(first_id: int, offset: int) -> Any:
     query = MessageTable.select(MessageTable.id).where(MessageTable.id >= first_id)
-    return query.order_by(MessageTable.id).limit(1).offset(skipped)
+    return query.order_by(MessageTable.id).limit(1).offset(offset)
 
 
 def _next_batch(

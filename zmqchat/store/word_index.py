@@ -32,7 +32,7 @@ class WordSource(NamedTuple):
         return self.changed_at.model
 
     def select_changed(self, since_ms: int, last_id: int, limit: int) -> Any:
-        """Select the rows that follow a position in the order of their changes."""
+        """Select the rows after (``since_ms``, ``last_id``), oldest change first."""
         changed, key = self.changed_at, self.model.id
         query = self.model.select(key, changed, *self.columns)
         is_after_position = (changed > since_ms) | (key > last_id)

@@ -1,4 +1,4 @@
-/** Loads the styles of the desk's lazy modules together; each sheet restyles the whole page. */
+/** Loads the lazy modules' styles together, since every new sheet restyles the page. */
 
 import { loadStyles } from "../ui/on-demand.js";
 
