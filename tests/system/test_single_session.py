@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import signal
 from pathlib import Path
 
@@ -112,21 +113,31 @@ async def test_a_page_that_reconnects_takes_nothing_over(tmp_path: Path) -> None
 
 
 async def test_stale_session_cannot_write(tmp_path: Path) -> None:
-    """Even with the mesh down, the older session's write fails and it is then notified."""
+    """Even with the mesh down, the older session's write fails and it is then notified.
+
+    A node also checks the logins whenever its peers change. If that closes the session before it
+    can write, the test tries again.
+    """
     with ClusterProcesses(tmp_path, nodes=2, topology="forwarder", forwarders=1) as cluster:
         first, second = cluster.urls
-        ghost = await V1Client(DESK).start(first)
-        await _works(ghost)
         cluster.send("f1", signal.SIGSTOP)
-        desk = await V1Client(DESK).start(second)
-        await _works(desk)
-        await ghost.say("boo", to="u1", client_id="boo")
-        (error,) = await ghost.wait_for(6)
+        for attempt in range(1, ROUNDS + 1):
+            ghost = await V1Client(DESK).start(first)
+            await _works(ghost)
+            desk = await V1Client(DESK).start(second)
+            await _works(desk)
+            with contextlib.suppress(ConnectionResetError):
+                await ghost.say("boo", to="u1", client_id="boo")
+            await _replaced(ghost, "n2")
+            await desk.close()
+            history = await answer(f"{second}/chatMsg/getHistoryChat/u1")
+            texts = [message["msg"] for message in history["data"]]
+            assert "boo" not in texts
+            assert len(texts) == 2 * attempt
+            if ghost.of(6):
+                break
+        (error,) = ghost.of(6)
         assert (error["data"]["code"], error["data"]["clientId"]) == ("superseded", "boo")
-        await _replaced(ghost, "n2")
-        history = await answer(f"{second}/chatMsg/getHistoryChat/u1")
-        assert [message["msg"] for message in history["data"]] == ["message 0", "message 0"]
-        await desk.close()
 
 
 async def test_users_allowed_many_sessions_keep_all(tmp_path: Path) -> None:
