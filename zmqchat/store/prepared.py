@@ -55,7 +55,7 @@ class _Slot(NamedTuple):
 
 
 class _Placeholder(peewee.ColumnBase):
-    """Stands in for an argument while the query is built."""
+    """Represents an argument while the query is built."""
 
     def __init__(self, argument: int) -> None:
         super().__init__()
