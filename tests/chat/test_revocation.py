@@ -145,10 +145,10 @@ async def test_account_change_triggers_a_recheck_on_other_nodes(tmp_path: Path) 
 
 async def test_write_by_a_disabled_user_triggers_a_recheck(tmp_path: Path) -> None:
     async with running_site(tmp_path) as site:
-        await site.add("u1", role=Role.CUSTOMER)
+        store = site.here.store  # not `site.add`, whose recheck could close the session first
+        await store.write(accounts.add_user, "u1", role=Role.CUSTOMER, password=None)
         customer = await site.here.enter("u1")
-        with open_database(site._url) as transactions:
-            accounts.disable_user(transactions, "u1")
+        await store.write(accounts.disable_user, "u1")
         site.here.delivery.handle_send(customer.session, _send("hello", "u1"))
         await wait_closed(customer, CloseCode.BANNED)
         (error,) = [event for event in customer.events if event["key"] == 6]
