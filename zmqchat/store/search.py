@@ -22,7 +22,7 @@ from zmqchat.store.paging import batched, first_page
 from zmqchat.store.records import Hit, SearchPage
 from zmqchat.store.rows import MessageRow
 from zmqchat.store.search_candidates import Candidates
-from zmqchat.store.search_index import in_spans, indexed_until, limit_spans, list_recent_spans
+from zmqchat.store.search_spans import in_spans, indexed_until, limit_spans, list_recent_spans
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
 
 MAX_UNINDEXED = 5000  # maximum unindexed messages to scan
