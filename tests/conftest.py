@@ -202,6 +202,7 @@ class TwoEndedScheduling(LoadFileScheduling):
     """Gives files from the start of the queue to `BROWSER_WORKERS`, and from its end to the rest.
 
     Every worker that runs page tests needs a browser and several nodes, which use CPU while idle.
+    `FILLERS` are given out only when no other file is left.
     """
 
     def _assign_work_unit(self, node) -> None:
