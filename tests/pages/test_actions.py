@@ -258,7 +258,14 @@ def test_send_and_done_snooze_and_undo(windows, staff, queue):
     desk.select("Ada")
     desk.sees("hi")
     traffic.lets_in = lambda _wire, event: event["key"] not in {MESSAGE, CASE, RESUME}
-    queue[0].say("and the pegs?")
+
+    def let_customer_write_first(_wire, event):
+        """Any earlier, a request that is still in flight could reveal the message to the desk."""
+        if event["key"] == MESSAGE:
+            queue[0].say("and the pegs?")
+        return True
+
+    traffic.lets_out = let_customer_write_first
     desk.box.fill("goodbye")
     desk.box.press("Alt+Enter")
     expect(page.locator("#failure")).to_contain_text("not marked as done")
