@@ -106,7 +106,7 @@ async def test_webhook_is_added_changed_paused_and_deleted(
         await eventually(lambda: store.read(deliveries.list_recent, receiver), [])
         await store_draft(store, draft("zoe", "5"))
         assert await store.read(event_queue.list_receivers) == set()
-        assert outbound.senders == []
+        await until("no sender", lambda: not outbound.senders, lambda: outbound.senders)
 
 
 async def test_mail_server_is_entered_tested_and_held_after_a_restore(
