@@ -35,10 +35,12 @@ RECORD_INPUTS = """() => {
 }"""
 
 
-@pytest.fixture(scope="module")
-def staff(tmp_path_factory):
-    with staffed(tmp_path_factory.mktemp("staff"), nodes=1) as staff:
+@pytest.fixture
+def staff(tmp_path, windows):
+    """Each test has its own node, since it depends on the whole queue."""
+    with staffed(tmp_path, nodes=1) as staff:
         yield staff
+        windows.close()
 
 
 class Hands:
@@ -66,13 +68,9 @@ class Hands:
 
 
 @pytest.fixture
-def queue(windows: Windows, staff: Staff) -> Iterator[list[Peer]]:
-    """Ada, Bea and Cem wait, in this order, and no other customer does."""
-    peers = [windows.peers.customer(staff.urls[0], name, "hi") for name in ("Ada", "Bea", "Cem")]
-    yield peers
-    windows.close()  # an open desk would request the erased conversations
-    for peer in peers:
-        staff.erase(peer.user)
+def queue(windows: Windows, staff: Staff) -> list[Peer]:
+    """Ada, Bea and Cem wait, in this order."""
+    return [windows.peers.customer(staff.urls[0], name, "hi") for name in ("Ada", "Bea", "Cem")]
 
 
 def open_desk(windows: Windows, staff: Staff, traffic: Traffic | None = None) -> DeskPage:

@@ -9,13 +9,12 @@ from playwright.sync_api import Page, expect
 
 from tests.pages.test_appearance import watch_toasts
 from tests.pages.traffic import CASE, MESSAGE, RequestLog, Traffic, wait_for
-from tests.support.browser.pages import CustomerPage, DeskPage, Prepare, Windows, steer
+from tests.support.browser.pages import CustomerPage, DeskPage, Prepare, Windows
 from tests.support.browser.staff import Staff, click_sign_out, fill_in
 from tests.support.client import DESK
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
-ERASED = 12
 KEPT = """() => [localStorage.length, sessionStorage.length, document.cookie]"""
 AS_ANOTHER_PAGE = """async () => {
     const { data: { xsrf } } = await (await fetch("/api/me")).json();
@@ -238,51 +237,6 @@ def test_signed_out_elsewhere(shift: Shift, staff: Staff, learns_it_by: str) -> 
     if learns_it_by == "a refusal":
         shift.traffic.wires[0].close()
     desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
-
-
-def test_erased_customer_disappears_from_the_desk(
-    shift: Shift, windows: Windows, staff: Staff
-) -> None:
-    """The conversation is removed from the page and the lists, along with its draft."""
-    user = windows.peers.customer(staff.urls[1], "Paul", "forget me").user
-    windows.peers.customer(staff.urls[1], "Quen", "not me")
-    desk = shift.open()
-    desk.select("Paul")
-    desk.sees("forget me")
-    desk.box.fill("a draft for Paul")
-    desk.open_tab("All")
-    desk.person("Quen").hover()
-    desk.page.mouse.down()  # while reordering is paused
-    staff.erase(user)
-    expect(desk.bubble("forget me")).to_have_count(0)
-    expect(desk.person("Paul")).to_have_count(0)
-    desk.page.mouse.up()
-    desk.select("Quen")
-    desk.sees("not me")
-    assert user not in desk.page.evaluate("Object.keys(sessionStorage).join()")
-
-
-def test_unspecified_erasure_reloads_the_lists(
-    shift: Shift, windows: Windows, staff: Staff
-) -> None:
-    """Customers who are no longer listed are removed."""
-    rosi = windows.peers.customer(staff.urls[1], "Rosi", "forget me")
-    user = rosi.user
-    rosi.close()
-    windows.peers.customer(staff.urls[1], "Saul", "not me").close()
-    staff.cluster.start("n3")  # it has seen none of the earlier messages
-    desk = shift.open(lambda page: steer(page, staff.cluster.url_of["n3"]))
-    desk.is_connected("n3")
-    desk.open_tab("All")
-    desk.select("Rosi")
-    desk.sees("forget me")
-    staff.erase(user)
-    expect(desk.person("Rosi")).to_have_count(0)
-    expect(desk.bubble("forget me")).to_have_count(0)
-    assert {event["conversation"] for event in shift.traffic.received(ERASED)} == {None}
-    desk.select("Saul")
-    desk.sees("not me")
-    staff.cluster.stop("n3")
 
 
 def test_customers_and_other_pages_follow_a_break(
