@@ -71,7 +71,10 @@ async def test_older_session_on_another_node_is_notified_once_and_closed(tmp_pat
         assert heard_there == []  # a first login is not published
 
 
-async def test_takeover_survives_two_lost_frames(tmp_path: Path) -> None:
+async def test_takeover_survives_two_lost_frames(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(zmqchat.chat.single_session, "LOGIN_RECHECK_S", 3600)  # only frames count
     async with single_sessions(tmp_path) as (here, there, network):
         old, heard = await log_in(here), record_takeovers(here)
         network.drop(2, 1, first(2))
