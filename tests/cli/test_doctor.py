@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import signal
 import subprocess
 import tarfile
 from collections.abc import Iterator
@@ -17,6 +16,7 @@ from tests.cli.conftest import Run
 from tests.support.certificates import make_authority
 from tests.support.client import V1Client
 from tests.support.commands import run_command
+from tests.support.freezing import freeze
 from tests.support.processes import ZMQCHAT, ClusterProcesses
 from zmqchat.config import new_key
 from zmqchat.protocol.client_events import Key
@@ -75,7 +75,7 @@ def test_doctor_finds_problems(run: Run, cluster: ClusterProcesses, tmp_path: Pa
 
     (tmp_path / "shop.secret").chmod(0o644)
     (tmp_path / "mesh.keys").write_text(new_key())
-    cluster.send("n1", signal.SIGSTOP)
+    freeze(cluster.processes["n1"])
     code, found = findings(run, cluster)
     assert code == 1
     open_file, silent = found["wrong"]

@@ -18,6 +18,7 @@ import yaml
 
 from tests.cli.conftest import Run
 from tests.support.client import V1Client
+from tests.support.freezing import freeze
 from tests.support.processes import ZMQCHAT, ClusterProcesses, Config, wait_until
 from zmqchat.cli.common import ERROR, SUCCESS
 from zmqchat.config import SECRET_VARIABLE
@@ -63,10 +64,10 @@ def test_status_lists_problems_first(tmp_path: Path, run: Run) -> None:
         slow |= {(kind, name) for kind in ("commits", "deliveries") for name in cluster.nodes}
         assert troubles(run) - slow == odd
         cluster.kill("f2")
-        cluster.send("n1", signal.SIGSTOP)
+        freeze(cluster.processes["n1"])
         time.sleep(BUSY_S)  # like an event loop that is blocked this long
         cluster.send("n1", signal.SIGCONT)
-        cluster.send("n4", signal.SIGSTOP)
+        freeze(cluster.processes["n4"])
         wanted = odd | {("busy", "n1"), ("silent", "n4"), ("forwarder", "f2")}
         seen: list[set[tuple[str, str]]] = []
 

@@ -9,6 +9,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.pages import DeskPage, Windows
+from tests.support.freezing import freeze
 from tests.support.processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -31,7 +32,7 @@ def test_users_of_a_frozen_node_are_unknown_until_it_resumes(
             windows.peers.customer(url, name)
             shows(desk, name, "online", "online")
         windows.expect_outage()  # the nodes stop before the windows close
-        cluster.send("n2", signal.SIGSTOP)
+        freeze(cluster.processes["n2"])
         shows(desk, "Willi", "unknown", "maybe online")
         desk.page.reload()
         desk.is_connected("n1")

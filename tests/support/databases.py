@@ -23,7 +23,8 @@ from typing import Any, Self
 import pymysql
 
 from tests.support import mysql
-from tests.support.processes import Process, read_thread_files, wait_until
+from tests.support.freezing import freeze
+from tests.support.processes import Process
 
 PROGRAM = "/usr/sbin/mariadbd"  # not always on PATH
 INSTALLER = "mariadb-install-db"
@@ -133,14 +134,10 @@ class Server(abc.ABC):
     def send(self, number: signal.Signals) -> None:
         """Send a signal; after SIGSTOP, return only once the server has stopped."""
         assert self.process is not None
-        self.process.send(number)
         if number is signal.SIGSTOP:
-            wait_until(lambda: set(self._states()) == {"T"}, "a stop", state=self._states)
-
-    def _states(self) -> list[str]:
-        """The states of all threads: on a busy machine each stops only when next scheduled."""
-        assert self.process is not None
-        return [stat.rpartition(") ")[2][0] for stat in read_thread_files(self.process.pid, "stat")]
+            freeze(self.process)
+        else:
+            self.process.send(number)
 
     def _run(self, port: int, *options: str) -> Process:
         self.process = Process(self.folder / "server.log", (*self._argv(port), *options))

@@ -4,17 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import functools
 import re
+import signal
 from pathlib import Path
 
 import pytest
 
 from tests.support.client import DESK, until
-from tests.support.processes import ClusterProcesses, read_thread_files, wait_until
-from tests.tools.faults.scene import frozen
+from tests.support.freezing import freeze
+from tests.support.processes import ClusterProcesses
 from zmqchat.client import Client, Message, Name
-from zmqchat.store.transactions import open_database
 
 pytestmark = pytest.mark.cluster
 
@@ -64,21 +63,6 @@ async def test_a_rolling_restart_is_not_noticed(tmp_path: Path) -> None:
             reading.cancel()
 
 
-@contextlib.contextmanager
-def frozen_between_writes(cluster, node):
-    """A node that is frozen while it holds SQLite's write lock would block all others."""
-
-    def states():
-        stats = read_thread_files(cluster.processes[node].pid, "stat")
-        return {stat.rpartition(") ")[2][0] for stat in stats}
-
-    with contextlib.ExitStack() as stack:
-        with open_database(f"sqlite:///{cluster.database}") as transactions, transactions.write():
-            stack.enter_context(frozen(functools.partial(cluster.send, node)))
-            wait_until(lambda: states() == {"T"}, "a stop", state=states)
-        yield
-
-
 @pytest.mark.long
 async def test_a_node_that_falls_silent_is_not_asked_again(tmp_path: Path) -> None:
     """Another node stores the messages, whether sent by WebSocket or by REST."""
@@ -88,12 +72,15 @@ async def test_a_node_that_falls_silent_is_not_asked_again(tmp_path: Path) -> No
             Client.connect(cluster.urls, Name("u2")) as second,
         ):
             silent = first.welcome.node
-            with frozen_between_writes(cluster, silent):
-                assert (await first.send("now")).seq == 1
-                assert first.welcome.node != silent
+            freeze(cluster.processes[silent])
+            assert (await first.send("now")).seq == 1
+            assert first.welcome.node != silent
+            cluster.send(silent, signal.SIGCONT)
             await asyncio.to_thread(cluster.await_all_joined)
-            with frozen_between_writes(cluster, second.welcome.node):
-                assert (await second.send("later", delay=3600)).due_at is not None
+            silent = second.welcome.node
+            freeze(cluster.processes[silent])
+            assert (await second.send("later", delay=3600)).due_at is not None
+            cluster.send(silent, signal.SIGCONT)
 
 
 def test_first_example_works_unchanged(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

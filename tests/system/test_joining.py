@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
-import signal
 import sqlite3
 import time
 import urllib.error
@@ -15,6 +14,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.client import DESK, V1Client, answer, fetch, until
+from tests.support.freezing import freeze
 from tests.support.processes import PATIENCE_S, ClusterProcesses, wait_until
 from tests.system.meshes import MESHES
 
@@ -103,7 +103,7 @@ async def test_a_frozen_peer_is_waited_for_three_seconds(tmp_path: Path) -> None
     async def started_without_it(cluster: ClusterProcesses) -> None:
         n1 = cluster.url_of["n1"]
         await asyncio.to_thread(cluster.stop, "n3")
-        cluster.send("n2", signal.SIGSTOP)
+        freeze(cluster.processes["n2"])
         cluster.launch("n3")
         url = await asyncio.to_thread(_http_of, cluster, "n3")
         began = time.monotonic()

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.client import DESK, V1Client, answer, until
+from tests.support.freezing import freeze
 from tests.support.processes import PATIENCE_S, ClusterProcesses
 
 pytestmark = pytest.mark.cluster
@@ -53,7 +54,7 @@ async def test_partition_and_healing_close_no_single_login(
             ),
             lambda: desk.events,
         )
-        cluster.send(frozen, signal.SIGSTOP)
+        freeze(cluster.processes[frozen])
         await _unknown(first, "before3", expected=True)
         meanwhile = [
             await V1Client(f"meanwhile{number}").start(url)

@@ -12,6 +12,7 @@ import pytest
 
 from tests.support.client import DESK, V1Client, answer, fetch
 from tests.support.commands import run_command
+from tests.support.freezing import freeze
 from tests.support.processes import ClusterProcesses
 
 pytestmark = pytest.mark.cluster
@@ -62,7 +63,7 @@ async def test_an_erased_person_is_gone_from_every_node_and_page(tmp_path: Path)
             await client.say(f"I am {client.user}")
         for desk in desks:
             await desk.wait_for(3, 2)
-        cluster.send("n3", signal.SIGSTOP)
+        freeze(cluster.processes["n3"])
         assert "no data remains for u1" in await operate(cluster, "erase", "--user", "u1", "--yes")
         await banned(person)
         assert dropped(person) == ["u1"]

@@ -12,6 +12,7 @@ import yaml
 
 from tests.support.client import DESK, V1Client
 from tests.support.commands import run_command
+from tests.support.freezing import freeze
 from tests.support.processes import ZMQCHAT, ClusterProcesses, Process
 from zmqchat.process import EXIT_REPLACED
 
@@ -69,7 +70,7 @@ async def test_the_older_instance_stops_and_loses_nothing(tmp_path: Path) -> Non
 def test_an_instance_that_was_frozen_stops_when_it_wakes_up(tmp_path: Path) -> None:
     """Its replacement keeps running."""
     with ClusterProcesses(tmp_path) as cluster:
-        cluster.send("n1", signal.SIGSTOP)
+        freeze(cluster.processes["n1"])
         with _second(cluster) as second:
             second.expect(r"n1 ready: (http://\S+) mesh .+")
             cluster.send("n1", signal.SIGCONT)

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import signal
 from pathlib import Path
 
 import pytest
 
 from tests.support.client import DESK, OriginalClient, V1Client, answer, until
+from tests.support.freezing import freeze
 from tests.support.processes import ClusterProcesses
 from tests.system.meshes import MESHES
 
@@ -120,7 +120,7 @@ async def test_stale_session_cannot_write(tmp_path: Path) -> None:
     """
     with ClusterProcesses(tmp_path, nodes=2, topology="forwarder", forwarders=1) as cluster:
         first, second = cluster.urls
-        cluster.send("f1", signal.SIGSTOP)
+        freeze(cluster.processes["f1"])
         for attempt in range(1, ROUNDS + 1):
             ghost = await V1Client(DESK).start(first)
             await _works(ghost)

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.freezing import freeze
 from tests.support.processes import ClusterProcesses, wait_until
 from tests.tools.restarts.scenario import SETTINGS, Desk, Scene
 from zmqchat.cluster.online import LINGER_S
@@ -70,7 +71,7 @@ async def test_silent_peer_is_not_down_before_the_deadline(tmp_path: Path) -> No
         await scene.agrees()
         held = scene.desks.pop("n2")
         frozen_at = asyncio.get_running_loop().time()
-        cluster.send("n2", signal.SIGSTOP)
+        freeze(cluster.processes["n2"])
         down_s = await _down_after_s(cluster, frozen_at)
         cluster.send("n2", signal.SIGCONT)
         assert MIN_DOWN_S - BEAT_S < down_s < MIN_DOWN_S + LATE_S

@@ -20,6 +20,7 @@ from tests.support.browser.sites import (
     shop_and_cluster,
 )
 from tests.support.browser.staff import Staff
+from tests.support.freezing import freeze
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -75,7 +76,7 @@ def test_the_nodes_are_frozen(windows: Windows, tmp_path: Path) -> None:
         widget.page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": 844})
         expect(widget.launcher).to_be_visible()
         for name in ("n1", "n2"):
-            cluster.send(name, signal.SIGSTOP)
+            freeze(cluster.processes[name])
         widget.launcher.click()
         expect(widget.cover).to_contain_text("Connecting…")
         widget.cover.get_by_role("button", name="Close chat").click()
