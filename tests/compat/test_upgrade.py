@@ -22,7 +22,7 @@ from tests.support.accounts import (
     visitor,
 )
 from tests.support.client import DESK, V1Client, fetch, until
-from tests.support.clusters import free_ports
+from tests.support.ports import free_ports
 from tests.support.processes import ClusterProcesses, Config
 from tests.system.test_client import read, write
 from tests.tools.restarts.rolling import Crowd

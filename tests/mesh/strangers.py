@@ -4,15 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import errno
 import socket
 from collections.abc import Callable, Iterator
 
 import zmq
 
+from tests.support.ports import free_endpoint
 from tests.support.processes import PATIENCE_S
 
-_PORTS = (20_000, 32_000)
 HUGE = b"m/" + bytes(10_000_000)
 
 
@@ -26,7 +25,9 @@ def raw_socket(kind: zmq.SocketType) -> Iterator[zmq.SyncSocket]:
 
 def bind_anywhere(raw: zmq.SyncSocket) -> str:
     """Bind to a free port on loopback and return the endpoint."""
-    return f"tcp://127.0.0.1:{raw.bind_to_random_port('tcp://127.0.0.1', *_PORTS)}"
+    endpoint = free_endpoint()
+    raw.bind(endpoint)
+    return endpoint
 
 
 @contextlib.contextmanager
@@ -50,22 +51,9 @@ async def wait_for_subscription(publisher: zmq.SyncSocket, topic: bytes) -> None
 
 @contextlib.contextmanager
 def listening(endpoint: str | None = None) -> Iterator[tuple[socket.socket, str]]:
-    """A plain TCP socket that listens, and its endpoint; a free one below 32768 by default."""
-    if endpoint is not None:
-        host, port = endpoint.removeprefix("tcp://").split(":")
-        server = socket.create_server((host, int(port)))
-    else:
-        server = _first_free(range(*_PORTS))
+    """A plain TCP socket that listens, and its endpoint; a free one by default."""
+    host, port = (endpoint or free_endpoint()).removeprefix("tcp://").split(":")
+    server = socket.create_server((host, int(port)))
     server.setblocking(False)
     with server:
         yield server, "tcp://{}:{}".format(*server.getsockname())
-
-
-def _first_free(ports: range) -> socket.socket:
-    for port in ports:
-        try:
-            return socket.create_server(("127.0.0.1", port))
-        except OSError as error:
-            if error.errno != errno.EADDRINUSE:
-                raise
-    raise LookupError(f"no port is free from {ports.start} to {ports.stop}")

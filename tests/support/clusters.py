@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import abc
 import os
-import random
 import shutil
 import socket
 import subprocess
@@ -20,13 +19,13 @@ import pymysql
 
 from tests.support import mysql
 from tests.support.databases import (
-    PORTS,
     USER,
     MariaServer,
     MysqlServer,
     Server,
     die_with_parent_prefix,
 )
+from tests.support.ports import free_ports
 from tests.support.processes import ROOT, Process, wait_until
 from tests.support.resource import Resource
 
@@ -300,17 +299,3 @@ def _check(*argv: str, text: str = "") -> None:
 def is_listening(port: int) -> bool:
     with socket.socket() as probe:
         return probe.connect_ex((HOST, port)) == 0
-
-
-def free_ports(count: int) -> list[int]:
-    """Find consecutive free ports: members need each other's ports before they start."""
-    while True:
-        first = random.choice(PORTS[:-count])
-        ports = list(range(first, first + count))
-        with ExitStack() as held:
-            try:
-                for port in ports:
-                    held.enter_context(closing(socket.create_server((HOST, port))))
-            except OSError:
-                continue
-            return ports

@@ -12,7 +12,6 @@ import abc
 import contextlib
 import itertools
 import os
-import random
 import shutil
 import signal
 import subprocess
@@ -24,12 +23,12 @@ import pymysql
 
 from tests.support import mysql
 from tests.support.freezing import freeze
+from tests.support.ports import free_ports
 from tests.support.processes import Process
 
 PROGRAM = "/usr/sbin/mariadbd"  # not always on PATH
 INSTALLER = "mariadb-install-db"
 USER = "zmqchat"
-PORTS = range(20_000, 32_000)  # below the ephemeral port range
 MISSING = "mariadbd is missing"
 
 _TAKEN = "Address already in use"
@@ -106,7 +105,7 @@ class Server(abc.ABC):
             self._run(self.port, *options)
             return
         while not self.port:
-            port = random.choice(PORTS)
+            (port,) = free_ports(1)
             process = self._run(port)
             if process.expect(rf".*({_TAKEN}|ready for connections).*")[1] != _TAKEN:
                 self.port = port

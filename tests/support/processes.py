@@ -24,6 +24,7 @@ from typing import Any, Self, TypeVar
 import yaml
 
 from tests.support.forkserver import Child, ForkServer
+from tests.support.ports import free_endpoint
 from tests.support.resource import Resource
 from tests.support.template_database import copy_template
 
@@ -240,7 +241,9 @@ class ClusterProcesses(Resource):
         self.database = folder / "zmqchat.db"
         self.url_of: dict[str, str] = {}  # public URL by node name
         self.processes: dict[str, Process] = {}  # the latest process by name
-        self._endpoints = {f"f{i}": (ANY_PORT, ANY_PORT) for i in range(1, forwarders + 1)}
+        self._endpoints = {
+            f"f{i}": (free_endpoint(), free_endpoint()) for i in range(1, forwarders + 1)
+        }
         self._nodes = [f"n{i}" for i in range(1, nodes + 1)]
         self._own_config = own_config
         self._own_argv = own_argv or (lambda _, argv: argv)
@@ -368,8 +371,7 @@ class ClusterProcesses(Resource):
     def _await_ready(self, name: str) -> None:
         process = self.processes[name]
         if name in self._endpoints:
-            ready = process.expect(rf"{name} ready: xsub (tcp://\S+) xpub (tcp://\S+)")
-            self._endpoints[name] = (ready[1], ready[2])
+            process.expect("{} ready: xsub {} xpub {}".format(name, *self._endpoints[name]))
         else:
             self.url_of[name] = process.expect(rf"{name} ready: (https?://\S+) mesh .+")[1]
 

@@ -6,7 +6,8 @@ import re
 
 import pytest
 
-from tests.support.clusters import DOCUMENTED, HAPROXY, HOST, MEMBERS, free_ports, is_listening
+from tests.support.clusters import DOCUMENTED, HAPROXY, HOST, MEMBERS, is_listening
+from tests.support.ports import free_ports
 from tests.support.processes import Process, wait_until
 
 

@@ -15,18 +15,16 @@ import asyncio
 import collections
 import contextlib
 import enum
-import random
 from collections.abc import Callable, Coroutine, Iterator
 from typing import Any, TypeVar, cast
 
 from tests.support.loop_thread import LoopThread
+from tests.support.ports import free_ports
 from tests.support.resource import Resource
 
 T = TypeVar("T")
 
 HOST = "127.0.0.1"
-PORTS = range(20_000, 32_768)
-ATTEMPTS = 100
 ANSWER_S = 15.0
 TOPIC_BYTES = 2  # length of the topic prefix by which frames are counted
 GREETING_BYTES = 64
@@ -106,12 +104,8 @@ class Link:
         self._network.wait(self._heal())
 
     async def listen_anywhere(self) -> None:
-        for port in random.sample(PORTS, ATTEMPTS):
-            self.port = port
-            with contextlib.suppress(OSError):
-                await self._listen()
-                return
-        raise OSError(f"no free port among {ATTEMPTS} of {PORTS}")
+        (self.port,) = free_ports(1)
+        await self._listen()
 
     async def shut(self) -> None:
         """Close everything; in the links' thread."""
