@@ -7,10 +7,11 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from signal import SIGCONT, SIGSTOP
+from signal import SIGCONT
 from typing import Any, Self
 
 from tests.support.client import DESK, Event, V1Client, answer, until
+from tests.support.freezing import freeze
 from tests.support.processes import ClusterProcesses
 from tests.tools.restarts.clients import OnlineList
 
@@ -100,7 +101,7 @@ class Scene:
         await self.agrees()
         desk = self.desks.pop(victim)
         frozen_at = asyncio.get_running_loop().time()
-        self.cluster.send(victim, SIGSTOP)
+        freeze(self.cluster.processes[victim])
         await self.all_told(user, "unknown", "closed")
         self.cluster.send(victim, SIGCONT)
         hidden_s = self._latest(user, "unknown", "closed") - frozen_at
