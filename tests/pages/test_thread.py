@@ -12,7 +12,7 @@ from playwright.sync_api import Page, Route, expect
 
 from tests.pages.traffic import MESSAGE, READ, Event, Traffic, disable_timeouts, wait_for
 from tests.pages.work import LONG_TASK_MS, Work
-from tests.support.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
+from tests.support.browser.pages import PHONE_WIDTH_PX, ChatPage, DeskPage, Windows
 from tests.support.browser.peers import Peer
 from tests.support.browser.search import SearchBox
 from tests.support.client import DESK
@@ -57,9 +57,9 @@ def with_read_message(windows: Windows, url: str, name: str) -> Peer:
     return customer
 
 
-def rows(customer: CustomerPage) -> Any:
+def rows(page: ChatPage, without: str = ".aside") -> Any:
     """Return the contents of the conversation, row by row."""
-    return customer.page.locator(".messages > li:not(.aside)").evaluate_all(ROWS)
+    return page.page.locator(f".messages > li:not({without})").evaluate_all(ROWS)
 
 
 @pytest.mark.parametrize(
@@ -134,11 +134,11 @@ def test_divider_marks_messages_that_were_unread_on_opening(
     desk.select("Xena")
     desk.sees("new two")
     expect(desk.page.locator(".new")).to_be_attached()  # read marks load separately
-    assert rows(desk)[-4:] == ["read before", "new", "new one", "new two"]  # type: ignore[arg-type]
+    assert rows(desk, ".aside, .day")[-4:] == ["read before", "new", "new one", "new two"]
     expect(desk.person("Xena")).to_have_attribute("data-unread", "false")
     customer.say("live")
     desk.sees("live")
-    assert rows(desk)[-4:] == ["new", "new one", "new two", "live"]  # type: ignore[arg-type]
+    assert rows(desk, ".aside, .day")[-4:] == ["new", "new one", "new two", "live"]
     desk.say("an answer")
     desk.sees("an answer")
     expect(desk.page.locator(".new")).to_have_count(0)
