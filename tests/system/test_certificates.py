@@ -71,8 +71,14 @@ def test_nodes_and_commands_trust_the_clusters_own_certificate(tmp_path: Path) -
     """Even if self-signed: nodes fetch page files from each other, and commands query nodes."""
     install(tmp_path, "first")
     with ClusterProcesses(tmp_path, tls=TLS) as cluster:
-        status = json.loads(run_command(cluster, "status", "--json", check=False))
-        assert {one["kind"] for one in status["troubles"]} <= OVERLOAD
+        status = {}
+
+        def all_respond() -> bool:
+            """On a busy machine, a node may miss the command's short timeout."""
+            status.update(json.loads(run_command(cluster, "status", "--json", check=False)))
+            return {one["kind"] for one in status["troubles"]} <= OVERLOAD
+
+        wait_until(all_respond, "both nodes to respond", state=lambda: status)
         assert len(status["nodes"]) == 2
         urllib.request.urlopen(f"{cluster.urls[0]}/", context=unverified_tls()).close()
         assert "cannot get page files" not in cluster.log("n1")

@@ -39,6 +39,16 @@ async def _reload(page: Connection, url: str) -> Connection:
     return again
 
 
+async def _await_departure(desk: V1Client) -> list[str]:
+    """Wait until a user is reported as offline, and return all such users."""
+
+    def closed() -> list[str]:
+        return [name for event in desk.of(CLOSE) for name in event["closed"]]
+
+    await until("a departure", lambda: bool(closed()), lambda: desk.of(CLOSE))
+    return closed()
+
+
 async def test_two_hundred_reloads_cause_no_offline_notice(tmp_path: Path) -> None:
     """Both kinds of page move between nodes; only a real departure is reported."""
     with ClusterProcesses(tmp_path, nodes=3, sessions={"agent": "many"}) as cluster:
@@ -55,8 +65,9 @@ async def test_two_hundred_reloads_cause_no_offline_notice(tmp_path: Path) -> No
             pages[number % 2] = await _reload(pages[number % 2], next(nodes))
         await leaver.close()
         for desk in desks:
-            (close,) = await desk.wait_for(CLOSE)
-            assert (close["closed"], close["unknown"]) == (["leaver"], [])
+            assert await _await_departure(desk) == ["leaver"]
+            # After a pause of the node, a departure is first reported as unknown.
+            assert {name for event in desk.of(CLOSE) for name in event["unknown"]} <= {"leaver"}
             assert {name for event in desk.of(OPEN) for name in event["closed"]} == set()
             opened = [name for event in desk.of(OPEN) for name in event["opened"]]
             assert sorted(opened) == ["leaver", "old", "v1"]

@@ -246,7 +246,9 @@ async def test_v1_presence_is_sent_as_versioned_changes(tmp_path: Path) -> None:
         )
         assert desk.of(1)[-1]["online"] == 3
         await clients[0].close()
-        (closed,) = await desk.wait_for(2)
+        # After a pause of the node, the customer is first reported as unknown.
+        await until("one left", lambda: any(e["closed"] for e in desk.of(2)), lambda: desk.of(2))
+        (closed,) = (event for event in desk.of(2) if event["closed"])
         assert closed["closed"] == ["u0"]
         assert closed["online"] == 2
         versions = [event["listVersion"] for event in desk.events if event["key"] in (1, 2)]
