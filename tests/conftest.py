@@ -29,8 +29,9 @@ import pytest
 from xdist.scheduler import LoadFileScheduling
 
 from tests.support import mysql
+from tests.support.cluster_processes import shared_pids
 from tests.support.databases import MISSING, MariaServer, MysqlServer, Server, is_installed
-from tests.support.processes import PATIENCE_S, read_thread_files, shared_pids
+from tests.support.processes import PATIENCE_S, read_thread_files
 from tests.support.scheduling import prefer_throughput
 from zmqchat.node import GC_THRESHOLDS
 

@@ -15,9 +15,10 @@ import pytest
 from tests.cli.conftest import Run
 from tests.support.certificates import make_authority
 from tests.support.client import V1Client
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.commands import run_command
 from tests.support.freezing import freeze
-from tests.support.processes import ZMQCHAT, ClusterProcesses
+from tests.support.processes import ZMQCHAT
 from zmqchat.config import new_key
 from zmqchat.protocol.client_events import Key
 from zmqchat.web.server.tls import parse_validity

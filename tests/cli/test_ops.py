@@ -18,8 +18,9 @@ import yaml
 
 from tests.cli.conftest import Run
 from tests.support.client import V1Client
+from tests.support.cluster_processes import ClusterProcesses, Config
 from tests.support.freezing import freeze
-from tests.support.processes import ZMQCHAT, ClusterProcesses, Config, wait_until
+from tests.support.processes import ZMQCHAT, wait_until
 from zmqchat.cli.common import ERROR, SUCCESS
 from zmqchat.config import SECRET_VARIABLE
 from zmqchat.errors import CloseCode

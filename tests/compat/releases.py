@@ -10,7 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.processes import ROOT, OwnArgv
+from tests.support.cluster_processes import OwnArgv
+from tests.support.processes import ROOT
 
 RELEASES = ("819469a", "5e04755")
 LAST = RELEASES[-1]

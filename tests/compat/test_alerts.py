@@ -10,7 +10,7 @@ from tests.compat.releases import by_release
 from tests.store.alert_shop import alert_shop
 from tests.support.accounts import ask, data_of, sign_in, visitor
 from tests.support.client import until
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.push_service import PushService
 from tests.web.auth.test_rights import add_people
 from zmqchat.store import alert_preferences

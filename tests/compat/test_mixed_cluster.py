@@ -25,7 +25,8 @@ from tests.support.accounts import (
     visitor,
 )
 from tests.support.client import V1Client, until
-from tests.support.processes import PATIENCE_S, ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import PATIENCE_S
 from tests.web.auth.test_rights import add_people
 from tests.web.test_setup import as_admin
 from zmqchat.config import Config

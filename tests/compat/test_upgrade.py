@@ -22,8 +22,8 @@ from tests.support.accounts import (
     visitor,
 )
 from tests.support.client import DESK, V1Client, fetch, until
+from tests.support.cluster_processes import ClusterProcesses, Config
 from tests.support.ports import free_ports
-from tests.support.processes import ClusterProcesses, Config
 from tests.system.test_client import read, write
 from tests.tools.restarts.rolling import Crowd
 from tests.tools.restarts.scenario import SETTINGS

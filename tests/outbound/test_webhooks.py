@@ -16,7 +16,7 @@ import pytest
 from tests.outbound.hooks import DROP, HANG, SECRET, Hook
 from tests.store.stores import draft, store_draft
 from tests.support.client import DESK, V1Client, fetch, until
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.web.one_node import one_node
 from zmqchat.config import Webhook
 from zmqchat.outbound import http

@@ -16,7 +16,7 @@ from tests.support.browser import chromium
 from tests.support.browser.contexts import ContextPool
 from tests.support.browser.pages import Windows
 from tests.support.browser.staff import Staff, staffed
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 
 
 @pytest.fixture(scope="package")

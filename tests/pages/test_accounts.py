@@ -13,7 +13,8 @@ from playwright.sync_api import Page, expect
 from tests.pages.traffic import RequestLog
 from tests.support.browser.pages import ChatPage, DeskPage, Windows, steer, unpin
 from tests.support.browser.staff import Staff, click_sign_out
-from tests.support.processes import ZMQCHAT, ClusterProcesses, Process
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import ZMQCHAT, Process
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

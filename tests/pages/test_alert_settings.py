@@ -11,7 +11,7 @@ from tests.pages.test_appearance import PHONE, is_accessible
 from tests.pages.test_settings import box, click, enter, field, is_saved, open_as, stored
 from tests.support.browser.push import use_push_service
 from tests.support.browser.staff import Staff
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.push_service import PushService
 from zmqchat.store import accounts, devices
 from zmqchat.store.transactions import open_database

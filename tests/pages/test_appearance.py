@@ -14,7 +14,8 @@ from tests.support.browser.search import SearchBox
 from tests.support.browser.sites import finish_animations
 from tests.support.browser.staff import Staff, staffed
 from tests.support.browser.timers import TOAST_MS, hold_timers, release_timers
-from tests.support.processes import ClusterProcesses, wait_until
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import wait_until
 from zmqchat.protocol.client_events import Key, MarkRead
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]

@@ -25,7 +25,7 @@ from tests.pages.test_attachments import (
 )
 from tests.pages.traffic import MESSAGE, Traffic, wait_for
 from tests.support.browser.pages import CustomerPage, Windows, pause_clock
-from tests.support.processes import NO_LIMITS, ClusterProcesses
+from tests.support.cluster_processes import NO_LIMITS, ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -9,7 +9,8 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
-from tests.support.processes import ClusterProcesses, wait_until
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import wait_until
 from zmqchat.protocol.client_events import Key
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]

@@ -6,7 +6,7 @@ from playwright.sync_api import expect
 from tests.pages.test_appearance import is_accessible
 from tests.pages.test_settings import box, is_saved, open_as
 from tests.support.browser.staff import Staff
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

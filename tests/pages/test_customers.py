@@ -14,7 +14,7 @@ from tests.pages.traffic import RequestLog
 from tests.support.browser.pages import DeskPage, Windows
 from tests.support.browser.sites import SECRET, Shop, Widget, shop_and_cluster, signed_in_desk, who
 from tests.support.browser.staff import Staff
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -11,7 +11,7 @@ from playwright.sync_api import Page, expect
 from tests.pages.test_unsent import DENY
 from tests.pages.traffic import ERROR, MESSAGE, Traffic, wait_for
 from tests.support.browser.pages import CustomerPage, Windows
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

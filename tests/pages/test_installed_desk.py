@@ -12,7 +12,8 @@ from playwright.sync_api import expect
 from tests.support.browser.pages import DeskPage, Windows
 from tests.support.browser.push import PushWorker, use_push_service
 from tests.support.browser.staff import Staff, fill_in
-from tests.support.processes import ClusterProcesses, wait_until
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import wait_until
 from tests.support.push_service import PushService
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]

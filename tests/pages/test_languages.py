@@ -10,7 +10,8 @@ from tests.compat.releases import LAST, released
 from tests.support.accounts import PASSWORD
 from tests.support.browser.sites import SECRET, Widget, shop_server
 from tests.support.browser.staff import Staff
-from tests.support.processes import ClusterProcesses, wait_until
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import wait_until
 from zmqchat.i18n.catalogues import languages, read_catalogue
 from zmqchat.protocol.client_events import Role
 

@@ -16,7 +16,7 @@ from tests.pages.traffic import Traffic
 from tests.pages.work import LONG_TASK_MS, Work
 from tests.support.browser.pages import DeskPage, Windows
 from tests.support.browser.search import SearchBox
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

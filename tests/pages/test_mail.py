@@ -14,7 +14,8 @@ from playwright.sync_api import expect
 from tests.outbound.smtp_server import PASSWORD, USER, SmtpServer, text_of
 from tests.support.browser.pages import CustomerPage, Windows
 from tests.support.browser.staff import Staff
-from tests.support.processes import PATIENCE_S, ClusterProcesses, wait_until
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import PATIENCE_S, wait_until
 from tests.web.auth.test_rights import signed
 from zmqchat.protocol.tokens import Purpose, Tokens
 from zmqchat.store import alert_preferences, nodes

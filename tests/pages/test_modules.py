@@ -12,7 +12,7 @@ from playwright.sync_api import Browser, Page, expect
 
 from tests.support.browser.contexts import ContextPool
 from tests.support.browser.pages import Windows
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from zmqchat.protocol.search_text import fold
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]

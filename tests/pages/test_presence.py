@@ -9,8 +9,8 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.pages import DeskPage, Windows
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.freezing import freeze
-from tests.support.processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

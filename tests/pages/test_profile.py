@@ -8,7 +8,8 @@ from tests.pages.test_appearance import is_accessible
 from tests.pages.test_mail import links
 from tests.support.browser.staff import Staff
 from tests.support.client import DESK
-from tests.support.processes import ClusterProcesses, wait_until
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import wait_until
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

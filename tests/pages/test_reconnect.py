@@ -17,7 +17,8 @@ from playwright.sync_api import Page, Route, WebSocketRoute, expect
 from tests.pages.traffic import ACK, MESSAGE, PING, SOCKETS, wait_for
 from tests.support.browser.pages import ADDRESSES, Windows, pin, unpin
 from tests.support.client import DESK
-from tests.support.processes import NO_LIMITS, PATIENCE_S, ClusterProcesses
+from tests.support.cluster_processes import NO_LIMITS, ClusterProcesses
+from tests.support.processes import PATIENCE_S
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -15,7 +15,7 @@ from tests.support.accounts import PASSWORD
 from tests.support.browser.pages import Windows
 from tests.support.browser.sites import AGENT, Shop, Widget, shop_and_cluster, who
 from tests.support.browser.staff import Staff
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]

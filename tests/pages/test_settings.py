@@ -14,8 +14,9 @@ from tests.pages.test_appearance import is_accessible
 from tests.pages.test_budget import MAX_PAGE_BYTES
 from tests.support.browser.sites import shop_server
 from tests.support.browser.staff import Staff
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.loop_thread import LoopThread
-from tests.support.processes import PATIENCE_S, ClusterProcesses
+from tests.support.processes import PATIENCE_S
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.transactions import open_database
 

@@ -9,7 +9,7 @@ from playwright.sync_api import expect
 
 from tests.pages.test_appearance import is_accessible
 from tests.support.browser.pages import DeskPage, Windows
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -5,8 +5,8 @@ from playwright.sync_api import expect
 
 from tests.pages.test_appearance import is_accessible
 from tests.support.browser.staff import Staff, fill_in
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.oidc import running_provider
-from tests.support.processes import ClusterProcesses
 from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]

@@ -9,7 +9,7 @@ from tests.pages.traffic import Traffic, wait_for
 from tests.support.browser.pages import CustomerPage, Windows, pause_clock
 from tests.support.browser.staff import Staff
 from tests.support.client import DESK
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from zmqchat.protocol.client_events import Typing
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]

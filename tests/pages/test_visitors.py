@@ -14,7 +14,7 @@ from tests.pages.traffic import MESSAGE, Event, RequestLog, Traffic, Wire, wait_
 from tests.support.accounts import PASSWORD
 from tests.support.browser.pages import ADDRESSES, CustomerPage, Windows, unpin
 from tests.support.browser.staff import Staff, staffed
-from tests.support.processes import NO_LIMITS, ClusterProcesses
+from tests.support.cluster_processes import NO_LIMITS, ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from tests.support.processes import ZMQCHAT, ClusterProcesses, Process
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import ZMQCHAT, Process
 
 
 def run_command(cluster: ClusterProcesses, *args: str, check: bool = True) -> str:

@@ -18,7 +18,7 @@ from tests.support.accounts import (
     data_of,
 )
 from tests.support.client import V1Client
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from zmqchat.client import Account, Client, Message, Visitor
 from zmqchat.protocol.client_events import Role
 from zmqchat.store import accounts

@@ -11,8 +11,9 @@ from typing import Any
 import pytest
 
 from tests.support.client import V1Client, answer, until
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.databases import Server
-from tests.support.processes import ZMQCHAT, ClusterProcesses, Process
+from tests.support.processes import ZMQCHAT, Process
 from tests.system.writers import Writer
 from zmqchat.cli.common import ERROR, SUCCESS
 

@@ -17,7 +17,7 @@ from tests.support.accounts import (
     visitor,
 )
 from tests.support.client import DESK, until
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.system.test_people import banned, operate
 from tests.system.test_team import await_availability
 from zmqchat.protocol.client_events import Key, Role

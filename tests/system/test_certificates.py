@@ -14,8 +14,9 @@ import pytest
 import yaml
 
 from tests.support.certificates import make_authority
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.commands import run_command
-from tests.support.processes import ZMQCHAT, ClusterProcesses, Process, unverified_tls, wait_until
+from tests.support.processes import ZMQCHAT, Process, unverified_tls, wait_until
 
 pytestmark = [
     pytest.mark.cluster,

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from tests.support.client import DESK, until
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.freezing import freeze
-from tests.support.processes import ClusterProcesses
 from zmqchat.client import Client, Message, Name
 
 pytestmark = pytest.mark.cluster

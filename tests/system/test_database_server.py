@@ -11,8 +11,9 @@ from urllib.parse import quote
 import pytest
 
 from tests.support.client import DESK, V1Client, answer, fetch, until
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.databases import Server
-from tests.support.processes import PATIENCE_S, ClusterProcesses
+from tests.support.processes import PATIENCE_S
 from tests.system.writers import Writer
 from zmqchat.errors import CloseCode
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.client import DESK, Event, OriginalClient, V1Client, answer
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 
 pytestmark = pytest.mark.cluster
 

@@ -10,7 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.processes import ClusterProcesses, Process
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import Process
 from tests.system.meshes import MESHES
 from tests.tools.restarts.scenario import SETTINGS, Scene
 

@@ -21,7 +21,8 @@ import pytest
 from tests.support.accounts import PASSWORD, Person, ask, connected, sign_in, visitor
 from tests.support.certificates import make_authority
 from tests.support.client import DESK, V1Client, fetch, until
-from tests.support.processes import PATIENCE_S, ClusterProcesses, Process, unverified_tls
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import PATIENCE_S, Process, unverified_tls
 from tests.web.server.test_frames import frame
 from zmqchat.errors import CloseCode
 from zmqchat.protocol.client_events import Role

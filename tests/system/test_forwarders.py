@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.tools.restarts.forwarder import all_connected, take_away
 from tests.tools.restarts.scenario import SETTINGS, Scene
 

@@ -16,7 +16,8 @@ import pytest
 import zmq
 
 from tests.support.client import DESK, V1Client
-from tests.support.processes import PATIENCE_S, ClusterProcesses, wait_until
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import PATIENCE_S, wait_until
 from zmqchat.mesh.socket_options import bind
 from zmqchat.protocol.mesh_codec import DROP_REASONS, MAX_FRAME_BYTES, Codec
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind, Heartbeat, NodeState

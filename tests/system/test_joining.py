@@ -14,8 +14,9 @@ from pathlib import Path
 import pytest
 
 from tests.support.client import DESK, V1Client, answer, fetch, until
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.freezing import freeze
-from tests.support.processes import PATIENCE_S, ClusterProcesses, wait_until
+from tests.support.processes import PATIENCE_S, wait_until
 from tests.system.meshes import MESHES
 
 pytestmark = pytest.mark.cluster

@@ -12,7 +12,7 @@ import pytest
 import zmq
 
 from tests.support.client import DESK, V1Client, answer, fetch, until
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.system.meshes import MESHES
 from tests.tools.restarts.rolling import Crowd
 from tests.tools.restarts.scenario import SETTINGS

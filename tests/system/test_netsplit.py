@@ -9,8 +9,9 @@ from pathlib import Path
 import pytest
 
 from tests.support.client import DESK, V1Client, answer, until
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.freezing import freeze
-from tests.support.processes import PATIENCE_S, ClusterProcesses
+from tests.support.processes import PATIENCE_S
 
 pytestmark = pytest.mark.cluster
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.client import DESK, OriginalClient, answer, until
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 
 pytestmark = [pytest.mark.cluster, pytest.mark.smoke]
 

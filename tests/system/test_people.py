@@ -11,9 +11,9 @@ from typing import Any
 import pytest
 
 from tests.support.client import DESK, V1Client, answer, fetch
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.commands import run_command
 from tests.support.freezing import freeze
-from tests.support.processes import ClusterProcesses
 
 pytestmark = pytest.mark.cluster
 

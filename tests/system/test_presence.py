@@ -8,7 +8,8 @@ from pathlib import Path
 import pytest
 
 from tests.support.client import DESK, OriginalClient, V1Client, answer, until
-from tests.support.processes import PATIENCE_S, ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import PATIENCE_S
 from tests.system.meshes import MESHES
 
 pytestmark = pytest.mark.cluster

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.system.meshes import MESHES
 from tests.tools.restarts.rolling import Crowd
 from tests.tools.restarts.scenario import SETTINGS

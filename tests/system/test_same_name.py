@@ -11,9 +11,10 @@ import pytest
 import yaml
 
 from tests.support.client import DESK, V1Client
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.commands import run_command
 from tests.support.freezing import freeze
-from tests.support.processes import ZMQCHAT, ClusterProcesses, Process
+from tests.support.processes import ZMQCHAT, Process
 from zmqchat.process import EXIT_REPLACED
 
 pytestmark = pytest.mark.cluster

@@ -15,7 +15,8 @@ import pytest
 
 from tests.support.accounts import ask, data_of
 from tests.support.client import answer
-from tests.support.processes import ClusterProcesses, wait_until
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import wait_until
 
 pytestmark = pytest.mark.cluster
 

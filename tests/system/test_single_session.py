@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from tests.support.client import DESK, OriginalClient, V1Client, answer, until
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.freezing import freeze
-from tests.support.processes import ClusterProcesses
 from tests.system.meshes import MESHES
 
 pytestmark = pytest.mark.cluster

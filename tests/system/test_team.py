@@ -17,7 +17,7 @@ from tests.support.accounts import (
     visitor,
 )
 from tests.support.client import V1Client, until
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from zmqchat.protocol.client_events import Key, Role
 from zmqchat.store import accounts
 from zmqchat.store.transactions import open_database

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.client import DESK, Event, V1Client, until
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -11,8 +11,9 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.freezing import freeze
-from tests.support.processes import ClusterProcesses, wait_until
+from tests.support.processes import wait_until
 from tests.tools.restarts.scenario import SETTINGS, Desk, Scene
 from zmqchat.cluster.online import LINGER_S
 

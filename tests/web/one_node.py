@@ -9,7 +9,7 @@ from typing import Any
 
 import msgspec
 
-from tests.support.processes import NO_LIMITS
+from tests.support.cluster_processes import NO_LIMITS
 from tests.support.template_database import copy_template
 from zmqchat.config import Auth, Config, Limits, Node
 from zmqchat.node import running

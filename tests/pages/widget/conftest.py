@@ -16,7 +16,7 @@ from tests.support.browser.sites import (
     shop_and_cluster,
 )
 from tests.support.browser.staff import Staff
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 
 
 @pytest.fixture(scope="package")

@@ -17,7 +17,8 @@ from playwright.sync_api import Frame, FrameLocator, Locator, Page, expect
 from tests.support.accounts import PASSWORD, cheap_hashes
 from tests.support.browser.contexts import NODE_HOST, SHOP_HOST
 from tests.support.browser.pages import DeskPage, Windows, open_contact_form
-from tests.support.processes import ClusterProcesses, OwnArgv, Process
+from tests.support.cluster_processes import ClusterProcesses, OwnArgv
+from tests.support.processes import Process
 from zmqchat.protocol.client_events import Role
 from zmqchat.store import accounts
 from zmqchat.store.transactions import open_database

@@ -13,7 +13,7 @@ from tests.support.accounts import PASSWORD, cheap_hashes
 from tests.support.browser.pages import DeskPage, Prepare, Windows
 from tests.support.browser.peers import Peer
 from tests.support.client import DESK
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from zmqchat.protocol.client_events import Recipients, Role
 from zmqchat.store import accounts, announcements, privacy
 from zmqchat.store.transactions import Transactions, open_database

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import click
 
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.databases import MariaServer
-from tests.support.processes import ClusterProcesses
 from tests.tools.attacks.catalogue import ATTACKS, Attack
 from tests.tools.attacks.measure import Impact, cost, flood, impact, populate, watched_node
 from tests.tools.attacks.watched import LoopTimes

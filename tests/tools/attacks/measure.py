@@ -17,7 +17,8 @@ from tornado.httpclient import AsyncHTTPClient
 
 from tests.support.accounts import PASSWORD, address_for, data_of, sign_in, visitor
 from tests.support.client import DESK, V1, Event, V1Client, until
-from tests.support.processes import ZMQCHAT, ClusterProcesses, Process
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import ZMQCHAT, Process
 from tests.tools.attacks.catalogue import ATTACKS, CONTROL, FILE, MESSAGE, WORD, Attack, Target
 from tests.tools.attacks.connection import RawConnection
 from tests.tools.attacks.watched import LoopTimes

@@ -12,7 +12,8 @@ from shutil import which
 from typing import NamedTuple
 
 from tests.support.client import DESK
-from tests.support.processes import ClusterProcesses, Process
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import Process
 from tests.tools.bench.builds import Build
 from tests.tools.bench.entrances import Entrance, SocketIo, Tickets
 from tests.tools.bench.filled import fill

@@ -15,7 +15,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.resource import Resource
 from tests.tools.faults.databases import Database
 from tests.tools.faults.links import HOST, Link, Network

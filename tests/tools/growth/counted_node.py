@@ -17,7 +17,7 @@ from collections.abc import Iterator
 import msgspec
 
 from tests.support.client import DESK
-from tests.support.processes import DEFAULTS
+from tests.support.cluster_processes import DEFAULTS
 from tests.tools.bench.clients import TEXT, Client
 from tests.tools.bench.entrances import Entrance
 from tests.tools.bench.texts import texts

@@ -15,7 +15,7 @@ import click
 from rich.console import Console
 from rich.table import Table
 
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.tools.restarts.forwarder import Absence, restart, take_away
 from tests.tools.restarts.rolling import Crowd, Rolled
 from tests.tools.restarts.scenario import SETTINGS, Scene

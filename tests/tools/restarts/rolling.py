@@ -11,7 +11,7 @@ import random
 from typing import NamedTuple
 
 from tests.support.client import V1, until
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.tools.restarts.clients import Reconnecting, ReconnectingDesk
 from zmqchat.cluster.online import LINGER_S
 

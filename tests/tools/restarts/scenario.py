@@ -11,8 +11,8 @@ from signal import SIGCONT
 from typing import Any, Self
 
 from tests.support.client import DESK, Event, V1Client, answer, until
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.freezing import freeze
-from tests.support.processes import ClusterProcesses
 from tests.tools.restarts.clients import OnlineList
 
 MOVES_AFTER_S = 0.5  # time that a page needs to find another node

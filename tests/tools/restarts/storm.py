@@ -12,7 +12,7 @@ from collections.abc import AsyncIterator, Awaitable, Sequence
 from typing import NamedTuple, TypeVar
 
 from tests.support.client import DESK, Event, V1Client, until
-from tests.support.processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.tools.restarts.clients import OnlineList
 from tests.tools.restarts.crowd import Arrival, Crowd
 from tests.tools.simulation.measure import Spread
