@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import functools
 import signal
 import subprocess
 import sys
@@ -14,7 +15,7 @@ import zmq
 from tests.mesh.buses import ANY_PORT, KEYS, Mesh, Node, Stranger, chat, running_forwarder
 from tests.mesh.strangers import HUGE, bind_anywhere, raw_socket, watching_losses
 from tests.support.client import until
-from tests.support.processes import PATIENCE_S, read_thread_files, wait_until
+from tests.support.processes import PATIENCE_S, thread_states, wait_until
 from zmqchat.errors import StartError
 from zmqchat.mesh.forwarder import ForwarderProxy
 from zmqchat.mesh.keys import NO_KEYS, Keys
@@ -63,10 +64,7 @@ def test_signal_to_a_suspended_forwarder_ends_it_on_resume() -> None:
 
 def _await_threads(pid: int, states: str) -> None:
     """Wait until the threads of a process are in these states."""
-
-    def seen() -> str:
-        return "".join(stat.rpartition(") ")[2][0] for stat in read_thread_files(pid, "stat"))
-
+    seen = functools.partial(thread_states, pid)
     wait_until(lambda: seen() == states, f"threads in the states {states}", state=seen)
 
 

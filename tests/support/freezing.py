@@ -6,7 +6,7 @@ import re
 import signal
 from pathlib import Path
 
-from tests.support.processes import Process, read_thread_files, wait_until
+from tests.support.processes import Process, thread_states, wait_until
 
 # In WAL mode, a transaction locks some of the bytes 120 to 127 of SQLite's -shm file.
 TRANSACTION_LOCK = re.compile(r"^lock:.* 12[0-7] 12[0-8]$", re.MULTILINE)
@@ -19,7 +19,7 @@ def freeze(process: Process) -> None:
     """
 
     def states() -> set[str]:
-        return {stat.rpartition(") ")[2][0] for stat in read_thread_files(process.pid, "stat")}
+        return set(thread_states(process.pid))
 
     def locks() -> list[str]:
         files = Path(f"/proc/{process.pid}/fdinfo").iterdir()

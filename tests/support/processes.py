@@ -70,6 +70,11 @@ def read_thread_files(pid: int | str, name: str) -> list[str]:
     return texts
 
 
+def thread_states(pid: int) -> str:
+    """One letter per thread of a process, such as S for sleeping or T for stopped; Linux only."""
+    return "".join(stat.rpartition(") ")[2][0] for stat in read_thread_files(pid, "stat"))
+
+
 class Process:
     """A running command and its output; stopped when its ``with`` block exits."""
 
