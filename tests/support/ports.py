@@ -1,7 +1,8 @@
 """Ports that stay free while the server that a test restarts is down.
 
 Each pytest worker has its own range, below the ports that nodes (from 20000) and the kernel (from
-32768) choose at random.
+32768) choose at random. A socket that keeps retrying one of the kernel's ports may also connect to
+itself.
 """
 
 from __future__ import annotations

@@ -5,8 +5,7 @@ A link can be cut (connections close, new ones are refused) or held in one or bo
 drop single frames sent to the connecting side.
 
 The proxies run in a separate thread and event loop, so that they work while the main thread waits
-for processes to start. All methods are thread-safe and blocking. Ports are below 32768, because a
-ZeroMQ socket that reconnects to a closed ephemeral port may connect to itself.
+for processes to start. All methods are thread-safe and blocking.
 """
 
 from __future__ import annotations
