@@ -11,7 +11,7 @@ from playwright.sync_api import Page, Response, Route, expect
 from tests.compat.releases import LAST, by_release, unpack
 from tests.support.browser.pages import Windows
 from tests.support.cluster_processes import ClusterProcesses
-from tests.support.clusters import HAPROXY, is_listening
+from tests.support.database_clusters import HAPROXY, is_listening
 from tests.support.ports import free_ports
 from tests.support.processes import Process, wait_until
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.clusters import HAPROXY, Galera, GroupReplication
+from tests.support.database_clusters import HAPROXY, Galera, GroupReplication
 from tests.support.databases import MysqlServer, Server
 from tests.system.fault_runs import SEED, outcome_of
 from tests.tools.faults.databases import ClusterDatabase

@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from tests.support.clusters import DOCUMENTED, HAPROXY, HOST, MEMBERS, is_listening
+from tests.support.database_clusters import DOCUMENTED, HAPROXY, HOST, MEMBERS, is_listening
 from tests.support.ports import free_ports
 from tests.support.processes import Process, wait_until
 

@@ -13,7 +13,7 @@ import click
 from rich.console import Console
 
 from tests.support import mysql
-from tests.support.clusters import Galera, GroupReplication
+from tests.support.database_clusters import Galera, GroupReplication
 from tests.support.databases import MariaServer, MysqlServer
 from tests.tools.faults.databases import ClusterDatabase, Database, ServerDatabase, SqliteFile
 from tests.tools.faults.faults import FAULTS, possible

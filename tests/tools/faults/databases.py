@@ -17,7 +17,7 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
-from tests.support.clusters import DatabaseCluster
+from tests.support.database_clusters import DatabaseCluster
 from tests.support.databases import Server
 from tests.support.resource import Resource
 from tests.tools.faults.history import Entry

@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from signal import SIGCONT, SIGSTOP, Signals
 from typing import NamedTuple
 
-from tests.support.clusters import DatabaseCluster
+from tests.support.database_clusters import DatabaseCluster
 from tests.support.databases import Server
 from tests.tools.faults.history import History
 from tests.tools.faults.links import Link, Way
