@@ -20,7 +20,7 @@ from zmqchat.protocol.client_events import Key
 from zmqchat.store.cases import case_entries, cases
 from zmqchat.store.cases.case_events import Close
 from zmqchat.store.db.records import Side
-from zmqchat.store.messages import customer_profile, delivery_states, edits
+from zmqchat.store.messages import conversations, customer_profile, delivery_states, edits
 from zmqchat.store.outbound import answer_mails, event_queue
 
 NO_SUCH_USER = "550 5.1.1 no such user"
@@ -55,6 +55,11 @@ async def states(node):
 
 async def is_waiting(node):
     return (await node.services.store.read(case_entries.read_case, "zoe")).waiting_since is not None
+
+
+async def listed_failure(node):
+    heads = await node.services.store.read(conversations.list_heads, before=None, limit=9)
+    return next(head.failure for head in heads if head.conversation == "zoe")
 
 
 async def test_each_text_is_sent_once(tmp_path, server):
@@ -101,6 +106,7 @@ async def test_a_failed_answer_queues_the_customer_once(tmp_path, server, reply,
         assert await states(node) == [("failed", reason, 1)]
         assert await is_waiting(node)
         assert (await store.read(case_entries.list_entries, "zoe"))[-1].reason == "undelivered"
+        assert await listed_failure(node) == reason
         expected = "bad_address" if reason == "no_such_address" else "ready"
         assert (await post.read_outlook("zoe")).status == expected
 
@@ -112,6 +118,7 @@ async def test_a_failed_answer_queues_the_customer_once(tmp_path, server, reply,
         await store.write(customer_profile.update, "zoe", {"email": "right@example.com"})
         await post.on_address_changed("zoe", "zoe@example.com", "right@example.com")
         assert await states(node) == [("queued", None, 2)]
+        assert await listed_failure(node) is None
         assert (await post.read_outlook("zoe")).status == "ready"
         await post.send(await read_backlog(node))
         assert (await states(node), server.mails[-1]["To"]) == (
@@ -144,6 +151,7 @@ async def test_an_answer_that_leaves_the_queue(tmp_path, server, monkeypatch, ca
             ("failed", "refused", 2) if is_known else ("unknown", None, 2)
         ]
         assert await is_waiting(node) is (cause == "expired")
+        assert await listed_failure(node) == ("refused" if cause == "expired" else None)
 
 
 async def test_a_timeout_after_the_text_is_unknown_and_final(tmp_path, server, monkeypatch):

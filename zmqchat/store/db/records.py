@@ -98,6 +98,7 @@ class ConversationHead(msgspec.Struct, frozen=True, rename="camel"):
     case: Case
     cursor: str  # get the next page with before=cursor
     withdrawn_seqs: tuple[int, ...] = ()  # the withdrawn messages after desk_read_seq
+    failure: str | None = None  # a `FailureReason`, if the last message is unread and undelivered
 
 
 class ConversationState(NamedTuple):

@@ -9,18 +9,26 @@ from collections.abc import Collection, Iterator
 from typing import Any
 
 import peewee
+from msgspec.structs import replace
 from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol import client_events
 from zmqchat.protocol.client_events import MAX_NUMBER, iso_time
+from zmqchat.protocol.delivery import DeliveryState, FailureReason
 from zmqchat.store.cases.topics import has_label
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched, first_page
 from zmqchat.store.db.records import ConversationHead, ConversationState, Page
 from zmqchat.store.db.rows import CASE_ROW, IS_SNOOZED, MESSAGE_ROW, MessageRow, make_case
 from zmqchat.store.db.visibility import IS_LISTED, UNRESTRICTED, Viewer, visible
-from zmqchat.store.models import ConversationTable, MessageEditTable, MessageTable, fetch_rows
+from zmqchat.store.models import (
+    ConversationTable,
+    DeliveryStateTable,
+    MessageEditTable,
+    MessageTable,
+    fetch_rows,
+)
 
 OWN_MESSAGES = 200
 _BATCH_ROWS = 50  # kept small, since each row can hold 64 KiB of text
@@ -250,7 +258,33 @@ def _read_heads(
     sort_index = 1 + [column.name for column in _STATE_ROW].index(sort_column.name)
     rows = list(fetch_rows(database, query))
     withdrawn = _find_withdrawn_unread(database, [row[0] for row in rows])
-    return [_head_from_row(row, row[sort_index], viewer, withdrawn[row[0]]) for row in rows]
+    heads = [_head_from_row(row, row[sort_index], viewer, withdrawn[row[0]]) for row in rows]
+    failures = _find_failures(database, heads)
+    return [
+        replace(head, failure=failures[head.conversation])
+        if head.conversation in failures
+        else head
+        for head in heads
+    ]
+
+
+def _find_failures(database: Database, heads: list[ConversationHead]) -> dict[str, str]:
+    """Return, by conversation, why its last message was not delivered, unless it was read."""
+    table, failures = DeliveryStateTable, {}
+    unread = {
+        int(message.id, 16): head.conversation
+        for head in heads
+        if (message := head.last_message)
+        and message.sender != head.conversation
+        and message.seq > head.customer_read_seq
+        and not message.withdrawn
+    }
+    for ids in batched(unread):
+        query = table.select(table.message, table.state, table.reason).where(table.message.in_(ids))
+        for message_id, state, reason in fetch_rows(database, query):
+            if state == DeliveryState.FAILED:
+                failures[unread[message_id]] = reason or FailureReason.REFUSED.value
+    return failures
 
 
 def _find_withdrawn_unread(database: Database, row_ids: list[int]) -> dict[int, set[int]]:

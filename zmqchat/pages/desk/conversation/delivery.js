@@ -48,6 +48,11 @@ const REASONS = Object.freeze({
 const formatClock = dateFormatter({ timeStyle: "short" });
 const formatDateTime = dateFormatter({ dateStyle: "medium", timeStyle: "short" });
 
+/** @param {string | null} [reason] why an answer was not delivered */
+export function describeFailure(reason) {
+  return t(REASONS[reason ?? ""] ?? "delivery.refused");
+}
+
 export class DeliveryStatus {
   #api;
   #onLoaded;
@@ -155,7 +160,7 @@ export class DeliveryStatus {
   #describe({ seq }, isCurrent) {
     const report = isCurrent ? this.#reports.get(seq) : undefined;
     const mail = isCurrent && this.#mail?.queued.includes(seq) ? this.#mail : null;
-    const reason = t(REASONS[report?.reason ?? ""] ?? "delivery.refused");
+    const reason = describeFailure(report?.reason);
     if (report?.state === "queued" && report.reason) {
       return { status: t("delivery.retrying", { reason }), tone: "warning" };
     }
