@@ -21,7 +21,7 @@ def test_a_transcript_and_the_full_export_can_be_downloaded(staff, windows):
     expect(desk.log).to_contain_text("second complaint")
 
     page.get_by_role("button", name="Actions for this customer").click()
-    page.get_by_role("button", name="Download conversation").click()
+    page.get_by_role("menuitem", name="Download conversation").click()
     page.get_by_label("Include internal notes").check()
     is_accessible(page)
     with page.expect_download() as transcript:

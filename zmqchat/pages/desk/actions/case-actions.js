@@ -66,6 +66,12 @@ export function markAsThanks() {
   return showFailure(sendAndAdvance(snapshot(), { act: "done", thanks: true }));
 }
 
+/** @param {Action} action a handover or a snooze that needs no panel */
+export async function submitAction(action) {
+  if (action.act === "snooze" && revealUnseen()) return;
+  await showFailure(sendAndAdvance(snapshot(), action));
+}
+
 export async function markDone() {
   if (revealUnseen()) return;
   const target = snapshot();

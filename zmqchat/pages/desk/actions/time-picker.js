@@ -73,7 +73,7 @@ function delayOption(label, delayMs) {
 }
 
 /** @returns {TimeOption[]} */
-function commonTimes() {
+export function commonTimes() {
   const daysToMonday = (8 - serverDate().getDay()) % 7 || 7;
   return [
     delayOption(t("snooze.minutes"), 20 * MINUTE_MS),

@@ -7,7 +7,7 @@ import { nullIfNotFound, Refused, rethrowUnexpected } from "../../net/rest.js";
 import { confirmDialog } from "../../ui/dialog.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { Popover } from "../../ui/popover.js";
+import { makeMenuItem, Menu } from "../../ui/menu.js";
 import { showError, showToast } from "../../ui/toasts.js";
 import { account, details, isReadOnly, onCaseChange, removal, render } from "../components.js";
 import { openTranscriptPanel } from "./transcript-panel.js";
@@ -16,44 +16,62 @@ const PROGRESS_TOAST_MS = 3_600_000; // it is removed when the erasure ends
 const ERASURE_TIMEOUT_MS = 30_000; // a node answers within seconds, unless it is very busy
 
 /**
+ * @param {HTMLElement} button
+ * @param {() => string} getCustomer
+ */
+export function activateCustomerMenu(button, getCustomer) {
+  const list = make("div", "customer-actions");
+  new Menu(button, list, () => list.replaceChildren(...makeItems(button, getCustomer())));
+}
+
+/**
  * @param {HTMLElement} anchor
  * @param {string} customer
  */
-export async function openCustomerMenu(anchor, customer) {
+function makeItems(anchor, customer) {
   const name = names.get(customer);
-  const path = `/api/customers/${encodeURIComponent(customer)}`;
-  const download = makeItem(t("download.title"), () => openTranscriptPanel(anchor, api, customer, name));
-  const items = make("div", "customer-actions", download);
+  const downloads = [makeItem("file", t("download.title"), () => openTranscriptPanel(anchor, api, customer, name))];
+  const sanctions = [];
   if (!isReadOnly && details.current) {
     const { blocked } = details.current;
     const label = t(blocked ? "details.unblock" : "details.block");
-    items.append(makeItem(label, () => toggleBlock(customer, blocked)));
+    sanctions.push(makeItem("block", label, () => toggleBlock(customer, blocked)));
   }
-  const popover = new Popover({ id: "customer-actions", title: name, anchor, content: [items], focus: download });
-  if (account?.role !== "admin") return;
-  await showErrors(async () => {
-    const size = await nullIfNotFound(api.request({ path: `${path}/erasure` }));
-    if (size === null) return; // the nodes have no such feature
-    items.append(
-      makeItem(t("customer.export"), async () => {
-        saveBlob(await api.download(`${path}/export`), `${name}.jsonl`);
-      }),
-      makeItem(t("customer.erase"), () => erase(customer, path, size.data), "customer-erase"),
-    );
-  });
+  if (account?.role === "admin") {
+    const [exportItem, eraseItem] = makePrivacyItems(customer);
+    downloads.push(exportItem);
+    sanctions.push(eraseItem);
+  }
+  return sanctions.length > 0 ? [...downloads, make("hr"), ...sanctions] : downloads;
+}
 
-  /**
-   * @param {string} label
-   * @param {() => Promise<void> | void} action
-   */
-  function makeItem(label, action, className = "") {
-    const button = make("button", `quiet ${className}`, label);
-    button.addEventListener("click", () => {
-      popover.close();
-      showErrors(action);
-    });
-    return button;
-  }
+/** @param {string} customer */
+function makePrivacyItems(customer) {
+  const path = `/api/customers/${encodeURIComponent(customer)}`;
+  const size = nullIfNotFound(api.request({ path: `${path}/erasure` }));
+  const items = [
+    makeItem("save", t("customer.export"), async () => {
+      saveBlob(await api.download(`${path}/export`), `${names.get(customer)}.jsonl`);
+    }),
+    makeItem("erase", t("customer.erase"), async () => {
+      const response = await size;
+      if (response) await erase(customer, path, response.data);
+    }),
+  ];
+  items[1].classList.add("destructive");
+  showErrors(async () => {
+    if ((await size) === null) for (const item of items) item.remove(); // the nodes have no such feature
+  });
+  return items;
+}
+
+/**
+ * @param {string} iconName
+ * @param {string} label
+ * @param {() => Promise<void> | void} action
+ */
+function makeItem(iconName, label, action) {
+  return makeMenuItem(iconName, label, () => showErrors(action));
 }
 
 /** @param {() => Promise<void> | void} action */

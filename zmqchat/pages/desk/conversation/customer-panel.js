@@ -13,7 +13,7 @@ import { currentLocale, t } from "../../ui/i18n.js";
 import { languageName } from "../../ui/languages.js";
 import { buttons, details, isReadOnly } from "../components.js";
 import { openField } from "./customer-field.js";
-import { openCustomerMenu } from "./customer-menu.js";
+import { activateCustomerMenu } from "./customer-menu.js";
 
 /** @type {Readonly<Record<Address["source"], import("../../ui/i18n.js").Key>>} */
 const UNVERIFIED = Object.freeze({
@@ -30,7 +30,7 @@ let closeField = () => {};
 
 export function activateCustomerPanel() {
   details.editEmail = editEmail;
-  element("menu").addEventListener("click", () => customer && openCustomerMenu(element("menu"), customer));
+  activateCustomerMenu(element("menu"), () => customer ?? "");
   element("offer-use").addEventListener("click", () => {
     closeField();
     element("email-edit").focus(); // the offer is about to disappear
