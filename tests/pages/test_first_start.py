@@ -36,6 +36,7 @@ def chat(programs: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[F
     with Process(log, (str(programs / "zmqchat"), "up"), cwd=folder, env={"PYTHONPATH": ""}) as up:
         url = up.expect(r"up \| customer (http://\S+)/  desk \1/desk  \(n1\)")[1]
         up.expect(r"up \| .*: zmqchat init")
+        up.expect(r"up \| Welcome! .*")
         link = up.expect(r"up \| sign in to the desk \(one-time link, valid for 15 min\): (\S+)")[1]
         yield FirstChat(url, link)
     assert {file.name for file in folder.iterdir()} == {"zmqchat.db", "zmqchat.db.migrate"}
@@ -50,6 +51,7 @@ def test_a_fresh_install_delivers_a_question_and_its_answer(
     customer.say(question)
     page = windows.page(chat.desk_link)
     page.get_by_label("Your name").fill("Anna")
+    page.get_by_label("to sign in with").fill("anna@shop.example")
     page.get_by_label("New password").fill("long enough")
     page.get_by_role("button", name="Save and continue").click()
     page.wait_for_url("**/desk")

@@ -26,7 +26,7 @@ from zmqchat.config import Config
 from zmqchat.errors import ZmqchatError
 from zmqchat.log import format_json_line, timestamp
 from zmqchat.process import EXIT_REPLACED, install_sighup_handler
-from zmqchat.store.accounts.accounts import LINK_MINUTES, create_link
+from zmqchat.store.accounts.accounts import LINK_MINUTES, create_link, get
 from zmqchat.store.db.transactions import open_database
 
 _COLOURS = ("cyan", "yellow", "green", "magenta", "blue", "bright_cyan", "bright_yellow")
@@ -85,11 +85,18 @@ def _sign_in_lines(config: Config, url: str) -> list[str]:
     try:
         with open_database(config.database) as transactions:
             token = create_link(transactions, config.support.account)
+            account = get(transactions.reader, config.support.account)
     except ZmqchatError as error:
         return [f"cannot create a sign-in link for the desk: {error}"]
     link = f"{url}/sign-in#link={token}"
+    greeting = [
+        "",
+        "Welcome! Open the link below in your browser to set up your chat and try it.",
+        "Keep this window open. Ctrl-C stops the chat; the next start prints a new link.",
+        "",
+    ]
     return [
-        "==> START HERE: open the link below to set up the chat and answer customers",
+        *(() if account.password_version else greeting),
         f"sign in to the desk (one-time link, valid for {LINK_MINUTES} min): {link}",
     ]
 
@@ -177,7 +184,8 @@ class _ClusterRunner:
             self._write_line("up", f"customer {url}/  desk {url}/desk  ({name})")
         if urls:
             for line in await asyncio.to_thread(self._welcome, next(iter(urls.values()))):
-                self._write_line("up", line)
+                if line or not self._as_json:
+                    self._write_line("up", line)
 
     # -- stopping -------------------------------------------------------------------------------
 

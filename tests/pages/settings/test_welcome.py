@@ -5,9 +5,11 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import expect
 
-from tests.pages.settings.forms import box, click, field, open_as, stored
+from tests.pages.settings.forms import box, click, field, stored
 from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.pages import DeskPage
 from tests.support.browser.sites import shop_server
+from tests.support.client import DESK
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -16,7 +18,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 def test_first_start_leads_to_a_chat_on_the_website(windows, start, tmp_path):
     windows.context = {"timezone_id": "Europe/Berlin"}
     staff = start()
-    page = open_as(windows, staff, "Greta", "/welcome")
+    page = sign_up(windows, staff)
     with shop_server(tmp_path) as shop:
         box(page, "Name").fill("Skipped")
         click(page, "Skip")
@@ -45,5 +47,43 @@ def test_first_start_leads_to_a_chat_on_the_website(windows, start, tmp_path):
         expect(page.get_by_text("The chat was seen there")).to_be_visible()
     hours = stored(page, "support")
     assert (hours["hours.fri"], hours["hours.time_zone"]) == ("9:00-17:30", "Europe/Berlin")
-    click(page, "Go to the inbox")
-    page.wait_for_url("**/desk")
+    click(page, "Continue")
+    try_the_chat(page)
+
+
+def sign_up(windows, staff):
+    page = windows.page(f"{staff.urls[0]}/sign-in#link={staff.link(DESK)}")
+    greeting = page.get_by_role("heading", name="Welcome")
+    expect(greeting).to_be_visible()
+    page.reload()  # the link is used, but the owner is still signed in
+    expect(greeting).to_be_visible()
+    expect(page.get_by_label("Your name")).to_be_empty()
+    expect(page.locator("main")).not_to_contain_text(DESK)
+    is_accessible(page)
+    page.get_by_label("Your name").fill("Greta")
+    page.get_by_label("to sign in with").fill("greta@shop.example")
+    page.get_by_label("New password").fill("long enough")
+    click(page, "Save and continue")
+    page.wait_for_url("**/welcome")
+    return page
+
+
+def try_the_chat(page):
+    chat = page.frame_locator(".trial-chat")
+    expect(chat.locator("h1")).to_have_text("Greta's Wool")
+    chat.locator("#text").fill("Do you have merino?")
+    chat.locator("#text").press("Enter")
+    is_accessible(page)
+    with page.expect_popup() as popup:
+        click(page, "Go to the inbox")
+    desk = DeskPage(popup.value)
+    desk.page.get_by_role("tabpanel").get_by_text("Do you have merino?").click()
+    desk.say("In twelve colours.")
+    expect(chat.get_by_role("log").get_by_text("In twelve colours.")).to_be_visible()
+
+    click(page, "Add a phone")
+    expect(page.get_by_role("dialog")).to_contain_text("works only on this computer")
+    expect(page.get_by_role("dialog").get_by_role("img")).to_have_count(0)
+    click(page, "Close")
+    page.get_by_role("link", name="Set up e-mail").click()
+    page.wait_for_url("**/settings/mail")

@@ -53,7 +53,7 @@ def skip_desk(page: Page) -> None:
 def test_sign_in_by_keyboard(sign_in: SignIn) -> None:
     """Name, password and Enter lead to the desk; a wrong password can be corrected at once."""
     page = sign_in.open()
-    expect(page.get_by_label("Account")).to_be_focused()
+    expect(page.get_by_label("User name or e-mail address", exact=True)).to_be_focused()
     page.keyboard.type(sign_in.name)
     page.keyboard.press("Tab")
     expect(page.get_by_label("Password", exact=True)).to_be_focused()
@@ -74,11 +74,11 @@ def test_refusals_are_explained(sign_in: SignIn, windows: Windows) -> None:
     page = sign_in.open(fragment=f"#link={sign_in.link}")
     expect(page.get_by_role("alert")).to_contain_text("This link was used already")
     expect(page).to_have_url(f"{sign_in.url}/sign-in")
-    expect(page.get_by_label("Account")).to_be_focused()
+    expect(page.get_by_label("User name or e-mail address", exact=True)).to_be_focused()
     is_accessible(page)
 
     # After too many attempts, the page says how long to wait.
-    page.get_by_label("Account").fill(sign_in.name)
+    page.get_by_label("User name or e-mail address", exact=True).fill(sign_in.name)
     page.get_by_label("Password", exact=True).fill(PASSWORD)
     # The lockout may end before the page submits, so replay the node's first refusal.
     guess = {"name": sign_in.name, "password": "a guess"}
@@ -143,16 +143,16 @@ def test_redirect_after_sign_in_stays_on_this_server(
 def test_ime_enter_does_not_sign_in(sign_in: SignIn, staff: Staff) -> None:
     name = staff.hire("王")
     page = sign_in.open()
-    others = "reset-name", "reset-password", "display-name", "new-password", "email"
+    others = "reset-name", "reset-password", "display-name", "email", "new-password"
     are_guarded(page, "name", "password", *others)
     skip_desk(page)
     page.get_by_label("Password", exact=True).fill(PASSWORD)
     ime = InputMethod(page)
-    page.get_by_label("Account").focus()
+    page.get_by_label("User name or e-mail address", exact=True).focus()
     ime.compose("wan")
     page.keyboard.press("Enter")
     ime.commit(name)
-    expect(page.get_by_label("Account")).to_have_value(name)
+    expect(page.get_by_label("User name or e-mail address", exact=True)).to_have_value(name)
     assert sign_in.attempts() == []
     page.keyboard.press("Enter")
     page.wait_for_url(f"{sign_in.url}/desk")

@@ -20,7 +20,7 @@ async def test_checklist_follows_the_shop(tmp_path: Path) -> None:
     db = TempSqlite(tmp_path)
     async with one_node(tmp_path, database=db.url, auth=Auth()) as node:
         url, store = node.record.url, node.services.store
-        nothing = setup.SetupSteps(False, False, False, False, False)
+        nothing = setup.SetupSteps(False, False, False, False, False, False)
         assert (await store.read(setup.read, node.services.config)).steps == nothing
         add_people(db.url)
         admin = await as_admin(url)
@@ -29,8 +29,10 @@ async def test_checklist_follows_the_shop(tmp_path: Path) -> None:
         hours = {"changes": {"hours.mon": "9-17"}}
         data_of(await ask(f"{url}/api/settings/support/-", admin, hours))
         mail = {"changes": {"server": "smtp.invalid:587", "sender": "chat@shop.example"}}
+        assert not data_of(await ask(f"{url}/api/setup", admin))["steps"]["setUpMail"]
         data_of(await ask(f"{url}/api/settings/mail/-", admin, mail))
-        assert not data_of(await ask(f"{url}/api/setup", admin))["steps"]["enabledAlerts"]
+        steps = data_of(await ask(f"{url}/api/setup", admin))["steps"]
+        assert (steps["setUpMail"], steps["enabledAlerts"]) == (True, False)
         alerts = {"changes": {"team.email": "team@shop.example", "team.after_s": 86_400}}
         data_of(await ask(f"{url}/api/settings/alerts/-", admin, alerts))
         await store_draft(store, draft("u1", "hello"))

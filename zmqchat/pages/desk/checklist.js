@@ -12,10 +12,13 @@ export class Checklist {
   #isAdmin;
 
   /** @param {import("../net/protocol.js").Account} account */
-  constructor({ role, displayName: name }) {
+  constructor({ role, user, displayName: name }) {
     this.#isAdmin = role === "admin";
     const title = byId("checklist-title", HTMLElement);
-    const updateTitle = () => setText(title, t("checklist.title", { name }));
+    const hasName = name !== user;
+    const updateTitle = () => {
+      setText(title, hasName ? t("checklist.title", { name }) : t("checklist.welcome"));
+    };
     watchLanguage(updateTitle);
     updateTitle();
 
@@ -36,7 +39,7 @@ export class Checklist {
   /** @param {import("../shell/setup-status.js").Setup} setup */
   show({ steps }) {
     for (const row of this.#element.querySelectorAll("li")) {
-      row.classList.toggle("done", steps[row.dataset.step ?? ""]);
+      row.classList.toggle("done", steps[row.dataset.step ?? ""] === true);
     }
     const isComplete = Object.values(steps).every(Boolean);
     this.#setVisible(this.#isAdmin && !isComplete && !browserStorage.get(HIDDEN_KEY));

@@ -16,10 +16,10 @@ import {
   formCard,
   hint,
   iconButton,
-  link,
   liveRegion,
   row,
 } from "../shell/forms/parts.js";
+import { makeAddPhoneButton } from "../shell/add-phone.js";
 import { disable, enable, getPushState } from "../net/push.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { icon, make, setText } from "../ui/dom.js";
@@ -62,7 +62,7 @@ export class DevicesCard {
       setText(this.#unavailableHint, reasonKey ? t(reasonKey) : "");
       rows.show(devices);
     });
-    const help = account.auditor ? [] : [this.#unavailableHint, makePhoneHint()];
+    const help = account.auditor ? [] : [this.#unavailableHint, row(makeAddPhoneButton())];
     this.element = formCard(
       t("devices.title"),
       this.#list,
@@ -149,12 +149,4 @@ export class DevicesCard {
 /** @param {Device} device */
 function deviceName({ label }) {
   return label || t("devices.unknown");
-}
-
-function makePhoneHint() {
-  const address =
-    location.protocol === "https:" ? `${location.origin}/desk` : t("devices.public_address");
-  const canSignIn = account.hasPassword || account.sso;
-  const password = canSignIn ? "" : link(t("devices.needs_password"), "/profile");
-  return hint(t("devices.add_phone", { address, user: account.user }), " ", password);
 }

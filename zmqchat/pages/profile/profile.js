@@ -16,12 +16,13 @@ import { FactorsCard } from "./factors.js";
 import { makeSsoLinkCard } from "./sso-link.js";
 import { activateAppHeader, showAccount } from "../shell/app-header.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
-import { byId, make } from "../ui/dom.js";
+import { byId, make, metaContent } from "../ui/dom.js";
 import { uploadPicture } from "../shell/picture-upload.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 
 const cards = byId("cards", HTMLElement);
 const sso = readSsoSettings();
+const isDeskAccount = account.user === metaContent("zmqchat-desk");
 const avatar = makeAvatar();
 const alerts = new PreferencesCard();
 /** @type {import("../net/profile.js").Profile} */
@@ -40,16 +41,21 @@ try {
 }
 
 function render() {
-  const accountName = hint(`${t("sign_in.account")}: ${account.user}`);
+  const userName = signsInByEmail() ? [] : [hint(`${t("sign_in.account")}: ${account.user}`)];
   const consent = account.auditor ? [] : [makeConsentField()];
   cards.replaceChildren(
-    formCard(t("profile.about"), makeNameField(), makePictureField(), ...consent, accountName),
+    formCard(t("profile.about"), makeNameField(), makePictureField(), ...consent, ...userName),
     ...(sso.isEnabled ? [makeSsoLinkCard()] : []),
     new DevicesCard().element,
     ...(account.auditor ? [] : [alerts.element]),
     ...(account.sso || !sso.allowsPasswords ? [] : makeCredentialCards()),
   );
   showProfile();
+}
+
+/** The owner of the desk's account never chose its name, and does not need to know it. */
+function signsInByEmail() {
+  return isDeskAccount && profile.email !== "";
 }
 
 function makeCredentialCards() {
@@ -114,6 +120,7 @@ function makeConsentField() {
 function makeEmailCard() {
   const email = input({ ...NO_AUTOCORRECT, inputMode: "email", autocomplete: "email" });
   email.value = profile.email;
+  email.required = signsInByEmail();
   const help = [t("profile.email_hint"), canSendMail ? "" : t("profile.no_mail")].join(" ");
   const field = new Field(t("profile.email"), email, help);
   const current = makePasswordInput("current-password");
@@ -186,7 +193,8 @@ function wrongPasswordHandler(field) {
  * @param {() => Promise<void>} submit
  */
 function makeForm(fields, label, submit) {
-  const user = input({ autocomplete: "username", value: account.user, hidden: true });
+  const name = signsInByEmail() ? profile.email : account.user;
+  const user = input({ autocomplete: "username", value: name, hidden: true });
   const submitButton = make("button", "light", label);
   const controls = fields.map((field) => field.element);
   const element = make("form", "form-stack", user, ...controls, row(submitButton));

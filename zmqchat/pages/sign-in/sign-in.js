@@ -9,8 +9,8 @@
 import { describeFactorError } from "../shell/factors/dialogs.js";
 import { SUPPORTS_PASSKEYS } from "../shell/factors/passkeys.js";
 import { runSecondStep, signInWithPasskey } from "../shell/factors/sign-in.js";
-import { requestOwnNode, setFirstPassword, signIn } from "../net/account.js";
-import { byId } from "../ui/dom.js";
+import { currentAccount, requestOwnNode, setFirstPassword, signIn } from "../net/account.js";
+import { byId, metaContent } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
 import {
   canResetPassword,
@@ -28,10 +28,11 @@ import {
   takeSsoResponse,
 } from "../net/sso.js";
 import { activatePreferencesMenu } from "../ui/preferences-menu.js";
-import { tabStorage } from "../ui/browser/storage.js";
+import { browserStorage, tabStorage } from "../ui/browser/storage.js";
 import { currentLanguage, t, watchLanguage } from "../ui/i18n.js";
 
 const LINK_PATTERN = /^#(link|reset)=(.+)$/;
+const GREETED_KEY = "zmqchat-greeted"; // set until the owner has chosen a password
 const DEFAULT_DESTINATION = "/desk";
 const SETUP_PATH = "/welcome";
 
@@ -60,7 +61,8 @@ addEventListener("hashchange", () => {
 if (query.has("disabled")) {
   showError(signInForm, t("status.closed", { reason: t("refused.disabled") }));
 }
-nameField.focus();
+nameField.value ||= new URLSearchParams(location.hash.slice(1)).get("name") ?? ""; // from a QR code
+(nameField.value ? passwordField : nameField).focus();
 if (sso.allowsPasswords && SUPPORTS_PASSKEYS) offerPasskey();
 if (sso.isEnabled) offerSso();
 if (ssoResponse) {
@@ -68,6 +70,7 @@ if (ssoResponse) {
   await attempt(signInForm, () => completeSignIn(account), describeSsoError);
 }
 await followLink();
+if (browserStorage.get(GREETED_KEY) && !signInForm.hidden) await resumeGreeting();
 
 function offerSso() {
   const button = byId("sso", HTMLElement);
@@ -118,6 +121,22 @@ async function followLink() {
   await attempt(signInForm, () => completeSignIn(signIn({ link: token })), describeLinkError);
 }
 
+/** The owner reloaded the page or opened the used link again, and may still be signed in. */
+async function resumeGreeting() {
+  browserStorage.set(GREETED_KEY, "");
+  try {
+    const account = await currentAccount();
+    if (isDeskAccount(account) && !account.hasPassword) await completeSignIn(Promise.resolve(account));
+  } catch (error) {
+    rethrowUnexpected(error);
+  }
+}
+
+/** @param {Account} account */
+function isDeskAccount({ user }) {
+  return user === metaContent("zmqchat-desk");
+}
+
 /** Mail scanners open links and run their scripts, which must not use up an invitation. */
 async function waitForAcceptance() {
   showForm(invitationForm);
@@ -166,24 +185,47 @@ async function completeSignIn(signInRequest, sendFactor) {
  */
 function askForFirstPassword(account, destination) {
   const displayName = byId("display-name", HTMLInputElement);
-  if (destination === SETUP_PATH) {
-    const button = byId("save", HTMLElement);
-    button.dataset["i18n"] = "first_password.continue";
-    button.textContent = t("first_password.continue");
-  }
-  showAccountForm(firstPasswordForm, account.user);
   displayName.value = account.displayName;
-  displayName.select();
   byId("later", HTMLElement).addEventListener("click", () => redirect(destination));
+  if (isDeskAccount(account)) greetOwner(account);
+  else showAccountForm(firstPasswordForm, account.user);
+  displayName.select();
   const save = async () => {
     await setFirstPassword(account, {
       password: byId("new-password", HTMLInputElement).value,
       displayName: displayName.value,
       email: byId("email", HTMLInputElement).value,
     });
+    browserStorage.set(GREETED_KEY, "");
     await redirect(destination);
   };
   onSubmit(firstPasswordForm, save, describePasswordError);
+}
+
+/**
+ * Adapt the form to the desk's account. Its name means nothing to the owner, who signs in with an
+ * e-mail address instead. The form cannot be skipped, because customers would see that name.
+ * @param {Account} account
+ */
+function greetOwner({ user, displayName }) {
+  for (const element of firstPasswordForm.querySelectorAll(".for-colleagues")) element.remove();
+  relabel("title", "owner.title");
+  relabel("first-intro", "owner.intro");
+  relabel("email-label", "owner.email");
+  Object.assign(byId("email", HTMLInputElement), { required: true, autocomplete: "username" });
+  if (displayName === user) byId("display-name", HTMLInputElement).value = "";
+  browserStorage.set(GREETED_KEY, "yes");
+  showForm(firstPasswordForm);
+}
+
+/**
+ * @param {string} id
+ * @param {import("../ui/i18n.js").Key} key
+ */
+function relabel(id, key) {
+  const element = byId(id, HTMLElement);
+  element.dataset["i18n"] = key;
+  element.textContent = t(key);
 }
 
 async function offerReset() {

@@ -1,19 +1,18 @@
 /**
- * The setup wizard: four optional questions, then the embed code.
+ * The setup wizard: four optional questions, the embed code, then the real chat to try.
  *
  * @typedef {object} StepControl
  * @property {HTMLElement} element
- * @property {() => Promise<boolean>} save
+ * @property {() => Promise<boolean>} [save]
  * @property {() => void} [revert]
  *
  * @typedef {[question: string, answer: StepControl]} Step
  * @typedef {import("../settings/cards.js").Card} Card a group of settings, such as one site's
  */
 
-import { allowUnload } from "../compose/unload-guard.js";
+import { makeAddPhoneButton } from "../shell/add-phone.js";
 import { textControl } from "../shell/forms/controls.js";
-import { IS_LOCALHOST } from "../shell/forms/local-address.js";
-import { copyButton, hint, link, liveRegion, row } from "../shell/forms/parts.js";
+import { copyButton, link, liveRegion, row } from "../shell/forms/parts.js";
 import { addressesControl, showLastSeen } from "../settings/website/addresses.js";
 import { attempt, poll, request } from "../shell/forms/api.js";
 import { getCard, loadCards } from "../settings/cards.js";
@@ -40,26 +39,37 @@ if (await loadCards(errorLabel)) start(currentSite());
 function start(site) {
   const steps = makeSteps(site);
   const currentStep = () => history.state?.step ?? 0;
+  const preview = new Preview(site).frame;
+  const chat = Object.assign(make("iframe", "trial-chat"), { title: t("welcome.chat") });
+  const update = () => {
+    const isLast = currentStep() === steps.length - 1;
+    show(steps, currentStep());
+    preview.hidden = isLast;
+    if (!isLast) return chat.remove();
+    chat.src = site.version > 0 || site.inFile ? `/chat?site=${site.item}` : "/chat";
+    preview.after(chat);
+    attempt(errorLabel, () => request("/api/setup/finish", {}));
+  };
   const advance = () => {
     history.pushState({ step: currentStep() + 1 }, "");
-    show(steps, currentStep());
+    update();
   };
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
     const index = currentStep();
-    if (!(await steps[index][1].save()) || index !== currentStep()) return;
-    if (index < steps.length - 1) return advance();
-    allowUnload();
-    location.assign("/desk");
+    // A new tab, so that the chat on this page stays open for the answer.
+    if (index === steps.length - 1) return void open("/desk", "zmqchat-inbox");
+    if ((await steps[index][1].save?.()) !== false && index === currentStep()) advance();
   });
   skipButton.addEventListener("click", () => {
     steps[currentStep()][1].revert?.();
     advance();
   });
   backButton.addEventListener("click", () => history.back());
-  addEventListener("popstate", () => show(steps, currentStep()));
-  byId("welcome", HTMLElement).append(new Preview(site).frame);
-  show(steps, currentStep());
+  addEventListener("popstate", update);
+  byId("phone-step", HTMLElement).append(makeAddPhoneButton());
+  byId("welcome", HTMLElement).append(preview);
+  update();
 }
 
 /**
@@ -84,7 +94,8 @@ function makeSteps(site) {
     [t("welcome.address"), address],
     [t("welcome.hours"), makeQuickHours(getCard("support"))],
     [t("welcome.colour"), colour],
-    [t(IS_LOCALHOST ? "welcome.ready_locally" : "welcome.ready"), makeLastStep(site)],
+    [t("welcome.code"), makeCodeStep(site)],
+    [t("welcome.ready"), makeTrialStep()],
   ];
 }
 
@@ -93,7 +104,7 @@ function makeSteps(site) {
  * @param {number} index
  */
 function show(steps, index) {
-  const [question, { element }] = steps[index];
+  const [question, { element, save }] = steps[index];
   const count = steps.length - 1;
   const isLast = index === count;
   const heading = byId("question", HTMLElement);
@@ -102,11 +113,9 @@ function show(steps, index) {
   setText(byId("position", HTMLElement), position);
   byId("progress", HTMLProgressElement).value = (index + 1) / count;
   byId("answer", HTMLElement).replaceChildren(element);
-  Object.assign(byId("next", HTMLElement), {
-    textContent: t(isLast ? "welcome.inbox" : "welcome.next"),
-    className: isLast ? "light" : "",
-  });
-  skipButton.hidden = isLast;
+  setText(byId("next", HTMLElement), t(isLast ? "welcome.inbox" : "welcome.next"));
+  byId("more", HTMLElement).hidden = !isLast;
+  skipButton.hidden = !save;
   backButton.hidden = index === 0;
   form.hidden = false;
   (element.querySelector("input") ?? heading).focus();
@@ -116,7 +125,7 @@ function show(steps, index) {
  * @param {Card} site
  * @returns {StepControl}
  */
-function makeLastStep(site) {
+function makeCodeStep(site) {
   const code = makeEmbedCode(site);
   const status = liveRegion("state-line");
   const addressLink = link(t("welcome.no_address"), "/settings/website");
@@ -127,12 +136,13 @@ function makeLastStep(site) {
   poll(`/api/sites/${site.item}/status`, ({ sightings: detections }) => {
     showLastSeen(status, detections[0], t("welcome.waiting"));
   });
-  const actions = row(copyButton(t("code.copy"), code, ""), makeDeveloperLink(code));
+  const actions = row(copyButton(t("code.copy"), code), makeDeveloperLink(code));
   const parts = [...makeLocalhostWarning(), make("p", "", t("code.hint")), code, actions];
-  const { server, sender } = getCard("mail").values;
-  const footnote = hint(t("welcome.later"), " ", server && sender ? "" : t("welcome.no_mail"));
-  return {
-    element: make("div", "form-stack", ...parts, addressLink, status, footnote),
-    save: () => attempt(errorLabel, () => request("/api/setup/finish", {})),
-  };
+  return { element: make("div", "form-stack", ...parts, addressLink, status) };
+}
+
+/** @returns {StepControl} */
+function makeTrialStep() {
+  const steps = [t("welcome.try_write"), t("welcome.try_answer"), t("welcome.try_return")];
+  return { element: make("ol", "trial-steps", ...steps.map((step) => make("li", "", step))) };
 }

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
-from zmqchat.protocol.names import name_problem
+from zmqchat.protocol.names import DESK, name_problem
 from zmqchat.store.accounts import accounts, pictures
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.dialects.base import Database
@@ -73,13 +73,22 @@ def replace_password(
         )
 
 
-def find_by_name_or_email(database: Database, text: str) -> AccountRecord | None:
-    """Find the account to sign in to. A name takes precedence; an e-mail match must be unique."""
+def sign_in_name(account: AccountRecord, desk: str) -> str:
+    """Return the name to show for signing in; the owner never chose that of the desk's account."""
+    return account.email if account.name == desk and account.email else account.name
+
+
+def find_by_name_or_email(database: Database, text: str, desk: str = DESK) -> AccountRecord | None:
+    """Find the account to sign in to. A name takes precedence.
+
+    An address that several accounts share matches only the desk's, whose owner knows no other name.
+    """
     by_name = None if name_problem(text) else accounts.find_for_sign_in(database, text)
     # This always runs, to prevent a timing leak.
     matches = [account for account in find_for_reset(database, text) if account.password_hash]
     if by_name is not None and by_name.password_hash is not None:
         return by_name
+    matches = [account for account in matches if account.name == desk] or matches
     return matches[0] if len(matches) == 1 else by_name
 
 

@@ -25,6 +25,7 @@ class SetupSteps(msgspec.Struct, frozen=True, rename="camel"):
     set_hours: bool
     invited_colleague: bool
     enabled_alerts: bool
+    set_up_mail: bool
 
 
 class SetupStatus(msgspec.Struct, frozen=True, rename="camel"):
@@ -37,7 +38,9 @@ class SetupStatus(msgspec.Struct, frozen=True, rename="camel"):
     nodes_without_masking: list[str]
 
 
-def read(database: Database, config: Config, viewer: Viewer = UNRESTRICTED) -> SetupStatus:
+def read(
+    database: Database, config: Config, viewer: Viewer = UNRESTRICTED, can_send_mail: bool = False
+) -> SetupStatus:
     hours = [config.support.hours, *(site.hours for site in config.auth.sites)]
     people = [account for account in accounts.list_agents(database) if account.role is not Role.BOT]
     steps = SetupSteps(
@@ -46,6 +49,7 @@ def read(database: Database, config: Config, viewer: Viewer = UNRESTRICTED) -> S
         set_hours=any(any(schedule.week) for schedule in hours),
         invited_colleague=len(people) > 1,
         enabled_alerts=_has_alert_target(database, config),
+        set_up_mail=can_send_mail,
     )
     is_in_use = config.auth.sites or steps.set_hours or steps.tried_chat
     is_new = not is_in_use and key_values.get(database, _FINISHED_KEY) is None

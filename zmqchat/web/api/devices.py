@@ -2,23 +2,27 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import Any
+from urllib.parse import quote
 
 import msgspec
 from msgspec import UNSET, UnsetType
 
-from zmqchat.config.formats import LANGUAGE
+from zmqchat.config.formats import LANGUAGE, ORIGIN
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Number
-from zmqchat.store.accounts import devices
+from zmqchat.store.accounts import accounts, devices, profiles
 from zmqchat.store.accounts.devices import Device, DeviceUpdate
 from zmqchat.store.notifications import alert_preferences
 from zmqchat.store.notifications.alert_preferences import AlertPreferences, QuietHours
 from zmqchat.web.api.auth.sign_in import AuthHandler
+from zmqchat.web.auth.qr_code import make_qr_code
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.operations import operation
 
 MAX_PAUSE_MS = 366 * 24 * 3600 * 1000
+MAX_ORIGIN_CHARS = 300
 
 
 class DeviceReport(msgspec.Struct):
@@ -37,6 +41,13 @@ class OwnDevice(msgspec.Struct, rename="camel"):
     installed: bool
     push: bool
     used_at: int  # milliseconds since 1970
+
+
+class PhoneLink(msgspec.Struct, rename="camel"):
+    """A link to the sign-in page, with the caller's name filled in."""
+
+    url: str
+    qr_code: str  # a data URL
 
 
 class OwnAlerts(msgspec.Struct, rename="camel"):
@@ -113,6 +124,32 @@ class DevicesHandler(AuthHandler):
             devices.list_for_user, self.caller.user, now_ms
         )
         self.respond([_to_own_device(device, self.caller.sign_in) for device in own_devices])
+
+
+class PhoneLinkHandler(AuthHandler):
+    """The QR code for adding a phone."""
+
+    @operation(
+        "/api/me/phone-link",
+        Right.AGENT,
+        "Get a QR code that opens the sign-in page on your phone",
+        query={"origin": str},
+        response=PhoneLink,
+        accounts_only=True,
+    )
+    async def get(self) -> None:
+        """`origin` is the chat's address, such as `https://chat.example.com`.
+
+        The link contains no secret: the phone signs in like any other device.
+        """
+        origin = self.get_query_argument("origin", "")
+        if len(origin) > MAX_ORIGIN_CHARS or not ORIGIN.is_valid(origin):
+            text = f"origin: expected {ORIGIN.expected}, of at most {MAX_ORIGIN_CHARS} characters"
+            raise Refused(ErrorCode.BAD_ARGUMENT, text)
+        account = await self.services.store.read(accounts.get, self.caller.user)
+        name = profiles.sign_in_name(account, self.services.config.support.account)
+        url = f"{origin}/sign-in#name={quote(name, safe='@')}"
+        self.respond(PhoneLink(url, await asyncio.to_thread(make_qr_code, url)))
 
 
 class RemoveDeviceHandler(AuthHandler):

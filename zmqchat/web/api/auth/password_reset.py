@@ -53,6 +53,7 @@ class ResetAccount(msgspec.Struct):
     """The account that a reset link is for."""
 
     user: str
+    sign_in_name: str = msgspec.field(name="signInName")  # for the desk's account, its address
 
 
 class ResetPassword(ResetLink):
@@ -120,7 +121,7 @@ class PasswordResetHandler(AuthHandler):
         )
         self.services.outbound.send_password_reset(
             to=account.email,
-            user=account.name,
+            user=profiles.sign_in_name(account, self.services.config.support.account),
             path=RESET_PATH + self.services.tokens.make(Purpose.PASSWORD_RESET, token),
             language=language,
             minutes=RESET_MINUTES,
@@ -157,7 +158,9 @@ class PasswordResetCheckHandler(ResetLinkHandler):
         accounts_only=True,
     )
     async def post(self) -> None:
-        self.respond(ResetAccount((await self.account_for(self.parse_body(ResetLink))).name))
+        account = await self.account_for(self.parse_body(ResetLink))
+        name = profiles.sign_in_name(account, self.services.config.support.account)
+        self.respond(ResetAccount(account.name, name))
 
 
 class PasswordResetCompletionHandler(ResetLinkHandler):

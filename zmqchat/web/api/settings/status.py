@@ -16,7 +16,8 @@ from zmqchat.web.rest.operations import operation
 
 async def _read_status(handler: ApiHandler) -> SetupStatus:
     services = handler.services
-    return await services.store.read(setup.read, services.config, handler.viewer)
+    can_send_mail = services.outbound.can_send_mail
+    return await services.store.read(setup.read, services.config, handler.viewer, can_send_mail)
 
 
 class SetupHandler(ApiHandler):

@@ -129,11 +129,12 @@ class SecondFactors:
     ) -> FactorChallenge:
         user, party = identity.user, self._relying_party(request)
         enrolled = await self._store.read(factors.list_for_user, user)
-        setup = await asyncio.to_thread(totp.make_setup, user, party.domain or request.host_name)
+        label = identity.display_name if user == identity.desk else user  # a name the owner knows
+        setup = await asyncio.to_thread(totp.make_setup, label, party.domain or request.host_name)
         encrypted_secret = self._cipher.encrypt(setup.secret, factors.secret_purpose(user))
         nonce, token = self._issue_challenge(purpose, identity, encrypted_secret)
         handle = factors.hash_credential(self._store.name_hash(user))  # must not reveal the name
-        options = party.creation_options(nonce, identity, handle, enrolled)
+        options = party.creation_options(nonce, identity._replace(user=label), handle, enrolled)
         return FactorChallenge(token, options, setup=setup)
 
     def _issue_challenge(

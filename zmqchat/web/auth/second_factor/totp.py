@@ -11,6 +11,8 @@ import msgspec
 from cryptography.hazmat.primitives.hashes import SHA1
 from cryptography.hazmat.primitives.twofactor.hotp import HOTP
 
+from zmqchat.web.auth.qr_code import make_qr_code
+
 DIGITS = 6
 STEP_MS = 30_000
 SECRET_BYTES = 20
@@ -25,12 +27,10 @@ class TotpSetup(msgspec.Struct, rename="camel"):
 
 
 def make_setup(user: str, host: str) -> TotpSetup:
-    import segno  # noqa: PLC0415 - rarely needed
-
     secret = base64.b32encode(secrets.token_bytes(SECRET_BYTES)).decode()
     label = quote(f"{user}@{host[:64]}".replace(":", " "), safe="@")  # a colon is a separator
     uri = f"otpauth://totp/zmqchat:{label}?secret={secret}&issuer=zmqchat"
-    return TotpSetup(secret, uri, segno.make_qr(uri).svg_data_uri(scale=4, light="white"))
+    return TotpSetup(secret, uri, make_qr_code(uri))
 
 
 def generate(secret: bytes, step: int) -> bytes:
