@@ -39,6 +39,7 @@ nav:
       - docs/agents/push.md
       - docs/agents/second-factor.md
   - Owners:
+      - docs/owners/first-start.md
       - docs/owners/settings.md
       - docs/owners/teams.md
       - docs/owners/closing.md

@@ -107,6 +107,7 @@ SECTIONS = {
         "second factors per team member": f"{factors.MAX_FACTORS}",
         "devices per team member": f"{devices.MAX_DEVICES}; a further one signs out an old one",
         "URL of a push subscription": _chars(web_push.MAX_ENDPOINT_CHARS),
+        "address in the QR code for a phone": _chars(devices_api.MAX_ORIGIN_CHARS),
         "pause of alerts": _days(devices_api.MAX_PAUSE_MS),
         "logo or profile picture": f"{_size(pictures_api.MAX_PICTURE_BYTES)}; the pages scale it"
         " down",

@@ -26,7 +26,7 @@ def invite(page: Page, name: str, account: str) -> None:
     """Fill in and submit the invitation form."""
     page.get_by_role("button", name="Invite a colleague").click()
     page.get_by_label("Name, as others see it").fill(name)
-    page.get_by_label("Account", exact=True).fill(account)
+    page.get_by_label("User name", exact=True).fill(account)
     page.keyboard.press("Enter")
 
 
@@ -70,7 +70,7 @@ def test_admin_edits_a_colleague_and_creates_a_new_link(windows: Windows, staff:
 
     row = colleague(page, name)
     row.get_by_role("button", name="Edit").click()
-    expect(dialog.get_by_label("Account", exact=True)).not_to_be_editable()
+    expect(dialog.get_by_label("User name", exact=True)).not_to_be_editable()
     dialog.get_by_label("Name, as others see it").fill("Tom Tailor")
     dialog.get_by_label("E-mail").fill("tom@example.com")
     dialog.get_by_label("Role").select_option("Admin")

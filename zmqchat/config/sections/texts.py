@@ -24,6 +24,7 @@ RETIRED_KEYS = frozenset(
     {
         "change.points_down",
         "change.points_up",
+        "checklist.intro",
         "customer.account",
         "customer.first",
         "customer.last",
@@ -37,8 +38,11 @@ RETIRED_KEYS = frozenset(
         "details.device",
         "details.email",
         "details.no_mail",
+        "devices.add_phone",
+        "devices.public_address",
         "email.on",
         "factor.needs_extra",
+        "first_password.save",
         "metric.conversations_per_day",
         "metric.happy_per_day",
         "metric.prompt",
@@ -78,6 +82,9 @@ RETIRED_KEYS = frozenset(
         "verdict.week_same",
         "verdict.week_worse",
         "verdict.worse",
+        "welcome.later",
+        "welcome.no_mail",
+        "welcome.ready_locally",
     }
 )
 

@@ -87,7 +87,8 @@ class SignIns:
     ) -> Identity:
         """Sign in with an account name or an e-mail address."""
         name = normalize_name(name)
-        account = await self._store.read(profiles.find_by_name_or_email, name)
+        desk = self.authenticator.desk
+        account = await self._store.read(profiles.find_by_name_or_email, name, desk)
         account = await self._verify_password(name, account, password, request)
         self.check_local_sign_in(account, request)
         await self._check_second_factor(account, "password", request)
