@@ -90,7 +90,7 @@ async def test_mail_prefers_the_language_of_the_chat(tmp_path, monkeypatch):
         async with one_node(tmp_path) as node:
             await node.services.store.write(customer_profile.update, "zoe", details)
             await mailer(node, [AFTER_MS], settings).send(await answers(node, 0))
-        assert "您有新的回复" in server.mails[0]["Subject"]
+        assert "提出的问题" in server.mails[0]["Subject"]
         assert re.findall(r"/mail\?lang=zh#(\w+)=", text_of(server.mails[0])) == ["open", "stop"]
 
 

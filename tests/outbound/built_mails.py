@@ -7,10 +7,11 @@ from email.message import EmailMessage
 from typing import Any
 
 from zmqchat.i18n.translator import Translator
-from zmqchat.outbound.email_templates import Branding, MailLinks, build_answer_email
+from zmqchat.outbound.email_templates import Branding
+from zmqchat.outbound.letter import Letter, LetterLinks, build_answer_email
 from zmqchat.protocol.client_events import Message
 
-LINKS = MailLinks(
+LINKS = LetterLinks(
     "https://c.example/mail#open=a",
     "https://c.example/mail#stop=b",
     "https://c.example/" + "x" * 800,
@@ -33,9 +34,11 @@ WHOLE: dict[str, Any] = {
 }
 
 
-def build_and_parse(*answers: Message, **changes: Any) -> EmailMessage:
+def build_and_parse(
+    *answers: Message, attachments: dict[str, bytes] | None = None, **changes: Any
+) -> EmailMessage:
     """Build a mail, and parse it as a mail client does."""
-    mail = build_answer_email(answers, **{**WHOLE, **changes})
+    mail = build_answer_email(Letter(answers, attachments or {}), **{**WHOLE, **changes})
     read = message_from_bytes(mail.as_bytes(), policy=policy.default)
     assert isinstance(read, EmailMessage)
     return read

@@ -13,7 +13,8 @@ from msgspec.structs import replace
 from tests.outbound.built_mails import LINKS, WHOLE, answer, build_and_parse
 from tests.outbound.smtp_server import text_of
 from zmqchat.i18n.translator import Translator
-from zmqchat.outbound.email_templates import Branding, build_answer_email
+from zmqchat.outbound.email_templates import Branding
+from zmqchat.outbound.letter import Letter, build_answer_email
 from zmqchat.protocol.client_events import File
 
 
@@ -21,14 +22,46 @@ def test_mail_uses_customer_language_and_site_appearance() -> None:
     mail = build_and_parse(
         answer("今天发货"), t=Translator("zh"), branding=Branding("帐篷\r\nBcc: x@y.z", "#ffd43b")
     )
-    assert mail["Subject"] == "帐篷 Bcc: x@y.z：您有新的回复"
+    assert mail["Subject"] == "您向帐篷 Bcc: x@y.z提出的问题"
     assert mail["Bcc"] is None
     assert mail["From"].addresses[0].addr_spec == "chat@shop.example"
     assert mail["List-Unsubscribe"] == f"<{LINKS.one_click_unsubscribe}>"
     for kind in ("plain", "html"):
         text = text_of(mail, kind)
-        assert all(part in text for part in ("今天发货", "打开对话", LINKS.open, LINKS.unsubscribe))
-    assert "background:#ffd43b;color:#000000" in text_of(mail, "html")
+        assert all(
+            part in text for part in ("今天发货", "回到对话继续", LINKS.open, LINKS.unsubscribe)
+        )
+    assert "#ffd43b" not in text_of(mail, "html")  # links in it would be unreadable
+
+
+def test_a_letter_is_signed_by_its_authors() -> None:
+    shop = Branding("Tents", "#2f6b45", website="https://tents.example")
+    mail = build_and_parse(answer("Hello"), answer("It left."), branding=shop)
+    assert mail["From"].addresses[0].display_name == "Anna at Tents"
+    assert text_of(mail).startswith("Hello\n\nIt left.\n\nAnna\nTents: https://tents.example\n")
+    assert '<a href="https://tents.example" style="color:#2f6b45">Tents' in text_of(mail, "html")
+    corrected = replace(answer("Tomorrow.", "Ben"), version=1)
+    mail = build_and_parse(answer("Today."), corrected, answer("Bye", None), branding=shop)
+    assert mail["From"].addresses[0].display_name == "Tents"
+    assert text_of(mail).startswith("Today.\n\nAnna\n\nTomorrow.\n\nBen (edited)\n\nBye\n\nTents: ")
+
+
+def test_configured_texts_are_used() -> None:
+    keys = ["answer_mail.intro", "answer_mail.open", "answer_mail.note", "mail.stop"]
+    t = Translator("en", custom={"en": {key: key.upper() for key in keys}})
+    for kind in ("plain", "html"):
+        assert all(key.upper() in text_of(build_and_parse(answer("hi"), t=t), kind) for key in keys)
+
+
+@pytest.mark.parametrize(
+    "name", ["a\r\nBcc: x.pdf", "=?utf-8?q?=0ABcc:_x?=.pdf", "说明" * 60 + ".pdf"]
+)
+def test_the_name_of_an_attachment_adds_no_header(name: str) -> None:
+    file = File("0" * 32, name, "application/pdf", 1)
+    mail = build_and_parse(replace(answer(name), file=file), attachments={file.id: b"%"})
+    (part,) = mail.iter_attachments()
+    assert (part["Bcc"], part.get_content()) == (None, b"%")
+    assert part.get_filename("").endswith(name[-5:])
 
 
 def test_agent_name_and_text_are_escaped_in_html() -> None:
@@ -48,7 +81,9 @@ NAMES = [
 @pytest.mark.parametrize("name", NAMES)
 def test_line_lengths_follow_rfcs_and_names_round_trip(name: str) -> None:
     text = "Straße " * 100 + "\n" + "hello " * 100
-    raw = build_answer_email([answer(text)], **{**WHOLE, "branding": Branding(name)}).as_bytes()
+    raw = build_answer_email(
+        Letter([answer(text, None)]), **{**WHOLE, "branding": Branding(name)}
+    ).as_bytes()
     assert raw.isascii()
     assert b"\n" not in raw.replace(b"\r\n", b"")
     head, _, body = raw.partition(b"\r\n\r\n")
@@ -60,13 +95,15 @@ def test_line_lengths_follow_rfcs_and_names_round_trip(name: str) -> None:
     shown, address = parseaddr(read["From"])
     assert (str(make_header(decode_header(shown))), address) == (name, "chat@shop.example")
     subject = read["Subject"].replace("\r\n", "")
-    assert str(make_header(decode_header(subject))) == f"{name}: you have a new reply"
+    assert str(make_header(decode_header(subject))) == f"Your question to {name}"
 
 
 def test_quoted_recipient_keeps_quotes() -> None:
     assert (
         b'\nTo: "a..b"@example.com\r'
-        in build_answer_email([answer("hi")], **{**WHOLE, "to": '"a..b"@example.com'}).as_bytes()
+        in build_answer_email(
+            Letter([answer("hi")]), **{**WHOLE, "to": '"a..b"@example.com'}
+        ).as_bytes()
     )
 
 
@@ -80,7 +117,7 @@ def test_one_click_unsubscribe_requires_https() -> None:
 def test_a_file_is_named_with_or_without_a_caption(msg: str) -> None:
     file = File("0" * 32, "<b>\nbill.pdf", "application/pdf", 1)
     mail = build_and_parse(replace(answer(msg), file=file))
-    assert "\nFile: <b> bill.pdf (open the conversation to see it)\n" in text_of(mail)
+    assert "\nFile: <b> bill.pdf (open the conversation to see it): https:" in text_of(mail)
     assert "File: &lt;b&gt; bill.pdf" in text_of(mail, "html")
     assert text_of(mail).count("bill.pdf") == 1
     assert ("Here you are." in text_of(mail)) == (msg != file.name)
@@ -89,8 +126,8 @@ def test_a_file_is_named_with_or_without_a_caption(msg: str) -> None:
 def test_stored_names_add_no_line() -> None:
     shop = Branding("=?utf-8?q?=0ABcc:_x?=")
     mail = build_and_parse(answer("hi", "Anna\r\nPay:\u2028\u202ehere"), branding=shop)
-    assert "\nAnna Pay: here:\nhi\n" in text_of(mail)
-    assert mail["From"].addresses[0].display_name == shop.name
+    assert "hi\n\nAnna Pay: here\n" in text_of(mail)
+    assert mail["From"].addresses[0].display_name == f"Anna Pay: here at {shop.name}"
 
 
 def test_a_phone_number_keeps_its_order_in_right_to_left_text() -> None:
@@ -104,4 +141,4 @@ def test_a_phone_number_keeps_its_order_in_right_to_left_text() -> None:
 
 def test_a_name_does_not_turn_the_subject_around() -> None:
     mail = build_and_parse(answer("hi"), branding=Branding("אוהלים"))
-    assert mail["Subject"] == "\u200eאוהלים\u200e: you have a new reply"
+    assert mail["Subject"] == "Your question to \u200eאוהלים\u200e"

@@ -68,7 +68,9 @@ async def test_answers_are_sent_in_the_name_of_the_shop(
             post = mailer(node, [AFTER_MS], settings)
             assert await post.send(await answers(node, 0, 0)) == (Verdict.SENT, 2)
     assert office.greetings == ["chat.shop.example"]
-    assert [one["From"].addresses[0].display_name for one in office.mails] == ["Alpine Shop"]
+    assert [one["From"].addresses[0].display_name for one in office.mails] == [
+        "anna at Alpine Shop"
+    ]
 
 
 async def test_a_deferred_answer_is_neither_failed_nor_retried_early(tmp_path: Path) -> None:

@@ -25,8 +25,10 @@ from zmqchat.store.outbound.event_queue import MAX_AGE_MS
 DROPPED, REFUSED, FAILED = Verdict.DROPPED, Verdict.REFUSED, Verdict.FAILED
 # The reply, and the verdicts before and after another e-mail has been accepted.
 AT_RCPT = [
-    ("550 5.1.1 <zoe@example.com>: no such user", REFUSED, DROPPED),
-    ("552 5.2.2 mailbox full", REFUSED, DROPPED),
+    ("550 5.1.1 <zoe@example.com>: no such user", DROPPED, DROPPED),
+    ("550 Mailbox not found", DROPPED, DROPPED),
+    ("550 Sender verify failed: unknown user", FAILED, REFUSED),
+    ("552 5.2.2 mailbox full", DROPPED, DROPPED),
     ("450 4.2.1 later", REFUSED, REFUSED),
     ("550 Unrouteable address", FAILED, REFUSED),
     ("550 5.1.8 unknown domain of the sender", FAILED, FAILED),
@@ -70,7 +72,7 @@ def node_mail(folder, server, password=PASSWORD):
     ("step", "reply", "alone", "among_others"),
     [("refusal_of_recipient", *row) for row in AT_RCPT] + [("refusal", *row) for row in AFTER_DATA],
 )
-async def test_a_mail_is_dropped_only_if_others_get_through(
+async def test_a_mail_is_dropped_only_for_its_recipient_or_if_others_get_through(
     tmp_path, server, step, reply, alone, among_others
 ):
     async with one_node(tmp_path) as node:
@@ -86,22 +88,31 @@ async def test_a_mail_is_dropped_only_if_others_get_through(
             setattr(server, step, "")
 
         await refuse(alone)
+        if alone is DROPPED:
+            return
         assert (await post.send(ben)).verdict is Verdict.SENT
         await refuse(among_others)
 
 
-async def test_refusing_every_recipient_is_a_failure_and_drops_nothing(tmp_path, server):
+@pytest.mark.parametrize(
+    ("refusal", "expected"),
+    [
+        ("450 4.1.1 unknown", [REFUSED, REFUSED, FAILED, FAILED]),
+        ("550 5.1.1 unknown", [DROPPED, Verdict.SKIPPED, DROPPED, Verdict.SKIPPED]),
+    ],
+)
+async def test_refusing_every_recipient_is_a_failure(tmp_path, server, refusal, expected):
     async with one_node(tmp_path) as node:
         store, now_ms = node.services.store, [AFTER_MS]
         post = mailer(node, now_ms, mail_settings(server))
         zoe, ben = [await unread_answer(node, name) for name in ("zoe", "ben")]
-        server.refusal_of_recipient = "550 5.1.1 unknown"
+        server.refusal_of_recipient = refusal
         verdicts = [(await post.send(backlog)).verdict for backlog in (zoe, zoe, ben, zoe)]
-        assert verdicts == [REFUSED, REFUSED, FAILED, FAILED]
+        assert verdicts == expected
 
         without_address = await answers(node, 0, customer="tom")
         assert (await post.send(without_address)).verdict is Verdict.SKIPPED
-        assert await failure(store, "mail") == "550 5.1.1 unknown"
+        assert await failure(store, "mail") == refusal
 
 
 async def test_a_refusal_without_a_status_code_is_given_up_after_a_day(tmp_path, server):
@@ -132,7 +143,7 @@ async def test_a_change_during_a_slow_submission_is_respected(tmp_path, server, 
         server.resume.set()
         with contextlib.nullcontext() if change == "edit" else pytest.raises(ObsoleteError):
             await sending
-    quoted = [text_of(mail).splitlines()[3] for mail in server.mails]
+    quoted = [text_of(mail).splitlines()[0] for mail in server.mails]
     assert quoted == (["Sorry"] if change == "edit" else [])
 
 

@@ -9,7 +9,7 @@ import pytest
 from tests.outbound.mailing import AFTER_MS, answers, mail_settings, mailer, read_backlog
 from tests.outbound.smtp_server import PASSWORD, SmtpServer, text_of
 from tests.store.stores import draft, mark, store_draft
-from tests.support.accounts import ask, connected, data_of
+from tests.support.accounts import ask, connected, data_of, error_of
 from tests.support.client import until
 from tests.web.one_node import one_node
 from tests.web.world import world
@@ -17,6 +17,7 @@ from zmqchat.errors import StoreUnavailable
 from zmqchat.outbound import gate, smtp
 from zmqchat.outbound.results import Verdict
 from zmqchat.protocol.client_events import Key
+from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.store.cases import case_entries, cases
 from zmqchat.store.cases.case_events import Close
 from zmqchat.store.db.records import Side
@@ -100,7 +101,6 @@ async def test_a_failed_answer_queues_the_customer_once(tmp_path, server, reply,
     async with mailing(tmp_path, server) as (node, post):
         store, backlog, close = node.services.store, await answered(node), Close(("anna", "Anna"))
         await store.write(cases.act, "zoe", close)
-        await post.send(await answered(node, "ben"))
         server.refusal_of_recipient = reply
         await post.send(backlog)
         assert await states(node) == [("failed", reason, 1)]
@@ -125,6 +125,36 @@ async def test_a_failed_answer_queues_the_customer_once(tmp_path, server, reply,
             [("sent", None, 2)],
             "right@example.com",
         )
+
+
+@pytest.mark.parametrize("state", [DeliveryState.FAILED, DeliveryState.UNKNOWN])
+async def test_an_agent_sends_an_answer_at_once_and_again(tmp_path, server, state):
+    (tmp_path / "password").write_text(PASSWORD)
+    mail = mail_settings(server, password_file=str(tmp_path / "password"))  # after ten minutes
+    async with world(tmp_path, {"mail": mail}) as here:
+        store, desk = here.node.services.store, await connected(here.url, here["anna"])
+        url = f"{here.url}/api/conversations/zoe/delivery"
+        await store_draft(store, draft("zoe", "Where is it?"))
+        await store_draft(store, draft("zoe", "On its way", agent="anna"))
+        assert error_of(await ask(url, here["faq"], {})) == (403, "forbidden")
+        await store.write(customer_profile.update, "zoe", {"email": "zoe@example.com"})
+
+        async def send(body, reports):
+            def sent():
+                return [one for one in desk.of(Key.DELIVERY) if one["data"]["state"] == "sent"]
+
+            data_of(await ask(url, here["faq"], body))
+            await until("the report", lambda: len(sent()) == reports, lambda: desk.events)
+
+        await send({}, 1)
+        result = delivery_states.DeliveryResult(2, state)
+        await store.write(delivery_states.record, "zoe", "email", [result])
+        assert await is_waiting(here.node) is (state is DeliveryState.FAILED)
+        assert data_of(await ask(url, here["faq"], {}))["states"][0]["state"] == state
+        await send({"again": True}, 2)
+        assert (await states(here.node), len(server.mails)) == ([("sent", None, 3)], 2)
+        assert not await is_waiting(here.node)
+        await desk.close()
 
 
 @pytest.mark.parametrize("cause", ["expired", "read", "sent by an older node"])

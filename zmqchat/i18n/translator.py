@@ -25,7 +25,7 @@ class Translator:
 
     >>> t = Translator("tlh", "en-NZ")
     >>> t.language, t("answer_mail.subject", name="Tent Shop")
-    ('en', 'Tent Shop: you have a new reply')
+    ('en', 'Your question to Tent Shop')
     """
 
     _catalogue = "mail"
@@ -49,6 +49,10 @@ class Translator:
             return self._format(self._phrases, key, values)
         except KeyError:  # a replacement for a page's text with the same key has other placeholders
             return self._format(self._built_in, key, values)
+
+    def is_replaced(self, key: str) -> bool:
+        """Whether the configuration has its own text for ``key``."""
+        return self._phrases[key] != self._built_in[key]
 
     def _format(self, phrases: Mapping[str, Phrase], key: str, values: Mapping[str, object]) -> str:
         phrase, count = phrases[key], values.get("count")

@@ -1,4 +1,4 @@
-"""The layout of all e-mails, as plain text and HTML."""
+"""The headers of all e-mails, and the layout of those to the team, as plain text and HTML."""
 
 from __future__ import annotations
 
@@ -14,13 +14,10 @@ from typing import Literal, NamedTuple
 
 from zmqchat.i18n.translator import Translator
 from zmqchat.outbound.text import inline
-from zmqchat.protocol import formatted_text
-from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.names import clean_name, one_line
 from zmqchat.protocol.text_direction import directed_html, directed_text
 
 DEFAULT_COLOUR = "#5b3cc4"  # the default of the web pages
-MAX_CHARS = 2000  # maximum length of each quoted reply; the link opens the full text
 _MIN_CONTRAST = 4.5  # contrast ratio, as defined by WCAG 2
 
 # An encoded line may have 76 characters (RFC 2045), and an encoded word 75 (RFC 2047).
@@ -58,6 +55,7 @@ class Branding(NamedTuple):
     name: str | None = None
     colour: str | None = None
     logo: str | None = None  # an absolute URL
+    website: str = ""
 
     def display_name(self, t: Translator) -> str:
         return clean_name(self.name or "") or t("mail.desk")
@@ -78,7 +76,6 @@ class MailQuote(NamedTuple):
     title: str
     text: str
     url: str = ""
-    html: str = ""  # replaces ``text`` in the HTML part
 
 
 class MailContent(NamedTuple):
@@ -92,27 +89,6 @@ class MailContent(NamedTuple):
     links: MailLinks
 
 
-def build_answer_email(
-    answers: Sequence[Message],
-    *,
-    sender: str,
-    to: str,
-    t: Translator,
-    branding: Branding,
-    links: MailLinks,
-    message_id: str,
-) -> EmailMessage:
-    """Build an e-mail that quotes agent replies.
-
-    It contains no text from the customer, not even a name: a customer can enter another person's
-    address, and must not be able to send that person messages in the name of the desk.
-    """
-    name = branding.display_name(t)
-    quotes = [_quote_answer(t, answer, name) for answer in answers]
-    content = _translate_content(t, "answer", {"name": name}, links, quotes)
-    return render_email(content, t, branding, sender=sender, to=to, message_id=message_id)
-
-
 def build_notice(
     kind: NoticeKind,
     values: Mapping[str, str],
@@ -124,25 +100,14 @@ def build_notice(
     url: str,
 ) -> EmailMessage:
     """Build an e-mail with one link for a team member; ``values`` fill the placeholders."""
-    content = _translate_content(
-        t, kind, {"name": branding.display_name(t), **values}, MailLinks(url)
-    )
-    message_id = secrets.token_hex(16)
-    return render_email(content, t, branding, sender=sender, to=to, message_id=message_id)
-
-
-def _translate_content(
-    t: Translator,
-    kind: str,
-    values: Mapping[str, str],
-    links: MailLinks,
-    quotes: Sequence[MailQuote] = (),
-) -> MailContent:
+    values = {"name": branding.display_name(t), **values}
     in_line = {name: inline(value, t.direction) for name, value in values.items()}
     subject, intro, button, note = (
         t(f"{kind}_mail.{key}", **in_line) for key in ("subject", "intro", "open", "note")
     )
-    return MailContent(subject, intro, quotes, button, note, links)
+    content = MailContent(subject, intro, (), button, note, MailLinks(url))
+    message_id = secrets.token_hex(16)
+    return render_email(content, t, branding, sender=sender, to=to, message_id=message_id)
 
 
 def render_email(
@@ -155,16 +120,14 @@ def render_email(
     message_id: str,
 ) -> EmailMessage:
     """Render an e-mail; ``sender`` and ``to`` must already be encoded with `smtp_address`."""
-    mail = _new_mail(branding.display_name(t), sender, to, content.subject, message_id)
-    if content.links.one_click_unsubscribe.startswith("https:"):  # required by RFC 8058
-        mail.set_raw("List-Unsubscribe", f"<{content.links.one_click_unsubscribe}>")
-        mail["List-Unsubscribe-Post"] = "List-Unsubscribe=One-Click"
+    mail = new_mail(branding.display_name(t), sender, to, content.subject, message_id)
+    offer_unsubscribe(mail, content.links.one_click_unsubscribe)
     mail.set_content(_render_text(content, t))
     mail.add_alternative(_render_html(content, t, branding), subtype="html")
     return mail
 
 
-def _new_mail(name: str, sender: str, to: str, subject: str, message_id: str) -> EmailMessage:
+def new_mail(name: str, sender: str, to: str, subject: str, message_id: str) -> EmailMessage:
     mail = EmailMessage(_POLICY)
     # Use raw headers: when folding, Python would encode long addresses and links, and drop quotes.
     mail.set_raw("From", f"{_encode_display_name(name)}\r\n <{sender}>")
@@ -174,6 +137,12 @@ def _new_mail(name: str, sender: str, to: str, subject: str, message_id: str) ->
     mail["Date"] = datetime.datetime.now(datetime.UTC)
     mail["Auto-Submitted"] = "auto-generated"
     return mail
+
+
+def offer_unsubscribe(mail: EmailMessage, url: str) -> None:
+    if url.startswith("https:"):  # required by RFC 8058
+        mail.set_raw("List-Unsubscribe", f"<{url}>")
+        mail["List-Unsubscribe-Post"] = "List-Unsubscribe=One-Click"
 
 
 def _render_text(content: MailContent, t: Translator) -> str:
@@ -199,37 +168,37 @@ def _render_html(content: MailContent, t: Translator, branding: Branding) -> str
         direction=t.direction,
         language=t.language,
         colour=colour,
-        on_colour=_text_colour(colour),
+        on_colour="#ffffff" if is_dark(colour) else "#000000",
         logo=_LOGO.format(url=html.escape(branding.logo), end=end) if branding.logo else "",
-        name=_to_html(branding.display_name(t)),
-        intro=_to_html(content.intro),
+        name=line_to_html(branding.display_name(t)),
+        intro=line_to_html(content.intro),
         quotes="\n".join(
             _QUOTE.format(
                 colour=colour,
                 start=start,
-                title=_to_html(one_line(title), url),
-                lines=markup or _lines_to_html(text),
+                title=line_to_html(one_line(title), url),
+                lines=lines_to_html(text),
             )
-            for title, text, url, markup in content.quotes
+            for title, text, url in content.quotes
         ),
         url=html.escape(links.open),
-        button=_to_html(content.button),
-        note=_to_html(content.note),
-        footer=f"<br>{_to_html(t(links.unsubscribe_label), links.unsubscribe)}"
+        button=line_to_html(content.button),
+        note=line_to_html(content.note),
+        footer=f"<br>{line_to_html(t(links.unsubscribe_label), links.unsubscribe)}"
         if links.unsubscribe
         else "",
     )
 
 
-def _to_html(text: str, url: str = "") -> str:
+def line_to_html(text: str, url: str = "") -> str:
     escaped = directed_html(text).replace("\n", "<br>")
     return _LINK.format(url=html.escape(url), text=escaped) if url else escaped
 
 
-def _lines_to_html(text: str) -> str:
+def lines_to_html(text: str) -> str:
     """Give each line its own direction; many mail programs lack ``unicode-bidi: plaintext``."""
     if text.isascii():
-        return f'<div dir="ltr">{_to_html(text)}</div>'
+        return f'<div dir="ltr">{line_to_html(text)}</div>'
     lines = (directed_html(line) or "<br>" for line in text.splitlines())
     return "".join(f'<div dir="auto">{line}</div>' for line in lines)
 
@@ -249,31 +218,11 @@ def _encode_display_name(name: str) -> str:
     return Header(name, "utf-8", maxlinelen=_LINE_CHARS, header_name="From").encode(linesep="\r\n")
 
 
-def _quote_answer(t: Translator, answer: Message, desk_name: str) -> MailQuote:
-    author = answer.agent or desk_name
-    if answer.version:
-        author = t("answer_mail.edited", author=inline(author, t.direction))
-    text, markup = _truncate(answer.msg), ""
-    if answer.formatted:
-        text, markup = formatted_text.to_text(text), formatted_text.to_html(text)
-    if answer.file is None:
-        return MailQuote(author, text, html=markup)
-    # A file is named, not attached: it could be withdrawn, or be too large for the mail server.
-    file = t("answer_mail.file", name=inline(answer.file.name, t.direction))
-    if answer.msg in ("", answer.file.name):
-        return MailQuote(author, file)
-    return MailQuote(author, f"{text}\n{file}", html=markup and markup + _lines_to_html(file))
+def is_dark(colour: str) -> bool:
+    """Whether a colour has enough contrast with white for text.
 
-
-def _truncate(text: str) -> str:
-    return text if len(text) <= MAX_CHARS else f"{text[:MAX_CHARS]}…"
-
-
-def _text_colour(colour: str) -> str:
-    """Return white or black as the text colour for a background.
-
-    >>> _text_colour("#3b5bdb"), _text_colour("#ffd43b")
-    ('#ffffff', '#000000')
+    >>> is_dark("#3b5bdb"), is_dark("#ffd43b")
+    (True, False)
     """
     components = (int(colour[start : start + 2], 16) / 255 for start in (1, 3, 5))
     red, green, blue = (
@@ -281,4 +230,4 @@ def _text_colour(colour: str) -> str:
         for value in components
     )
     luminance = 0.2126 * red + 0.7152 * green + 0.0722 * blue
-    return "#ffffff" if 1.05 / (luminance + 0.05) >= _MIN_CONTRAST else "#000000"
+    return bool(1.05 / (luminance + 0.05) >= _MIN_CONTRAST)

@@ -8,22 +8,27 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import itertools
 import logging
 from collections.abc import Callable, Sequence
 from urllib.parse import urlencode, urljoin
 
+from msgspec.structs import replace
+
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.config import Appearance
+from zmqchat.errors import ErrorCode, Refused
 from zmqchat.i18n.translator import Translator
-from zmqchat.outbound.email_templates import Branding, MailLinks, build_answer_email
+from zmqchat.outbound.email_templates import Branding
 from zmqchat.outbound.event_sender import Backlog, Outcome
 from zmqchat.outbound.gate import Priority
+from zmqchat.outbound.letter import MAX_ATTACHED_BYTES, Letter, LetterLinks, build_answer_email
 from zmqchat.outbound.mail_gateway import MailGateway
 from zmqchat.outbound.results import ObsoleteError, Verdict
-from zmqchat.outbound.smtp import MailServer, OutgoingMail
+from zmqchat.outbound.smtp import MailServer, OutgoingMail, Step
 from zmqchat.protocol import webhooks
-from zmqchat.protocol.client_events import Role, iso_time
-from zmqchat.protocol.customer_profile import Visit, clean_email, smtp_address
+from zmqchat.protocol.client_events import Message, Role, iso_time
+from zmqchat.protocol.customer_profile import Visit, clean_email, list_addresses, smtp_address
 from zmqchat.protocol.delivery import (
     EMAIL_CHANNEL,
     DeliveryState,
@@ -36,11 +41,12 @@ from zmqchat.protocol.tokens import Purpose, Tokens, UserToken
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.settings.live import LiveSettings
 from zmqchat.settings.merging import MAIL, MergedSettings, SecretState
+from zmqchat.store.cases import cases
 from zmqchat.store.database import Store
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.db.health import clean_cause
 from zmqchat.store.jobs import restore_hold
-from zmqchat.store.messages import customer_profile, delivery_states
+from zmqchat.store.messages import conversations, customer_profile, delivery_states, files
 from zmqchat.store.messages.delivery_states import DeliveryResult, Recorded
 from zmqchat.store.outbound import answer_mails, event_queue
 from zmqchat.store.outbound.event_queue import MAX_AGE_MS, QueuedEvent
@@ -50,6 +56,8 @@ log = logging.getLogger(__name__)
 RECEIVER = answer_mails.RECEIVER
 OPEN_LINK_LIFETIME_S = 7 * 24 * 3600
 UNSUBSCRIBE_LINK_LIFETIME_S = 365 * 24 * 3600
+MAX_QUESTIONS = 5  # quoted in a letter
+_SENDING = (MailStatus.READY, MailStatus.BAD_ADDRESS, MailStatus.FAILING)
 
 
 def make_receiver(merged: MergedSettings) -> Receiver | None:
@@ -58,6 +66,11 @@ def make_receiver(merged: MergedSettings) -> Receiver | None:
     if mail.server or (card.config.server and card.secret_state is SecretState.UNREADABLE):
         return Receiver(RECEIVER, frozenset({EventKind.ANSWER}), int(mail.after_s * 1000))
     return None
+
+
+def _answers_of(events: Sequence[webhooks.Event]) -> list[Message]:
+    """Return each answer once, in order; each edit queues it again."""
+    return sorted({e.message for e in events if e.message}, key=lambda answer: answer.seq)
 
 
 class Mailer:
@@ -112,12 +125,13 @@ class Mailer:
             theme.name or config.mail.name or fallback.name,
             theme.colour or config.mail.colour or fallback.colour,
             urljoin(self.base_url, logo) if logo else None,
+            config.website(site),
         )
 
     async def read_outlook(self, customer: str) -> MailOutlook:
         address = (await self._store.read(customer_profile.find, customer)).preferred_email
         status, after_s = await self._find_status(customer, address), self.server.settings.after_s
-        is_sent = status in (MailStatus.READY, MailStatus.BAD_ADDRESS, MailStatus.FAILING)
+        is_sent = status in _SENDING
         queued = await self._store.read(answer_mails.read_queued, customer) if is_sent else []
         due_time = iso_time(min(at for _, at in queued) + int(after_s * 1000)) if queued else None
         return MailOutlook(status, address, after_s, [seq for seq, _ in queued], due_time)
@@ -155,6 +169,21 @@ class Mailer:
             )
             self.on_recorded(customer, recorded)
 
+    async def send_now(self, customer: str, *, again: bool) -> None:
+        """Make a customer's queued answers due; raise `Refused` if no e-mail can be sent.
+
+        With ``again``, the answers that failed or were not confirmed get a new attempt.
+        """
+        address = (await self._store.read(customer_profile.find, customer)).preferred_email
+        receiver = make_receiver(self._settings.merged)
+        status = await self._find_status(customer, address)
+        if receiver is None or status not in _SENDING:
+            raise Refused(ErrorCode.FORBIDDEN, f"cannot e-mail {customer!r}: {status}")
+        recorded = await self._store.write(
+            answer_mails.queue_now, customer, receiver.delay_ms, again=again
+        )
+        self.on_recorded(customer, recorded)
+
     async def fail_abandoned(self) -> None:
         """Record the failure of answers that have left the queue after unsuccessful attempts."""
         await self._store_results()
@@ -187,30 +216,41 @@ class Mailer:
     async def _deliver(
         self, backlog: Backlog, customer: str, unread: list[webhooks.Event]
     ) -> Verdict:
+        details = await self._store.read(customer_profile.find, customer)
         try:
-            if await self._find_address(customer) is None:
+            if await self._check_address(details.preferred_email) is None:
                 return Verdict.SKIPPED
         except ValueError:  # stored by a version with weaker checks
             await self._record(unread, DeliveryState.FAILED, FailureReason.NO_SUCH_ADDRESS)
             return await self._drop(customer, "the e-mail address is not valid")
 
+        may_attach, has_attached = True, False
+
         async def build() -> OutgoingMail:
-            nonlocal unread
-            to = await self._find_address(customer)
-            profile = await self._store.read(customer_profile.find, customer)
+            nonlocal unread, has_attached
+            attachments = await self._read_attachments(unread) if may_attach else {}
+            details, edits = await self._store.read(customer_profile.find_with_edits, customer)
+            to = await self._check_address(details.preferred_email)
             unread = await self._find_unread(await backlog.reload(len(backlog.events)))
             if to is None or not unread:
                 raise ObsoleteError
-            return self._build(unread, to, profile.visit)
+            has_attached = bool(attachments)
+            is_verified = list_addresses(details, edits)[0].verified
+            letter = await self._read_letter(unread, attachments, is_verified=is_verified)
+            return await asyncio.to_thread(self._build, unread[0], letter, to, details.visit)
 
         at_ms = backlog.events[0].at_ms
         result = await self.gateway.send(build, Priority.NORMAL, at_ms)
+        if has_attached and result.step is Step.DATA and result.is_permanent:
+            may_attach = False  # the server may have a lower limit, or block the type of a file
+            result = await self.gateway.send(build, Priority.NORMAL, at_ms)
         verdict, reply = result.verdict, result.reply
         if result.is_unconfirmed:  # another attempt would probably send a duplicate
             await self._record(unread, DeliveryState.UNKNOWN, None)
             return await self._drop(customer, f"it may have been sent: {reply.summary}")
-        is_expired = self._now_ms() - at_ms > MAX_AGE_MS and (reply.status or 0) >= 500
-        if verdict is Verdict.DROPPED or (verdict is Verdict.REFUSED and is_expired):
+        is_expired = self._now_ms() - at_ms > MAX_AGE_MS and result.is_permanent
+        is_final = result.rejects_recipient or (verdict is Verdict.REFUSED and is_expired)
+        if verdict is Verdict.DROPPED or is_final:
             await self._record(unread, DeliveryState.FAILED, result.reason)
             return await self._drop(customer, reply.summary)
         state = DeliveryState.SENT if verdict is Verdict.SENT else DeliveryState.QUEUED
@@ -249,20 +289,43 @@ class Mailer:
         pending = await self._store.read(answer_mails.find_pending, payloads[0].conversation, seqs)
         return [event for event in payloads if event.message and event.message.seq in pending]
 
-    async def _find_address(self, customer: str) -> str | None:
-        """Return a customer's address unless it has opted out; raise `ValueError` if invalid."""
-        address = (await self._store.read(customer_profile.find, customer)).preferred_email
+    async def _check_address(self, address: str) -> str | None:
+        """Encode an address, unless it has opted out; raise `ValueError` if it is invalid."""
         if not address or await self.is_unsubscribed(address):
             return None
         return smtp_address(clean_email(address))
 
-    def _build(self, unread: Sequence[webhooks.Event], to: str, visit: Visit) -> OutgoingMail:
-        first, customer = unread[0], unread[0].conversation
-        # Each edit queues the reply again.
-        answers = sorted({e.message for e in unread if e.message}, key=lambda answer: answer.seq)
+    async def _read_attachments(self, unread: Sequence[webhooks.Event]) -> dict[str, bytes]:
+        """Return, by id, the files that fit into one e-mail."""
+        attachments, room = {}, MAX_ATTACHED_BYTES
+        for answer in _answers_of(unread):
+            if (file := answer.file) is not None and file.bytes <= room:
+                content = await self._store.read(files.read_whole, answer.conversation, file.id)
+                if content is not None:
+                    attachments[file.id], room = content, room - file.bytes
+        return attachments
+
+    async def _read_letter(
+        self, unread: Sequence[webhooks.Event], attachments: dict[str, bytes], *, is_verified: bool
+    ) -> Letter:
+        customer, desk = unread[0].conversation, self._settings.config.support.account
+        answers = [
+            replace(answer, agent=None) if answer.agent == desk else answer  # it names no person
+            for answer in _answers_of(unread)
+        ]
+        earlier = await self._store.read(
+            conversations.read_page, customer, before=answers[0].seq, limit=MAX_QUESTIONS
+        )
+        own = itertools.takewhile(lambda one: one.sender == customer, reversed(earlier.messages))
+        questions = [question for question in own if not question.withdrawn][::-1]
+        is_closing = await self._store.read(cases.awaits_rating, customer, answers[-1].seq)
+        return Letter(answers, attachments, is_verified, questions, is_closing)
+
+    def _build(self, first: webhooks.Event, letter: Letter, to: str, visit: Visit) -> OutgoingMail:
+        customer = first.conversation
         address_key = customer_profile.address_key(self._store.name_hash, to)
         open_token = self._make_token(
-            Purpose.MAIL, customer, OPEN_LINK_LIFETIME_S, name=first.display_name
+            Purpose.MAIL, customer, OPEN_LINK_LIFETIME_S, first.display_name, address_key
         )
         unsubscribe_token = self._make_token(
             Purpose.UNSUBSCRIBE, customer, UNSUBSCRIBE_LINK_LIFETIME_S, jti=address_key
@@ -277,12 +340,12 @@ class Mailer:
         query = urlencode({name: value for name, value in values.items() if value})
         page = f"{self.base_url}/mail" + (f"?{query}" if query else "")
         mail = build_answer_email(
-            answers,
+            letter,
             sender=self.server.sender,
             to=to,
             t=t,
             branding=self.branding(get_customer_site(customer)),
-            links=MailLinks(
+            links=LetterLinks(
                 f"{page}#open={open_token}",
                 f"{page}#stop={unsubscribe_token}",
                 f"{self.base_url}/api/mail/stop?token={unsubscribe_token}",

@@ -3,7 +3,8 @@
 A refusal alone rarely shows whether it concerns one e-mail or all of them: large services refuse
 the *sender* after DATA, with the codes of a full mailbox or with none. An e-mail is therefore given
 up only if its status code (RFC 3463) names the recipient or the content, and another e-mail has
-been accepted since it was queued.
+been accepted since it was queued. An answer does not wait for that if its recipient is rejected
+permanently, since an agent sees the failure and can try again.
 """
 
 from __future__ import annotations
@@ -34,6 +35,11 @@ MAX_REFUSED_RECIPIENTS = 1000
 _RECIPIENT_CODE = re.compile(r"[45]\.(1\.([1-46]|10)|2\.\d+)\b")
 _CONTENT_CODE = re.compile(r"5\.(3\.4|6\.\d+)\b")
 _ANY_CODE = re.compile(r"[45]\.\d+\.\d+\b")
+_UNKNOWN_USER = re.compile(  # the words of servers that send no status code
+    r"\b(no such|unknown|invalid) (local )?(user|mailbox|recipient)\b"
+    r"|\b(user|mailbox|recipient) (is )?(unknown|not found|(does )?not exist)",
+    re.IGNORECASE,
+)
 _SHUTTING_DOWN, _LOGIN_REQUIRED = 421, 530
 
 
@@ -55,7 +61,14 @@ def _blame(step: Step, result: SendResult) -> _Blame:
     if _RECIPIENT_CODE.match(result.response):
         return _Blame.RECIPIENT
     has_other_cause = result.status is None or _ANY_CODE.match(result.response)
-    return _Blame.UNKNOWN if has_other_cause else _Blame.MAYBE_RECIPIENT
+    if has_other_cause:
+        return _Blame.UNKNOWN
+    return _Blame.RECIPIENT if _names_unknown_user(result) else _Blame.MAYBE_RECIPIENT
+
+
+def _names_unknown_user(result: SendResult) -> bool:
+    """Some servers verify the sender only when they get the recipient."""
+    return bool(_UNKNOWN_USER.search(result.response)) and "sender" not in result.response.lower()
 
 
 def _reason(submission: Submission) -> FailureReason | None:
@@ -63,7 +76,8 @@ def _reason(submission: Submission) -> FailureReason | None:
     if result.ok:
         return None
     blame = _blame(submission.step, result)
-    if blame is _Blame.RECIPIENT and result.response[2:].startswith("1."):
+    is_unknown = result.response[2:].startswith("1.") or not _ANY_CODE.match(result.response)
+    if blame is _Blame.RECIPIENT and is_unknown:
         return FailureReason.NO_SUCH_ADDRESS
     if blame is _Blame.RECIPIENT and result.response[2:].startswith("2.2 "):
         return FailureReason.MAILBOX_FULL
@@ -78,6 +92,16 @@ class MailResult(NamedTuple):
     reply: SendResult
     reason: FailureReason | None = FailureReason.UNAVAILABLE  # None if it was sent
     is_unconfirmed: bool = False  # see `Submission`
+    step: Step = Step.LOGIN  # the last one
+
+    @property
+    def is_permanent(self) -> bool:
+        return (self.reply.status or 0) >= 500
+
+    @property
+    def rejects_recipient(self) -> bool:
+        """Whether the server has permanently rejected the address itself."""
+        return self.is_permanent and _blame(self.step, self.reply) is _Blame.RECIPIENT
 
 
 class MailGateway:
@@ -132,9 +156,8 @@ class MailGateway:
         if verdict in (Verdict.SENT, Verdict.FAILED):
             name = f"mail server {server.settings.server}"
             self._reporter.report(attempt, name, submission.result)
-        return MailResult(
-            verdict, submission.result, _reason(submission), submission.is_unconfirmed
-        )
+        step, reply, is_unconfirmed = submission
+        return MailResult(verdict, reply, _reason(submission), is_unconfirmed, step)
 
     async def _judge(self, submission: Submission, to: str, queued_at_ms: int) -> Verdict:
         step, result, _ = submission

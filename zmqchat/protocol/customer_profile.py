@@ -103,12 +103,13 @@ class Details(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Edits(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
-    """The values that agents last entered. One applies only while it equals the current value."""
+    """Where the current values came from. One applies only while it equals the current value."""
 
-    name: str = ""
+    name: str = ""  # entered by an agent, like ``email``
     replaced_name: str = ""  # the name that the customer or the site had given
     email: str = ""
     links_revoked_at: int = 0  # links in earlier e-mails no longer open the conversation
+    verified_email: str = ""  # its link was opened in the browser that had entered it
 
 
 AddressSource = Literal["customer", "agent", "site", "page"]
@@ -124,7 +125,9 @@ class CustomerAddress(msgspec.Struct, frozen=True):
 
 def list_addresses(details: Details, edits: Edits) -> list[CustomerAddress]:
     """List a customer's distinct addresses, starting with the one that e-mails go to."""
-    verified = details.proven.email.lower() if details.proven.is_email_verified else ""
+    verified = {details.proven.email.lower() if details.proven.is_email_verified else ""}
+    if edits.verified_email == details.email:
+        verified.add(details.email.lower())
     sources: list[tuple[str, AddressSource]] = [
         (details.email, "agent" if details.email == edits.email else "customer"),
         (details.proven.email, "site"),
@@ -133,7 +136,7 @@ def list_addresses(details: Details, edits: Edits) -> list[CustomerAddress]:
     found: dict[str, CustomerAddress] = {}
     for address, source in sources:
         if key := address.lower():
-            found.setdefault(key, CustomerAddress(address, source, key == verified))
+            found.setdefault(key, CustomerAddress(address, source, key in verified))
     return list(found.values())
 
 

@@ -65,7 +65,7 @@ def decode_event(text: bytes | str, max_message_bytes: int = MAX_MESSAGE_BYTES) 
         if event.key == Key.RESUME:
             return _validate_resume(_decode_resume(_require_data(event)))
         if event.key == Key.RATE:
-            return _validate_rate(_decode_rate(_require_data(event)))
+            return validate_rate(_decode_rate(_require_data(event)))
         if event.key == Key.PING:
             return Ping()
         if event.key == Key.LOOKING:
@@ -137,7 +137,7 @@ def validate_send(send: Send, max_message_bytes: int) -> Send:
     return send
 
 
-def _validate_rate(rate: Rate) -> Rate:
+def validate_rate(rate: Rate) -> Rate:
     if (size := len(rate.msg.encode())) > MAX_RATING_BYTES:
         raise Refused(ErrorCode.MESSAGE_TOO_LARGE, f"{size} bytes; the limit is {MAX_RATING_BYTES}")
     return msgspec.structs.replace(rate, msg=one_line(rate.msg))

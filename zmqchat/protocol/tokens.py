@@ -90,7 +90,8 @@ class Purpose(enum.StrEnum):
     FILE = "file"  # reading one file, in a player that cannot send headers
     DEVICE = "device"  # exempts a known device from sign-in delays caused by other devices
     SSO = "sso"  # a single sign-on attempt in progress
-    MAIL = "mail"  # identifies a customer who follows a link in an e-mail
+    MAIL = "mail"  # identifies a customer who follows a link in an e-mail to the address `jti`
+    TYPED_ADDRESS = "typed address"  # held by the browser in which the address `jti` was entered
     COMMAND = "command"  # authenticates CLI commands to nodes
     PASSWORD_RESET = "password reset"  # nosec B105 # noqa: S105 - from the link in an e-mail
     SECOND_FACTOR = "second factor"  # to finish a sign-in with a second factor

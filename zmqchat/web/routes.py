@@ -28,6 +28,7 @@ from zmqchat.web.api import (
     trace,
 )
 from zmqchat.web.api.auth import (
+    mail_rating,
     password_reset,
     second_factor,
     sign_in,
@@ -43,7 +44,7 @@ from zmqchat.web.rest.operations import Operation, get_operation
 Sections = Mapping[str, Sequence[ModuleType]]  # modules with handlers, by their heading in the docs
 
 CORE_SECTIONS: Sections = {
-    "Identity and sign-in": (sign_in, unsubscribe, visitor_cookie, password_reset),
+    "Identity and sign-in": (sign_in, unsubscribe, mail_rating, visitor_cookie, password_reset),
     "Second factor": (second_factor,),
     "Single sign-on": (sso,),
     "Profile and pictures": (profile, pictures),

@@ -40,6 +40,7 @@ def bodies_for(operation, user):
         "postCaseActs": [{"act": act} for act in ("take", "done", "block")],
         "postCaseEntries": [{"msg": "a note"}],
         "postCustomer": [{}, {"email": "changed@example.com"}],
+        "postDelivery": [{"again": True}],
         "postTopicLabels": [{"add": [1]}, {"remove": [1]}],
         "postFileUpload": ["text"],
         "postMessageChange": [{"act": "withdraw"}],

@@ -96,6 +96,7 @@ def test_public_operations_are_intended() -> None:
     assert public == {
         *("/livez", "/readyz", "/api/sign-in", "/api/sign-out", "/api/me", "/api/identity"),
         *("/api/visitor-cookie", "/api/mail/stop", "/api/mail/stop-alerts", "/api/pictures/{id}"),
+        "/api/mail/rating",
         *("/api/password-reset", "/api/password-reset/check", "/api/password-reset/complete"),
         *("/api/sso/start", "/api/sso/complete", "/api/sso/logout"),
         *("/api/sign-in/second-factor", "/api/sign-in/enrol"),

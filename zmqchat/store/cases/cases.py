@@ -187,11 +187,18 @@ def add_note(
         return _with_entry(apply(transactions, now_ms, row, note))
 
 
-def rate(transactions: Transactions, customer: str, rating: Rating, msg: str) -> tuple[Case, Entry]:
-    """Store or replace the rating of a closed case. Raises `Refused` if the case is open."""
+def rate(
+    transactions: Transactions, customer: str, rating: Rating, msg: str, seq: int | None = None
+) -> tuple[Case, Entry]:
+    """Store or replace the rating of a closed case.
+
+    Raises `Refused` if the case is open, or has an answer after ``seq``, the one that is rated.
+    """
     with transactions.write() as now_ms:
         database = transactions.database
         row, account = lock(database, customer), accounts.find(database, customer)
+        if seq is not None and case_history.find_any_answer(database, row, MessageTable.seq > seq):
+            raise Refused(ErrorCode.FORBIDDEN, "the conversation has a later answer")
         previous = find_rating(database, customer)
         closings = read_entries(database, customer, CaseEntryTable.kind == str(CaseAction.DONE), 1)
         event = Rated(
@@ -217,6 +224,14 @@ def record_typing(transactions: Transactions, conversation: str) -> None:
 def needs_answer(database: Database, conversation: str) -> bool:
     row = topics.find_conversation(database, conversation)
     return row is not None and case_rules.needs_answer(case_history.read_state(database, row))
+
+
+def awaits_rating(database: Database, customer: str, seq: int) -> bool:
+    """Whether a case was closed with the answer ``seq`` as its last, and has no rating yet."""
+    row = topics.find_conversation(database, customer)
+    if row is None or not row.is_done or find_rating(database, customer) is not None:
+        return False
+    return case_history.find_any_answer(database, row, MessageTable.seq > seq) is None
 
 
 def find_rating(database: Database, customer: str) -> Entry | None:

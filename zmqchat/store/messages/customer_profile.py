@@ -11,7 +11,7 @@ from typing import Any
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.customer_profile import Details, Edits
+from zmqchat.protocol.customer_profile import Details, Edits, clean_email, smtp_address
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
@@ -76,7 +76,19 @@ def revoke_links(old: Details, new: Details, edits: Edits, now_ms: int) -> Edits
     """End the links in earlier e-mails if the address changes: the old one may be a stranger's."""
     if old.preferred_email.lower() in ("", new.preferred_email.lower()):
         return edits
-    return msgspec.structs.replace(edits, links_revoked_at=now_ms)
+    return msgspec.structs.replace(edits, links_revoked_at=now_ms, verified_email="")
+
+
+def verify_email(transactions: Transactions, customer: str, key: str) -> bool:
+    """Mark the entered address as verified, if it has this key; return whether that is new."""
+    with transactions.write() as now_ms:
+        details, edits = lock(transactions, now_ms, customer)
+        hash_name, email = transactions.erased_names.hash_name, details.email
+        if email in ("", edits.verified_email) or entered_address_key(hash_name, email) != key:
+            return False
+        edits = msgspec.structs.replace(edits, verified_email=email)
+        save(transactions.database, customer, details, edits)
+        return True
 
 
 def lock(transactions: Transactions, now_ms: int, customer: str) -> tuple[Details, Edits]:
@@ -105,6 +117,14 @@ def save(database: Database, customer: str, details: Details, edits: Edits) -> N
 def address_key(name_hash: Callable[[str], str], address: str) -> str:
     """Return the settings key that marks an address as unsubscribed."""
     return f"no_mail_{name_hash(address.lower())[:48]}"  # not casefold: straße.de is not strasse.de
+
+
+def entered_address_key(name_hash: Callable[[str], str], address: str) -> str:
+    """Return the key that the e-mails to an entered address carry; "" if it is invalid."""
+    try:
+        return address_key(name_hash, smtp_address(clean_email(address)))
+    except ValueError:
+        return ""
 
 
 def unsubscribe(transactions: Transactions, key: str) -> None:

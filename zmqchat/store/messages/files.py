@@ -295,3 +295,14 @@ def read_chunk(database: Database, file: StoredFile, number: int) -> bytes | Non
     query = query.where(_matches(file.row, file.file.id) & (FileChunkTable.number == number))
     data = query.bind(database).scalar()
     return None if data is None else bytes(data)
+
+
+def read_whole(database: Database, conversation: str, file_id: str) -> bytes | None:
+    """Read a file into memory. Return None if it was deleted, even in part."""
+    if (stored := find(database, conversation, file_id)) is None:
+        return None
+    chunks: list[bytes] = []
+    while chunk := read_chunk(database, stored, len(chunks)):
+        chunks.append(chunk)
+    content = b"".join(chunks)
+    return content if len(content) == stored.file.bytes else None

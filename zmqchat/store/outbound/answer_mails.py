@@ -33,6 +33,7 @@ _IS_MAIL = (DeliveryStateTable.message == MessageTable.id) & (
     DeliveryStateTable.channel == EMAIL_CHANNEL
 )
 _IS_QUEUED = DeliveryStateTable.state == str(DeliveryState.QUEUED)
+_HAS_FAILED = DeliveryStateTable.state == str(DeliveryState.FAILED)
 _IS_UNREAD = (MessageTable.seq > ConversationTable.customer_read_seq) & ~MessageTable.is_withdrawn
 _IS_EVENT = (
     (EventTable.conversation == MessageTable.conversation)
@@ -86,33 +87,52 @@ def queue_again(
 
     ``had_address`` says that e-mails could be sent until now.
     """
-    database, table, message = transactions.database, DeliveryStateTable, MessageTable
     with transactions.write() as now_ms:
-        lock_case(database, customer)
-        is_recent = message.create_time > now_ms - MAX_AGE_MS
+        is_recent = MessageTable.create_time > now_ms - MAX_AGE_MS
         if had_address:  # Upgrade from 0.3: it e-mails answers without recording a state
-            is_recent &= table.id.is_null(False) | _has_event()
-        has_failed = table.state == str(DeliveryState.FAILED)
-        columns = (message.conversation, message.id, message.seq, message.create_time, table.id)
-        query = _select(*columns).where(
-            ConversationTable.customer == customer,
-            message.author != customer,
-            _IS_UNREAD,
-            has_failed | (is_recent & _is_pending()),
-        )
-        rows = fetch_rows(database, query.order_by(message.seq.desc()).limit(BATCH_EVENTS))
-        results = []
-        for conversation, message_id, seq, sent_at, state_id in reversed(rows):
-            # Replace its event: the sender may be about to delete it, for lack of an address.
-            key = {"conversation": conversation, "receiver": RECEIVER, "about": message_id}
-            same = [getattr(EventTable, name) == value for name, value in key.items()]
-            EventTable.delete().where(*same).execute(database)
-            at_ms = max(sent_at, now_ms - delay_ms)
-            times = {"at": at_ms, "due_at": at_ms + delay_ms}
-            EventTable.insert(key | times, kind=str(EventKind.ANSWER), tries=0).execute(database)
-            if state_id is not None:
-                results.append(DeliveryResult(seq, DeliveryState.QUEUED))
-        return delivery_states.apply(transactions, now_ms, customer, EMAIL_CHANNEL, results)
+            is_recent &= DeliveryStateTable.id.is_null(False) | _has_event()
+        where = _HAS_FAILED | (is_recent & _is_pending())
+        return _queue(transactions, now_ms, customer, where, delay_ms)
+
+
+def queue_now(transactions: Transactions, customer: str, delay_ms: int, *, again: bool) -> Recorded:
+    """Make the queued answers due; with ``again``, also those that failed or may have failed."""
+    where = _is_pending() & _has_event()
+    if again:
+        where |= _HAS_FAILED | (DeliveryStateTable.state == str(DeliveryState.UNKNOWN))
+    with transactions.write() as now_ms:
+        return _queue(transactions, now_ms, customer, where, delay_ms, at_once=True)
+
+
+def _queue(
+    transactions: Transactions,
+    now_ms: int,
+    customer: str,
+    where: Any,
+    delay_ms: int,
+    *,
+    at_once: bool = False,
+) -> Recorded:
+    """Queue the newest unread answers that match, each for a new attempt."""
+    database, table, message = transactions.database, DeliveryStateTable, MessageTable
+    lock_case(database, customer)
+    columns = (message.conversation, message.id, message.seq, message.create_time, table.id)
+    query = _select(*columns).where(
+        ConversationTable.customer == customer, message.author != customer, _IS_UNREAD, where
+    )
+    rows = fetch_rows(database, query.order_by(message.seq.desc()).limit(BATCH_EVENTS))
+    results = []
+    for conversation, message_id, seq, sent_at, state_id in reversed(rows):
+        # Replace its event: the sender may be about to delete it.
+        key = {"conversation": conversation, "receiver": RECEIVER, "about": message_id}
+        same = [getattr(EventTable, name) == value for name, value in key.items()]
+        EventTable.delete().where(*same).execute(database)
+        at_ms = max(0 if at_once else sent_at, now_ms - delay_ms)
+        times = {"at": at_ms, "due_at": at_ms + delay_ms}
+        EventTable.insert(key | times, kind=str(EventKind.ANSWER), tries=0).execute(database)
+        if state_id is not None:
+            results.append(DeliveryResult(seq, DeliveryState.QUEUED))
+    return delivery_states.apply(transactions, now_ms, customer, EMAIL_CHANNEL, results)
 
 
 def _has_event() -> Any:

@@ -132,6 +132,7 @@ async def render_page(
         hosts=" ".join(hosts),
         look=json.dumps(appearance),
         site_settings=_site_settings_json(services.config.find_site(site)),
+        website=services.config.website(site),
         agents=_featured_agents_json(services),
         routing=_routing_json(services.config, site),
         sites=[site.name for site in services.config.auth.sites],

@@ -12,10 +12,12 @@ import secrets
 from collections.abc import AsyncIterator, Callable
 from typing import NamedTuple
 
+import msgspec
 from tornado.httputil import HTTPServerRequest
 
 from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.customer_profile import check_email
 from zmqchat.protocol.names import (
     MAX_NAME_CHARS,
@@ -52,6 +54,13 @@ class IdentityGrant(NamedTuple):
     identity: Identity
     token: str
     expires_at_ms: int
+
+
+class MailLink(NamedTuple):
+    """A valid link from an e-mail to a customer."""
+
+    identity: Identity
+    address_key: str  # of the recipient; "" in the e-mails of release 0.3
 
 
 class SignIns:
@@ -271,20 +280,44 @@ class SignIns:
         )
         return await self._grant_identity(name, display_name, SITE_USER_TTL_S)
 
-    async def exchange_mail_link(self, link: str, request: HTTPServerRequest) -> IdentityGrant:
-        """Exchange the link from a customer's e-mail for an identity, or raise `Refused`."""
+    async def check_mail_link(self, link: str, request: HTTPServerRequest) -> MailLink:
+        """Return the customer to whom an e-mail with this link went, or raise `Refused`."""
         self._limiter.requests.check_new_identity(request)
         token = self._read_mail_token(Purpose.MAIL, link, request)
-        identity = await self.authenticator.verify_account(token)
+        identity = await self.authenticator.verify_account(msgspec.structs.replace(token, jti=""))
         if await self._store.read(customer_edits.is_link_revoked, token.sub, token.iat):
             reason = "the e-mail address has changed since this link was sent"
             self.audit_trail.record_rejection("identity_refused", request, reason, user=token.sub)
             raise Refused(ErrorCode.UNAUTHENTICATED, reason)
+        return MailLink(identity, token.jti)
+
+    def open_mail_link(self, link: MailLink, request: HTTPServerRequest) -> IdentityGrant:
+        identity = link.identity
         self.audit_trail.record("opened_by_mail", identity.user, request)
         lifetime_s = VISITOR_TTL_S if identity.user.startswith(VISITOR_PREFIX) else SITE_USER_TTL_S
         return IdentityGrant(
             identity, *self.authenticator.make_customer_token(identity, lifetime_s)
         )
+
+    def make_address_proof(self, customer: str, address: str) -> str:
+        """Return the token for the browser in which a customer has entered a new address."""
+        now_s = self._now_ms() // 1000
+        key = customer_profile.entered_address_key(self._store.name_hash, address)
+        token = UserToken(customer, Role.CUSTOMER, "", now_s, now_s + VISITOR_TTL_S, jti=key)
+        return self.authenticator.make_token(Purpose.TYPED_ADDRESS, token)
+
+    async def verify_address(self, link: MailLink, proof: str) -> bool:
+        """Verify an address if its link meets its proof; return whether that is new.
+
+        The customer's identity would prove nothing: every browser that opens a link gets it.
+        """
+        try:
+            token = self.authenticator.read_token(Purpose.TYPED_ADDRESS, proof)
+        except BadToken:
+            return False
+        if not token.jti or (token.sub, token.jti) != (link.identity.user, link.address_key):
+            return False
+        return await self._store.write(customer_profile.verify_email, token.sub, token.jti)
 
     async def unsubscribe(self, link: str, request: HTTPServerRequest) -> None:
         """Unsubscribe an address from e-mails. Raises `Refused` if the link is invalid."""

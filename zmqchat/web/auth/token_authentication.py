@@ -185,6 +185,9 @@ class TokenAuthenticator:
         cookies = parse_cookie(request.headers.get("Cookie", ""))
         return cookies.get(cookie_name(purpose, secure=self._is_secure(request)), "")
 
+    def make_token(self, purpose: Purpose, token: UserToken) -> str:
+        return self._tokens.make(purpose, token)
+
     def read_token(self, purpose: Purpose, text: str) -> UserToken:
         return self._tokens.read(purpose, UserToken, text, self._now_ms())
 

@@ -54,6 +54,7 @@ class IdentityRequest(msgspec.Struct, rename="camel"):
     token: str | None = None
     site: str | None = None  # the site that a new visitor comes from
     mail: str | None = None  # token from the link in an e-mail
+    address_proof: str = ""  # with `mail`: from the response to saving the address
 
 
 class SignedIn(msgspec.Struct, rename="camel"):
@@ -262,13 +263,17 @@ class IdentitiesHandler(AuthHandler):
         name.
 
         `{token}` signs in [a user of your site](../developers/embed.md). `{mail}` signs in a
-        customer who followed the link in [an e-mail](../owners/mail.md).
+        customer who followed the link in [an e-mail](../owners/mail.md). The `addressProof` that
+        the same browser got for entering the address makes that address verified.
         """
         body = self.parse_body(IdentityRequest)
         if body.token is not None:
             grant = await self.sign_ins.exchange_site_token(body.token, self.request)
         elif body.mail is not None:
-            grant = await self.sign_ins.exchange_mail_link(body.mail, self.request)
+            link = await self.sign_ins.check_mail_link(body.mail, self.request)
+            grant, owner = self.sign_ins.open_mail_link(link, self.request), link.identity
+            if await self.sign_ins.verify_address(link, body.address_proof):
+                self.services.chat.typing.notify_customer_changed(owner.user, owner.display_name)
         elif self.identity is not None:
             grant = await self.sign_ins.renew_visitor(self.identity, body.display_name)
             if body.display_name is not None:

@@ -1,0 +1,224 @@
+"""The e-mail with a customer's unread answers: a plain letter, as text and HTML.
+
+A visitor can type another person's address, and must not be able to write to that person in the
+name of the desk. A letter therefore has the customer's own words only for a verified address.
+"""
+
+from __future__ import annotations
+
+import html
+import itertools
+from collections.abc import Iterator, Mapping, Sequence
+from email.message import EmailMessage
+from typing import NamedTuple
+
+from zmqchat.i18n.translator import Translator
+from zmqchat.outbound.email_templates import (
+    DEFAULT_COLOUR,
+    Branding,
+    is_dark,
+    line_to_html,
+    lines_to_html,
+    new_mail,
+    offer_unsubscribe,
+)
+from zmqchat.outbound.text import inline
+from zmqchat.protocol import formatted_text
+from zmqchat.protocol.cases import Rating
+from zmqchat.protocol.client_events import Message
+from zmqchat.protocol.names import one_line
+from zmqchat.protocol.text_direction import directed_text
+
+MAX_CHARS = 10_000  # of each message; the link opens the full text
+# Of all files together. Encoded, they stay below the 10 MB that many mail servers allow.
+MAX_ATTACHED_BYTES = 7_000_000
+
+# Mail clients drop the attributes of <html>, and many don't support CSS logical properties.
+# Without colours for text and background, they apply their own dark theme.
+_HTML = """\
+<!doctype html>
+<html lang="{language}" dir="{direction}">
+<body>
+<div dir="{direction}" style="max-width:640px;font:16px/1.55 system-ui,sans-serif;\
+overflow-wrap:break-word">
+{blocks}
+</div></body></html>
+"""
+_BLOCK = '<div style="margin:0 0 14px;{style}">{markup}</div>'
+_LINK = '<a href="{url}" style="{style}">{text}</a>'
+_THUMB_STYLE = (
+    "display:inline-block;margin-top:6px;padding:9px 16px;border:1px solid #838896;"
+    "border-radius:22px;color:inherit;text-decoration:none"
+)
+_SMALL_STYLE = "font-size:14px;color:#585d6b"
+_RULE = '<hr style="margin:22px 0 16px;border:0;border-top:1px solid #e3e5ea">'
+_THUMBS = {Rating.GOOD: ("👍", "answer_mail.good"), Rating.BAD: ("👎", "answer_mail.bad")}
+
+
+class LetterLinks(NamedTuple):
+    """The links of a letter. Only the last one acts without a confirmation."""
+
+    open: str
+    unsubscribe: str
+    one_click_unsubscribe: str  # for mail clients, which send a POST
+
+
+class Letter(NamedTuple):
+    """The content of a letter."""
+
+    answers: Sequence[Message]
+    attachments: Mapping[str, bytes] = {}  # by file id; other files are only named
+    is_verified: bool = False  # whether the address is known to be the customer's
+    questions: Sequence[Message] = ()  # the customer's messages before the answers
+    asks_for_rating: bool = False
+
+
+class _Block(NamedTuple):
+    """A paragraph in both formats."""
+
+    text: str
+    html: str
+
+
+def build_answer_email(
+    letter: Letter,
+    *,
+    sender: str,
+    to: str,
+    t: Translator,
+    branding: Branding,
+    links: LetterLinks,
+    message_id: str,
+) -> EmailMessage:
+    """Build the e-mail; ``sender`` and ``to`` must already be encoded with `smtp_address`."""
+    shop = name = branding.display_name(t)
+    agent, *others = {answer.agent for answer in letter.answers}
+    if agent and agent != shop and not others:
+        name = one_line(t("answer_mail.from", agent=agent, name=shop))
+    subject = t("answer_mail.subject", name=inline(shop, t.direction))
+    mail = new_mail(name, sender, to, subject, message_id)
+    offer_unsubscribe(mail, links.one_click_unsubscribe)
+    blocks = list(_Writer(letter, t, branding, links).write())
+    mail.set_content("\n\n".join(block.text for block in blocks) + "\n")
+    markup = "\n".join(block.html for block in blocks)
+    page = _HTML.format(language=t.language, direction=t.direction, blocks=markup)
+    mail.add_alternative(page, subtype="html")
+    for file in (answer.file for answer in letter.answers if answer.file):
+        if (content := letter.attachments.get(file.id)) is not None:
+            maintype, _, subtype = file.type.partition("/")
+            # Python would decode a name such as ``=?utf-8?q?=0A?=`` to a line break.
+            filename = one_line(file.name).replace("=?", "=_")
+            mail.add_attachment(content, maintype=maintype, subtype=subtype, filename=filename)
+    return mail
+
+
+class _Writer:
+    """Produces the paragraphs of a letter."""
+
+    def __init__(self, letter: Letter, t: Translator, branding: Branding, links: LetterLinks):
+        self._letter, self._t, self._branding, self._links = letter, t, branding, links
+        colour = branding.colour or DEFAULT_COLOUR
+        self._link_style = f"color:{html.escape(colour) if is_dark(colour) else 'inherit'}"
+
+    def write(self) -> Iterator[_Block]:
+        letter, t = self._letter, self._t
+        if t.is_replaced("answer_mail.intro") or not any(map(_caption, letter.answers)):
+            yield _paragraph([self._line(t("answer_mail.intro"))])
+        groups = [list(group) for _, group in itertools.groupby(letter.answers, _signer)]
+        for group in groups:
+            for answer in group:
+                yield from self._answer(answer)
+            yield from self._signature(group[0], is_last=group is groups[-1])
+        yield _Block("--", _RULE)
+        if letter.asks_for_rating:
+            yield self._thumbs()
+        yield self._footer()
+        if letter.is_verified and letter.questions:
+            yield self._questions()
+
+    def _answer(self, answer: Message) -> Iterator[_Block]:
+        t, text = self._t, _caption(answer)
+        if text and answer.formatted:
+            plain = directed_text(formatted_text.to_text(text))
+            yield _paragraph([_Block(plain, formatted_text.to_html(text))])
+        elif text:
+            yield _paragraph([_Block(directed_text(text), lines_to_html(text))])
+        if (file := answer.file) is None:
+            return
+        name = inline(file.name, t.direction)
+        if file.id not in self._letter.attachments:
+            yield _paragraph([self._link(t("answer_mail.file", name=name), self._links.open)])
+        elif not text:
+            yield _paragraph([self._line(name)])
+
+    def _signature(self, answer: Message, *, is_last: bool) -> Iterator[_Block]:
+        t, website = self._t, self._branding.website
+        shop = inline(self._branding.display_name(t), t.direction)
+        author = inline(answer.agent or "", t.direction) or shop
+        if answer.version:
+            author = t("answer_mail.edited", author=author)
+        lines = [] if is_last and author == shop else [self._line(author)]
+        if is_last:
+            lines.append(self._link(shop, website) if website else self._line(shop))
+        yield _paragraph(lines)
+
+    def _thumbs(self) -> _Block:
+        thumbs = [
+            self._link(f"{sign} {self._t(key)}", self._rating_url(rating), _THUMB_STYLE)
+            for rating, (sign, key) in _THUMBS.items()
+        ]
+        row = _Block("\n".join(one.text for one in thumbs), " ".join(one.html for one in thumbs))
+        return _paragraph([self._line(self._t("answer_mail.rate")), row])
+
+    def _rating_url(self, rating: Rating) -> str:
+        return f"{self._links.open}&rating={rating}&seq={self._letter.answers[-1].seq}"
+
+    def _footer(self) -> _Block:
+        t, links = self._t, self._links
+        chat = [self._line(t("answer_mail.note")), self._link(t("answer_mail.open"), links.open)]
+        stop = [self._link(t("mail.stop"), links.unsubscribe, "color:inherit")]
+        if not self._letter.is_verified:
+            stop.insert(0, self._line(t("answer_mail.why")))
+        return _paragraph([_join(chat, " ", " "), _join(stop, " ", " ")], _SMALL_STYLE)
+
+    def _questions(self) -> _Block:
+        side = "right" if self._t.direction == "rtl" else "left"
+        text = "\n".join(_truncate(question.msg) for question in self._letter.questions)
+        title = self._line(self._t("answer_mail.question"))
+        quote = _Block(
+            "\n".join(f"> {line}" for line in directed_text(text).splitlines()),
+            f'<blockquote style="margin:4px 0;padding:0 12px;border-{side}:2px solid #e3e5ea">'
+            f"{lines_to_html(text)}</blockquote>",
+        )
+        return _paragraph([_join([title, quote], "\n", "")], _SMALL_STYLE)
+
+    @staticmethod
+    def _line(text: str) -> _Block:
+        return _Block(text, line_to_html(text))
+
+    def _link(self, text: str, url: str, style: str = "") -> _Block:
+        style = style or self._link_style
+        markup = _LINK.format(url=html.escape(url), style=style, text=line_to_html(text))
+        return _Block(f"{text}: {url}", markup)
+
+
+def _join(blocks: Sequence[_Block], in_text: str, in_html: str) -> _Block:
+    return _Block(in_text.join(b.text for b in blocks), in_html.join(b.html for b in blocks))
+
+
+def _paragraph(lines: Sequence[_Block], style: str = "") -> _Block:
+    text, markup = _join(lines, "\n", "<br>")
+    return _Block(text, _BLOCK.format(style=style, markup=markup))
+
+
+def _signer(answer: Message) -> tuple[str | None, bool]:
+    return answer.agent, bool(answer.version)
+
+
+def _caption(answer: Message) -> str:
+    """Return an answer's text. That of a file without a caption is the file's name."""
+    return "" if answer.file and answer.msg == answer.file.name else _truncate(answer.msg)
+
+
+def _truncate(text: str) -> str:
+    return text if len(text) <= MAX_CHARS else f"{text[:MAX_CHARS]}…"

@@ -1,0 +1,47 @@
+"""The rating that a customer gives through the thumbs in an e-mail."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import msgspec
+
+from zmqchat.protocol.cases import Rating
+from zmqchat.protocol.client_events import MAX_NUMBER, Rate
+from zmqchat.protocol.event_decoder import validate_rate
+from zmqchat.store.cases import cases
+from zmqchat.web.api.auth.sign_in import AuthHandler
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.operations import operation
+
+
+class MailRating(msgspec.Struct):
+    """A rating, with the token from the e-mail's link and the seq of the e-mail's last answer."""
+
+    mail: str
+    seq: Annotated[int, msgspec.Meta(ge=1, le=MAX_NUMBER)]
+    rating: Rating
+    msg: str = ""
+
+
+class MailRatingHandler(AuthHandler):
+    """Rates a conversation without opening it."""
+
+    @operation(
+        "/api/mail/rating",
+        Right.ANYBODY,
+        "Rate a conversation with the link from an e-mail",
+        request=MailRating,
+        response=None,
+        accounts_only=True,
+    )
+    async def post(self) -> None:
+        """It is `forbidden` if the conversation is open again, or has a later answer."""
+        body, services = self.parse_body(MailRating), self.services
+        rate = validate_rate(Rate(body.rating, body.msg))
+        customer = (await self.sign_ins.check_mail_link(body.mail, self.request)).identity.user
+        services.limiter.requests.check_customer_update(customer)
+        comment = services.store.mask(rate.msg)
+        change = await services.store.write(cases.rate, customer, rate.rating, comment, body.seq)
+        services.chat.cases.publish(customer, *change)
+        self.respond(None)
