@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from urllib.parse import urlsplit
 
 import pytest
@@ -9,11 +10,16 @@ from playwright.sync_api import expect
 
 from tests.outbound.smtp_server import text_of
 from tests.pages.mail.server import links_in, mail_section
+from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.pages import CustomerPage
 from tests.support.processes import wait_until
 from tests.web.world import signed
+from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.protocol.tokens import Purpose, Tokens
+from zmqchat.store.cases import cases
+from zmqchat.store.cases.case_events import Close
 from zmqchat.store.db import nodes
+from zmqchat.store.messages import customer_profile
 from zmqchat.store.models import EventTable
 from zmqchat.store.notifications import alert_preferences
 
@@ -53,7 +59,7 @@ def test_reply_is_mailed_to_a_customer_who_left(windows, start_cluster, mail_ser
     (letter,) = mail_server.mails
     text = text_of(letter)
     assert letter["To"] == "zoe@example.com"
-    assert "Anna:\nIt left today.\n\nAnna:\nIt comes tomorrow." in text
+    assert text.startswith("It left today.\n\nIt comes tomorrow.\n\nAnna\n")
     assert "Where is my order?" not in text
     opening, stopping = links_in(letter)
 
@@ -62,7 +68,8 @@ def test_reply_is_mailed_to_a_customer_who_left(windows, start_cluster, mail_ser
     assert stranger.texts() == []
     page = stranger.page
     page.goto(opening)
-    page.get_by_role("button", name="Open the conversation").click()
+    page.get_by_label("Remember me on this device").check()
+    page.get_by_role("button", name="Continue", exact=True).click()
     page.get_by_role("button", name="Open this one", exact=True).click()
     opened = CustomerPage(page)
     for said in ("Where is my order?", "It left today.", "It comes tomorrow."):
@@ -73,8 +80,8 @@ def test_reply_is_mailed_to_a_customer_who_left(windows, start_cluster, mail_ser
     page.close()
 
     page = windows.page(stopping)
-    page.get_by_role("button", name="No more e-mails").click()
-    expect(page.get_by_role("status")).to_contain_text("to this address any more")
+    page.get_by_role("button", name="Stop these e-mails").click()
+    expect(page.locator("#result")).to_contain_text("to this address any more")
     reply_when_offline("You are welcome.")
 
     def waiting() -> int:
@@ -94,6 +101,63 @@ def test_agent_turns_off_alert_mails(windows, staff):
         page = windows.page(f"{staff.urls[0]}/mail#stop-alerts={token}")
         expect(page.get_by_role("heading")).to_have_text("Alerts by e-mail")
         assert alert_preferences.get(transactions.database, anna).email
-        page.get_by_role("button", name="No more e-mails").click()
-        expect(page.get_by_role("status")).to_contain_text("Alert e-mails are off")
+        page.get_by_role("button", name="Stop these e-mails").click()
+        expect(page.locator("#result")).to_contain_text("Alert e-mails are off")
         assert not alert_preferences.get(transactions.database, anna).email
+
+
+def rating_link(staff, user, **claims):
+    with staff.transactions() as transactions:
+        tokens = Tokens(nodes.cluster_secret(transactions), "test")
+    token = signed(tokens, Purpose.MAIL, sub=user, **claims)
+    return f"{staff.urls[0]}/mail#open={token}&rating=bad&seq=1"
+
+
+def test_a_thumb_counts_after_send_and_the_conversation_stays_in_its_tab(windows, staff):
+    ina = windows.peers.customer(staff.urls[0], "Ina Peak", "Where is my order?")
+    with staff.transactions() as transactions:
+        cases.act(transactions, ina.user, Close(("anna", "Anna")))
+        page = windows.page(rating_link(staff, ina.user))
+        expect(page.get_by_role("button", name="Not really", pressed=True)).to_be_visible()
+        is_accessible(page)
+        page.get_by_role("button", name="It helped").click()
+        page.get_by_role("textbox").fill("Quick!")
+        assert cases.find_rating(transactions.database, ina.user) is None
+        page.get_by_role("button", name="Send").click()
+        expect(page.locator("#result")).to_contain_text("We have your comment")
+        rating = cases.find_rating(transactions.database, ina.user)
+        assert (rating.kind, rating.msg) == ("good", "Quick!")
+    ina.close()
+    page.get_by_role("button", name="Open the conversation").click()
+    is_accessible(page)
+    page.get_by_role("button", name="Continue", exact=True).click()
+    CustomerPage(page).sees("Where is my order?")
+    page.reload()
+    CustomerPage(page).sees("Where is my order?")
+    assert page.evaluate("localStorage.getItem('zmqchat-identity')") is None
+    assert page.context.cookies() == []
+
+
+def test_an_expired_link_leads_to_the_chat(windows, staff):
+    windows.expected_error = re.compile("status of 401")
+    page = windows.page(rating_link(staff, "v-0123456789abcdef", exp=1))
+    page.get_by_role("button", name="Send").click()
+    expect(page.get_by_role("heading", name="This link has expired")).to_be_focused()
+    page.get_by_role("button", name="Continue in the chat").click()
+    expect(CustomerPage(page).box).to_be_visible()
+
+
+def test_the_browser_that_entered_an_address_verifies_it(windows, mailing_staff):
+    customer = windows.customer(mailing_staff.urls[0])
+    customer.say("hello from Ina")
+    page, user = customer.page, customer.identity["user"]
+    page.locator("#reach-email").fill("ina@example.com")
+    page.keyboard.press("Enter")
+    expect(page.locator("#reach-email")).to_be_hidden()
+    with mailing_staff.transactions() as transactions:
+        key = customer_profile.address_key(transactions.erased_names.hash_name, "ina@example.com")
+        page.goto(rating_link(mailing_staff, user, jti=key).partition("&")[0])
+        page.get_by_role("button", name="Continue", exact=True).click()
+        customer.sees("hello from Ina")
+        (address,) = list_addresses(*customer_profile.find_with_edits(transactions.database, user))
+    assert address.verified

@@ -1,83 +1,166 @@
 /**
  * The landing page for links in e-mails. Nothing happens until a button is pressed, because mail
  * scanners open every link.
+ *
+ * The fragment holds the token: "open" continues a conversation, or rates it if there is also a
+ * "rating"; "stop" unsubscribes a customer, and "stop-alerts" an agent.
+ *
+ * @typedef {import("../ui/i18n.js").Key} Key
  */
 
 import { applySiteSettings } from "../customer/appearance.js";
-import { storeIdentity, loadIdentity } from "../customer/visitor.js";
+import { loadIdentity, storeIdentity, storeTabIdentity } from "../customer/visitor.js";
 import { chatUrl } from "../customer/site-identity.js";
+import { site } from "../customer/site-settings.js";
 import { clearLocalData } from "../compose/clear-local-data.js";
+import { loadAddressProof } from "../net/address-proof.js";
 import { describeError } from "../net/failures.js";
 import { NO_AUTH, Refused, sendRequest } from "../net/rest.js";
-import { byId } from "../ui/dom.js";
+import { byId, metaContent } from "../ui/dom.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { t } from "../ui/i18n.js";
 
-// There are three link types: "open" continues a conversation, "stop" unsubscribes a customer, and
-// "stop-alerts" unsubscribes an agent.
-const LINK_PATTERN = /^#(open|stop|stop-alerts)=(.+)$/;
+const link = new URLSearchParams(location.hash.slice(1));
+const isForAgent = link.has("stop-alerts");
+const mail = link.get("open");
+const website = byId("website", HTMLAnchorElement);
+let rating = link.get("rating");
 
-const [, linkType = "", token] = LINK_PATTERN.exec(location.hash) ?? [];
-if (linkType !== "stop-alerts") applySiteSettings();
-if (linkType === "open") showForm("open", openConversation);
-else if (linkType === "stop") showForm("stop", () => unsubscribe("stopped"));
-else if (linkType === "stop-alerts") showAlertsForm();
-else byId("unusable", HTMLElement).hidden = false;
+addEventListener("hashchange", () => location.reload());
+if (isForAgent) showAlertsTitle();
+else applySiteSettings();
+website.hidden = isForAgent || !website.getAttribute("href");
+byId("open-title", HTMLElement).textContent = site.name
+  ? t("mail.heading", { name: site.name })
+  : t("mail.title");
 
-/** Continue the conversation in this browser. */
+onSubmit("open", openConversation);
+onSubmit("rate", sendRating);
+onSubmit("stop", () => unsubscribe("stop", "mail.stopped"));
+onSubmit("stop-alerts", () => unsubscribe("stop-alerts", "mail.alerts_stopped"));
+for (const choice of ["good", "bad"]) {
+  byId(`rate-${choice}`, HTMLElement).addEventListener("click", () => choose(choice));
+}
+for (const button of document.querySelectorAll(".to-open")) {
+  button.addEventListener("click", () => showStep("open"));
+}
+// Where only a site's users can chat, they must sign in there.
+const isOnSite = metaContent("zmqchat-identity") === "required" && !website.hidden;
+byId("result-chat", HTMLElement).addEventListener("click", () => {
+  location.assign(isOnSite ? website.href : `/${location.search}`);
+});
+
+const step = ["open", "stop", "stop-alerts"].find((name) => link.get(name));
+if (!step) showResult("mail.unusable", "chat");
+else if (step === "open" && (rating === "good" || rating === "bad")) {
+  choose(rating);
+  showStep("rate");
+} else showStep(step);
+
+/** Continue the conversation: in this tab, or also after it is closed. */
 async function openConversation() {
-  const { data } = await callOwnNode({ path: "/api/identity", body: { mail: token } });
+  const { data } = await post("/api/identity", { mail, addressProof: loadAddressProof() });
+  storeTabIdentity(null);
   const user = loadIdentity()?.user;
-  if (user && user !== data.user) {
-    const answers = { yes: t("mail.replace_yes"), no: t("mail.replace_no") };
-    if (!(await confirmDialog(t("mail.replace_question"), answers))) return;
-    clearLocalData(user);
-  }
-  storeIdentity(data);
+  if (user === data.user || byId("remember", HTMLInputElement).checked) {
+    if (user && user !== data.user) {
+      const answers = { yes: t("mail.replace_yes"), no: t("mail.replace_no") };
+      if (!(await confirmDialog(t("mail.replace_question"), answers))) return;
+      clearLocalData(user);
+    }
+    storeIdentity(data);
+  } else storeTabIdentity(data);
   location.replace(chatUrl(data.user));
 }
 
-/** Show the unsubscribe form for agents, which needs a different page title. */
-function showAlertsForm() {
+/** @param {string} choice */
+function choose(choice) {
+  rating = choice;
+  const isBad = choice === "bad";
+  byId("rate-title", HTMLElement).textContent = t(isBad ? "mail.sorry" : "mail.rate");
+  byId("rate-good", HTMLElement).setAttribute("aria-pressed", String(!isBad));
+  byId("rate-bad", HTMLElement).setAttribute("aria-pressed", String(isBad));
+  const comment = byId("comment", HTMLTextAreaElement);
+  comment.placeholder = t(isBad ? "rating.comment_bad" : "rating.comment");
+  comment.setAttribute("aria-label", comment.placeholder);
+}
+
+async function sendRating() {
+  const msg = byId("comment", HTMLTextAreaElement).value.trim();
+  try {
+    await post("/api/mail/rating", { mail, seq: Number(link.get("seq")), rating, msg });
+    showResult(msg ? "rating.sent" : "rating.thanks", "open");
+  } catch (error) {
+    if (!(error instanceof Refused && error.code === "forbidden")) throw error;
+    showResult("mail.unusable", "open"); // the conversation has continued
+  }
+}
+
+function showAlertsTitle() {
   for (const title of document.querySelectorAll("title,h1")) {
     title.setAttribute("data-i18n", "mail.alerts_title");
     title.textContent = t("mail.alerts_title");
   }
-  showForm("stop-alerts", () => unsubscribe("alerts-stopped"));
-}
-
-/** @param {string} confirmationId the element that replaces the form */
-async function unsubscribe(confirmationId) {
-  await callOwnNode({ path: `/api/mail/${linkType}`, query: { token }, body: {} });
-  byId(linkType, HTMLElement).hidden = true;
-  byId(confirmationId, HTMLElement).hidden = false;
 }
 
 /**
- * Show a form that runs an action and reports its errors.
+ * @param {string} name
+ * @param {Key} confirmation
+ */
+async function unsubscribe(name, confirmation) {
+  await post(`/api/mail/${name}`, {}, { token: link.get(name) ?? "" });
+  showResult(confirmation);
+}
+
+/** @param {string} id */
+function showStep(id) {
+  for (const one of document.querySelectorAll(".step")) one.toggleAttribute("hidden", one.id !== id);
+  if (id !== "rate") byId(id, HTMLElement).querySelector("button")?.focus();
+}
+
+/**
+ * @param {Key} text
+ * @param {"open" | "chat"} [next] the way on: this conversation, or the chat without the link
+ */
+function showResult(text, next) {
+  const title = byId("result-title", HTMLElement);
+  title.textContent = t(text);
+  byId("result-open", HTMLElement).hidden = next !== "open";
+  byId("result-chat", HTMLElement).hidden = next !== "chat" || isForAgent;
+  showStep("result");
+  title.focus();
+}
+
+/**
+ * Let a form run an action and report its errors.
  * @param {string} id
  * @param {() => Promise<void>} action
  */
-function showForm(id, action) {
+function onSubmit(id, action) {
   const form = byId(id, HTMLFormElement);
-  const button = /** @type {HTMLButtonElement} */ (form.querySelector("button"));
-  form.hidden = false;
-  button.focus();
+  const problem = byId(`${id}-problem`, HTMLElement);
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
-    button.disabled = true;
+    if (form.hasAttribute("aria-busy")) return;
+    form.setAttribute("aria-busy", "true");
+    problem.textContent = "";
     try {
       await action();
     } catch (error) {
-      const isExpired = error instanceof Refused && error.code === "unauthenticated";
-      const text = isExpired ? t("mail.unusable") : describeError(error);
-      byId(`${id}-problem`, HTMLElement).textContent = text;
+      const code = error instanceof Refused ? error.code : "";
+      if (code === "unauthenticated") showResult("mail.unusable", "chat");
+      else if (code === "erased") showResult("name.chat_lost", "chat");
+      else problem.textContent = describeError(error);
     }
-    button.disabled = false;
+    form.removeAttribute("aria-busy");
   });
 }
 
-/** @param {import("../net/rest.js").RestRequest} request */
-function callOwnNode(request) {
-  return sendRequest(location.origin, request, NO_AUTH);
+/**
+ * @param {string} path
+ * @param {object} body
+ * @param {Record<string, string>} [query]
+ */
+function post(path, body, query) {
+  return sendRequest(location.origin, { path, body, query }, NO_AUTH);
 }

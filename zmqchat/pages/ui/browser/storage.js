@@ -102,3 +102,5 @@ class SafeStorage {
 
 export const tabStorage = new SafeStorage(() => sessionStorage);
 export const browserStorage = new SafeStorage(() => localStorage);
+/** Like `browserStorage`, but never delegated. */
+export const originStorage = new SafeStorage(() => localStorage);
