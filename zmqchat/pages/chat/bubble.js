@@ -39,6 +39,8 @@
  * @property {boolean} isRead whether this user sent it, and the other side has read it
  * @property {string} status delivery status text
  * @property {"warning" | "alarm"} [tone] set if the status reports a problem
+ * @property {string} [icon] the name of the status's icon
+ * @property {{action: string, label: string}} [remedy] a button after the status
  * @property {string} clientId "" once the message is stored
  * @property {number | null} afterSeq for an unsent message, the seq of the message above it; null
  *   to show the unsent message last
@@ -268,7 +270,8 @@ export function updateBubble(bubble, entry, isGrouped) {
   else status.removeAttribute("role");
   setText(status, entry.status);
   status.dataset.tone = entry.tone ?? "";
-  showActions(findChild(bubble, ".foot"), getActions(entry));
+  status.dataset.icon = entry.icon ?? "";
+  showActions(findChild(bubble, ".foot"), getActions(entry), entry.remedy?.label);
   if (entry.attachment) updateAttachment(findChild(bubble, ".attachment"), entry.attachment);
 }
 
@@ -304,9 +307,9 @@ function showQuote(paragraph, { quote, text }) {
 }
 
 /** @param {Entry} entry */
-function getActions({ hasHistory, withdrawn, state }) {
-  if (hasHistory) return [withdrawn ? "original" : "edited"];
-  return ACTIONS_BY_STATE[state] ?? [];
+function getActions({ hasHistory, withdrawn, state, remedy }) {
+  const actions = hasHistory ? [withdrawn ? "original" : "edited"] : (ACTIONS_BY_STATE[state] ?? []);
+  return remedy ? [remedy.action, ...actions] : actions;
 }
 
 /**
@@ -324,23 +327,26 @@ const renderKeys = new WeakMap();
 function renderKey(entry, isGrouped) {
   const { account, author, isFromDesk, clientId, date, status, isOwn, isRead, seq, state } = entry;
   const values = [isFromDesk, isOwn, isRead, isGrouped, seq, +date, entry.picture, entry.version];
+  const receipt = [status, entry.remedy?.action];
   if (entry.quote) values.push(...Object.values(entry.quote));
-  return [currentLanguage(), state, clientId, account, author, status, ...values].join("\n");
+  return [currentLanguage(), state, clientId, account, author, receipt, ...values].join("\n");
 }
 
 /**
  * Show one button per action. Buttons are created on demand, because most messages need none.
  * @param {HTMLElement} footer
  * @param {readonly string[]} actions
+ * @param {string} [remedyLabel]
  */
-function showActions(footer, actions) {
+function showActions(footer, actions, remedyLabel = "") {
   const existing = [...footer.querySelectorAll("button")];
   if (existing.map(({ dataset }) => dataset.action).join() !== actions.join()) {
     for (const button of existing) button.remove();
     footer.append(...actions.map(makeActionButton));
   }
   for (const button of footer.querySelectorAll("button")) {
-    setText(button, t(ACTION_LABELS[button.dataset.action ?? ""]));
+    const key = ACTION_LABELS[button.dataset.action ?? ""];
+    setText(button, key ? t(key) : remedyLabel);
   }
 }
 

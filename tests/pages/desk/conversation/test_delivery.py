@@ -16,35 +16,44 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
 def test_the_desk_follows_an_answer(windows, mail_server, start_cluster, tmp_path):
-    staff = start_cluster(mail=mail_section(mail_server, tmp_path, after_s=1))
+    staff = start_cluster(mail=mail_section(mail_server, tmp_path))
     ina = windows.peers.customer(staff.urls[0], "Ina Peak", "Where is my order?")
     desk = staff.desk(windows, staff.hire("Anna"))
     desk.select("Ina Peak")
     outlook = desk.page.locator("#outlook")
     expect(outlook).to_contain_text("is here and sees it at once")
     ina.close()
-    expect(outlook).to_contain_text("Has left, no address. Sees it only on the next visit.")
+    expect(outlook).to_contain_text("Has left, no address. Sees it only on the next visit")
     desk.say("On its way")
     receipt = desk.bubble("On its way").locator(".note")
     expect(receipt).to_have_text("Not read yet")
 
-    mail_server.resume.clear()
     desk.page.locator("#customer-email-edit").click()
     desk.page.keyboard.insert_text("ina@example.com")
     desk.page.keyboard.press("Enter")
-    expect(outlook).to_contain_text(re.compile("Goes by e-mail to .?ina@example.com"))
+    expect(outlook).to_contain_text("has left. Goes by e-mail if unread for")
     expect(receipt).to_contain_text("e-mail follows at")
-    mail_server.resume.set()
+    mail_server.refusal_of_recipient = "552 5.2.2 full"
+    outlook.get_by_role("button", name="E-mail it now").click()
+    expect(receipt).to_contain_text(re.compile("Could not be delivered: .?mailbox full"))
+    mail_server.refusal_of_recipient = ""
+    desk.bubble("On its way").get_by_role("button", name="Try again").click()
     expect(receipt).to_contain_text("E-mailed")
 
-    bounce = delivery_states.DeliveryResult(2, DeliveryState.FAILED, "no_such_address", attempt=1)
+    expect(outlook).to_contain_text(re.compile("Goes at once to .?ina@example.com"))
+    desk.say("Tomorrow")
+    wait_until(lambda: len(mail_server.mails) == 2, "a mail", state=lambda: mail_server.mails)
+    receipt = desk.bubble("Tomorrow").locator(".note")
+    expect(receipt).to_contain_text("E-mailed")
+
+    bounce = delivery_states.DeliveryResult(3, DeliveryState.FAILED, "no_such_address", attempt=1)
     with staff.transactions() as transactions:  # no frame announces this
         delivery_states.record(transactions, ina.user, "email", [bounce])
     expect(receipt).to_contain_text(re.compile("Could not be delivered: .?no such address"))
     expect(desk.page.locator("#log")).to_contain_text("Waiting again")
     expect(outlook).to_contain_text("the address does not exist")
     is_accessible(desk.page)
-    outlook.get_by_role("button").click()
+    desk.bubble("Tomorrow").get_by_role("button", name="Change the address").click()
     expect(desk.page.locator("#customer input")).to_be_focused()
 
 

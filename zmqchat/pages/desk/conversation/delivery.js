@@ -19,14 +19,16 @@
  * @property {number[]} queued
  * @property {string | null} dueTime
  *
- * @typedef {Pick<Entry, "status" | "tone">} Receipt
+ * @typedef {Pick<Entry, "status" | "tone" | "icon" | "remedy">} Receipt
  */
 
 import { serverNow } from "../../ui/browser/clock.js";
 import { byId, make } from "../../ui/dom.js";
 import { conversationPath } from "../../net/api.js";
 import { CoalescedLoad } from "../../net/coalesced-load.js";
-import { nullIfNotFound } from "../../net/rest.js";
+import { describeError } from "../../net/failures.js";
+import { nullIfNotFound, rethrowUnexpected } from "../../net/rest.js";
+import { showError } from "../../ui/toasts.js";
 import { currentLocale, dateFormatter, t } from "../../ui/i18n.js";
 
 /** @type {Readonly<Record<string, Key>>} why no e-mail is sent, by status */
@@ -44,6 +46,8 @@ const REASONS = Object.freeze({
   mailbox_full: "delivery.mailbox_full",
   unavailable: "delivery.unavailable",
 });
+
+const SENDING_STATUSES = ["ready", "bad_address", "failing"];
 
 const formatClock = dateFormatter({ timeStyle: "short" });
 const formatDateTime = dateFormatter({ dateStyle: "medium", timeStyle: "short" });
@@ -64,6 +68,9 @@ export class DeliveryStatus {
   #mail = null;
   /** @type {Map<number, DeliveryReport>} by seq */
   #reports = new Map();
+  /** @type {Set<string>} the conversations whose answers are e-mailed without the delay */
+  #atOnce = new Set();
+  #editAddress = () => {};
   #loader = new CoalescedLoad(() => this.#load());
 
   /**
@@ -73,6 +80,13 @@ export class DeliveryStatus {
   constructor(api, onLoaded) {
     this.#api = api;
     this.#onLoaded = onLoaded;
+    byId("log", HTMLElement).addEventListener("click", ({ target }) => {
+      const { action } = /** @type {HTMLElement} */ (target).dataset;
+      if (action === "change-address") this.#editAddress();
+      if (action !== "mail-again" || this.#conversation === null) return;
+      focusField();
+      this.#sendNow(this.#conversation, true);
+    });
   }
 
   /**
@@ -87,6 +101,7 @@ export class DeliveryStatus {
       this.#line.replaceChildren(); // the last customer may have been erased
     }
     [this.#conversation, this.#isOnline] = [conversation, isOnline];
+    if (isOnline) this.#atOnce.delete(conversation ?? "");
     await this.#loader.request();
   }
 
@@ -97,7 +112,8 @@ export class DeliveryStatus {
 
   /** @param {string} conversation one with a new or edited answer, which may await an e-mail */
   async onAnswer(conversation) {
-    if (!this.#isOnline) await this.reload(conversation);
+    if (this.#atOnce.has(conversation)) await this.#sendNow(conversation, false);
+    else if (!this.#isOnline) await this.reload(conversation);
   }
 
   /**
@@ -105,6 +121,7 @@ export class DeliveryStatus {
    * @param {CustomerDetails} details
    */
   showOutlook(name, details) {
+    this.#editAddress = () => details.editEmail();
     const line = make("span", "", ...this.#describeOutlook(name, details));
     if (!line.isEqualNode(this.#line.firstChild)) this.#line.replaceChildren(line);
   }
@@ -118,7 +135,9 @@ export class DeliveryStatus {
     const isCurrent = conversation === this.#conversation;
     let next = "";
     for (const entry of entries.filter(({ isOwn }) => isOwn).reverse()) {
-      const receipt = entry.isRead ? { status: t("message.read") } : this.#describe(entry, isCurrent);
+      const receipt = entry.isRead
+        ? { status: t("message.read"), icon: "read" }
+        : this.#describe(entry, isCurrent);
       if (receipt.status !== next) Object.assign(entry, receipt);
       next = receipt.status;
     }
@@ -134,22 +153,47 @@ export class DeliveryStatus {
     if (this.#mail === null) return [];
     const { status, address, afterS } = this.#mail;
     if (status === "ready") {
-      return [t("delivery.by_mail", { email: address, time: formatDelay(afterS) })];
+      const isAtOnce = this.#atOnce.has(this.#conversation ?? "");
+      const text = isAtOnce
+        ? t("delivery.at_once", { email: address })
+        : t("delivery.by_mail", { name, time: formatDelay(afterS) });
+      const label = t(isAtOnce ? "message.cancel" : "delivery.now");
+      return [text, " ", makeButton(label, () => this.#toggleAtOnce())];
+    }
+    const email = status === "no_address" ? details.offeredEmail : "";
+    if (email) {
+      const use = makeButton(t("customer.use_email"), () => details.useOfferedEmail());
+      return [t("delivery.left"), " ", t("customer.wrote_email", { email }), " ", use];
     }
     const obstacle = make("strong", "", t(OBSTACLES[status] ?? "delivery.failing"));
     const outcome = t(status === "failing" ? "delivery.delayed" : "delivery.next_visit");
-    const email = status === "no_address" ? details.offeredEmail : "";
-    if (email) {
-      const use = makeButton(t("customer.use_email"), () => {
-        byId("text", HTMLElement).focus(); // the button is about to disappear
-        details.useOfferedEmail();
-      });
-      return [obstacle, " ", t("customer.wrote_email", { email }), " ", use];
-    }
-    if (status === "bad_address") {
-      return [obstacle, " ", makeButton(t("customer.edit_email"), () => details.editEmail())];
-    }
     return [obstacle, " ", outcome, ...(status === "off" ? [" ", makeMailLink(address)] : [])];
+  }
+
+  /** Start or stop e-mailing the open conversation's answers at once, also the queued ones. */
+  #toggleAtOnce() {
+    const conversation = this.#conversation ?? "";
+    if (!this.#atOnce.delete(conversation)) {
+      this.#atOnce.add(conversation);
+      this.#sendNow(conversation, false);
+    }
+    this.#onLoaded();
+  }
+
+  /**
+   * @param {string} conversation
+   * @param {boolean} again whether to include answers that failed or were not confirmed
+   */
+  async #sendNow(conversation, again) {
+    try {
+      await this.#api.request({ path: deliveryPath(conversation), body: { again } });
+      await this.reload(conversation);
+    } catch (error) {
+      rethrowUnexpected(error);
+      this.#atOnce.delete(conversation);
+      showError(describeError(error));
+      this.#onLoaded();
+    }
   }
 
   /**
@@ -166,24 +210,38 @@ export class DeliveryStatus {
     }
     if (mail?.status === "ready" && !this.#isOnline) {
       const dueAt = Math.max(Date.parse(mail.dueTime ?? ""), serverNow());
-      return { status: t("delivery.follows", { time: formatTime(new Date(dueAt)) }) };
+      return { status: t("delivery.follows", { time: formatTime(new Date(dueAt)) }), icon: "unread" };
     }
     switch (report?.state) {
       case "sent":
-        return { status: t("delivery.sent", { time: formatTime(new Date(report.time)) }) };
+        return { status: t("delivery.sent", { time: formatTime(new Date(report.time)) }), icon: "mailed" };
       case "unknown":
-        return { status: t("delivery.unknown"), tone: "warning" };
-      case "failed":
-        return { status: t("delivery.failed", { reason }), tone: "alarm" };
+        return { status: t("delivery.unknown"), tone: "warning", remedy: this.#findRemedy(report) };
+      case "failed": {
+        const remedy = this.#findRemedy(report);
+        return { status: t("delivery.failed", { reason }), tone: "alarm", icon: "failed", remedy };
+      }
       default:
-        return { status: t("delivery.unread") };
+        return { status: t("delivery.unread"), icon: "unread" };
     }
+  }
+
+  /**
+   * @param {DeliveryReport} report of an answer that has not arrived, or may not have
+   * @returns {Receipt["remedy"]}
+   */
+  #findRemedy({ state, reason }) {
+    if (reason === "no_such_address") {
+      return { action: "change-address", label: t("delivery.change_address") };
+    }
+    if (this.#isOnline || !SENDING_STATUSES.includes(this.#mail?.status ?? "")) return undefined;
+    return { action: "mail-again", label: t(state === "failed" ? "message.retry" : "delivery.send_again") };
   }
 
   async #load() {
     const conversation = this.#conversation;
     if (conversation === null) return;
-    const path = `${conversationPath(conversation)}/delivery`;
+    const path = deliveryPath(conversation);
     // Upgrade from 0.3: its nodes lack this route.
     /** @type {{mail: MailOutlook, states: DeliveryReport[]} | undefined} */
     const loaded = (await nullIfNotFound(this.#api.request({ path })))?.data;
@@ -194,6 +252,16 @@ export class DeliveryStatus {
   }
 }
 
+/** @param {string} conversation */
+function deliveryPath(conversation) {
+  return `${conversationPath(conversation)}/delivery`;
+}
+
+/** Call this when a button that is about to disappear is pressed. */
+function focusField() {
+  byId("text", HTMLElement).focus();
+}
+
 /**
  * @param {string} text
  * @param {() => void} onClick
@@ -201,7 +269,10 @@ export class DeliveryStatus {
 function makeButton(text, onClick) {
   const button = make("button", "quiet", text);
   button.type = "button";
-  button.addEventListener("click", onClick);
+  button.addEventListener("click", () => {
+    focusField();
+    onClick();
+  });
   return button;
 }
 
