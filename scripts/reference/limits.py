@@ -11,6 +11,7 @@ from zmqchat.features.replies import queries as replies
 from zmqchat.features.replies.api import MAX_LANGUAGES
 from zmqchat.features.statistics import api as statistics
 from zmqchat.i18n import language_files
+from zmqchat.outbound import letter
 from zmqchat.protocol import (
     client_events,
     customer_profile,
@@ -83,6 +84,9 @@ SECTIONS = {
         "all files of a conversation": f"{_size(_DEFAULTS.file_bytes_per_conversation)}"
         " (`limits.file_bytes_per_conversation`)",
         "file name": f"{_chars(file_types.MAX_FILE_NAME_CHARS)}; a longer one is shortened",
+        "files attached to an e-mail, together": f"{letter.MAX_ATTACHED_BYTES // 10**6} MB;"
+        " further ones are linked",
+        "message in an e-mail": f"{_chars(letter.MAX_CHARS)}; a longer one is shortened",
         "comment of a rating": _size(client_events.MAX_RATING_BYTES),
         "announcement": _size(announcements.MAX_BYTES),
     },

@@ -59,7 +59,7 @@ def write(windows, shop, calls=""):
 
 def has_shop_look(page, title="Wool"):
     expect(page.locator(".head")).to_have_css("background-color", GREEN)
-    expect(page.get_by_role("heading")).to_have_text(title)
+    expect(page.get_by_role("heading", level=1)).to_have_text(title)
 
 
 def test_address_is_asked_once_and_its_mail_opens_the_shops_pages(windows, mailing_shop):
@@ -84,11 +84,12 @@ def test_address_is_asked_once_and_its_mail_opens_the_shops_pages(windows, maili
     wait_until(lambda: user not in online(), "the customer is offline", state=online)
     agent.say("It left today.", to=user)
     wait_until(lambda: office.mails, "a mail", state=lambda: office.refused)
-    opening, stopping = links_in(office.mails[0])
+    _, opening, stopping = links_in(office.mails[0])
     has_shop_look(windows.page(stopping))
     page = windows.page(opening)
     has_shop_look(page)
-    page.get_by_role("button", name="Open the conversation").click()
+    page.get_by_label("Remember me on this device").check()
+    page.get_by_role("button", name="Continue", exact=True).click()
     customer = CustomerPage(page)
     customer.sees("It left today.")
     has_shop_look(page)

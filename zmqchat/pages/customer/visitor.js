@@ -5,6 +5,8 @@
  * The identity is saved in browser storage and also in a cookie set by the node, because Safari
  * clears local storage after seven days without a visit. Cross-site frames have no such cookie.
  *
+ * A link from an e-mail can give one tab an identity of its own, which ends with the tab.
+ *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/credentials.js").Credentials} Credentials
  * @typedef {import("../net/protocol.js").Identity} Identity
@@ -12,9 +14,10 @@
  * @typedef {Pick<Identity, "token" | "user" | "displayName"> & {renewAt: number}} StoredIdentity
  */
 
+import { storeAddressProof } from "../net/address-proof.js";
 import { Refused, rethrowUnexpected, Unreachable } from "../net/rest.js";
 import { metaContent } from "../ui/dom.js";
-import { browserStorage } from "../ui/browser/storage.js";
+import { browserStorage, tabStorage } from "../ui/browser/storage.js";
 
 const IDENTITY_KEY = "zmqchat-identity";
 const SIGNED_OUT_KEY = "zmqchat-identity-dropped"; // if set, the cookie is not restored
@@ -52,7 +55,7 @@ export class VisitorSignIn {
    * Restore the identity from the cookie if storage was cleared. Set the cookie if it is missing.
    */
   async restore() {
-    if (browserStorage.isDelegated) return;
+    if (!usesCookie()) return;
     const hasCookie = metaContent("zmqchat-returns") === "yes";
     if (this.#identity) {
       if (!hasCookie) this.#requestCookie("keep");
@@ -109,7 +112,9 @@ export class VisitorSignIn {
   async forget() {
     this.#identity = null;
     this.#credentials.setBearerToken("");
+    if (hasTabIdentity()) return storeTabIdentity(null);
     browserStorage.set(IDENTITY_KEY, "");
+    storeAddressProof("");
     if (browserStorage.isDelegated) return;
     browserStorage.set(SIGNED_OUT_KEY, "yes");
     await this.#requestCookie("drop");
@@ -134,17 +139,27 @@ export class VisitorSignIn {
    */
   #storeWithCookie(identity) {
     const stored = this.#store(identity);
-    if (!browserStorage.isDelegated) this.#requestCookie("keep");
+    if (usesCookie()) this.#requestCookie("keep");
     return stored;
   }
 
   /** @param {Identity} identity */
   #store(identity) {
-    browserStorage.set(SIGNED_OUT_KEY, "");
+    if (!hasTabIdentity()) browserStorage.set(SIGNED_OUT_KEY, "");
     this.#identity = storeIdentity(identity);
     this.#credentials.setBearerToken(identity.token);
     return this.#identity;
   }
+}
+
+const hasTabIdentity = () => tabStorage.get(IDENTITY_KEY) !== "";
+const usesCookie = () => !browserStorage.isDelegated && !hasTabIdentity();
+const identityStorage = () => (hasTabIdentity() ? tabStorage : browserStorage);
+
+/** @param {Identity | null} identity one for this tab only; null returns to that of the browser */
+export function storeTabIdentity(identity) {
+  if (identity) storeIdentity(identity, tabStorage);
+  else tabStorage.set(IDENTITY_KEY, "");
 }
 
 /**
@@ -152,18 +167,18 @@ export class VisitorSignIn {
  * @param {Identity} identity
  * @returns {StoredIdentity}
  */
-export function storeIdentity({ token, user, displayName, expiresAt }) {
+export function storeIdentity({ token, user, displayName, expiresAt }, storage = identityStorage()) {
   const now = Date.now();
   const renewAt = now + Math.min(RENEW_AFTER_MS, (expiresAt - now) / 2);
   const identity = { token, user, displayName, renewAt };
-  browserStorage.set(IDENTITY_KEY, JSON.stringify(identity));
+  storage.set(IDENTITY_KEY, JSON.stringify(identity));
   return identity;
 }
 
 /** @returns {StoredIdentity | null} */
 export function loadIdentity() {
   try {
-    const { token, user, displayName, renewAt } = JSON.parse(browserStorage.get(IDENTITY_KEY));
+    const { token, user, displayName, renewAt } = JSON.parse(identityStorage().get(IDENTITY_KEY));
     const texts = [token, user, displayName];
     const isValid = texts.every((text) => typeof text === "string" && text !== "");
     return isValid && typeof renewAt === "number" ? { token, user, displayName, renewAt } : null;

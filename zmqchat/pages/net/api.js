@@ -17,6 +17,7 @@
  * @typedef {{heads: Head[], displayNames: Names, hasMore: boolean}} HeadPage
  */
 
+import { storeAddressProof } from "./address-proof.js";
 import { download, filesPath, upload } from "./files.js";
 import {
   NO_AUTH,
@@ -104,7 +105,10 @@ export class Api {
    *   address on record (or ""), and the reason for each ignored field
    */
   async updateCustomer(user, body) {
-    return (await this.#request({ path: `/api/customers/${encodeURIComponent(user)}`, body })).data;
+    const path = `/api/customers/${encodeURIComponent(user)}`;
+    const { data } = await this.#request({ path, body: { ...body, prove: true } });
+    if (data.addressProof) storeAddressProof(data.addressProof);
+    return data;
   }
 
   /**

@@ -41,6 +41,7 @@ class ProfileUpdate(msgspec.Struct):
     # Supplied by the page.
     unverified: RawAttributes | None = msgspec.field(default=None, name="said")
     token: str | None = None  # a site token that carries verified details
+    prove: bool = False  # asks for `addressProof`
 
 
 class ProfileResponse(Details, frozen=True, omit_defaults=True, kw_only=True):
@@ -57,6 +58,8 @@ class ProfileUpdateResult(msgspec.Struct, omit_defaults=True):
     email: str  # "" if there is none
     ignored: list[str] = []  # one reason for each detail that was ignored
     unsubscribed: bool = False  # for customers, only if this conversation was e-mailed there
+    # For a customer who has entered a new address; see `/api/identity`.
+    address_proof: str = msgspec.field(default="", name="addressProof")
 
 
 class CustomerHandler(ApiHandler):
@@ -73,7 +76,8 @@ class CustomerHandler(ApiHandler):
         """Unknown details are omitted.
 
         `addresses` lists each e-mail address once; e-mails go to the first. An address is
-        `verified` only if the site's token has it, with `email_verified: true`. `siteName` is
+        `verified` if the site's token has it with `email_verified: true`, or if the customer has
+        opened the link of an e-mail in the browser that entered it. `siteName` is
         the name of the customer's site, if there are several sites.
         """
         check_is_agent(self.caller)
@@ -117,6 +121,8 @@ class CustomerHandler(ApiHandler):
         With `edit: true`, an agent's `email` and `displayName` are [edits](../agents/customers.md),
         and the response to the customer never has that address. Without it, `email` counts as the
         customer's own, and `displayName` is ignored.
+
+        With `prove: true`, a customer who changes `email` gets an `addressProof`.
         """
         name = await self.checked_conversation(user)
         update, services = self.parse_body(ProfileUpdate), self.services
@@ -151,7 +157,11 @@ class CustomerHandler(ApiHandler):
                 or await store.read(delivery_states.was_sent_since, name, edits.links_revoked_at)
             )
         )
-        self.respond(ProfileUpdateResult(email, ignored, is_unsubscribed))
+        proof, sign_ins = "", services.access.sign_ins
+        is_new = update.email and changes.get("email", "").lower() != before.email.lower()
+        if update.prove and is_new and sign_ins is not None and not self._is_agent:
+            proof = sign_ins.make_address_proof(name, changes["email"])
+        self.respond(ProfileUpdateResult(email, ignored, is_unsubscribed, proof))
 
     def _parse_edit(self, update: ProfileUpdate, email: str | None) -> CustomerEdit | None:
         if not update.edit:
