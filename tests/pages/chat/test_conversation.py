@@ -124,6 +124,7 @@ def test_any_text_is_shown_as_text_and_fits_a_phone(
     desk.sees("w" * 500)
     for page in (customer.page, desk.page):
         page.set_viewport_size(PHONE)
+        page.locator("#text").fill("more")
         expect(page.get_by_role("button", name="Send", exact=True)).to_be_in_viewport(ratio=1)
         assert page.evaluate("document.documentElement.scrollWidth") == PHONE_WIDTH_PX
         assert page.locator("#log").evaluate("log => log.scrollWidth - log.clientWidth") == 0

@@ -53,9 +53,7 @@ def test_an_agent_replies_edits_and_schedules(staff, windows):
     expect(desk.box).to_be_focused()
 
     scheduled = page.locator("#scheduled li")
-    row = page.locator(".action-row")
-    assert row.evaluate("row => row.offsetHeight === row.firstElementChild.offsetHeight")
-    row.get_by_role("button", name="Send later").click()
+    desk.send_with("Send later")
     dialog.get_by_role("option", name="Pick a date").click()
     dialog.get_by_label("Date and time").fill("2020-01-01T09:00")
     keys.press("Enter")

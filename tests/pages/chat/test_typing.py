@@ -20,8 +20,8 @@ FORGOTTEN_MS = 6000
 REPEATED_MS = 4000
 
 
-def test_typing_and_viewing_are_shown_to_the_others(windows: Windows, staff: Staff) -> None:
-    """Typing shows until the message arrives. Agents on two nodes also see who else looks on."""
+def test_typing_is_shown_to_the_others(windows: Windows, staff: Staff) -> None:
+    """Typing shows until the message arrives. An agent on another node gets a warning."""
     customer = windows.named_customer(staff.urls[0], "Vincent", "from Vincent")
     anna = staff.desk(windows, staff.hire("Anna"))
     anna.select("Vincent")
@@ -41,22 +41,15 @@ def test_typing_and_viewing_are_shown_to_the_others(windows: Windows, staff: Sta
 
     bob = staff.desk(windows, staff.hire("Bob"), node=1)
     bob.select("Vincent")
-    expect(anna.page.locator("#typing")).to_have_text("Bob looking on")
-    expect(bob.page.locator("#typing")).to_have_text("Anna looking on")
-    expect(anna.person("Vincent")).to_contain_text("Bob looking on")
-    expect(customer.page.locator("#typing")).to_have_text("")
+    warning = anna.page.locator("#colleague-typing")
     bob.box.press_sequentially("I ")
-    expect(anna.page.locator("#typing")).to_have_text("Bob answering…")
+    expect(warning).to_have_text("Bob is writing an answer too")
+    expect(anna.page.locator("#outlook")).to_be_hidden()
     expect(customer.page.locator("#typing")).to_have_text("Support is typing…")
     bob.box.blur()
-    expect(anna.page.locator("#typing")).to_have_text("Bob looking on")
+    expect(warning).to_have_text("")
     expect(customer.page.locator("#typing")).to_have_text("")
-    windows.peers.customer(staff.urls[0], "Wanda", "from Wanda")
-    bob.select("Wanda")
-    expect(anna.page.locator("#typing")).to_have_text("")
-    expect(anna.person("Wanda")).to_contain_text("Bob looking on")
-    bob.page.close()
-    expect(anna.person("Wanda").locator(".line")).to_have_text("from Wanda")
+    expect(bob.page.locator("#colleague-typing")).to_have_text("")  # Anna only reads
 
 
 def test_typing_expires_unless_refreshed(windows: Windows, urls: list[str]) -> None:
@@ -66,14 +59,14 @@ def test_typing_expires_unless_refreshed(windows: Windows, urls: list[str]) -> N
     desk = windows.desk(urls[0], prepare=traffic.prepare)
     desk.select("Ursula")
     pause_clock(desk.page)
-    hint = {"conversation": "Ursula", "typing": False, "viewing": True}
+    hint = {"conversation": "Ursula", "typing": True, "viewing": True}
     traffic.wires[0].answer(
         {"key": Key.TYPING, "data": {**hint, "user": DESK, "displayName": "me"}}
     )
     traffic.wires[0].answer(
         {"key": Key.TYPING, "data": {**hint, "user": "eve", "displayName": "Eve"}}
     )
-    line = desk.page.locator("#typing")
+    line = desk.page.locator("#colleague-typing")
 
     def render() -> str:
         desk.page.clock.run_for(20)
@@ -81,7 +74,7 @@ def test_typing_expires_unless_refreshed(windows: Windows, urls: list[str]) -> N
 
     wait_for(desk, 1, render)
     desk.page.clock.run_for(FORGOTTEN_MS - 1000)
-    expect(line).to_have_text("Eve looking on")
+    expect(line).to_have_text("Eve is writing an answer too")
     desk.page.clock.run_for(2000)
     expect(line).to_have_text("")
 

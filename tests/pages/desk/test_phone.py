@@ -3,6 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
+from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.phones import PHONE, PHONE_WITH_KEYBOARD, SMALL_PHONE, fits
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -19,19 +20,23 @@ def test_replies_labels_and_assignment_work_by_buttons(staff, windows):
     desk.select("Thea")
     desk.sees("One moment")
 
-    for is_open in (True, False):
-        page.locator("#replies-open").click()
-        expect(page.locator("#replies")).to_be_visible(visible=is_open)
-        expect(desk.box).to_have_value("")
+    expect(page.locator("#send")).to_be_hidden()  # until there is text
+    page.get_by_role("button", name="Add a file, saved reply or note").click()
+    is_accessible(page)
+    page.get_by_role("menuitem", name="Saved replies").click()
+    expect(page.locator("#replies")).to_be_visible()
+    desk.selected.click()
+    expect(page.locator("#replies")).to_be_hidden()
+    expect(desk.box).to_have_value("")
 
-    for item in ("Mark as urgent", "Add label"):
-        desk.act("More actions")
-        panel.get_by_role("button", name=item).click()
+    desk.act("Mark as urgent")
+    desk.act("Label…")
     panel.get_by_role("combobox").fill("Tents")
     panel.get_by_role("option").click()
-    expect(page.get_by_text("Urgent · Tents")).to_be_visible()
+    for text in ("Urgent", "Tents", "With Ben"):
+        expect(page.locator(".case-status").get_by_text(text)).to_be_in_viewport()
 
-    page.get_by_role("button", name="About this customer").click()
+    desk.act("About this customer")
     customer.say("A long list\n" * 40)
     page.locator("#customer").get_by_role("button", name="1 new message").click()
     expect(page.locator("#newest")).to_be_empty()
@@ -42,11 +47,11 @@ def test_replies_labels_and_assignment_work_by_buttons(staff, windows):
     })""")
     customer.say("And the pegs?")
     expect(page.locator("#newest")).to_be_visible()
-    desk.act("Snooze")
+    desk.act("Snooze…")
     expect(desk.log.get_by_text("And the pegs?")).to_be_in_viewport()
     expect(panel).to_have_count(0)
 
-    desk.act("Assign to…")
+    desk.choose("Assign to…")
     expect(
         panel.get_by_role("option", name="Ben Currently assigned", selected=False)
     ).to_be_visible()
@@ -69,6 +74,8 @@ def test_phone_shows_one_pane_at_a_time(staff, windows):
     back = desk.page.get_by_role("button", name="Back to the lists")
     expect(back).to_be_focused()
     fits(desk.page)
+    expect(desk.page.locator("#outlook")).to_contain_text("Oskar is here")
+    assert desk.log.bounding_box()["height"] > 0.8 * PHONE["height"]  # the bars take the rest
     desk.page.set_viewport_size(PHONE_WITH_KEYBOARD)
     fits(desk.page)
     back.click()

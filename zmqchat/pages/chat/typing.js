@@ -184,19 +184,16 @@ export class TypingTracker {
 }
 
 /**
- * Text for agents: the customer's typing first, then the activity of colleagues.
+ * Text for agents: the customer's typing first, then that of colleagues.
  * @param {UserActivity[]} activities
  * @param {string} customer
- * @returns {string} "" if there is no activity
+ * @returns {string} "" if no one is typing
  */
 export function typingText(activities, customer) {
-  const others = activities.filter(({ user }) => user !== customer);
-  const typing = others.filter((activity) => activity.typing);
-  const viewing = others.filter((activity) => !activity.typing);
+  const typing = activities.filter((activity) => activity.typing && activity.user !== customer);
   const parts = [];
   if (activities.some(({ user }) => user === customer)) parts.push(t("typing.customer"));
   if (typing.length > 0) parts.push(t("typing.agents", { names: formatNames(typing) }));
-  if (viewing.length > 0) parts.push(t("typing.viewing", { names: formatNames(viewing) }));
   return parts.join(" · ");
 }
 

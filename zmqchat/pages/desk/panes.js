@@ -21,7 +21,7 @@ export class Panes {
    * @param {HTMLElement} desk
    * @param {object} buttons the navigation buttons for small screens
    * @param {HTMLButtonElement} buttons.back the button that leads back to the lists
-   * @param {HTMLButtonElement} buttons.details the button that opens the customer panel
+   * @param {HTMLButtonElement} buttons.details the menu item that opens the customer panel
    * @param {HTMLButtonElement} buttons.close the button that closes the customer panel
    * @param {object} options
    * @param {() => void} options.focusList
@@ -40,7 +40,7 @@ export class Panes {
       if (desk.dataset.pane === "customer") this.#show("chat");
       else this.#switchTo("customer", buttons.close);
     });
-    buttons.close.addEventListener("click", () => this.#switchTo("chat", buttons.details));
+    buttons.close.addEventListener("click", () => this.#switchTo("chat", byId("case-more", HTMLButtonElement)));
     // Repeat the count of unseen messages in the customer panel, which hides the thread on phones.
     const [newest, unseen] = ["newest", "customer-unseen"].map((id) => byId(id, HTMLElement));
     const observer = new MutationObserver(() => (unseen.textContent = newest.textContent));

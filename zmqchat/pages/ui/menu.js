@@ -23,7 +23,9 @@ export class Menu {
    */
   constructor(button, list, onOpen) {
     const { element } = this;
-    [this.#button, this.#list, this.#onOpen] = [button, list, onOpen];
+    this.#button = button;
+    this.#list = list;
+    this.#onOpen = onOpen;
     list.setAttribute("role", "menu");
     for (const named of [element, list]) named.setAttribute("aria-labelledby", button.id);
     if (list.isConnected) list.replaceWith(element);
@@ -36,6 +38,8 @@ export class Menu {
     element.addEventListener("click", (event) => this.#onClick(event), { capture: true });
     element.addEventListener("keydown", (event) => this.#onKey(event));
     element.addEventListener("close", () => element.open || this.#onClosed());
+    // If the page hides the part with the menu, the invisible dialog would block everything.
+    new ResizeObserver(() => element.open && element.offsetWidth === 0 && this.close()).observe(element);
   }
 
   open() {

@@ -9,6 +9,7 @@ from playwright.sync_api import Locator, ViewportSize, expect
 
 from tests.support.browser.pages import DeskPage, Windows
 from tests.support.browser.staff import Staff
+from tests.support.browser.traffic import Traffic, wait_for
 from zmqchat.protocol.client_events import Key
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -45,7 +46,7 @@ def test_assignments_and_notes_reach_a_second_desk(windows: Windows, staff: Staf
     expect(anna.page.locator("#case-whose")).to_have_text("Yours")
     expect(boris.person(ZOE)).to_have_count(0)  # assigned to Anna
     expect(boris.page.get_by_role("tabpanel")).to_contain_text(re.compile("more waits? for"))
-    anna.page.get_by_role("button", name="Urgent").click()
+    anna.act("Mark as urgent")
     note = anna.note
     anna.draft_note("a regular of ours")
     note.press("Shift+Enter")
@@ -100,20 +101,29 @@ def test_assigning_by_keyboard_to_a_colleague_who_is_away(windows: Windows, staf
 
 @pytest.mark.parametrize("agents", [2, pytest.param(3, marks=pytest.mark.large)])
 def test_next_customer_skips_those_being_viewed(windows, start_cluster, agents):
-    """Agents get different customers, and see each other in the list."""
+    """Agents get different customers."""
     staff = start_cluster(2)  # no other customers wait
     for name in ("Uma Next", "Una Next", "Udo Next"):
         windows.peers.customer(staff.urls[0], name, "hello").close()
-    desks = [staff.desk(windows, staff.hire(name)) for name in ("Anna", "Ben", "Cleo")[:agents]]
+    traffic = {name: Traffic() for name in ("Anna", "Ben", "Cleo")[:agents]}
+    desks = [
+        staff.desk(windows, staff.hire(name), prepare=one.prepare) for name, one in traffic.items()
+    ]
+
+    def wait_for_viewer(desk: DeskPage, name: str, viewer: str) -> None:
+        """The desk does not show who is viewing, so watch its events."""
+        hints = lambda: traffic[name].received(Key.TYPING)  # noqa: E731
+        wait_for(desk, 1, lambda: [hint for hint in hints() if hint["displayName"] == viewer][:1])
+
     for desk in desks:
         desk.open_tab("Waiting")
         expect(desk.person("Udo Next")).to_be_visible()
     opened: list[str] = []
-    for desk in desks:
+    for viewer, desk in zip(traffic, desks, strict=True):
         desk.page.keyboard.press("Alt+KeyU")
         expect(desk.selected).not_to_have_text("No conversation open")
         opened.append(desk.selected.inner_text())
-        for other in desks:
+        for name, other in zip(traffic, desks, strict=True):
             if other is not desk:
-                expect(other.person(opened[-1])).to_contain_text("looking on")
+                wait_for_viewer(other, name, viewer)
     assert len(set(opened)) == len(desks)

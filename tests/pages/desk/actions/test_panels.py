@@ -4,7 +4,6 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
-from tests.support.browser.phones import SMALL_PHONE
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -38,14 +37,7 @@ def test_snooze_and_assign_panels_validate_input_and_add_notes(staff, windows):
     desk.act("Assign to…")
     panel.get_by_role("combobox").fill("no such name")
     expect(panel.get_by_role("button", name="Assign")).to_be_disabled()
-    assert (
-        panel.bounding_box()["x"] + panel.bounding_box()["width"]
-        < desk.log.bounding_box()["x"] + 16
-    )
-    size = page.viewport_size
-    page.set_viewport_size(SMALL_PHONE)
     expect(panel.get_by_text("ask the carrier")).to_be_in_viewport()  # the latest note
-    page.set_viewport_size(size)
     keys.press("Escape")
     expect(panel).to_have_count(0)
 
@@ -90,8 +82,3 @@ def test_typing_continues_at_the_caret_after_a_panel_closes(staff, windows):
     keys.press("Escape")
     keys.type("k")
     expect(desk.box).to_have_value(f"({typed}k)")
-
-    desk.page.get_by_role("button", name="More actions").click()
-    expect(panel.locator(".action-menu button").last).to_have_text("Keyboard shortcuts")
-    panel.get_by_role("button", name="Keyboard shortcuts").click()
-    expect(panel).to_contain_text("Go to the message field")

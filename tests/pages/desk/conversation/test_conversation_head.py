@@ -50,14 +50,14 @@ def test_row_and_heading_show_assignee_snooze_and_reminder(windows, start_cluste
     expect(page.locator("#case-reminder")).to_have_text("Reminder: Ask the carrier")
 
     hold_timers(page, TOAST_MS)
-    page.get_by_role("button", name="Copy link").click()
+    desk.act("Copy link")
     expect(page.locator("#toasts")).to_contain_text("copied")
     release_timers(page)
     desk.box.press("ControlOrMeta+v")
     expect(desk.box).to_have_value(page.url)
 
     page.set_viewport_size({"width": 1024, "height": 640})
-    page.get_by_role("button", name="About this customer").click()
+    desk.act("About this customer")
     expect(page.locator("#customer-name")).to_be_visible()
     fits(page)
     page.get_by_role("button", name="Back to the conversation").click()

@@ -18,7 +18,7 @@ def test_each_topic_has_its_own_labels(windows, staff):
     windows.peers.customer(url, "Lars", "hello")
     desk = staff.desk(windows, anna)
     page = desk.page
-    button, field = page.locator("#case-label"), page.get_by_label("Find or create a label")
+    shown, field = page.locator("#case-labels"), page.get_by_label("Find or create a label")
     label_filter = page.get_by_label("Filter by label")
     earlier = page.locator("#customer-topics").get_by_role("button")
     expect(label_filter).to_be_visible()
@@ -31,7 +31,7 @@ def test_each_topic_has_its_own_labels(windows, staff):
     is_accessible(page)
     field.press("Enter")
     desk.return_to("Kim")
-    expect(button).to_have_text("Delivery")
+    expect(shown).to_have_text("Delivery")
     label_filter.select_option(label="Delivery")
     expect(desk.person("Lars")).to_have_count(0)
     expect(desk.person("Kim")).to_contain_text("Delivery")
@@ -42,7 +42,7 @@ def test_each_topic_has_its_own_labels(windows, staff):
     expect(desk.log.get_by_text("marked this as done")).to_have_count(2)
     expect(earlier).to_have_count(0)
     kim.say("Can I send it back?")
-    expect(button).to_have_text("Add label")
+    expect(shown).to_be_empty()
     expect(earlier).to_have_count(1)
     expect(earlier).to_contain_text("Delivery")
     expect(earlier).to_contain_text("Anna")
@@ -56,9 +56,9 @@ def test_each_topic_has_its_own_labels(windows, staff):
     (head,) = admin.request(f"/api/conversations?list=waiting&label={returns['id']}")
     assert head["conversation"] == kim.user
 
-    button.click()
+    desk.act("Label…")
     page.get_by_role("option", name="Returns Remove").click()
-    expect(button).to_have_text("Add label")
+    expect(shown).to_be_empty()
     desk.close_unanswered()
     page.get_by_role("button", name="Continue without a label").click()
     expect(desk.selected).to_have_text("Lars")

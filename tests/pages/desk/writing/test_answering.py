@@ -38,7 +38,7 @@ def test_a_draft_keeps_its_quote(windows, staff):
     page.reload()
     expect(desk.box).to_have_value("this one")
     expect(quote).to_contain_text("red?")
-    page.locator("#send-later").click()
+    desk.send_with("Send later")
     page.get_by_role("option", name="In 2 hours").click()
     expect(quote).to_be_hidden()
     page.locator("#scheduled").get_by_role("button", name="Cancel").click()
@@ -98,6 +98,7 @@ def test_times_follow_the_cluster_clock(windows, staff, days):
     pause = page.get_by_role("option", name="Pause alerts")
     desk.box.fill("later")
     later, snooze, status = (page.locator(s) for s in ("#send-later", "#case-snooze", "#away"))
+    page.locator("#send-more").click()
     assert sent_time("/api/messages", lambda body: body["deliverAt"] / 1000, later, soon) == 20
     assert sent_time("/alerts", lambda body: body["pausedUntil"] / 1000, status, pause) == 60
     expect(page.locator("#pause-strip")).to_be_visible()

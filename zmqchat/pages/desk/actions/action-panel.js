@@ -51,7 +51,6 @@ export class ActionPanel {
     });
     const { element } = this.#popover;
     element.classList.add("action-panel");
-    element.classList.toggle("beside-chat", entries !== undefined);
     this.button.addEventListener("click", () => this.send());
     const isComposing = watchComposition(element);
     element.addEventListener("keydown", (event) => {
@@ -100,7 +99,7 @@ export class ActionPanel {
 }
 
 /**
- * Repeat the latest note inside the panel, because on phones the panel covers the conversation.
+ * Repeat the latest note inside the panel, because the panel covers the conversation.
  * @param {import("../../chat/timeline.js").ExtraRow[]} [entries]
  */
 function quoteLatestNote(entries = []) {

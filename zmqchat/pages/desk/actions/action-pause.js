@@ -14,13 +14,14 @@ const BUTTON_IDS = Object.freeze([
   "case-wait",
   "case-urgent",
   "send-done",
+  "send-snooze",
   "thanks-correct",
 ]);
 
 export class ActionPause {
   /** Whether "Send" is ignored too, because the composer may hold another customer's draft. */
   blocksSending = false;
-  #buttons = BUTTON_IDS.map((id) => byId(id, HTMLElement));
+  #buttons = BUTTON_IDS.flatMap((id) => [...document.querySelectorAll(`#${id}, [data-for="${id}"]`)]);
   #timer = 0;
 
   constructor() {

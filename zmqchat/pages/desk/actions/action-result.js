@@ -13,7 +13,8 @@ export function forgetResult(conversation) {
   if (conversation !== null && conversation !== shownFor) return;
   document.querySelector(".action-result")?.remove();
   byId("case-result", HTMLElement).textContent = "";
-  Object.assign(byId("case-undo", HTMLElement), { hidden: true, onclick: null, textContent: "" });
+  byId("case-undo-text", HTMLElement).textContent = "";
+  Object.assign(byId("case-undo", HTMLElement), { hidden: true, onclick: null });
 }
 
 /**
@@ -30,7 +31,7 @@ export function showResult(conversation, text, undo) {
   if (undo === null) return;
   const menuItem = byId("case-undo", HTMLElement);
   menuItem.hidden = false;
-  menuItem.textContent = t("case.undo_result", { text });
+  byId("case-undo-text", HTMLElement).textContent = t("case.undo_result", { text });
   const button = make("button", "quiet", t("case.undo"));
   button.title = menuItem.title;
   button.tabIndex = -1; // toasts are hidden from screen readers

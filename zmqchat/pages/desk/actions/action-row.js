@@ -1,8 +1,15 @@
-/** The buttons that act on the open conversation. Buttons that do not fit move to a menu. */
+/**
+ * The actions above the open conversation and beside "Send", and their menus.
+ *
+ * Each command is one button, which shortcuts click by its id, also inside a closed menu. If CSS
+ * hides a button for lack of space, a menu shows its stand-in, an item with `data-for`.
+ */
 
-import { byId, make, setText } from "../../ui/dom.js";
+import { updateAvatar } from "../../ui/avatar.js";
+import { byId, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { assign, changeCase, markDone, sendAndDone, snooze } from "./case-actions.js";
+import { Menu } from "../../ui/menu.js";
+import { assign, changeCase, markDone, sendAndDone, sendAndSnooze, snooze } from "./case-actions.js";
 import {
   actionPause,
   answerGuard,
@@ -16,24 +23,28 @@ import {
 import { InternalTextGuard } from "../writing/internal-text.js";
 import { ScheduledList } from "../writing/scheduled-list.js";
 import { openSendLaterPanel } from "../writing/send-later-panel.js";
-import { Popover } from "../../ui/popover.js";
 
-const group = byId("case", HTMLElement);
-const [assignButton, snoozeButton, done, take, wait, more, urgent, sendDone] = [
+const button = (/** @type {string} */ id) => byId(id, HTMLButtonElement);
+const [assignButton, snoozeButton, done, take, wait, urgent, more] = [
   "case-assign",
   "case-snooze",
   "case-done",
   "case-take",
   "case-wait",
-  "case-more",
   "case-urgent",
-  "send-done",
-].map((id) => byId(id, HTMLButtonElement));
+  "case-more",
+].map(button);
+const [sendMore, sendDone, sendSnooze] = ["send-more", "send-done", "send-snooze"].map(button);
 
 export function activateActionRow() {
   // Toggle buttons use the last rendered state, because that is what the agent saw when clicking.
   let shownCase = currentCase();
-  renderers.push(() => render((shownCase = currentCase())));
+  const menu = makeMenu(more, "case-menu");
+  renderers.push(() => {
+    // An item must not turn into its opposite under the pointer because a colleague was faster.
+    if (!menu.element.open || shownCase === null) render((shownCase = currentCase()));
+  });
+  menu.element.addEventListener("close", () => render((shownCase = currentCase())));
   onClick(assignButton, () => assign(anchorFor(assignButton)));
   onClick(snoozeButton, () =>
     shownCase?.snoozed ? changeCase("unsnooze") : snooze(anchorFor(snoozeButton)),
@@ -42,10 +53,41 @@ export function activateActionRow() {
   onClick(take, () => changeCase(team?.isMine(shownCase) ? "give_back" : "take"));
   onClick(wait, () => changeCase("wait"));
   onClick(urgent, () => changeCase(shownCase?.urgent ? "not_urgent" : "urgent"));
-  onClick(more, openActionMenu);
-  onClick(sendDone, sendAndDone);
-  activateSendLater();
+  makeMenu(button("tools-more"), "tools-menu");
+  activateSendMenu();
   watchComposer();
+}
+
+/**
+ * @param {HTMLElement} opener
+ * @param {string} id
+ */
+function makeMenu(opener, id) {
+  const list = byId(id, HTMLElement);
+  const standIns = [...list.querySelectorAll("button")].filter(({ dataset }) => dataset.for);
+  const original = (/** @type {HTMLElement} */ item) => button(item.dataset.for ?? "");
+  for (const item of standIns) item.addEventListener("click", () => original(item).click());
+  let conversation = chat.name;
+  const menu = new Menu(opener, list, () => {
+    conversation = chat.name;
+    for (const item of standIns) {
+      const { hidden, disabled, offsetParent } = original(item);
+      item.hidden = hidden || disabled || offsetParent !== null;
+    }
+  });
+  renderers.push(() => conversation !== chat.name && menu.element.open && menu.close());
+  return menu;
+}
+
+function activateSendMenu() {
+  const scheduled = isReadOnly ? null : new ScheduledList();
+  makeMenu(sendMore, "send-menu");
+  onClick(sendDone, sendAndDone);
+  onClick(sendSnooze, () => sendAndSnooze(sendMore));
+  onClick(button("send-later"), () => {
+    chat.composer.focus(); // the focus returns here when the panel closes
+    openSendLaterPanel(sendMore, () => scheduled?.reload());
+  });
 }
 
 function watchComposer() {
@@ -60,83 +102,65 @@ function watchComposer() {
     onChanged: () => {
       internalText.reset();
       const isCleared = !sendDone.disabled && !chat.composer.hasContent;
-      sendDone.disabled = !chat.composer.hasContent;
+      sendMore.disabled = sendDone.disabled = !chat.composer.hasContent;
+      sendSnooze.disabled = sendDone.disabled || snoozeButton.disabled;
       if (isCleared) answerGuard.reset(chat.name);
     },
   };
 }
 
-function activateSendLater() {
-  const scheduled = isReadOnly ? null : new ScheduledList();
-  const button = byId("send-later", HTMLElement);
-  onClick(button, () => {
-    chat.composer.focus(); // the focus returns here when the panel closes
-    openSendLaterPanel(anchorFor(button), () => scheduled?.reload());
-  });
-}
-
 /** @param {import("../../net/protocol.js").Case | null} current */
 function render(current) {
-  group.hidden = urgent.hidden = current === null || isReadOnly;
+  for (const id of ["copy-link", "details"]) button(id).hidden = chat.name === null;
+  const isLocked = current === null || isReadOnly;
+  for (const action of [snoozeButton, done, wait, urgent]) action.hidden = isLocked;
+  assignButton.hidden = take.hidden = isLocked || team === null;
   if (current === null) return;
   const isDone = current.status === "done";
-  assignButton.hidden = take.hidden = team === null;
+  snoozeButton.disabled = isDone;
+  sendSnooze.disabled = isDone || sendDone.disabled;
   wait.disabled = isDone || current.waitingSince !== null;
-  urgent.setAttribute("aria-pressed", String(current.urgent));
-  urgent.setAttribute("aria-label", t("case.mark_urgent"));
-  setText(snoozeButton, t(current.snoozed ? "case.unsnooze" : "case.snooze"));
-  setText(done, t(isDone ? "case.reopen" : "case.done"));
-  setText(take, t(team?.isMine(current) ? "case.unassign" : "case.take"));
+  done.classList.toggle("reopens", isDone);
+  const assignee = showAssignee(current);
+  const texts = {
+    "case-assign-text": assignee || t("case.assign"),
+    "case-assign-detail": assignee,
+    "case-snooze-text": t(current.snoozed ? "case.unsnooze" : "case.snooze"),
+    "case-snooze-item": t(current.snoozed ? "case.unsnooze" : "case.snooze_choose"),
+    "case-done-text": t(isDone ? "case.reopen" : "case.done"),
+    "case-take-text": t(team?.isMine(current) ? "case.unassign" : "case.take"),
+    "case-urgent-text": t(current.urgent ? "case.mark_not_urgent" : "case.mark_urgent"),
+  };
+  for (const [id, text] of Object.entries(texts)) setText(byId(id, HTMLElement), text);
+}
+
+/**
+ * @param {import("../../net/protocol.js").Case} current
+ * @returns {string} the assignee's name; "" if there is none
+ */
+function showAssignee(current) {
+  const person = team?.getAssignee(current);
+  const name = team?.isMine(current) ? t("message.you") : (team?.assigneeName(current) ?? "");
+  const avatar = byId("case-avatar", HTMLElement);
+  avatar.hidden = !person;
+  if (person) updateAvatar(avatar, { ...person, account: person.user });
+  assignButton.setAttribute("aria-label", [name, t("case.assign")].filter(Boolean).join(", "));
+  return name;
 }
 
 /**
  * Ignore the second click of a double click, which would reverse a toggle button.
- * @param {HTMLElement} button
+ * @param {HTMLElement} target
  * @param {() => unknown} action
  */
-function onClick(button, action) {
-  button.addEventListener("click", ({ detail }) => detail > 1 || action());
+function onClick(target, action) {
+  target.addEventListener("click", ({ detail }) => detail > 1 || action());
 }
 
 /**
- * Return where to open a button's panel: at the button or, if it is hidden, at the overflow menu.
- * @param {HTMLElement} button
+ * Return where to open a button's panel: at the button or, if it is hidden, at the menu.
+ * @param {HTMLElement} target
  */
-function anchorFor(button) {
-  return button.offsetParent === null ? more : button;
-}
-
-/** List the buttons that CSS has hidden for lack of space. */
-function openActionMenu() {
-  const tools = ["send-later", "case-label", "case-urgent"].map((id) => byId(id, HTMLButtonElement));
-  const help = byId("menu-shortcuts", HTMLButtonElement);
-  const actions = [...group.querySelectorAll("button")].filter((button) => button !== help);
-  const items = [...actions, ...tools, help]
-    .filter((button) => !button.hidden && button.offsetParent === null)
-    .map((button) => {
-      const item = make("button", "quiet", itemText(button));
-      item.title = button.title;
-      item.disabled = button.disabled;
-      item.addEventListener("click", () => {
-        menu.close();
-        // Skip the click if the label changed: a colleague has already made the same change.
-        if (item.textContent === itemText(button)) button.click();
-      });
-      return item;
-    });
-  const content = [make("div", "action-menu", ...items)];
-  /** @type {Popover} */
-  const menu = new Popover({
-    id: "action-menu",
-    title: t("case.more"),
-    anchor: more,
-    content,
-    focus: items[0],
-  });
-}
-
-/** @param {HTMLElement} button */
-function itemText(button) {
-  if (button.matches("#case-urgent[aria-pressed=true]")) return t("case.mark_not_urgent");
-  return button.getAttribute("aria-label") ?? button.textContent ?? "";
+function anchorFor(target) {
+  return target.offsetParent === null ? more : target;
 }

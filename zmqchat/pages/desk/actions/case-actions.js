@@ -111,11 +111,37 @@ function lacksAnswer(conversation) {
   return isUnanswered({ ...roster.summary(conversation), case: currentCase() });
 }
 
-/** Send the answer. Once it is stored, close the case, unless another message has arrived. */
 export async function sendAndDone() {
   const target = snapshot();
+  if ((await askForLabel()) && chat.name === target.conversation) await sendAnswerThen(target, { act: "done" });
+}
+
+/**
+ * Ask for the time first, so that nothing is sent if the agent cancels.
+ * @param {HTMLElement} anchor
+ */
+export function sendAndSnooze(anchor) {
+  chat.composer.focus(); // the focus returns here when the panel closes
+  if (revealUnseen() || !chat.composer.hooks.maySend()) return;
+  const { conversation } = snapshot();
+  openSnoozePanel({
+    ...snoozeOptions(anchor, conversation),
+    title: t("composer.send_snooze_title"),
+    isUnanswered: false,
+    submit: async (action) => {
+      // The panel does not wait: without a connection, the answer is stored much later.
+      if (chat.name === conversation) sendAnswerThen(snapshot(), action);
+    },
+  });
+}
+
+/**
+ * Send the answer. Once it is stored, close or snooze the case, unless another message has arrived.
+ * @param {CaseSnapshot} target
+ * @param {Action} action
+ */
+async function sendAnswerThen(target, action) {
   const { conversation } = target;
-  if (!(await askForLabel()) || chat.name !== conversation) return;
   chat.composer.focus();
   if (!answerGuard.maySendAndClose(conversation, names.get(conversation))) {
     return actionPause.start();
@@ -130,8 +156,12 @@ export async function sendAndDone() {
   // Check whether other messages arrived meanwhile. The node cannot check this: once the answer is
   // stored, the customer no longer counts as waiting, even if the agent missed a message.
   const seq = Math.max(...seqs);
-  if (seq <= target.seq + seqs.length) return closeCase({ ...target, seq }, input);
-  showError(t("case.kept_open"));
+  const isClosing = action.act === "done";
+  if (seq <= target.seq + seqs.length) {
+    const answered = { ...target, seq };
+    return isClosing ? closeCase(answered, input) : showFailure(sendAndAdvance(answered, action, input));
+  }
+  showError(t(isClosing ? "case.kept_open" : "case.not_snoozed"));
   await showFailure(caseRequests.send(target, { act: "wait" }));
 }
 
@@ -148,14 +178,21 @@ export function snooze(anchor) {
   if (revealUnseen()) return;
   const conversation = chat.name ?? "";
   const panel = openSnoozePanel({
-    anchor,
-    conversation,
-    customerName: names.get(conversation),
-    currentReminder: currentCase()?.reminder ?? "",
+    ...snoozeOptions(anchor, conversation),
+    title: t("snooze.title"),
     isUnanswered: lacksAnswer(conversation),
     submit: makeSubmitter(),
   });
   warnIfDraft(panel);
+}
+
+/**
+ * @param {HTMLElement} anchor
+ * @param {string} conversation the open conversation
+ */
+function snoozeOptions(anchor, conversation) {
+  const currentReminder = currentCase()?.reminder ?? "";
+  return { anchor, conversation, customerName: names.get(conversation), currentReminder };
 }
 
 /** @param {{showError: (text: string) => void}} panel */
@@ -233,7 +270,8 @@ async function sendAndAdvance(target, action, input = getInputState()) {
     const seen = { ...target, seen: action.to ?? null };
     const steps = async () => {
       await caseRequests.send(seen, reverse);
-      if (before) await restore(seen, before);
+      // "Send and done" on a closed case is undone by reopening it.
+      if (before && !(before.status === "done" && action.act === "done")) await restore(seen, before);
     };
     showFailure(steps());
   };
@@ -257,7 +295,9 @@ async function sendAndAdvance(target, action, input = getInputState()) {
  * @param {CaseSnapshot} target
  * @param {import("../../net/protocol.js").Case} before
  */
-async function restore(target, { urgent, snoozed, snoozedUntil, reminder }) {
+async function restore(target, { status, urgent, snoozed, snoozedUntil, reminder }) {
+  // A handover reopens a case. The node refuses to close it if the customer has written since.
+  if (status === "done") return caseRequests.send(target, { act: "done" });
   if (urgent && !currentCase()?.urgent) await caseRequests.send(target, { act: "urgent" });
   if (typeof reminder !== "string") return;
   const soon = new Date(serverNow() + REMINDER_DELAY_MS).toISOString();

@@ -11,6 +11,7 @@ import { TimePicker, timeOption } from "./time-picker.js";
 /**
  * @param {object} options
  * @param {HTMLElement} options.anchor
+ * @param {string} options.title
  * @param {string} options.conversation
  * @param {string} options.currentReminder
  * @param {string} options.customerName
@@ -19,7 +20,7 @@ import { TimePicker, timeOption } from "./time-picker.js";
  * @param {import("./action-panel.js").SubmitAction} options.submit
  */
 export function openSnoozePanel(options) {
-  const { anchor, conversation, customerName, isUnanswered, submit } = options;
+  const { anchor, title, conversation, customerName, isUnanswered, submit } = options;
   const previous = lastSnoozes.get(conversation);
   // A snooze that ended early can be repeated with the same wake-up time.
   const interrupted = previous && previous.time > serverDate() ? previous : null;
@@ -40,7 +41,7 @@ export function openSnoozePanel(options) {
   /** @returns {import("./action-panel.js").ActionFields | null} */
   const getFields = () => {
     const until = picker.time;
-    if (until && Number.isNaN(until.getTime())) {
+    if (until && !(until > serverDate())) {
       panel.showError(t("refused.bad_argument.until"));
       return null;
     }
@@ -48,7 +49,7 @@ export function openSnoozePanel(options) {
   };
   const panel = new ActionPanel({
     id: "snooze-panel",
-    title: t("snooze.title"),
+    title,
     anchor,
     content: [makeField(t("snooze.reminder"), reminder), picker.list.element, picker.dateField],
     focus: reminder,
@@ -67,6 +68,6 @@ export function openSnoozePanel(options) {
     reminder.value = options.currentReminder || (interrupted?.msg ?? "");
     reminder.setSelectionRange(0, reminder.value.length); // typing replaces it
   }
-  setText(panel.button, t("snooze.title"));
+  setText(panel.button, title);
   return panel;
 }

@@ -1,13 +1,12 @@
 /**
- * The desk's label controls: the button above the conversation, the list filter, and the topic
+ * The desk's label controls: the menu item, the list filter, and the topic
  * history.
  */
 
 import { KEY } from "../../net/protocol.js";
 import { observers } from "../../chat/session.js";
-import { byId, make } from "../../ui/dom.js";
-import { labelChip } from "../../ui/label-chip.js";
-import { formatList, t, watchLanguage } from "../../ui/i18n.js";
+import { byId } from "../../ui/dom.js";
+import { t, watchLanguage } from "../../ui/i18n.js";
 import {
   chat,
   currentCase,
@@ -35,7 +34,6 @@ export function activateLabels() {
   labels.watchers.add(renderFilter);
   watchLanguage(renderFilter);
   search.setLabels({ list: () => labels.all, open: showLabelled });
-  button.disabled = isReadOnly;
   button.addEventListener("click", () => openPicker(false));
   filter.addEventListener("change", () => filterByLabel(Number(filter.value) || null));
 }
@@ -67,19 +65,13 @@ function currentLabels() {
 /** @param {boolean} isClosing */
 function openPicker(isClosing) {
   const [conversation, applied] = [chat.name ?? "", currentCase()?.labels ?? []];
-  return pickLabel({ anchor: button, conversation, applied, isClosing });
+  return pickLabel({ anchor: byId("case-more", HTMLElement), conversation, applied, isClosing });
 }
 
 function renderButton() {
   if (chat.name !== shownName) labels.reloadIfStale();
   shownName = chat.name;
-  const current = currentLabels();
-  const names = formatList(current.map(({ name }) => name));
-  const more = current.length > 1 ? `+${current.length - 1}` : "";
-  const content = make("span", "", labelChip(current[0] ?? { name: t("labels.add") }), more);
-  button.hidden = currentCase() === null || (isReadOnly && !names);
-  button.setAttribute("aria-label", names ? t("labels.current", { names }) : t("labels.add"));
-  if (!content.isEqualNode(button.firstChild)) button.replaceChildren(content);
+  button.hidden = currentCase() === null || isReadOnly;
 }
 
 function renderFilter() {

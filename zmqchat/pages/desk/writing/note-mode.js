@@ -40,8 +40,10 @@ export class NoteMode {
     for (const id of ["attach", "replies-open", "send-later"]) {
       byId(id, HTMLButtonElement).disabled = isOn;
     }
-    byId("send-done", HTMLElement).hidden = isOn;
-    this.#button.classList.toggle("has-draft", hasDraft);
+    for (const id of ["send-done", "send-snooze"]) byId(id, HTMLElement).hidden = isOn;
+    for (const button of [this.#button, byId("tools-more", HTMLElement)]) {
+      button.classList.toggle("has-draft", hasDraft);
+    }
     this.#button.setAttribute("aria-pressed", String(isOn));
     this.#button.setAttribute("aria-label", t(hasDraft ? "note.mode_draft" : "note.mode"));
   }
