@@ -126,16 +126,12 @@ def test_desk_has_no_layout_defects(windows, staff, language):
     desk.sees("One moment, please.")
     check_layout(page, ".message")
     page.locator("#text").fill("Has it arrived?")
-    for button in (
-        "case-assign",
-        "case-snooze",
-        "case-label",
-        "case-more",
-        "send-later",
-        "away",
-        "bell",
-    ):
-        page.locator(f"#{button}").click()
+    for menu in ("case-more", "send-more"):
+        page.locator(f"#{menu}").click()
+        check_layout(page, ".menu[open]")
+        page.keyboard.press("Escape")
+    for button in ("case-assign", "case-snooze", "case-label", "send-later", "away", "bell"):
+        page.locator(f"#{button}").dispatch_event("click")  # some are in a closed menu
         check_layout(page, ".popover")
         page.locator(".popover-head > button").last.dispatch_event("click")
     page.locator("#note-mode").click()
@@ -178,15 +174,15 @@ def test_keys_popovers_and_icons_are_mirrored(windows, staff):
     desk.select("Acme Inc.")
     page.locator("#online-tab").press("ArrowLeft")
     expect(page.locator("#all-tab")).to_be_focused()
-    expect(page.locator(".icon-send-later")).to_have_css("transform", "matrix(-1, 0, 0, 1, 0, 0)")
     page.locator("#case-snooze").click()
     expect(page.locator(".popover")).to_contain_text("\u2068Acme Inc.\u2069")
-    assert page.locator(".popover").bounding_box()["x"] > LAPTOP["width"] / 2  # over the list
+    button, popover = (page.locator(name).bounding_box() for name in ("#case-snooze", ".popover"))
+    assert popover["x"] + popover["width"] == pytest.approx(button["x"] + button["width"], abs=1)
     page.keyboard.press("Escape")
     page.locator("#case-more").click()
-    expect(page.locator(".popover")).to_be_visible()
-    button, popover = (page.locator(name).bounding_box() for name in ("#case-more", ".popover"))
-    assert popover["x"] + popover["width"] == pytest.approx(button["x"] + button["width"], abs=1)
+    expect(page.locator(".icon-next")).to_have_css("transform", "matrix(-1, 0, 0, 1, 0, 0)")
+    button, menu = (page.locator(name).bounding_box() for name in ("#case-more", ".menu[open]"))
+    assert menu["x"] == pytest.approx(button["x"], abs=1)
 
 
 @pytest.mark.parametrize("language", ["ar"])

@@ -69,7 +69,7 @@ const enabled = new Switch("shortcuts", true);
 export function activateShortcuts(commands) {
   const isComposing = watchComposition(document.documentElement);
   enabled.bind("shortcuts");
-  for (const id of ["shortcuts-help", "menu-shortcuts", "empty-shortcuts"]) {
+  for (const id of ["shortcuts-help", "empty-shortcuts"]) {
     byId(id, HTMLButtonElement).addEventListener("click", showHelp);
   }
   setTooltips();

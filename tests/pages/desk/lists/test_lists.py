@@ -58,9 +58,9 @@ def test_row_and_panel_summarise_a_conversation(windows: Windows, urls: list[str
     desk.select("Adam")
     known = desk.page.get_by_role("complementary", name="Customer")
     expect(known.locator("#customer-name")).to_have_text("Adam")
-    expect(desk.page.locator("#customer-presence")).to_have_text("online")
+    expect(desk.page.locator("#outlook")).to_contain_text("Adam is here")
     adam.close()
-    expect(desk.page.locator("#customer-presence")).to_contain_text("offline")
+    expect(desk.page.locator("#outlook")).to_contain_text("Has left")
 
 
 def test_relative_times_update_in_idle_rows(windows: Windows, urls: list[str]) -> None:
