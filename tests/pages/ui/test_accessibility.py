@@ -77,7 +77,7 @@ def test_the_desk_is_accessible(windows: Windows, staff: Staff, tab: str) -> Non
     search.clear_button.click()
     desk.page.set_viewport_size(PHONE)
     is_accessible(desk.page)
-    desk.page.get_by_role("button", name="About this customer").click()
+    desk.act("About this customer")
     is_accessible(desk.page)
     desk.page.get_by_role("button", name="Back to the conversation").click()
     desk.page.get_by_role("button", name="Back to the lists").click()

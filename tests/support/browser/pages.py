@@ -198,14 +198,25 @@ class DeskPage(ChatPage):
         return rows.filter(has=self.page.get_by_text(label, exact=True)).locator("dd")
 
     def act(self, name: str) -> None:
-        """Press an action button of the open conversation, in the row or in its menu."""
-        place = self.page.get_by_role("group", name="This conversation")
+        """Press an action of the open conversation, above it or in its menu."""
         self.wait_for_actions()
-        if name in {"Take", "Unassign", "Mark as unanswered"}:
-            expect(place.get_by_text(name, exact=True)).to_be_enabled()
-            place.get_by_role("button", name="More actions").click()
-            place = self.page.get_by_role("dialog")
-        place.get_by_role("button", name=name, exact=True).click()
+        if name not in {"Assign to…", "Snooze", "Unsnooze", "Done", "Reopen"}:
+            self.choose(name)
+            return
+        label = re.compile(f"(^|, ){name}$")  # the assignee's name may come first
+        self.page.locator("#case").get_by_role("button", name=label).click()
+
+    def choose(self, name: str) -> None:
+        """Choose an item of the conversation's menu, which does not change while it is open."""
+        items = self.page.locator("#case-menu button:enabled:is([data-for], :not([hidden]))")
+        expect(items.get_by_text(name, exact=True)).to_have_count(1)
+        self.page.get_by_role("button", name="More actions").click()
+        self.page.get_by_role("menuitem", name=name).click()
+
+    def send_with(self, name: str) -> None:
+        """Choose an item of the menu beside "Send"."""
+        self.page.get_by_role("button", name="More ways to send").click()
+        self.page.get_by_role("menuitem", name=name).click()
 
     def wait_for_actions(self) -> None:
         """Wait out the pause that follows an action or a warning. A click does so by itself."""
