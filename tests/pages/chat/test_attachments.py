@@ -140,7 +140,7 @@ def test_file_is_a_card_in_the_chat_and_labelled_in_lists_and_search_results(
     expect(person.locator(".icon-file")).to_be_hidden()
     search = SearchBox(desk.page)
     search.find("notes")
-    hits = search.group("Messages").filter(has_text="Bela F")
+    hits = search.group("Messages and notes").filter(has_text="Bela F")
     expect(hits.filter(has_text="it has").locator(".icon-file")).to_be_hidden()
     expect(hits.filter(has_text="notes.txt").locator(".icon-file")).to_be_visible()
     expect(hits.filter(has_text="notes.txt").get_by_text("File", exact=True)).to_be_attached()

@@ -223,7 +223,6 @@ def test_late_read_marks_do_not_move_the_view(windows: Windows, urls: list[str])
     becomes_known()
     expect(divider).to_be_attached()
     expect(middle).to_be_in_viewport()
-    search.clear_button.click()
 
     desk.select("Egbert")
     desk.select("Edda")

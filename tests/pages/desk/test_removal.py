@@ -6,6 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.pages import Windows, steer
+from tests.support.browser.search import SearchBox
 from tests.support.browser.staff import Staff
 from tests.support.browser.traffic import Traffic, wait_for
 from zmqchat.protocol.client_events import Key
@@ -87,7 +88,7 @@ def test_a_withdrawn_text_leaves_the_desk(windows, staff):
     colleague.request(f"/api/conversations/{bea.user}/case", {"act": "give", "to": user})
     expect(page.locator("#unopened")).to_contain_text("swordfish")
     expect(desk.person("Bea").locator(".unread")).to_have_text("2 unread")
-    page.locator("#search-text").fill("password")
+    SearchBox(page).list_all("password")
     expect(page.locator("#found")).to_contain_text("swordfish")
     withdraw(bea, 2)
     wait_until(desk, lacks=["swordfish", "[withdrawn]"])

@@ -1,4 +1,4 @@
-"""Keyboard shortcuts for switching conversations, and their help dialog."""
+"""Keyboard shortcuts for switching conversations, and their list in the palette."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.pages import DeskPage, Windows
+from tests.support.browser.search import SearchBox
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -67,7 +68,7 @@ def test_shortcuts_leave_characters_alone(desk: DeskPage) -> None:
     assert not any(is_handled(key, f"Key{key}") for key in "BDEFHSTV")  # the browsers' own
     assert not is_handled("å", ctrl=True)
     for key, code in (("ц", "KeyW"), ("w", "KeyZ")):  # Russian and French layouts
-        desk.page.get_by_role("button", name="More actions").click()
+        desk.page.keyboard.press("Alt+z")
         expect(desk.page.get_by_role("dialog")).to_be_visible()
         assert is_handled(key, code)
         expect(desk.box).to_be_focused()
@@ -79,26 +80,26 @@ def test_shortcuts_leave_characters_alone(desk: DeskPage) -> None:
 
 
 def test_shortcuts_can_be_listed_and_disabled(desk: DeskPage) -> None:
-    """Help opens by key or button. The setting, a dialog and IME composition disable them."""
+    """A listed key works in the palette. The setting, a panel and IME composition disable keys."""
+    page, search = desk.page, SearchBox(desk.page)
     desk.box.fill("")
     desk.box.press("?")
-    help_ = desk.page.get_by_role("dialog", name="Keyboard shortcuts")
-    expect(help_).to_be_hidden()
+    expect(search.field).to_be_hidden()
     desk.log.press("?")
-    expect(help_).to_contain_text("Next customer who is waiting")
-    is_accessible(desk.page)
-    desk.page.keyboard.press("Alt+j")
+    expect(search.hit("Next conversation").locator("kbd")).to_have_text(["Alt", "J"])
+    is_accessible(page)
+    page.keyboard.press("Alt+z")
+    expect(search.field).to_be_hidden()
+    expect(page.get_by_role("dialog", name="Snooze")).to_be_visible()
+    page.keyboard.press("Alt+j")
     expect(desk.selected).to_have_text(re.compile(" B$"))
-    desk.page.keyboard.press("Escape")
-    expect(help_).to_have_count(0)
-    desk.page.get_by_role("button", name="Settings").click()
-    desk.page.get_by_role("button", name="Show shortcuts").click()
-    expect(help_).to_be_visible()
-    help_.get_by_role("button", name="Close").click()
-    expect(help_).to_have_count(0)
+    page.keyboard.press("Escape")
+    page.get_by_role("button", name="Settings").click()
+    page.get_by_role("button", name="Show shortcuts").click()
+    expect(search.hit("Next conversation")).to_be_visible()
+    page.get_by_role("dialog").get_by_role("button", name="Close").click()
+    expect(search.field).to_be_hidden()
 
-    desk.page.keyboard.press("Control+k")
-    expect(desk.page.locator("#search-text")).to_be_focused()
     compose = "(box, name) => box.dispatchEvent(new CompositionEvent(name, { bubbles: true }))"
     desk.box.evaluate(compose, "compositionstart")
     desk.box.press("Alt+j")
@@ -111,6 +112,9 @@ def test_shortcuts_can_be_listed_and_disabled(desk: DeskPage) -> None:
     desk.log.press("?")
     expect(desk.selected).to_have_text(re.compile(" B$"))
     expect(desk.page.get_by_role("dialog")).to_have_count(0)
+    expect(page.locator("#note-mode")).not_to_have_attribute("aria-keyshortcuts", "Alt+N")
+    search.open()
+    expect(search.hit("Write a note")).to_have_text("Write a note")
     desk.page.reload()
     desk.page.get_by_role("button", name="Settings").click()
     expect(desk.page.get_by_role("checkbox", name="Shortcuts")).not_to_be_checked()

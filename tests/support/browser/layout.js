@@ -1,7 +1,7 @@
 /** Lists the layout defects of the open dialog, or else of the page. */
 () => {
   const TOLERANCE_PX = 2;
-  const STACKED = ".search, .bell, [role=tab]"; // icons in a field, and badges
+  const STACKED = ".bell, [role=tab]"; // badges
   const root = [...document.querySelectorAll(":modal")].at(-1) ?? document.body;
   const style = getComputedStyle;
   const box = (element) => element.getBoundingClientRect();

@@ -1,27 +1,53 @@
-"""The desk's search field and its results."""
+"""The desk's palette, and the list of all search results."""
 
 from __future__ import annotations
 
+import re
+
 from playwright.sync_api import Locator, Page, expect
+
+from tests.support.processes import wait_until
 
 
 class SearchBox:
-    """The desk's search."""
+    """The desk's search. `result` is the palette's while it is open, and otherwise the list."""
 
     def __init__(self, page: Page) -> None:
+        self.button = page.get_by_role("button", name="Search or do anything")
         self.field = page.get_by_role("combobox", name="Search", exact=True)
         self.clear_button = page.get_by_role("button", name="Clear search")
-        self.result = page.get_by_role("region", name="Search results")
+        self.result = page.get_by_role("region", name="Search results").last
         self.status = self.result.get_by_role("status")
         self.selected = self.result.get_by_role("option", selected=True)
 
+    def open(self) -> Locator:
+        """Open the palette, unless it is open, and return its field."""
+        if not self.field.is_visible():
+            expect(self.button).to_have_attribute("title", re.compile("."))  # scripts are ready
+            self.button.click()
+        return self.field
+
     def find(self, text: str) -> None:
         """Type a text and wait for the response."""
-        self.field.fill(text)
+        self.open().fill(text)
         expect(self.result).to_have_attribute("aria-busy", "false")
 
+    def wait_for_hit(self, query: str, text: str) -> None:
+        """Repeat a query until the index has caught up."""
+
+        def is_found() -> bool:
+            self.find("")
+            self.find(query)
+            return self.hit(text).count() == 1
+
+        wait_until(is_found, f"{query!r} to find {text!r}", state=self.status.inner_text)
+
+    def list_all(self, text: str) -> None:
+        self.find(text)
+        self.field.press("Control+Enter")
+
     def open_first(self, text: str) -> None:
-        self.field.fill(text)
+        self.open().fill(text)
         self.field.press("Enter")
 
     def hit(self, text: str) -> Locator:

@@ -88,7 +88,7 @@ export class Popover {
 }
 
 /** When a dialog closes, Chromium refocuses the field without a caret, so typing has no effect. */
-function restoreCaret() {
+export function restoreCaret() {
   const field = document.activeElement;
   if (!(field instanceof HTMLTextAreaElement || field instanceof HTMLInputElement)) return;
   field.blur();

@@ -1,4 +1,4 @@
-"""Searching from the desk: results in groups while typing, which open in place."""
+"""Searching from the desk: results in the palette while typing, and all of them in the list."""
 
 from __future__ import annotations
 
@@ -12,7 +12,6 @@ from tests.support.browser.pages import DeskPage, Windows
 from tests.support.browser.search import SearchBox
 from tests.support.browser.staff import Staff
 from tests.support.browser.traffic import disable_timeouts, wait_for
-from tests.support.processes import wait_until
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -32,23 +31,23 @@ def numbers(count: int) -> list[str]:
 def test_a_chinese_word_is_found_highlighted_and_opened(
     windows: Windows, urls: list[str], desk: DeskPage
 ) -> None:
-    """Enter in an IME does not search, and Escape returns to the lists."""
+    """Enter in an IME neither searches nor runs a command. Escape returns to the lists."""
     windows.peers.customer(urls[1], "Wei", "我在北京工作", "and something else")
     windows.peers.customer(urls[1], "Xaver", "hello")
     desk.select("Xaver")
     search = SearchBox(desk.page)
     ime = InputMethod(desk.page)
-    search.field.focus()
+    search.open()
     ime.compose("beijing")
     search.field.press("Enter")
-    expect(search.result).to_be_hidden()
+    expect(search.group("With Xaver").first).to_be_visible()
     expect(search.field).to_have_value("beijing")
     ime.commit("北京")
-    expect(search.result).to_be_visible()
 
     expect(search.status).to_have_text("1 result")
     expect(search.hit("我在北京工作").locator("mark")).to_have_text("北京")
     expect(search.hit("我在北京工作")).to_contain_text("Wei")
+    search.field.press("Control+Enter")
     expect(desk.page.get_by_role("tabpanel")).to_be_hidden()
     search.hit("北京").click()
     expect(desk.selected).to_have_text("Wei")
@@ -57,19 +56,7 @@ def test_a_chinese_word_is_found_highlighted_and_opened(
     expect(desk.box).to_be_focused()
     desk.box.press("Escape")
     expect(search.result).to_be_hidden()
-    expect(search.field).to_have_value("")
     expect(desk.person("Wei")).to_be_visible()
-
-
-def wait_for_hit(search: SearchBox, query: str, text: str) -> None:
-    """Repeat a query until the index has caught up."""
-
-    def is_found() -> bool:
-        search.field.clear()
-        search.find(query)
-        return search.hit(text).count() == 1
-
-    wait_until(is_found, f"{query!r} to find {text!r}", state=search.status.inner_text)
 
 
 def test_customer_details_are_searchable(windows: Windows, staff: Staff) -> None:
@@ -77,10 +64,10 @@ def test_customer_details_are_searchable(windows: Windows, staff: Staff) -> None
     customer = windows.peers.customer(staff.urls[1], "Tomas Becker", "my tent leaks")
     desk = staff.desk(windows, staff.hire("Sina"))
     search = SearchBox(desk.page)
-    wait_for_hit(search, "becker tent", "my tent leaks")
+    search.wait_for_hit("becker tent", "my tent leaks")
 
     customer.request(f"/api/customers/{customer.user}", {"email": "T.Meier@example.com"})
-    wait_for_hit(search, "t.meier@example.com", "T.Meier@example.com")
+    search.wait_for_hit("t.meier@example.com", "T.Meier@example.com")
     expect(search.status).to_have_text("1 result")
     search.hit("Tomas").click()
     expect(desk.bubble("my tent leaks")).to_be_visible()
@@ -117,10 +104,12 @@ def test_results_are_grouped_and_paged_and_open_old_notes(
     search = SearchBox(desk.page)
     search.find("kiwi")
     expect(search.group("Customers")).to_have_attribute("aria-selected", "true")
+    expect(search.group("Messages and notes")).to_have_count(4 + 1)
+    search.hit("Show all in the list").click()
     expect(search.group("Messages")).to_have_count(5 + 1)
     expect(search.status).to_have_text("32 so far")
     for key in ("ArrowUp", "ArrowUp", "Enter"):  # past the note to "Show more"
-        search.field.press(key)
+        desk.page.keyboard.press(key)
     expect(search.status).to_have_text("42 results")
     expect(search.selected).to_contain_text("kiwi 35")
     search.hit("Show more").click()
@@ -141,7 +130,7 @@ def test_enter_waits_for_the_latest_query(
     disable_timeouts(desk.page)
     desk.page.route("**/api/search*", lambda route, _request: held.append(route))
     search = SearchBox(desk.page)
-    search.field.fill("plum")
+    search.open().fill("plum")
     wait_for(desk, 1, held)
     desk.page.keyboard.type("ber\n")
     held[0].continue_()
@@ -169,8 +158,8 @@ def test_labels_and_names_are_found(windows: Windows, urls: list[str]) -> None:
         expect(desk.selected).to_have_text(name)
 
     desk.page.unroute("**/api/search*")
-    search.field.clear()
-    expect(desk.person("Lars")).to_contain_text("Warranty")
+    search.find("warr")
+    expect(search.group("Labels")).to_have_text("Warranty")
     search.open_first("warr")
     expect(desk.page.locator("#all-panel .person")).to_have_count(1)
     expect(desk.person("Lars")).to_be_visible()

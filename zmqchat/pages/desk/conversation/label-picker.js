@@ -32,6 +32,18 @@ export function pickLabel(options) {
   return new Promise((resolve) => new LabelPicker(options, resolve));
 }
 
+/**
+ * @param {string} conversation
+ * @param {"add" | "remove"} change
+ * @param {{id?: number, name: string}} label
+ */
+export async function changeLabel(conversation, change, { id, name }) {
+  const path = `${conversationPath(conversation)}/labels`;
+  const { data } = await api.request({ path, body: { [change]: [id] } });
+  onCaseChange({ conversation, case: data, entry: null });
+  showToast(t(change === "add" ? "labels.added" : "labels.removed", { name }), "good");
+}
+
 class LabelPicker {
   #field = make("input");
   #error = make("p", "problem");
@@ -121,10 +133,7 @@ class LabelPicker {
     const change = id !== undefined && applied.includes(id) ? "remove" : "add";
     try {
       id ??= (await api.request({ path: "/api/labels", body: { name } })).data.id;
-      const path = `${conversationPath(conversation)}/labels`;
-      const { data } = await api.request({ path, body: { [change]: [id] } });
-      onCaseChange({ conversation, case: data, entry: null });
-      showToast(t(change === "add" ? "labels.added" : "labels.removed", { name }), "good");
+      await changeLabel(conversation, change, { id, name });
       this.#confirm();
     } catch (error) {
       setText(this.#error, describeError(error));

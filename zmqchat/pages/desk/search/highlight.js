@@ -3,7 +3,7 @@
 import { make } from "../../ui/dom.js";
 import { matchRanges } from "../../ui/search-text.js";
 
-const CONTEXT_CHARS = 30; // characters of context before the first match
+const CONTEXT_CHARS = 30;
 
 /**
  * @param {string} text
@@ -19,12 +19,13 @@ export function findHits(text, query) {
  * @param {string} text
  * @param {string} query
  * @param {number} maxChars
+ * @param {number} [contextChars] the number of characters to keep before the first hit
  * @returns {(string | HTMLElement)[]} the text around the first hit, with the hits marked
  */
-export function excerpt(text, query, maxChars) {
+export function excerpt(text, query, maxChars, contextChars = CONTEXT_CHARS) {
   const hits = findHits(text, query);
   const first = hits[0]?.[0] ?? 0;
-  const from = first > CONTEXT_CHARS ? first - CONTEXT_CHARS : 0;
+  const from = Math.max(0, first - contextChars);
   const to = Math.min(text.length, from + maxChars);
   const parts = [];
   let offset = from;

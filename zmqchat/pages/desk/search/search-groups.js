@@ -11,7 +11,7 @@
  * @property {import("../state/team-directory.js").TeamDirectory | null} directory
  * @property {(conversation: string, seq?: number, entry?: number) => void} onJump
  * @property {() => void} focusList
- * @property {() => void} focusComposer
+ * @property {() => void} showLists shows the pane of the lists, on screens too small for all panes
  * @property {() => void} revealSelected scrolls to the row of the open conversation
  * @property {LabelSource} [labels]
  *
@@ -25,6 +25,8 @@
  * @property {() => HTMLElement} render
  * @property {() => void} open
  *
+ * @typedef {"customers" | "messages" | "notes" | "labels" | "teams"} GroupName
+ *
  * @typedef {object} SearchGroup
  * @property {string} title
  * @property {SearchResult[]} results
@@ -34,11 +36,10 @@
 import { makeFileMarker, updateFileMarker } from "../../chat/attachment.js";
 import { displayText } from "../../chat/quote.js";
 import { t } from "../../ui/i18n.js";
-import { make } from "../../ui/dom.js";
-import { labelChip } from "../../ui/label-chip.js";
+import { icon, make } from "../../ui/dom.js";
 import { fold, makeMatcher, tokenize } from "../../ui/search-text.js";
 import { excerpt } from "./highlight.js";
-import { showTime } from "../../shell/relative-time.js";
+import { formatWaitTime, showTime } from "../../shell/relative-time.js";
 import { plainText } from "../../chat/formatting/parse.js";
 
 const EXCERPT_CHARS = 140;
@@ -47,23 +48,22 @@ const EXCERPT_CHARS = 140;
  * @param {SearchRequest} request
  * @param {SearchSources} sources
  * @param {Set<string>} removed conversations to leave out
- * @returns {SearchGroup[]} the groups that have results
+ * @returns {Record<GroupName, SearchGroup>}
  */
 export function buildGroups(request, sources, removed) {
-  if (tokenize(request.query).length === 0) return [];
-  const hasMore = request.next !== null;
-  /** @type {SearchGroup[]} */
-  const groups = [
-    { title: t("search.customers"), results: findCustomers(request, sources) },
-    { title: t("search.messages"), results: findMessages(request, sources), hasMore },
-    { title: t("search.notes"), results: findNotes(request, sources) },
-    { title: t("search.labels"), results: findLabels(request, sources) },
-    { title: t("search.teams"), results: findByTeam(request, sources) },
-  ];
-  for (const group of groups) {
-    group.results = group.results.filter(({ conversation = "" }) => !removed.has(conversation));
-  }
-  return groups.filter((group) => group.results.length > 0 || group.hasMore);
+  const hasWords = tokenize(request.query).length > 0;
+  /** @type {(title: import("../../ui/i18n.js").Key, find: Finder) => SearchGroup} */
+  const group = (title, find) => {
+    const found = hasWords ? find(request, sources) : [];
+    return { title: t(title), results: found.filter(({ conversation = "" }) => !removed.has(conversation)) };
+  };
+  return {
+    customers: group("search.customers", findCustomers),
+    messages: { ...group("search.messages", findMessages), hasMore: request.next !== null },
+    notes: group("search.notes", findNotes),
+    labels: group("search.labels", findLabels),
+    teams: group("search.teams", findByTeam),
+  };
 }
 
 /** @typedef {(request: SearchRequest, sources: SearchSources) => SearchResult[]} Finder */
@@ -79,7 +79,8 @@ const findCustomers = ({ query, customers }, sources) => {
     (name) => matches(names.get(name)) || (isAccountId && name.startsWith(`v-${query}`)),
   );
   const exact = loaded.filter((name) => fold(names.get(name)) === fold(query));
-  return [...new Set([...exact, ...loaded, ...emails.keys()])].map((name) => {
+  const atWordStart = loaded.filter((name) => ` ${fold(names.get(name))}`.includes(` ${fold(query)}`));
+  return [...new Set([...exact, ...atWordStart, ...loaded, ...emails.keys()])].map((name) => {
     const { newest } = roster.summary(name);
     const detail = emails.get(name) || (newest ? displayText(newest) : name);
     return customerResult(name, detail, query, sources);
@@ -98,18 +99,20 @@ const findMessages = ({ query, hits }, { names, onJump }) =>
       updateFileMarker(marker, Boolean(file));
       const author = sender === conversation ? "" : byline(agent ?? t("people.desk"));
       const text = [author, marker, ...highlight(plainText(message, true), query)];
-      return makeHit([names.get(conversation)], createTime, text);
+      return makeHit("speech", make("bdi", "", names.get(conversation)), text, makeTime(createTime));
     },
   }));
 
 /** @type {Finder} */
 const findNotes = ({ query, notes }, { names, onJump }) =>
   notes.map(({ id, conversation, agent, msg, createTime }) => ({
-    key: String(id),
+    key: `note ${id}`,
     conversation,
     open: () => onJump(conversation, 0, id),
-    render: () =>
-      makeHit([names.get(conversation)], createTime, [byline(agent), ...highlight(msg, query)]),
+    render: () => {
+      const text = [byline(agent), ...highlight(msg, query)];
+      return makeHit("note-mode", make("bdi", "", names.get(conversation)), text, makeTime(createTime));
+    },
   }));
 
 /** @type {Finder} */
@@ -120,7 +123,7 @@ const findLabels = ({ query }, { labels }) => {
   return hits.map((label) => ({
     key: String(label.id),
     open: () => labels.open(label.id),
-    render: () => labelChip(label),
+    render: () => makeHit("tag", make("bdi", "", ...highlight(label.name, query))),
   }));
 };
 
@@ -142,25 +145,39 @@ const findByTeam = ({ query }, sources) => {
  * @returns {SearchResult}
  */
 function customerResult(name, detail, query, { names, roster, onJump }) {
-  const { lastTime } = roster.summary(name);
+  const { lastTime, case: state } = roster.summary(name);
   return {
     key: name,
     conversation: name,
     open: () => onJump(name),
-    render: () => makeHit(highlight(names.get(name), query), lastTime, highlight(detail, query)),
+    render: () => {
+      const title = make("bdi", "", ...highlight(names.get(name), query));
+      const time = state?.waitingSince ? makeTime(state.waitingSince, formatWaitTime) : makeTime(lastTime);
+      return makeHit("person", title, highlight(detail, query), time);
+    },
   };
 }
 
 /**
- * @param {(Node | string)[]} title
- * @param {string} isoTime "" if unknown
- * @param {(Node | string)[]} text
+ * Create a row of the results.
+ * @param {string} iconName
+ * @param {HTMLElement} title
+ * @param {(Node | string)[]} [text]
+ * @param {Node} [end] a time, or the keys of a command
  */
-function makeHit(title, isoTime, text) {
+export function makeHit(iconName, title, text = [], end) {
+  title.classList.add("hit-name");
+  return make("span", "hit", icon(iconName), title, make("bdi", "hit-text", ...text), end ?? "");
+}
+
+/**
+ * @param {string} isoTime "" if unknown
+ * @param {(date: Date) => string} [format]
+ */
+function makeTime(isoTime, format) {
   const time = make("time");
-  if (isoTime) showTime(time, isoTime);
-  const name = make("bdi", "hit-name", ...title);
-  return make("span", "hit", name, time, make("bdi", "hit-text", ...text));
+  if (isoTime) showTime(time, isoTime, format);
+  return time;
 }
 
 /**

@@ -1,6 +1,7 @@
 /** The server's results for one query, loaded page by page. */
 
 import { describeError } from "../../net/failures.js";
+import { nullIfNotFound } from "../../net/rest.js";
 import { makeMatcher, tokenize } from "../../ui/search-text.js";
 
 export class SearchRequest {
@@ -18,6 +19,8 @@ export class SearchRequest {
   error = null;
   /** @type {Map<string, import("../../net/protocol.js").Message>} edits, which may overtake a response */
   #edits = new Map();
+  /** @type {Promise<void> | null} */
+  #loading = null;
 
   /**
    * @param {string} query
@@ -51,12 +54,19 @@ export class SearchRequest {
   }
 
   /**
-   * Load the next page, or record the error.
+   * Load the next page, or record the error. A second caller shares the running request.
    * @param {import("./search-groups.js").SearchSources} sources
    */
-  async load({ api, names }) {
+  load(sources) {
+    return (this.#loading ??= this.#load(sources).finally(() => (this.#loading = null)));
+  }
+
+  /** @param {import("./search-groups.js").SearchSources} sources */
+  async #load({ api, names }) {
     try {
-      const page = await api.search(this.query, this.next ?? undefined);
+      const page = await nullIfNotFound(api.search(this.query, this.next ?? undefined));
+      this.error = null;
+      if (page === null) return; // the node runs without search
       names.update(page.displayNames);
       if (this.next === null) {
         this.customers = page.customers;
@@ -70,7 +80,6 @@ export class SearchRequest {
       this.#applyEdits();
       this.next = page.next;
       this.isComplete = page.complete;
-      this.error = null;
     } catch (error) {
       describeError(error); // rethrows anything but a request error
       this.error = error;

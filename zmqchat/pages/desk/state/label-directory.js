@@ -17,6 +17,7 @@ class LabelDirectory {
   /** @type {Label[]} sorted by name */
   all = [];
   asksOnClose = false;
+  isInstalled = true; // until a node without labels says otherwise
   /** @type {Set<() => void>} called after each load */
   watchers = new Set([render]);
   /** @type {Set<number>} ids already looked up; a deleted label must cause only one reload */
@@ -45,7 +46,8 @@ class LabelDirectory {
 
   async #load() {
     const result = await nullIfNotFound(api.request({ path: "/api/labels" }));
-    if (result === null) return; // the node runs without labels
+    this.isInstalled = result !== null;
+    if (result === null) return;
     this.all = result.data;
     this.asksOnClose = result.askLabel;
     for (const watcher of this.watchers) watcher();

@@ -1,0 +1,103 @@
+"""Commands in the palette: which are offered, and when Enter runs one."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.sync_api import Route, expect
+
+from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.pages import Windows
+from tests.support.browser.search import SearchBox
+from tests.support.browser.staff import Staff
+from tests.support.browser.traffic import disable_timeouts, wait_for
+from zmqchat.protocol.client_events import Role
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+def test_enter_after_a_name_changes_nothing(windows: Windows, staff: Staff) -> None:
+    """Only the server knows the customer. While it is slow or fails, Enter runs no command."""
+    windows.expect_outage()
+    tomas = windows.peers.customer(staff.urls[0], "Tomas", "hello")
+    tomas.request(f"/api/customers/{tomas.user}", {"email": "mark@example.com"})
+    windows.peers.customer(staff.urls[0], "Paula", "hello")
+    desk = staff.desk(windows, staff.hire("Anna"))
+    page, search = desk.page, SearchBox(desk.page)
+    desk.select("Paula")
+    search.wait_for_hit("mark", "mark@example.com")
+    search.find("")
+    page.route("**/api/search*", lambda route: route.abort())
+    search.open_first("mark")
+    expect(search.status).to_contain_text("No server")
+    expect(search.selected).to_contain_text("Mark as done")
+    page.unroute("**/api/search*")
+
+    held: list[Route] = []
+    disable_timeouts(page)
+    page.route("**/api/search*", lambda route, _request: held.append(route))
+    search.field.press("Enter")
+    wait_for(desk, 1, held)
+    expect(search.selected).to_contain_text("Mark as done")
+    held[0].continue_()
+    expect(desk.selected).to_have_text("Tomas")
+
+    search.open().fill("mark urgent")  # a command that the agent selects does not wait
+    for key in ("ArrowDown", "Enter"):
+        search.field.press(key)
+    expect(search.field).to_be_hidden()
+    search.open().fill("urgent")
+    expect(search.hit("Mark as not urgent")).to_contain_text("Tomas")
+    page.unroute_all(behavior="ignoreErrors")
+
+
+def test_commands_act_on_the_open_conversation(windows: Windows, staff: Staff) -> None:
+    cem, _ = (windows.peers.customer(staff.urls[0], name, "hi") for name in ("Cem", "Dora"))
+    greta = staff.peer(windows, staff.hire("Greta"))
+    greta.request("/api/labels", {"name": "Returns"})
+    desk = staff.desk(windows, staff.hire("Anna"))
+    page, search = desk.page, SearchBox(desk.page)
+    desk.select("Dora")
+    search.open()
+    expect(search.group("With Dora").first).to_have_text("Assign to…AltO")
+    is_accessible(page)
+    search.find("assign gre")
+    expect(search.selected).to_contain_text("Assign to Greta")
+    search.find("greta")
+    expect(search.status).to_have_text("No results")
+    search.open_first("label ret")
+    expect(search.field).to_be_hidden()
+    search.find("label ret")
+    expect(search.selected).to_contain_text("Remove label: Returns")
+    search.open_first("assign gre")
+    expect(page.locator("#case-result")).to_have_text("Assigned Dora to Greta")
+
+    desk.select("Cem")
+    search.find("mark as urgent")
+    greta.request(f"/api/conversations/{cem.user}/case", {"act": "urgent"})
+    expect(page.locator("#case-urgent")).to_have_attribute("title", "Mark as not urgent (Alt+X)")
+    search.field.press("Enter")  # must not reverse what the colleague did
+    expect(search.field).to_be_hidden()
+    search.find("urgent")
+    expect(search.selected).to_contain_text("Mark as not urgent")
+    search.open_first("snooze tomorrow")
+    expect(page.locator("#case-result")).to_have_text("Snoozed: Cem")
+
+
+def test_commands_depend_on_the_role_and_the_state(windows: Windows, staff: Staff) -> None:
+    desk = staff.desk(windows, staff.hire("Anna"))
+    page, search = desk.page, SearchBox(desk.page)
+    search.open()
+    search.hit("All commands").click()
+    expect(search.hit("Your profile")).to_be_visible()
+    for text in ("Settings", "Statistics", "Mark as done", "Write a note"):
+        expect(search.hit(text)).to_have_count(0)
+    search.hit("Set yourself away").click()
+    expect(page.locator("#away")).to_have_text("Away")
+    search.open_first("dark")
+    expect(page.locator("html")).to_have_css("color-scheme", "dark")
+    search.open_first("online list")
+    expect(page.locator("#online-tab")).to_have_attribute("aria-selected", "true")
+
+    admin = staff.desk(windows, staff.hire("Olga", role=Role.ADMIN)).page
+    SearchBox(admin).open_first("statis")
+    admin.wait_for_url("**/numbers*")

@@ -1,0 +1,286 @@
+/**
+ * The desk's commands. This table defines the palette's rows, the shortcuts and their tooltips.
+ *
+ * @typedef {object} Command
+ * @property {"conversation" | "go" | "you"} group
+ * @property {import("../../ui/i18n.js").Key | (() => string)} text
+ * @property {string} icon
+ * @property {string} [keys] see shortcuts.js for the keys that are free
+ * @property {string} [button] id of the button that shows the keys. Unless `run` is set, the command
+ *   clicks this button, and is available only if the button is neither hidden nor disabled.
+ * @property {() => unknown} [run]
+ * @property {() => unknown} [when] a further condition for being available
+ * @property {() => string} [detail] shown after the text, in search results
+ * @property {() => Command[]} [variants] commands that skip this one's panel; found only by typing
+ * @property {string} [argument] the part of a variant's text that names a colleague, time or label
+ * @property {string} [id] distinguishes variants with the same text
+ * @property {boolean} [isCommon] whether the palette lists it before anything is typed
+ * @property {boolean} [startsTyping] whether it focuses a text field. Such a shortcut closes an
+ *   open panel, so that the text typed next goes to the intended field and cannot reach a customer.
+ *   All other shortcuts are ignored while a panel is open.
+ * @property {boolean} [repeats] whether holding the key repeats it
+ * @property {boolean} [opensPalette]
+ *
+ * @typedef {Omit<Command, "group">} Row
+ */
+
+import { names } from "../../chat/session.js";
+import { hasLeadAccess } from "../../net/account.js";
+import { describeError } from "../../net/failures.js";
+import { byId } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
+import { currentTheme } from "../../ui/theme.js";
+import { showError } from "../../ui/toasts.js";
+import { submitAction } from "../actions/case-actions.js";
+import { commonTimes } from "../actions/time-picker.js";
+import {
+  account,
+  away,
+  chat,
+  currentCase,
+  directory,
+  isReadOnly,
+  navigation,
+  noteForm,
+  panes,
+  renderers,
+  search,
+  team,
+} from "../components.js";
+import { changeLabel } from "../conversation/label-picker.js";
+import { activateShortcuts } from "../shortcuts.js";
+import { labels } from "../state/label-directory.js";
+import { CommandResults } from "./command-results.js";
+
+const isOpen = () => chat.name !== null;
+const isAdmin = () => account?.role === "admin";
+const isLead = () => account !== null && hasLeadAccess(account);
+
+/** @type {Row[]} */
+const CONVERSATION = [
+  { text: "case.assign", icon: "person", keys: "Alt+O", button: "case-assign", isCommon: true, variants: listAssignments },
+  {
+    text: () => t(currentCase()?.snoozed ? "case.unsnooze" : "case.snooze_choose"),
+    icon: "later",
+    keys: "Alt+Z",
+    button: "case-snooze",
+    isCommon: true,
+    variants: listSnoozes,
+  },
+  {
+    text: () => t(currentCase()?.status === "done" ? "case.reopen" : "palette.done"),
+    icon: "done",
+    keys: "Alt+C",
+    button: "case-done",
+    isCommon: true,
+  },
+  {
+    text: () => t(noteForm.mode.isOn ? "palette.answer" : "shortcuts.note"),
+    icon: "note-mode",
+    keys: "Alt+N",
+    button: "note-mode",
+    isCommon: true,
+    startsTyping: true,
+  },
+  { text: "palette.reply", icon: "replies", keys: "/", button: "replies-open", isCommon: true },
+  {
+    text: "labels.choose",
+    icon: "tag",
+    keys: "Alt+L",
+    button: "case-label",
+    when: () => labels.isInstalled,
+    isCommon: true,
+    variants: listLabelChanges,
+  },
+  {
+    text: () => t(currentCase()?.urgent ? "case.mark_not_urgent" : "case.mark_urgent"),
+    icon: "flag",
+    keys: "Alt+X",
+    button: "case-urgent",
+  },
+  { text: "case.mark_unanswered", icon: "speech", button: "case-wait" },
+  {
+    text: () => t(team?.isMine(currentCase()) ? "case.unassign" : "palette.take"),
+    icon: "take",
+    keys: "Alt+Y",
+    button: "case-take",
+  },
+  { text: "shortcuts.write", icon: "edit", keys: "Alt+W", run: focusField, when: () => !isReadOnly, startsTyping: true },
+  { text: "files.attach", icon: "attach", keys: "Alt+P", button: "attach" },
+  { text: "composer.send_done", icon: "send", keys: "Alt+Enter", button: "send-done" },
+  { text: "composer.send_snooze", icon: "send", button: "send-snooze" },
+  { text: "composer.send_later", icon: "later", keys: "Alt+G", button: "send-later" },
+  { text: "case.copy_link", icon: "chain", button: "copy-link" },
+];
+
+/** @type {Row[]} */
+const GO = [
+  {
+    text: "shortcuts.waiting",
+    icon: "next",
+    keys: "Alt+U",
+    button: "case-next",
+    run: () => navigation.openNextWaiting(),
+    isCommon: true,
+  },
+  { text: "shortcuts.mine", icon: "next", keys: "Alt+M", button: "mine-tab", run: () => navigation.openOwnWaiting() },
+  { text: "shortcuts.next", icon: "next", keys: "Alt+J", run: () => navigation.moveSelection(1), repeats: true },
+  { text: "shortcuts.previous", icon: "back", keys: "Alt+K", run: () => navigation.moveSelection(-1), repeats: true },
+  { text: "shortcuts.bell", icon: "bell", keys: "Alt+I", button: "bell", isCommon: true },
+  {
+    text: "palette.open",
+    icon: "search",
+    keys: "Control+K",
+    button: "search-open",
+    run: () => search.open(),
+    startsTyping: true,
+    opensPalette: true,
+  },
+  list("desk.waiting", "waiting-tab"),
+  list("desk.mine", "mine-tab"),
+  list("desk.online", "online-tab"),
+  list("desk.all", "all-tab"),
+  list("desk.snoozed", "snoozed-tab"),
+  { text: "stats.title", icon: "chart", run: () => location.assign("/numbers"), when: isLead },
+  { text: "settings.open", icon: "settings", run: () => location.assign("/settings"), when: isAdmin },
+  { text: "team.title", icon: "group", run: () => location.assign("/team"), when: isLead },
+  { text: "header.profile", icon: "person", run: () => location.assign("/profile"), when: () => account },
+];
+
+/** @type {Row[]} */
+const YOU = [
+  {
+    text: () => t(away?.isAway ? "palette.available" : "palette.away"),
+    icon: "moon",
+    run: () => away?.setManually(!away.isAway),
+    when: () => away,
+    isCommon: true,
+  },
+  { text: "shortcuts.undo", icon: "undo", keys: "Alt+R", button: "case-undo" },
+  theme("dark", "settings.theme_dark"),
+  theme("light", "settings.theme_light"),
+  theme("system", "settings.theme_system"),
+  {
+    text: "palette.all",
+    icon: "list",
+    keys: "?",
+    run: () => search.palette.showCommands(),
+    isCommon: true,
+    opensPalette: true,
+  },
+];
+
+export function activateCommands() {
+  const { palette } = search;
+  /** @type {Command[]} */
+  const commands = [
+    ...CONVERSATION.map((row) => ({ ...onConversation(row), when: () => isOpen() && (row.when?.() ?? true) })),
+    ...GO.map((row) => ({ ...row, group: /** @type {const} */ ("go") })),
+    ...YOU.map((row) => ({ ...row, group: /** @type {const} */ ("you") })),
+  ];
+  const closePalette = () => palette.close();
+  palette.commands = new CommandResults(commands, {
+    conversation: () => chat.name,
+    getName: (name) => names.get(name),
+    closePalette,
+  });
+  renderers.push(activateShortcuts(commands, closePalette));
+  for (const id of ["shortcuts-help", "empty-shortcuts"]) {
+    byId(id, HTMLElement).addEventListener("click", () => palette.showCommands());
+  }
+}
+
+/**
+ * @param {Row} row
+ * @returns {Command}
+ */
+function onConversation(row) {
+  return { ...row, group: "conversation" };
+}
+
+function focusField() {
+  panes.showChat();
+  noteForm.mode.switchTo(noteForm.mode.isOn);
+}
+
+/**
+ * @param {import("../../ui/i18n.js").Key} text
+ * @param {string} tab the id of the list's tab
+ * @returns {Row}
+ */
+function list(text, tab) {
+  const run = () => {
+    search.close();
+    panes.showLists();
+    document.getElementById(tab)?.click();
+  };
+  const when = () => document.getElementById(tab)?.hidden === false;
+  return { text, icon: "list", detail: () => t("palette.list"), run, when };
+}
+
+/**
+ * @param {string} value
+ * @param {import("../../ui/i18n.js").Key} name
+ * @returns {Row}
+ */
+function theme(value, name) {
+  return {
+    text: () => t("palette.choice", { command: t("settings.theme"), choice: t(name) }),
+    icon: "moon",
+    // The radio button of the personal settings must follow.
+    run: () => /** @type {HTMLElement | null} */ (document.querySelector(`#themes [value=${value}]`))?.click(),
+    when: () => currentTheme() !== value,
+  };
+}
+
+/** The panels that a variant skips would have warned about the draft. */
+function warnIfDraft() {
+  return chat.composer.hasContent ? t("composer.unsent") : "";
+}
+
+function listAssignments() {
+  const current = currentCase();
+  const colleagues = (team?.others ?? []).filter(({ user }) => user !== current?.assignee);
+  const teams = (directory?.all ?? []).filter(({ id }) => id !== current?.team);
+  /** @type {(name: string, recipient: {to?: string, team?: string}, state: string) => Command} */
+  const assignTo = (name, recipient, state) =>
+    onConversation({
+      text: () => t("assign.submit_to", { name }),
+      argument: name,
+      id: JSON.stringify(recipient),
+      icon: recipient.to ? "person" : "group",
+      detail: () => warnIfDraft() || state,
+      run: () => submitAction({ act: "give", ...recipient }),
+    });
+  return [
+    ...colleagues.map(({ user, displayName, here }) => assignTo(displayName, { to: user }, here ? "" : t("assign.away"))),
+    ...teams.map(({ id, name }) => assignTo(name, { team: id }, "")),
+  ];
+}
+
+function listSnoozes() {
+  const { snoozed, reminder } = currentCase() ?? {};
+  return (snoozed ? [] : commonTimes()).map((option) =>
+    onConversation({
+      text: () => t("palette.choice", { command: t("snooze.title"), choice: option.key }),
+      argument: option.key,
+      icon: "later",
+      detail: warnIfDraft,
+      run: () => submitAction({ act: "snooze", until: option.time?.toISOString(), msg: reminder ?? "" }),
+    }),
+  );
+}
+
+function listLabelChanges() {
+  const [conversation, applied] = [chat.name ?? "", currentCase()?.labels ?? []];
+  return labels.all.map((label) => {
+    const change = applied.includes(label.id) ? "remove" : "add";
+    const command = t(change === "add" ? "labels.add" : "palette.remove_label");
+    return onConversation({
+      text: () => t("palette.choice", { command, choice: label.name }),
+      argument: label.name,
+      icon: "tag",
+      run: () => changeLabel(conversation, change, label).catch((error) => showError(describeError(error))),
+    });
+  });
+}
