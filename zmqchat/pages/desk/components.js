@@ -142,7 +142,7 @@ export const search = new Search({
   directory,
   onJump: (name, seq, entry) => navigation.jump(name, seq, entry),
   focusList: () => lists.focus(),
-  focusComposer,
+  showLists: () => panes.showLists(),
   revealSelected: () => lists.reveal(chat.name ?? ""),
 });
 export const alerts = new MessageAlerts({

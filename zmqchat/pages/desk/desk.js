@@ -6,7 +6,7 @@ import { activateDevice } from "./status/device.js";
 import { byId } from "../ui/dom.js";
 import { credentials } from "../chat/session.js";
 import { activateAppHeader } from "../shell/app-header.js";
-import { activateShortcuts } from "./shortcuts.js";
+import { activateCommands } from "./search/commands.js";
 import { activateTabs } from "./lists/tabs.js";
 import {
   account,
@@ -15,11 +15,9 @@ import {
   connection,
   lists,
   mentions,
-  navigation,
   noteForm,
   openConversation,
   panes,
-  search,
 } from "./components.js";
 import { activateActionRow } from "./actions/action-row.js";
 import { activateLabels } from "./conversation/labels.js";
@@ -46,21 +44,7 @@ activateFormatBar(byId("text", HTMLTextAreaElement));
 activateEmojiPicker(byId("text", HTMLTextAreaElement));
 if (mentions) addNotificationBars(mentions);
 if (account) new ColleagueScheduleList(); // without accounts, agents are indistinguishable
-activateShortcuts({
-  next: () => navigation.moveSelection(1),
-  previous: () => navigation.moveSelection(-1),
-  waiting: () => navigation.openNextWaiting(),
-  mine: () => navigation.openOwnWaiting(),
-  write: () => {
-    if (chat.name === null) return;
-    panes.showChat();
-    noteForm.mode.switchTo(noteForm.mode.isOn);
-  },
-  search: () => {
-    panes.showLists();
-    search.focus();
-  },
-});
+activateCommands();
 activateAppHeader(account, { chat, connection, countWaiting: () => lists.myWaiting.length });
 if (account) staySignedIn(account, credentials);
 activateDevice(account);

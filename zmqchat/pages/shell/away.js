@@ -70,6 +70,10 @@ export class AwayStatus {
     this.#render();
   }
 
+  get isAway() {
+    return this.#isAway;
+  }
+
   connected() {
     if (!this.#isAway) this.#restartIdleTimer();
     if (!this.#isKnown) return;
@@ -135,12 +139,12 @@ export class AwayStatus {
   }
 
   #openMenu() {
-    const onChoose = (/** @type {boolean} */ isAway) => this.#setManually(isAway);
+    const onChoose = (/** @type {boolean} */ isAway) => this.setManually(isAway);
     openStatusMenu(this.#button, this.#isAway, onChoose, this.#pause);
   }
 
   /** @param {boolean} isAway */
-  async #setManually(isAway) {
+  async setManually(isAway) {
     this.#restartIdleTimer();
     if (await this.#setStatus(isAway, isAway)) {
       showToast(t(isAway ? "away.left" : "away.back"), "good");

@@ -137,9 +137,9 @@ def test_ten_common_actions_take_two_keys_or_clicks(windows, staff, queue, event
         hands.use("Alt+m", "#mine-tab", "#mine-panel .person")
         is_ready(desk, "Ada")
     with hands.count("find an old message"):
-        hands.use("Control+k", "#search-text")
+        hands.use("Control+k", "#search-open")
         hands.type("voucher")
-        hands.use("Enter", "#found [role=option]:has-text('voucher')")
+        hands.use("Enter", "#palette [role=option]:has-text('voucher')")
         is_ready(desk, "Cem")
     assert "a regular" not in ada.texts()
 
@@ -223,6 +223,7 @@ def test_typing_during_a_slow_done_stays_in_the_conversation(windows, staff):
         expect(page.locator("#case-result")).to_contain_text(name)
         expect(desk.selected).to_have_text(name)
         expect(page.locator(field)).to_be_focused()
+        page.keyboard.press("Escape")
     desk.select("Cem")
     desk.box.press("Alt+z")
     page.get_by_label("Remind me").press("Enter")

@@ -101,7 +101,7 @@ def test_rows_are_ordered_by_recency_for_pointer_and_keyboard(
     assert order(desk)[:3] == ["Cid", "Eva", "Dan"]
 
     rows = desk.page.get_by_role("tabpanel").locator(".person")
-    SearchBox(desk.page).field.press("ArrowDown")
+    SearchBox(desk.page).button.press("ArrowDown")
     expect(desk.page.locator("#all-panel .person[tabindex='0']")).to_have_count(1)
     desk.page.keyboard.press("Home")
     expect(rows.nth(0)).to_be_focused()
@@ -128,7 +128,7 @@ def test_desk_selects_no_conversation_automatically(windows: Windows, urls: list
     expect(desk.person("Aaron")).to_have_attribute("aria-current", "false")
     expect(desk.selected).to_have_text("No conversation open")
     assert berta.received(Key.READ) == []
-    desk.page.get_by_role("button", name="Next customer who is waiting").click()
+    desk.page.get_by_role("button", name="Next waiting customer").click()
     expect(desk.selected).not_to_have_text("No conversation open")
     expect(desk.page.locator("#empty-pane")).to_be_hidden()
     desk.select("Berta")
@@ -279,7 +279,6 @@ def test_thousands_of_conversations_scroll_smoothly(
     search = SearchBox(desk.page)
     search.open_first("customer 4321")
     desk.sees("text 4321")
-    search.field.press("Escape")
     expect(panel.locator(".person[aria-current=true]")).to_be_in_viewport()
 
 

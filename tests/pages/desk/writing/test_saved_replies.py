@@ -24,7 +24,7 @@ def test_a_saved_reply_is_created_found_and_inserted(windows: Windows, staff: St
     editor = desk.page.get_by_role("dialog", name="Saved replies")
     desk.box.press_sequentially("/\n")  # without waiting for the list
     editor.get_by_role("button", name="Close").click()
-    expect(desk.page.locator("dialog")).to_have_count(0)
+    expect(desk.page.locator("dialog[open]")).to_have_count(0)
     desk.box.press_sequentially("/")
     desk.page.get_by_role("option", name=re.compile("No saved replies yet")).click()
     expect(editor.get_by_label("Short title")).to_be_focused()
@@ -41,7 +41,7 @@ def test_a_saved_reply_is_created_found_and_inserted(windows: Windows, staff: St
     expect(editor.get_by_label("Saved replies").locator("option")).to_have_count(2)
     expect(editor.get_by_label("Short title")).to_have_value("greeting")
     editor.get_by_role("button", name="Close").click()
-    expect(desk.page.locator("dialog")).to_have_count(0)  # the text box has the focus again
+    expect(desk.page.locator("dialog[open]")).to_have_count(0)  # the text box has the focus again
     desk.page.keyboard.type("/greet")
     listed = desk.page.get_by_role("listbox", name="Saved replies").get_by_role("option")
     expect(listed.first).to_contain_text("greeting")
