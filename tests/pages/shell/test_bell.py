@@ -20,19 +20,22 @@ def test_assignment_and_mention_are_marked_until_opened(windows, staff):
     expect(desk.status).to_have_text("Connected")
     for customer in (mia, max_):  # so that no row is bold for being unread
         bodo.send(MarkRead(customer.user, 1))
-    page.mouse.move(40, page.viewport_size["height"] - 30)  # a toast stays under the pointer
     bodo.request(f"/api/conversations/{mia.user}/case", {"act": "give", "to": account})
-    expect(page.locator(".bell-toast")).to_contain_text("Bodo assigned Mia Peak to you“hello”")
+    expect(page.locator("#bell-news")).to_have_text("Bodo assigned Mia Peak to you")
     bodo.say("I will ask a colleague", to=max_.user)
     bodo.request(f"/api/conversations/{max_.user}/entries", {"msg": "@gudrun, any idea?"})
-    expect(bell).to_have_accessible_name("For me: 2 new")
+    expect(page.locator("#bell-news")).to_contain_text("Bodo mentioned you")
+    expect(bell).to_have_accessible_name("For me: 1 new")  # the assignment has its row
 
     page.reload()
     desk.open_tab("Mine")
-    expect(page.get_by_role("tab", name="Mine 2 (2 new for you)")).to_be_visible()
-    for name, tag in (("Mia Peak", "from Bodo"), ("Max Peak", "With Bodo")):
-        expect(desk.person(name)).to_contain_text(tag)
-        expect(desk.person(name).locator(".name")).to_have_css("font-weight", "600")
+    expect(page.locator("#mine-panel .name")).to_have_text(["Mia Peak"])
+    expect(desk.person("Mia Peak")).to_contain_text("from Bodo")
+    expect(desk.person("Mia Peak").locator(".name")).to_have_css("font-weight", "600")
+    desk.filter_by("Status", "Done")
+    expect(bell).to_have_accessible_name("For me: 2 new")  # the row is out of view
+    page.locator("#filter-clear").click()
+    expect(bell).to_have_accessible_name("For me: 1 new")
     with page.expect_response("**/api/notifications/read"):
         desk.select("Mia Peak")
     expect(desk.person("Mia Peak")).not_to_contain_text("from Bodo")
@@ -48,9 +51,34 @@ def test_assignment_and_mention_are_marked_until_opened(windows, staff):
     expect(desk.note).to_be_focused()
     expect(desk.note).to_have_value("@Bodo ")
     expect(bell).to_have_accessible_name("For me")
-    expect(page.locator("#mentions")).to_be_hidden()
-    desk.select("Mia Peak")
-    expect(desk.person("Max Peak")).to_have_count(0)  # it is Bodo's
+
+    # A mention in the open conversation stays in the bell until it is answered.
+    bodo.request(f"/api/conversations/{max_.user}/entries", {"msg": "@gudrun, hurry"})
+    expect(bell).to_have_accessible_name("For me: 1 new")
+    page.keyboard.type("on it")
+    expect(bell).to_have_accessible_name("For me: 1 new")
+    page.keyboard.press("Enter")
+    expect(bell).to_have_accessible_name("For me")
+
+
+def test_the_bell_counts_an_assignment_whose_row_is_out_of_view(windows, start_cluster):
+    """The row is scrolled away, or a phone shows a conversation instead of the list."""
+    staff = start_cluster()
+    windows.context = {"viewport": {"width": 390, "height": 300}}
+    customers = [windows.peers.customer(staff.urls[0], name, "hi") for name in "ABCDEF"]
+    account, bodo = staff.hire("Gudrun"), staff.peer(windows, staff.hire("Bodo"))
+    bodo.request(f"/api/conversations/{customers[3].user}/case", {"act": "give", "to": account})
+    desk = staff.desk(windows, account)
+    page, count = desk.page, desk.page.locator("#bell-count")
+    desk.open_tab("Waiting")
+    expect(desk.person("D")).to_contain_text("from Bodo")
+    expect(count).to_have_text("0")
+    page.locator("#waiting-panel").evaluate("(panel) => panel.scrollBy(0, 100)")
+    expect(count).to_have_text("1")
+    page.locator("#waiting-panel").evaluate("(panel) => panel.scrollTo(0, 0)")
+    expect(count).to_have_text("0")
+    desk.select("A")
+    page.wait_for_function("() => getComputedStyle(back, '::after').content !== 'none'")
 
 
 def test_panel_and_suggestions_work_by_keyboard(windows, staff):

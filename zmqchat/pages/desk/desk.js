@@ -1,6 +1,5 @@
 /** Entry point of the agent desk. */
 
-import { linkedAssignee } from "../shell/address.js";
 import { staySignedIn } from "../shell/agent.js";
 import { activateDevice } from "./status/device.js";
 import { byId } from "../ui/dom.js";
@@ -14,7 +13,6 @@ import {
   closeConversation,
   connection,
   lists,
-  mentions,
   noteForm,
   openConversation,
   panes,
@@ -23,10 +21,9 @@ import { activateActionRow } from "./actions/action-row.js";
 import { activateLabels } from "./conversation/labels.js";
 import { handleServerEvents } from "./server-events.js";
 import { startRendering } from "./view.js";
-import { filterByAssignee } from "./lists/assignee-filter.js";
+import { activateFilter } from "./lists/filter.js";
 import { activateMessageActions } from "../chat/actions/message-actions.js";
 import { activateEarlierTexts } from "./conversation/earlier-texts.js";
-import { addNotificationBars } from "./conversation/notification-bars.js";
 import { activateThanksBar } from "./conversation/thanks-bar.js";
 import { activateEmojiPicker } from "./writing/emoji-picker.js";
 import { activateFormatBar } from "./writing/format-bar.js";
@@ -42,7 +39,6 @@ activateMessageActions(chat, () => noteForm.mode.switchTo(false));
 activateEarlierTexts();
 activateFormatBar(byId("text", HTMLTextAreaElement));
 activateEmojiPicker(byId("text", HTMLTextAreaElement));
-if (mentions) addNotificationBars(mentions);
 if (account) new ColleagueScheduleList(); // without accounts, agents are indistinguishable
 activateCommands();
 activateAppHeader(account, { chat, connection, countWaiting: () => lists.myWaiting.length });
@@ -53,4 +49,4 @@ panes.followHistory((name) => {
   if (name === null) closeConversation();
   else openConversation(name);
 });
-if (linkedAssignee !== undefined) filterByAssignee(linkedAssignee);
+activateFilter();

@@ -71,7 +71,11 @@ const handlers = {
     if (data.sender === desk) reportErrors(delivery.onAnswer(data.conversation));
     render();
   },
-  [KEY.DELIVERY]: ({ data }) => reportErrors(delivery.reload(data.conversation)),
+  [KEY.DELIVERY]: ({ data }) => {
+    roster.onDelivery(data);
+    reportErrors(delivery.reload(data.conversation));
+    render();
+  },
   [KEY.CASE]: ({ data }) => {
     roster.unhide(data.conversation);
     onCaseChange(data);
@@ -94,7 +98,9 @@ const handlers = {
   [KEY.NOTIFICATION]: () => mentions?.reload(),
   [KEY.TYPING]: ({ data }) => typingTracker.onTyping(data),
   [KEY.READ]: ({ data }) => {
-    if (data.reader === desk) markReadByDesk(data.conversation, data.seq);
+    if (data.reader === desk) return markReadByDesk(data.conversation, data.seq);
+    if (roster.getFailure(data.conversation)) render();
+    roster.markReadByCustomer(data.conversation, data.seq);
   },
   [KEY.RESUME]: ({ data }) => {
     if (data.heads) changes.onResponse(data);

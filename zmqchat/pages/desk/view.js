@@ -18,7 +18,6 @@ import {
   inbox,
   isReadOnly,
   lists,
-  mentions,
   presence,
   render,
   renderers,
@@ -42,13 +41,12 @@ function renderNow() {
   const { isLoaded, people } = presence;
   const total = isLoaded ? t("desk.total", { count: people.size }) : "";
   setText(byId("online-total", HTMLElement), total);
-  mentions?.showCount();
-  const { queue } = lists;
-  const waiting = queue.length;
-  buttons.next.disabled = !queue.some((name) => name !== chat.name);
-  showEmptyPane(waiting);
+  const { queue, notified } = lists;
+  const pending = [...new Set([...notified, ...queue])];
+  buttons.next.disabled = !pending.some((name) => name !== chat.name);
+  showEmptyPane(queue.length);
   const title = t("desk.name");
-  document.title = waiting ? `(${waiting}) ${title}` : title;
+  document.title = pending.length > 0 ? `(${pending.length}) ${title}` : title;
   if (!inbox.isLoaded || isReadOnly) return;
   reportErrors(afterHoursStrip.show(lists.waiting));
   closeStaleNotifications(chat.name, roster);

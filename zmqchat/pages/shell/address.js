@@ -1,8 +1,7 @@
 /** The desk's URLs: `/desk`, and `/desk/c/{customer}` for a conversation. */
 
-/** @type {string | undefined} the assignee filter; read before the desk rewrites its URL */
-export const linkedAssignee =
-  new URLSearchParams(location.search).get("assignee") ?? history.state?.assignee;
+/** The agent to filter by, or null. Read before the desk rewrites its URL. */
+export const linkedAssignee = new URLSearchParams(location.search).get("assignee");
 
 /** @param {string} assignee the agent to filter by; "" for unassigned conversations */
 export function assigneePath(assignee) {

@@ -11,6 +11,9 @@ import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { byId } from "../ui/dom.js";
 import { activatePreferencesMenu } from "../ui/preferences-menu.js";
 
+const SETTINGS_SECTIONS = ["team", "read-log"]; // for admins, these pages are part of the settings
+const phone = matchMedia("(max-width: 640px)"); // as in app-header.css
+
 /**
  * Fill in the header, and show the elements that the account's role allows.
  * @param {Account | null} account null in open mode (no authentication)
@@ -19,21 +22,32 @@ import { activatePreferencesMenu } from "../ui/preferences-menu.js";
 export function activateAppHeader(account, session) {
   activatePreferencesMenu();
   const section = location.pathname.split("/")[1];
+  const paths = [`/${section}`, SETTINGS_SECTIONS.includes(section) ? "/settings" : ""];
   for (const link of document.querySelectorAll(".app-header a")) {
-    if (link.getAttribute("href") === `/${section}`) link.setAttribute("aria-current", "page");
+    if (paths.includes(link.getAttribute("href") ?? "/")) link.setAttribute("aria-current", "page");
   }
   if (account === null) return;
   showForRole(account);
   showAccount(account);
+  placeStatus();
+  phone.addEventListener("change", placeStatus);
   watchSignOut(account, (session ?? new Standby(account)).connection, session);
 }
 
+/** On phones the status is a dot on the agent's picture, and its button is in the menu. */
+function placeStatus() {
+  const button = byId("away", HTMLElement);
+  if (phone.matches) byId("agent", HTMLElement).after(button);
+  else byId("settings-button", HTMLElement).parentElement?.before(button);
+}
+
 /**
- * Show or hide the page's `.for-admins` and `.for-leads` elements.
+ * Show or hide the page's `.for-admins`, `.for-leads` and `.for-leads-only` elements.
  * @param {Account} account
  */
 export function showForRole(account) {
-  const access = { ".for-admins": account.role === "admin", ".for-leads": hasLeadAccess(account) };
+  const [isAdmin, isLead] = [account.role === "admin", hasLeadAccess(account)];
+  const access = { ".for-admins": isAdmin, ".for-leads": isLead, ".for-leads-only": isLead && !isAdmin };
   for (const [selector, isAllowed] of Object.entries(access)) {
     for (const element of document.querySelectorAll(selector)) {
       element.toggleAttribute("hidden", !isAllowed);
@@ -46,6 +60,6 @@ export function showAccount({ user, displayName, picture }) {
   const avatar = makeAvatar();
   updateAvatar(avatar, { account: user, displayName, picture });
   byId("settings-button", HTMLElement).replaceChildren(avatar);
-  Object.assign(byId("agent", HTMLElement), { textContent: displayName, title: user });
+  byId("agent", HTMLElement).textContent = displayName;
   byId("account-menu", HTMLElement).hidden = false;
 }

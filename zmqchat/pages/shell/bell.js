@@ -20,13 +20,12 @@ import { showTime } from "./relative-time.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { Popover } from "../ui/popover.js";
 
-const TOAST_MS = 8000;
 const MAX_UNREAD = 100; // as in store/notifications/bell.py
 
 export class Bell {
   /** @type {BellItem[]} newest first */
   items = [];
-  since = Infinity; // only notifications from this database time onwards get a toast
+  since = Infinity; // only notifications from this database time onwards are announced
   #button = byId("bell", HTMLButtonElement);
   #source;
   #callbacks;
@@ -34,6 +33,9 @@ export class Bell {
   /** @type {Set<number>} ids of notifications marked as read here, but not yet on the server */
   #pendingReadIds = new Set();
   #view;
+  #news = make("p", "unseen"); // announces new notifications to screen readers
+  /** @type {BellItem[]} */
+  #announced = [];
 
   /**
    * @param {BellSource} source
@@ -41,12 +43,16 @@ export class Bell {
    * @param {OpenHandler} callbacks.onOpen
    * @param {() => void} [callbacks.onChanged]
    * @param {(item: BellItem) => void} [callbacks.onNew]
-   * @param {() => string | null} [callbacks.shown] the conversation on the screen
+   * @param {(item: BellItem) => boolean} [callbacks.isShownElsewhere] true if the page has another
+   *   signal for a notification, so that the bell must not count it
    */
   constructor(source, callbacks) {
     this.#source = source;
     this.#callbacks = callbacks;
-    this.#view = new BellView(this, callbacks);
+    this.#view = new BellView(this, callbacks.onOpen);
+    this.#news.id = "bell-news";
+    this.#news.setAttribute("aria-live", "polite");
+    document.body.append(this.#news); // not in the header, which phones hide
     this.#button.hidden = false;
     this.#button.addEventListener("click", () => {
       this.reload();
@@ -95,26 +101,35 @@ export class Bell {
     const known = new Set(this.items.map(({ entry }) => entry));
     const added = items.filter(({ entry, read }) => !read && !known.has(entry)).reverse();
     this.#setItems(items);
-    for (const item of added.filter(({ time }) => Date.parse(time) >= this.since)) {
-      this.#callbacks.onNew?.(item);
-      this.#view.showToast(item);
-    }
+    const news = added.filter(({ time }) => Date.parse(time) >= this.since);
+    for (const item of news) this.#callbacks.onNew?.(item);
+    if (news.length === 0) return;
+    this.#announced = news;
+    this.#news.replaceChildren(...news.map((item) => make("span", "", `${describeBellItem(item)} `)));
   }
 
   /** @param {BellItem[]} items */
   #setItems(items) {
     for (const item of items) item.read ||= this.#pendingReadIds.has(item.entry);
     this.items = items;
+    // The name of an erased customer must not stay in the page.
+    const isListed = (/** @type {BellItem} */ { entry }) => items.some((item) => item.entry === entry);
+    if (!this.#announced.every(isListed)) this.#news.replaceChildren();
     this.#render();
     this.#callbacks.onChanged?.();
   }
 
   #render() {
-    const [count, badge] = [this.unread.length, byId("bell-count", HTMLElement)];
+    this.showCount();
+    this.#view.update();
+  }
+
+  showCount() {
+    const count = this.unread.filter((item) => !this.#callbacks.isShownElsewhere?.(item)).length;
+    const badge = byId("bell-count", HTMLElement);
     badge.hidden = count === 0;
     setText(badge, count < MAX_UNREAD ? String(count) : `${MAX_UNREAD - 1}+`);
     this.#button.setAttribute("aria-label", t(count ? "bell.count" : "bell.title", { count }));
-    this.#view.update();
   }
 }
 
@@ -137,11 +152,10 @@ export function startLinkedBell(post) {
   return bell;
 }
 
-/** The panel under the bell icon, and the toasts for new notifications. */
+/** The panel under the bell icon. */
 class BellView {
   #bell;
-  #toasts = make("div", "bell-toasts");
-  #callbacks;
+  #onOpen;
   #list = make("ul", "bell-list");
   #emptyNotice = make("p", "bell-empty");
   #readAllButton = makeButton("quiet", () => this.#markAllRead());
@@ -151,23 +165,16 @@ class BellView {
 
   /**
    * @param {Bell} bell
-   * @param {{onOpen: OpenHandler, shown?: () => string | null}} callbacks
+   * @param {OpenHandler} onOpen
    */
-  constructor(bell, callbacks) {
+  constructor(bell, onOpen) {
     this.#bell = bell;
-    this.#callbacks = callbacks;
-    const toasts = this.#toasts;
-    toasts.setAttribute("aria-live", "polite");
-    document.body.append(toasts);
-    new ResizeObserver(() => {
-      document.body.style.setProperty("--bell-toast-height", `${toasts.offsetHeight}px`);
-    }).observe(toasts);
+    this.#onOpen = onOpen;
     this.#list.addEventListener("keydown", (event) => this.#moveFocus(event));
   }
 
   openPanel() {
     if (this.#panel) return;
-    this.#toasts.replaceChildren();
     this.#emptyNotice.textContent = t("bell.empty");
     this.#readAllButton.textContent = t("bell.read_all");
     this.#fillPanel();
@@ -185,52 +192,10 @@ class BellView {
 
   update() {
     const { items } = this.#bell;
-    for (const toast of [...this.#toasts.children]) {
-      const item = items.find((candidate) => toastId(candidate) === toast.id);
-      if (item === undefined) toast.remove();
-      else this.#updateToast(toast, item);
-    }
     if (this.#panel === null || this.#renderedJson === JSON.stringify(items)) return;
     const focused = this.#list.querySelector(":focus");
     this.#fillPanel();
     if (focused) document.getElementById(focused.id)?.focus();
-  }
-
-  /** @param {BellItem} item */
-  showToast(item) {
-    if (this.#panel) return;
-    const toast = make("div", "bell-toast", makeIcon(item), makeText(item));
-    const close = makeButton("quiet", () => toast.remove(), icon("remove"));
-    close.setAttribute("aria-label", t("files.close"));
-    toast.append(makeButton("light", () => this.#open(item, false), t("bell.open")), close);
-    toast.id = toastId(item);
-    this.#updateToastStyle(toast, item);
-    this.#toasts.replaceChildren(toast); // one at a time: several would cover the list
-    const timer = setInterval(() => {
-      if (toast.matches(":hover,:focus-within")) return;
-      clearInterval(timer);
-      toast.remove();
-    }, TOAST_MS);
-  }
-
-  /**
-   * @param {Element} toast
-   * @param {BellItem} item its text may have changed
-   */
-  #updateToast(toast, item) {
-    const [shown, text] = [toast.querySelector(".bell-text"), makeText(item)];
-    if (!text.isEqualNode(shown)) shown?.replaceWith(text);
-    // Deferred, because the desk may be about to open the toast's conversation.
-    queueMicrotask(() => this.#updateToastStyle(toast, item));
-  }
-
-  /**
-   * Hide the Open button, with a CSS class, if the conversation is already on the screen.
-   * @param {Element} toast
-   * @param {BellItem} item
-   */
-  #updateToastStyle(toast, { conversation }) {
-    toast.classList.toggle("bell-shown", conversation === this.#callbacks.shown?.());
   }
 
   #fillPanel() {
@@ -276,16 +241,10 @@ class BellView {
   /** @type {OpenHandler} */
   #open(item, isReply) {
     this.#panel?.close();
-    document.getElementById(toastId(item))?.remove();
     // The desk marks a conversation's notifications as read.
-    if (item.kind !== "service") return this.#callbacks.onOpen(item, isReply);
+    if (item.kind !== "service") return this.#onOpen(item, isReply);
     this.#bell.markRead([item]).then(() => location.assign("/settings"));
   }
-}
-
-/** @param {BellItem} item */
-function toastId({ entry }) {
-  return `bell-toast-${entry}`;
 }
 
 /**
@@ -328,6 +287,6 @@ export function describeBellItem({ kind, author, authorName, customerName, team,
 }
 
 /** @param {BellItem} item whether a colleague may expect a reply to it */
-export function isFromColleague({ kind, reason }) {
+function isFromColleague({ kind, reason }) {
   return (kind === "mention" || kind === "note") && reason !== "not_sent";
 }

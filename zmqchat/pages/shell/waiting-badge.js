@@ -15,7 +15,7 @@ import { chimeOnce } from "../chat/notices.js";
 const MIN_INTERVAL_MS = 2000; // a busy desk has many changes per second
 
 export class WaitingBadge {
-  #link = byId("desk-waiting", HTMLElement);
+  #label = byId("desk-waiting", HTMLElement);
   #user;
   #onStatus;
   #loader = new CoalescedLoad(() => this.#load());
@@ -72,9 +72,9 @@ export class WaitingBadge {
 
   #render() {
     const count = this.#count;
-    this.#link.hidden = count === 0;
-    this.#link.title = t("desk.waiting_count", { count });
-    setText(this.#link, t("desk.mine_waiting", { count }));
+    this.#label.hidden = count === 0;
+    this.#label.title = t("desk.waiting_count", { count });
+    setText(this.#label, t("desk.mine_waiting", { count }));
     document.title = (count > 0 ? `(${count}) ` : "") + document.title.replace(/\(\d+\) /, "");
   }
 }

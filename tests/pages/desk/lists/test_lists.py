@@ -49,10 +49,10 @@ def test_row_and_panel_summarise_a_conversation(windows: Windows, urls: list[str
     desk.select("Adam")
     expect(row.locator(".unread")).to_be_hidden()
     desk.say("five")
-    expect(row.locator(".line")).to_have_text("Desk: five")
+    expect(row.locator(".line")).to_have_text("Team: five")
     expect(row.locator(".unread")).to_be_hidden()
     desk.page.reload()
-    expect(row.locator(".line")).to_have_text("Desk: five")
+    expect(row.locator(".line")).to_have_text("Team: five")
     expect(row.locator(".unread")).to_be_hidden()
 
     desk.select("Adam")
@@ -76,9 +76,9 @@ def test_relative_times_update_in_idle_rows(windows: Windows, urls: list[str]) -
     when = desk.person("Boris").locator("time")
     expect(when).to_have_text("now")
     desk.page.clock.fast_forward(180_000)
-    expect(when).to_have_text(re.compile("^waits [34] min$"))
+    expect(when).to_have_text(re.compile("^waiting [34] min$"))
     desk.page.clock.fast_forward(2 * 3600_000)
-    expect(when).to_have_text("waits 2 h")
+    expect(when).to_have_text("waiting 2 h")
     expect(desk.page.locator("#all-panel .overdue")).to_have_count(1)
 
 

@@ -100,7 +100,7 @@ def ask_for_notifications(page: Page) -> None:
 
 
 def test_one_sound_per_burst(windows: Windows, urls: list[str]) -> None:
-    """None for a visible conversation or for own messages; a setting turns it off."""
+    """None for an agent who is working at the desk, or for own messages; a setting turns it off."""
     customer, desk = open_desk(windows, urls, "Nadia", prepare_with_clock)
     customer.say("seen")
     desk.sees("seen")
@@ -118,7 +118,13 @@ def test_one_sound_per_burst(windows: Windows, urls: list[str]) -> None:
 
     skip_the_burst(desk.page)
     desk.page.evaluate("window.away = false")
-    windows.peers.customer(urls[0], "Olga N", "not selected, on a focused page")
+    desk.page.keyboard.press("Shift")
+    olga = windows.peers.customer(urls[0], "Olga N", "not selected, while working")
+    expect(desk.person("Olga N")).to_have_attribute("data-unread", "true")
+    desk.page.clock.run_for(500)  # past the delay of background alerts
+    assert noticed(desk.page) == (2 * NOTES, [])
+    desk.page.evaluate("dispatchEvent(new Event('blur'))")  # ends the activity, as idling does
+    olga.say("not selected, on an unattended page")
     hears(desk.page, 3)
     assert desk.selected.inner_text() == "Nadia"
 

@@ -62,6 +62,11 @@ export class CustomerList {
     this.#list.reveal(name);
   }
 
+  /** @param {string} name */
+  isInView(name) {
+    return this.#list.isInView(name);
+  }
+
   /** @param {(name: string) => boolean} isGone */
   remove(isGone) {
     this.#order.remove(isGone);

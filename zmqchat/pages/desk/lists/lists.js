@@ -1,13 +1,13 @@
 /**
- * The desk's five lists: "waiting", "mine", "online", "all" and "snoozed".
+ * The desk's four lists: "waiting", "mine", "all" and "online".
  *
- * The waiting and snoozed lists are sorted in queue.js, and omit cases assigned to available
- * colleagues. The other lists are sorted by latest message. Customers without messages come last,
- * sorted by name. Closed cases are hidden or moved to the end, except in "all". Conversations with
- * unread notifications come first in "waiting" and "mine".
+ * The waiting list is sorted in queue.js, and omits cases assigned to available colleagues. The
+ * other lists are sorted by latest message. Customers without messages come last, sorted by name.
+ * Closed cases are hidden or moved to the end, except in "all". Unopened tasks (see mentions.js)
+ * come first in "waiting" and "mine".
  *
- * @typedef {"waiting" | "mine" | "online" | "all" | "snoozed"} ListName
- * @typedef {(caseState: import("../../net/protocol.js").Case | null) => boolean} CaseFilter
+ * @typedef {"waiting" | "mine" | "all" | "online"} ListName
+ * @typedef {import("./filter-rules.js").ListFilter} ListFilter
  *
  * @typedef {object} ListSources the last three properties are null if all agents share one account
  * @property {import("../state/roster.js").Roster} roster
@@ -22,22 +22,21 @@
 import { serverNow } from "../../ui/browser/clock.js";
 import { byId, setText } from "../../ui/dom.js";
 import { CustomerList } from "./customer-list.js";
+import { matchesFilter, sortForFilter } from "./filter-rules.js";
 import { findOverdue, SkippedCustomers, sortSnoozed, sortWaiting } from "../state/queue.js";
 import { RowRenderer } from "./rows.js";
 import { currentLocale, t } from "../../ui/i18n.js";
 
 /** @type {readonly ListName[]} */
-const LISTS = Object.freeze(["waiting", "mine", "online", "all", "snoozed"]);
+const LISTS = Object.freeze(["waiting", "mine", "all", "online"]);
 
 export class Lists {
   rows;
-  /** @type {(() => string[]) | null} replaces the contents of "all" */
-  allOverride = null;
+  /** @type {ListFilter} */
+  filter = {};
   #sources;
   #onChanged;
   #showsReserved = false; // whether "waiting" includes the customers of colleagues
-  /** @type {CaseFilter | null} */
-  #filter = null;
   /** @type {string | null} */
   #selected = null;
   /** @type {Map<string, number>} number of customers per display name */
@@ -66,8 +65,12 @@ export class Lists {
     this.#sources = sources;
     this.#onChanged = onChanged;
     this.rows = new RowRenderer(sources, desk, hasDraft);
+    const onViewChange = () => sources.mentions?.showCount();
     for (const list of LISTS) {
-      this.#lists[list] = new CustomerList(byId(`${list}-panel`, HTMLElement), {
+      const panel = byId(`${list}-panel`, HTMLElement);
+      panel.addEventListener("scroll", onViewChange);
+      new ResizeObserver(onViewChange).observe(panel);
+      this.#lists[list] = new CustomerList(panel, {
         updateRow: (item, name) => this.#updateRow(item, name, list),
         onSelect,
         onMore: list === "waiting" ? () => this.#toggleReserved() : onMore,
@@ -83,9 +86,9 @@ export class Lists {
     return this.#accountsByList[this.#currentList] ?? [];
   }
 
-  /** @param {CaseFilter | null} filter applies to every list; null removes it */
+  /** @param {ListFilter} filter applies to every list */
   setFilter(filter) {
-    this.#filter = filter;
+    this.filter = filter;
     this.reset();
     this.#onChanged();
   }
@@ -107,16 +110,16 @@ export class Lists {
       waiting: `${t("desk.nobody_waiting")} ${othersText}`,
       mine: t("desk.mine_empty"),
       online: isLoaded ? t("desk.nobody_online") : "",
-      all: t(this.allOverride ? "people.no_match" : "desk.all_empty"),
-      snoozed: t("desk.nothing_snoozed"),
+      all: t("desk.all_empty"),
     };
     const unfiltered = this.#buildLists(this.#showsReserved ? [...waiting, ...others] : waiting);
     for (const list of LISTS) {
-      const shown = unfiltered[list].filter((name) => this.#filter?.(this.#getCase(name)) ?? true);
+      const shown = unfiltered[list].filter((name) => matchesFilter(this.filter, this.#getCase(name)));
       this.#accountsByList[list] = shown;
       if (list === this.#currentList) this.#overdue = findOverdue(shown, this.#getCase, serverNow());
       const hasMore = inbox.isLoaded && inbox.hasMore && list === "all";
-      const emptyText = unfiltered[list].length > 0 ? t("people.no_match") : empty[list];
+      const isFiltered = (list === "all" ? roster.names : unfiltered[list]).length > 0;
+      const emptyText = isFiltered ? t("people.no_match") : empty[list];
       const reservedNote = list === "waiting" ? othersText : "";
       const footer = shown.length > 0 || !inbox.isLoaded ? reservedNote : emptyText;
       const toggleLabel = list === "waiting" && others.length > 0 ? toggleText : "";
@@ -124,7 +127,7 @@ export class Lists {
       this.#lists[list].show(shown, { selected, footer, moreLabel });
       setText(byId(`${list}-count`, HTMLElement), `${shown.length}${hasMore ? "+" : ""}`);
     }
-    this.#showTabs({ ...unfiltered, waiting });
+    this.#sources.mentions?.showCount();
   }
 
   #toggleReserved() {
@@ -144,17 +147,6 @@ export class Lists {
     for (const name of LISTS) this.#lists[name].reset();
   }
 
-  /** @param {Record<ListName, string[]>} lists */
-  #showTabs({ waiting, snoozed }) {
-    const count = waiting.filter((name) => this.#isMine(name)).length;
-    const badge = byId("mine-waiting", HTMLElement);
-    badge.hidden = count === 0;
-    setText(badge, t("desk.mine_waiting", { count }));
-    const snoozedTab = byId("snoozed-tab", HTMLElement);
-    snoozedTab.hidden = snoozed.length === 0 && this.#currentList !== "snoozed";
-    snoozedTab.title = t("desk.snoozed");
-  }
-
   /**
    * Whether another customer has the same display name.
    * @param {string} name the customer's account
@@ -166,6 +158,16 @@ export class Lists {
   /** @param {string} name account to scroll into view, if it is in the current list */
   reveal(name) {
     this.#lists[this.#currentList].reveal(name);
+  }
+
+  /** @param {string} name whether the customer's row is on the screen */
+  isInView(name) {
+    return this.#lists[this.#currentList].isInView(name);
+  }
+
+  /** Whether a list is on the screen; on small screens, another pane may replace the lists. */
+  get isVisible() {
+    return byId("people", HTMLElement).clientHeight > 0;
   }
 
   /** Focus the selected row of the current list. */
@@ -185,9 +187,15 @@ export class Lists {
     return [...names].filter((name) => roster.has(name));
   }
 
-  /** @returns {string[]} conversations with unread notifications, then the waiting ones */
+  /** @returns {string[]} conversations with unopened tasks, oldest first */
+  get #tasks() {
+    const { mentions, roster } = this.#sources;
+    return [...(mentions?.tasks.keys() ?? [])].filter((name) => roster.has(name));
+  }
+
+  /** @returns {string[]} conversations with unopened tasks, then the waiting ones */
   get queue() {
-    return [...new Set([...this.notified, ...this.waiting])];
+    return [...new Set([...this.#tasks, ...this.waiting])];
   }
 
   /**
@@ -271,7 +279,7 @@ export class Lists {
    * @returns {Record<ListName, string[]>}
    */
   #buildLists(waiting) {
-    const { roster, presence, names, mentions } = this.#sources;
+    const { roster, presence, names } = this.#sources;
     const { compare } = new Intl.Collator(currentLocale());
     // The node reports a hidden customer as offline only a moment after hiding the conversation.
     const present = [...presence.people.keys()].filter((name) => !roster.isHidden(name));
@@ -279,19 +287,17 @@ export class Lists {
     withoutMessages.sort((left, right) => compare(names.get(left), names.get(right)));
     const isDone = (/** @type {string} */ name) => roster.summary(name).case?.status === "done";
     const isMine = (/** @type {string} */ name) => this.#isMine(name);
-    const { notified, snoozed } = this;
+    const tasks = this.#tasks;
     const mine = roster.names.filter((name) => isMine(name) && !isDone(name));
-    const mentioned = roster.names.filter((name) => mentions?.isListed(name));
     const online = roster.names.filter((name) => presence.people.has(name));
     return {
-      waiting: [...new Set([...notified, ...waiting])],
+      waiting: [...new Set([...tasks, ...waiting])],
       mine: [
         ...new Set([
-          ...notified,
+          ...tasks.filter(isMine),
           ...waiting.filter(isMine),
-          ...mentioned,
           ...mine.filter((name) => !this.#getCase(name)?.snoozed),
-          ...snoozed.filter(isMine),
+          ...this.snoozed.filter(isMine),
         ]),
       ],
       online: [
@@ -299,8 +305,7 @@ export class Lists {
         ...withoutMessages,
         ...online.filter(isDone),
       ],
-      all: this.allOverride?.() ?? roster.names,
-      snoozed,
+      all: sortForFilter(this.filter, roster.names, this.#getCase),
     };
   }
 
@@ -327,7 +332,6 @@ export class Lists {
       isSelected: name === this.#selected,
       isOverdue: this.#overdue.has(name),
       isInQueue: list === "waiting",
-      isInMine: list === "mine",
       hasDuplicateName: this.hasDuplicateName(name),
     });
   }

@@ -1,6 +1,6 @@
 /**
- * Renders the row of a conversation. The first line has the customer, a label and a time; the
- * second has the latest message, the team and the assignee's avatar.
+ * Renders the row of a conversation: an icon, and two lines. The first has the customer, their
+ * presence and a time; the second has the latest message, and a tag or the assignee's avatar.
  *
  * @typedef {import("../../net/protocol.js").Case} Case
  * @typedef {(className: string) => HTMLElement} ElementLookup
@@ -9,8 +9,6 @@
  * @property {boolean} [isSelected]
  * @property {boolean} [isOverdue]
  * @property {boolean} [isInQueue] whether the row is in the "Waiting" list
- * @property {boolean} [isInMine] whether the row is in the "Mine" list, which shows the assignee's
- *   name if it is a colleague
  * @property {boolean} [hasDuplicateName] whether another customer has the same display name
  */
 
@@ -19,7 +17,8 @@ import { makeFileMarker, updateFileMarker } from "../../chat/attachment.js";
 import { typingText } from "../../chat/typing.js";
 import { makeAvatar, updateAvatar } from "../../ui/avatar.js";
 import { icon, make, setText } from "../../ui/dom.js";
-import { formatList, t } from "../../ui/i18n.js";
+import { t } from "../../ui/i18n.js";
+import { describeFailure } from "../conversation/delivery.js";
 import { presenceText } from "../state/presence.js";
 import { isWoken } from "../state/queue.js";
 import { formatDueTime, formatWaitTime, relativeTime, showTime } from "../../shell/relative-time.js";
@@ -30,24 +29,21 @@ export function makeRow() {
   const firstLine = make(
     "span",
     "first",
-    make("span", "who", make("bdi", "name"), make("bdi", "account")),
+    make("span", "who", make("bdi", "name"), make("span", "dot"), make("bdi", "account")),
     makeScreenReaderText("unread"),
-    make("span", "urgent", icon("flag"), make("span", "unseen")),
-    make("span", "label", make("bdi", "label-name"), make("span", "label-count")),
     make("time", "when"),
   );
   const secondLine = make(
     "span",
     "second",
-    icon("clock"),
     makeFileMarker(),
     make("bdi", "line"),
     make("bdi", "tag"),
-    make("bdi", "team-name"),
     make("span", "assignee", makeAvatar(), make("span", "unseen")),
     makeScreenReaderText("presence"),
   );
-  const row = make("button", "person", firstLine, secondLine);
+  const symbol = make("span", "symbol", icon("chat"), make("span", "unseen"));
+  const row = make("button", "person", firstLine, secondLine, symbol);
   row.type = "button";
   return make("li", "", row);
 }
@@ -60,8 +56,6 @@ function makeScreenReaderText(className) {
 }
 
 export class RowRenderer {
-  /** @type {(ids: NonNullable<Case["labels"]>) => {name: string, color: number}[]} */
-  getLabels = () => [];
   #sources;
   #desk;
   #hasDraft;
@@ -88,42 +82,29 @@ export class RowRenderer {
     const find = (className) => /** @type {HTMLElement} */ (item.querySelector(`.${className}`));
     const summary = roster.summary(name);
     const unread = roster.unreadCount(name);
-    const notifier = mentions?.getAuthor(name) ?? "";
+    const task = mentions?.tasks.get(name);
     const online = presence.people.get(name);
     const row = find("person");
     row.dataset.name = name;
     row.dataset.presence = online ?? "offline";
-    row.dataset.unread = String(unread > 0 || notifier !== "" || isWoken(summary.case));
+    row.dataset.unread = String(unread > 0 || task !== undefined);
     row.setAttribute("aria-current", String(state.isSelected ?? false));
     setText(find("name"), names.get(name));
     setText(find("account"), state.hasDuplicateName ? name : "");
     showText(find("unread"), unread > 0 ? `${unread} ${t("presence.unread")}` : "");
     showText(find("presence"), online ? presenceText(online) : "");
-    showSymbol(find("urgent"), summary.case?.urgent ? t("case.urgent") : "");
+    showKind(find("symbol"), summary.case);
     showRowTime(/** @type {HTMLTimeElement} */ (find("when")), summary, state);
-    this.#showLabels(find, summary.case);
     this.#showPreview(find, name);
-    this.#showTag(find, name, notifier, state);
-    this.#showAssignee(find, summary.case);
+    const origin = task?.kind === "assigned" ? describeOrigin(task) : "";
+    showText(find("tag"), origin || this.#getTag(name));
+    find("tag").classList.toggle("from", origin !== "");
+    this.#showAssignee(find, origin ? null : summary.case);
   }
 
   /**
-   * @param {ElementLookup} find
-   * @param {Case | null} caseState
-   */
-  #showLabels(find, caseState) {
-    const labels = this.getLabels(caseState?.labels ?? []);
-    const chip = find("label");
-    chip.hidden = labels.length === 0;
-    chip.title = formatList(labels.map(({ name }) => name));
-    chip.dataset.color = String(labels[0]?.color ?? "");
-    setText(find("label-name"), labels[0]?.name ?? "");
-    showText(find("label-count"), labels.length > 1 ? `+${labels.length - 1}` : "");
-  }
-
-  /**
-   * Show who is typing, if anyone. Otherwise show the latest message or the snooze reminder,
-   * whichever is newer.
+   * Show who is typing, if anyone. Otherwise show why the last answer failed, or else the latest
+   * message or the snooze reminder, whichever is newer.
    * @param {ElementLookup} find
    * @param {string} name
    */
@@ -137,36 +118,19 @@ export class RowRenderer {
     const reminder = showsSnooze && !hasWritten && caseState?.reminder;
     const emptyText = roster.hasExpired(name) ? t("desk.expired") : "";
     const text = reminder || (newest ? this.#previewText(newest) : emptyText);
-    setText(find("line"), typing || (isWoken(caseState) ? t("people.back", { text }) : text));
-    find("line").classList.toggle("doing", typing !== "");
-    find("icon-clock").hidden = !showsSnooze;
-    updateFileMarker(find("file-sign"), Boolean(newest?.file) && !typing && !showsSnooze);
+    const reason = typing ? null : roster.getFailure(name);
+    const failure = reason && t("people.not_delivered", { reason: describeFailure(reason) });
+    const line = find("line");
+    setText(line, typing || failure || (isWoken(caseState) ? t("people.back", { text }) : text));
+    line.classList.toggle("doing", typing !== "");
+    line.classList.toggle("failed", Boolean(failure));
+    updateFileMarker(find("file-sign"), Boolean(newest?.file) && !typing && !failure && !showsSnooze);
   }
 
-  /**
-   * Show the highest-priority status tag, or else the team.
-   * @param {ElementLookup} find
-   * @param {string} name
-   * @param {string} notifier the colleague who handed over the case or mentioned this agent, or ""
-   * @param {RowState} state
-   */
-  #showTag(find, name, notifier, { isInMine }) {
-    const { roster, typingTracker, directory } = this.#sources;
-    const caseState = roster.summary(name).case;
-    const colleagues = typingTracker
-      .get(name)
-      .filter(({ user, typing }) => !typing && user !== name && user !== caseState?.assignee);
-    const assignee = isInMine && this.#sources.team?.assigneeName(caseState);
-    const tag =
-      (assignee && t("case.assignee", { name: assignee })) ||
-      (notifier && t("people.from", { name: notifier })) ||
-      (this.#hasDraft(name) && t("people.draft")) ||
-      (caseState?.status === "done" && t("people.done")) ||
-      (caseState?.snoozed && t("desk.snoozed")) ||
-      typingText(colleagues, name);
-    showText(find("tag"), tag);
-    find("tag").classList.toggle("from", notifier !== "");
-    showText(find("team-name"), tag ? "" : (directory?.getName(caseState?.team) ?? ""));
+  /** @param {string} name */
+  #getTag(name) {
+    if (this.#hasDraft(name)) return t("people.draft");
+    return this.#sources.roster.summary(name).case?.status === "done" ? t("people.done") : "";
   }
 
   /**
@@ -196,6 +160,23 @@ export class RowRenderer {
   }
 }
 
+/** @param {import("../../net/protocol.js").BellItem} assignment an automatic one has no author */
+function describeOrigin({ author, authorName }) {
+  return author ? t("people.from", { name: authorName }) : t("people.for_you");
+}
+
+/**
+ * @param {HTMLElement} element an icon, followed by its text for screen readers
+ * @param {Case | null} caseState
+ */
+function showKind(element, caseState) {
+  const kind = caseState?.snoozed ? "clock" : caseState?.urgent ? "flag" : "chat";
+  const [symbol, label] = /** @type {HTMLElement[]} */ ([...element.children]);
+  symbol.className = icon(kind).className;
+  element.title = { clock: t("desk.snoozed"), flag: t("case.urgent"), chat: "" }[kind];
+  setText(label, element.title);
+}
+
 /**
  * @param {HTMLTimeElement} element
  * @param {import("../state/roster.js").Summary} summary
@@ -221,7 +202,7 @@ function showText(element, text) {
 }
 
 /**
- * @param {HTMLElement} element an icon or avatar, followed by its text for screen readers
+ * @param {HTMLElement} element an avatar, followed by its text for screen readers
  * @param {string} text "" hides the element
  */
 function showSymbol(element, text) {

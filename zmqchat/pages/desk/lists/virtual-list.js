@@ -90,6 +90,15 @@ export class VirtualList {
     this.#render();
   }
 
+  /** @param {string} key whether at least three quarters of the row are on the screen */
+  isInView(key) {
+    const index = this.#indexes.get(key);
+    const { scrollTop, clientHeight } = this.#panel;
+    if (index === undefined || clientHeight === 0) return false;
+    const height = rowHeightPx();
+    return (index + 0.25) * height >= scrollTop && (index + 0.75) * height <= scrollTop + clientHeight;
+  }
+
   /** Focus the row that is in the tab order. */
   focus() {
     this.reveal(this.#activeKey);

@@ -44,6 +44,8 @@ export class Roster {
   #sorted = null;
   /** @type {Set<string>} hidden conversations, which a late response must not restore */
   #hidden = new Set();
+  /** @type {Map<string, {seq: number, reason: string}>} answers that could not be delivered */
+  #failures = new Map();
 
   /**
    * Start a full load.
@@ -75,6 +77,7 @@ export class Roster {
   forget(name) {
     this.#summaries.delete(name);
     this.#staged?.delete(name);
+    this.#failures.delete(name);
     this.#sorted = null;
   }
 
@@ -106,6 +109,40 @@ export class Roster {
     const { withdrawnSeqs = [] } = head;
     const read = { deskReadSeq: isReply ? lastSeq : deskReadSeq, withdrawnSeqs };
     this.#update(conversation, { lastSeq, ...read, lastTime, ...newest, case: head.case });
+    this.#setFailure(conversation, lastSeq, head.failure);
+  }
+
+  /** @param {{conversation: string, seq: number, state: string, reason: string | null}} report */
+  onDelivery({ conversation, seq, state, reason }) {
+    this.#setFailure(conversation, seq, state === "failed" ? (reason ?? "refused") : null);
+  }
+
+  /**
+   * @param {string} conversation
+   * @param {number} seq
+   */
+  markReadByCustomer(conversation, seq) {
+    this.#setFailure(conversation, seq, null);
+  }
+
+  /**
+   * @param {string} name
+   * @returns {string | null} why the latest message, an answer, has not reached the customer
+   */
+  getFailure(name) {
+    const [failure, { lastSeq, newest }] = [this.#failures.get(name), this.summary(name)];
+    return failure?.seq === lastSeq && !newest?.withdrawn ? failure.reason : null;
+  }
+
+  /**
+   * @param {string} name
+   * @param {number} seq
+   * @param {string | null} [reason]
+   */
+  #setFailure(name, seq, reason) {
+    if (seq < this.summary(name).lastSeq) return;
+    if (reason) this.#failures.set(name, { seq, reason });
+    else this.#failures.delete(name);
   }
 
   /** @param {ChangedHead} head */

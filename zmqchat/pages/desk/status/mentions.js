@@ -1,43 +1,47 @@
 /**
- * Connects the bell (the notification list in the header) to the desk. The lists highlight each
- * conversation with an unread mention or assignment. Opening the conversation marks its
- * notifications as read.
+ * Connects the bell (the notification list in the header) to the desk, so that each event has one
+ * signal. A *task* (an assignment, or the end of a snooze) shows in its conversation's row, and the
+ * bell counts it only while that row is out of view. Everything else shows in the bell alone.
+ * Opening a conversation marks its notifications as read.
  *
  * @typedef {import("../../net/protocol.js").BellItem} BellItem
  */
 
 import { Bell } from "../../shell/bell.js";
-import { byId, setText } from "../../ui/dom.js";
 import { isPageVisible, isUserActive, watchUserInput } from "../../ui/browser/visibility.js";
-import { t } from "../../ui/i18n.js";
 
 // The bell on other pages links here with this fragment. Read it before the desk rewrites the URL.
 const link = /^#(entry|reply)-(\d+)$/.exec(location.hash);
 
 const COLLEAGUE_KINDS = ["assigned", "mention", "note"]; // notifications caused by a colleague
+const TASK_KINDS = ["assigned", "snooze"];
 
 export class Mentions {
-  /** @type {BellItem[]} this agent's notifications about the open conversation, oldest first */
-  current = [];
+  /** @type {Map<string, BellItem>} the latest unread task of each conversation, oldest first */
+  tasks = new Map();
   #bell;
   #options;
-  /** @type {Map<string, string>} the latest author's display name, by conversation */
-  #authors = new Map();
-  #pinned = ""; // the open conversation, if it was highlighted when opened; see `isListed`
+  /** @type {Set<number>} mentions that arrived in the open conversation, and may go unnoticed */
+  #arrivedInView = new Set();
   #hasRequestedAll = false; // whether the full list, including read notifications, was requested
-  #badge = byId("mentions", HTMLElement);
 
   /**
    * @param {import("../../net/api.js").Api} api
    * @param {object} options
    * @param {() => string | null} options.shown the conversation on the screen
+   * @param {(conversation: string) => boolean} options.isRowInView
    * @param {import("../../shell/bell.js").OpenHandler} options.onOpen
    * @param {(item: BellItem) => void} options.onNew
    * @param {() => void} options.onChanged
    */
   constructor(api, options) {
     this.#options = options;
-    this.#bell = new Bell(api, { ...options, onChanged: () => this.#update() });
+    this.#bell = new Bell(api, {
+      onOpen: options.onOpen,
+      onNew: (item) => this.#onNew(item),
+      onChanged: () => this.#update(),
+      isShownElsewhere: (item) => isTask(item) && options.isRowInView(item.conversation),
+    });
     watchUserInput(() => this.#markReadIfVisible());
   }
 
@@ -62,49 +66,20 @@ export class Mentions {
     return this.#bell.reload();
   }
 
+  /** Update the bell's count, after rows have come into view or left it. */
+  showCount() {
+    this.#bell.showCount();
+  }
+
   /**
-   * Mark the notifications about a conversation as read, and keep them in `current`.
-   * @param {string} conversation the conversation that the agent is viewing
+   * Mark the notifications about a conversation as read.
+   * @param {string} conversation a conversation that the agent has opened, or added a note to
+   * @returns {BellItem[]} those that were unread, oldest first
    */
   markViewed(conversation) {
-    if (conversation !== this.#pinned) {
-      this.#pinned = this.#authors.has(conversation) ? conversation : "";
-    }
-    const matches = (/** @type {BellItem} */ item) => item.conversation === conversation;
-    const items = this.#bell.unread.filter(matches).reverse();
-    this.current = [...this.current.filter(matches), ...items];
+    const items = this.#listUnread(conversation);
     this.#bell.markRead(items);
-  }
-
-  /**
-   * Hide the notification bar once the agent has dealt with the conversation.
-   * @param {string} conversation
-   */
-  dismiss(conversation) {
-    this.current = this.current.filter((item) => item.conversation !== conversation);
-  }
-
-  /** @param {string} conversation */
-  onDone(conversation) {
-    if (conversation === this.#pinned) this.#pinned = "";
-  }
-
-  /**
-   * @param {string} conversation
-   * @returns {string} the colleague who wrote the latest unread mention or assignment, or ""
-   */
-  getAuthor(conversation) {
-    return this.#authors.get(conversation) ?? "";
-  }
-
-  /**
-   * @param {string} conversation
-   * @returns {boolean} whether to show the conversation in the "Mine" list regardless of its
-   *   assignee. Once opened, it stays listed until the case is closed or the agent opens another
-   *   conversation.
-   */
-  isListed(conversation) {
-    return this.#authors.has(conversation) || conversation === this.#pinned;
+    return items;
   }
 
   /**
@@ -122,13 +97,6 @@ export class Mentions {
     return newest.createTime <= item.time || newest.agent === item.authorName ? item.time : null;
   }
 
-  /** Show the number of highlighted conversations on the "Mine" tab, for screen readers. */
-  showCount() {
-    const count = this.#authors.size;
-    this.#badge.hidden = count === 0;
-    setText(this.#badge, t("desk.mentions", { count }));
-  }
-
   /** @param {import("../../net/protocol.js").Message} message an edited or withdrawn message */
   onEdit(message) {
     this.#bell.onEdit(message);
@@ -136,22 +104,35 @@ export class Mentions {
 
   /** @param {string} conversation an erased or hidden conversation */
   forget(conversation) {
-    this.dismiss(conversation);
     this.#bell.forget(conversation);
   }
 
+  /** @param {BellItem} item */
+  #onNew(item) {
+    const isInView = item.conversation === this.#options.shown();
+    if (isInView && item.kind === "mention") this.#arrivedInView.add(item.entry);
+    this.#options.onNew(item);
+  }
+
   #update() {
-    const fresh = new Map(this.#bell.items.map((item) => [item.entry, item]));
-    this.current = this.current.map((item) => fresh.get(item.entry) ?? item);
-    const withAuthor = this.unread.filter(({ author }) => author);
-    this.#authors = new Map(withAuthor.map((item) => [item.conversation, item.authorName]));
+    this.tasks = new Map(this.unread.filter(isTask).map((item) => [item.conversation, item]));
     queueMicrotask(() => this.#markReadIfVisible()); // the desk may be switching conversations
     this.#options.onChanged();
   }
 
-  #markReadIfVisible() {
-    if (this.#bell.unread.length === 0) return;
-    const shown = this.#options.shown();
-    if (shown !== null && isPageVisible() && isUserActive()) this.markViewed(shown);
+  /** @param {string | null} conversation */
+  #listUnread(conversation) {
+    return this.#bell.unread.filter((item) => item.conversation === conversation).reverse();
   }
+
+  #markReadIfVisible() {
+    if (this.#bell.unread.length === 0 || !isPageVisible() || !isUserActive()) return;
+    const items = this.#listUnread(this.#options.shown());
+    this.#bell.markRead(items.filter(({ entry }) => !this.#arrivedInView.has(entry)));
+  }
+}
+
+/** @param {BellItem} item */
+function isTask({ kind }) {
+  return TASK_KINDS.includes(kind);
 }

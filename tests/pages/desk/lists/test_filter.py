@@ -1,0 +1,47 @@
+"""The filter of the desk's lists."""
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.phones import PHONE
+from zmqchat.protocol.client_events import Role
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+def test_filters_combine_and_survive_a_reload(windows, staff):
+    ada, bea, _ = (windows.peers.customer(staff.urls[0], n, "hi") for n in ("Ada", "Bea", "Cem"))
+    ben = staff.peer(windows, staff.hire("Ben", role=Role.ADMIN))
+    ben.request("/api/settings/team/sales", {"changes": {"name": "Sales"}})
+    ben.request(f"/api/conversations/{ada.user}/case", {"act": "give", "team": "sales"})
+    for customer in (ada, bea):
+        ben.say("hello", to=customer.user)
+    ben.request(f"/api/conversations/{bea.user}/case", {"act": "done", "seen": ben.user})
+    desk = staff.desk(windows, staff.hire("Anna"))
+    page, names = desk.page, desk.page.get_by_role("tabpanel").locator(".name")
+    expect(names).to_have_text(["Cem"])
+
+    for field, choice, expected in (
+        ("Assigned to", "Ben", ["Bea", "Ada"]),
+        ("Status", "Done", ["Bea"]),
+        ("Team", "Sales", []),
+        ("Status", "Open", ["Ada"]),
+    ):
+        desk.filter_by(field, choice)
+        expect(names).to_have_text(expected)
+    page.reload()
+    expect(page.locator("#filter-text")).to_have_text("Open · Assigned to Ben · Sales")
+    expect(names).to_have_text(["Ada"])
+    page.locator("#filter-open").click()
+    is_accessible(page)
+    page.keyboard.press("Escape")
+
+    page.set_viewport_size(PHONE)
+    page.get_by_role("button", name="Show all").click()
+    desk.filter_by("Assigned to", "Not assigned yet")
+    expect(names).to_have_text(["Cem"])
+    is_accessible(page)
+    page.get_by_role("button", name="Personal settings").click()
+    desk.set_status("Away")
+    expect(page.locator("#away")).to_have_text("Away")

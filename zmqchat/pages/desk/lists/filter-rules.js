@@ -1,0 +1,45 @@
+/**
+ * The rules of the lists' filter.
+ *
+ * @typedef {import("../../net/protocol.js").Case} Case
+ *
+ * @typedef {object} ListFilter a missing property matches every conversation
+ * @property {string} [status] a key of `STATUSES`
+ * @property {string} [assignee] an account; "" for unassigned conversations
+ * @property {string} [team] a team's id
+ * @property {string} [label] a label's id
+ */
+
+import { sortSnoozed, sortWaiting } from "../state/queue.js";
+
+/** @type {Readonly<Record<string, (state: Case) => boolean | undefined>>} */
+const STATUSES = Object.freeze({
+  open: ({ status, snoozed }) => status !== "done" && !snoozed,
+  urgent: ({ urgent }) => urgent,
+  snoozed: ({ snoozed }) => snoozed,
+  done: ({ status }) => status === "done",
+});
+
+/**
+ * @param {ListFilter} filter
+ * @param {Case | null} state null for a customer who has not written
+ */
+export function matchesFilter({ status, assignee, team, label }, state) {
+  return Boolean(
+    (status === undefined || (state && STATUSES[status](state))) &&
+      (assignee === undefined || (state?.assignee ?? "") === assignee) &&
+      (team === undefined || state?.team === team) &&
+      (label === undefined || state?.labels?.includes(Number(label))),
+  );
+}
+
+/**
+ * Order the "All" list: snoozed conversations by wake-up time, and open ones with the waiting first.
+ * @param {ListFilter} filter
+ * @param {string[]} names newest first
+ * @param {import("../state/queue.js").CaseLookup} getCase
+ */
+export function sortForFilter({ status }, names, getCase) {
+  if (status === "snoozed") return sortSnoozed(names, getCase);
+  return status === "open" ? [...new Set([...sortWaiting(names, getCase), ...names])] : names;
+}

@@ -1,0 +1,136 @@
+/**
+ * The filter beside the tabs. It applies to every list, survives a reload, and is described in a
+ * strip above the lists.
+ *
+ * @typedef {import("./filter-rules.js").ListFilter} ListFilter
+ *
+ * @typedef {object} FilterField
+ * @property {keyof ListFilter} name
+ * @property {string} title
+ * @property {string} any the text of the choice that does not filter
+ * @property {[string, string][]} choices values and their texts
+ */
+
+import { linkedAssignee } from "../../shell/address.js";
+import { byId, make, setText } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
+import { Popover } from "../../ui/popover.js";
+import { account, directory, inbox, lists, renderers, reportErrors, search, team } from "../components.js";
+import { labels } from "../state/label-directory.js";
+
+const button = byId("filter-open", HTMLButtonElement);
+
+export function activateFilter() {
+  button.addEventListener("click", openMenu);
+  byId("filter-clear", HTMLElement).addEventListener("click", () => {
+    setFilter({});
+    button.focus();
+  });
+  renderers.push(renderStrip);
+  labels.watchers.add(dropDeletedLabel);
+  search.setLabels({ list: () => labels.all, open: (id) => showFiltered({ label: String(id) }) });
+  if (linkedAssignee === null) setFilter(history.state?.filter ?? {});
+  else showFiltered({ assignee: linkedAssignee, status: "open" });
+}
+
+/** @param {ListFilter} filter shown in the "All" list */
+export function showFiltered(filter) {
+  search.close();
+  byId("all-tab", HTMLElement).click();
+  setFilter(filter);
+}
+
+/** @param {ListFilter} filter */
+function setFilter(filter) {
+  history.replaceState({ ...history.state, filter }, "");
+  lists.setFilter(filter);
+  if (filter.label && inbox.hasMore) reportErrors(inbox.loadLabelled(Number(filter.label)));
+}
+
+function dropDeletedLabel() {
+  const { label, ...rest } = lists.filter;
+  if (label && labels.all.every(({ id }) => String(id) !== label)) setFilter(rest);
+}
+
+/** @returns {FilterField[]} */
+function listFields() {
+  const colleagues = (team?.others ?? []).map(({ user }) => choice(user, team?.getName(user) ?? user));
+  const own = account && !account.auditor ? [choice(account.user, account.displayName)] : [];
+  return [
+    {
+      name: "status",
+      title: t("filter.status"),
+      any: t("desk.all"),
+      choices: [
+        ["open", t("filter.open")],
+        ["urgent", t("case.urgent")],
+        ["snoozed", t("desk.snoozed")],
+        ["done", t("people.done")],
+      ],
+    },
+    {
+      name: "assignee",
+      title: t("filter.assignee"),
+      any: t("filter.anyone"),
+      choices: account ? [["", t("desk.assigned_to_nobody")], ...own, ...colleagues] : [],
+    },
+    {
+      name: "team",
+      title: t("team.title"),
+      any: t("filter.all_teams"),
+      choices: (directory?.all ?? []).map(({ id, name }) => choice(id, name)),
+    },
+    {
+      name: "label",
+      title: t("filter.label"),
+      any: t("labels.all"),
+      choices: labels.all.map(({ id, name }) => choice(String(id), name)),
+    },
+  ];
+}
+
+/**
+ * @param {string} value
+ * @param {string} text
+ * @returns {[string, string]}
+ */
+function choice(value, text) {
+  return [value, text];
+}
+
+function openMenu() {
+  const content = listFields().filter(({ choices }) => choices.length > 0).map(makeField);
+  const focus = content[0].querySelector("select") ?? undefined;
+  new Popover({ id: "filter-menu", title: t("filter.title"), anchor: button, content, focus });
+}
+
+/** @param {FilterField} field */
+function makeField({ name, title, any, choices }) {
+  const select = make("select", "", new Option(any), ...choices.map(([, text]) => new Option(text)));
+  select.id = `${name}-filter`;
+  select.selectedIndex = choices.findIndex(([value]) => value === lists.filter[name]) + 1;
+  select.addEventListener("change", () => {
+    const value = choices[select.selectedIndex - 1]?.[0];
+    const filter = { ...lists.filter, [name]: value };
+    // The other lists omit most snoozed and closed conversations, and those of colleagues.
+    if (value && (name === "status" || name === "assignee")) showFiltered(filter);
+    else setFilter(filter);
+  });
+  const label = Object.assign(make("label", "", title), { htmlFor: select.id });
+  return make("div", "popover-field", label, select);
+}
+
+function renderStrip() {
+  const isSet = Object.values(lists.filter).some((value) => value !== undefined);
+  byId("filter-strip", HTMLElement).hidden = !isSet;
+  button.classList.toggle("active", isSet);
+  setText(byId("filter-text", HTMLElement), isSet ? listFields().flatMap(describe).join(" · ") : "");
+}
+
+/** @param {FilterField} field */
+function describe({ name, choices }) {
+  const value = lists.filter[name];
+  if (value === undefined) return [];
+  if (name === "assignee" && value) return t("desk.assigned_to", { name: team?.getName(value) ?? value });
+  return choices.find(([other]) => other === value)?.[1] ?? [];
+}
