@@ -130,7 +130,15 @@ def test_desk_has_no_layout_defects(windows, staff, language):
         page.locator(f"#{menu}").click()
         check_layout(page, ".menu[open]")
         page.keyboard.press("Escape")
-    for button in ("case-assign", "case-snooze", "case-label", "send-later", "away", "bell"):
+    for button in (
+        "case-assign",
+        "case-snooze",
+        "case-label",
+        "send-later",
+        "filter-open",
+        "away",
+        "bell",
+    ):
         page.locator(f"#{button}").dispatch_event("click")  # some are in a closed menu
         check_layout(page, ".popover")
         page.locator(".popover-head > button").last.dispatch_event("click")
@@ -172,8 +180,8 @@ def test_keys_popovers_and_icons_are_mirrored(windows, staff):
     desk = staff.desk(windows, AGENT)
     page = desk.page
     desk.select("Acme Inc.")
-    page.locator("#online-tab").press("ArrowLeft")
-    expect(page.locator("#all-tab")).to_be_focused()
+    page.locator("#all-tab").press("ArrowLeft")
+    expect(page.locator("#online-tab")).to_be_focused()
     page.locator("#case-snooze").click()
     expect(page.locator(".popover")).to_contain_text("\u2068Acme Inc.\u2069")
     button, popover = (page.locator(name).bounding_box() for name in ("#case-snooze", ".popover"))

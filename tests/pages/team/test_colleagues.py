@@ -33,7 +33,8 @@ def invite(page: Page, name: str, account: str) -> None:
 def test_admin_invites_disables_and_enables_a_colleague(windows: Windows, staff: Staff) -> None:
     """They join by link on another node, are listed as online, and lose access once disabled."""
     page = staff.desk(windows, staff.hire("Ida", role=Role.ADMIN)).page
-    page.locator("header").get_by_role("link", name="Team").click()
+    page.locator("header").get_by_role("link", name="Settings").click()
+    page.locator("#settings-nav [href='/team']").click()
     invite(page, "Rosa", "rosa-team")
     row = colleague(page, "rosa-team")
     expect(row).to_contain_text("Invited")

@@ -171,10 +171,18 @@ class DeskPage(ChatPage):
         wait_until_absent(self.page, LOADING_LISTS)
 
     def open_tab(self, name: str) -> None:
-        """Show "Waiting", "Mine", "Online", "All" or "Snoozed"."""
+        """Show "Waiting", "Mine", "All" or "Online"."""
         self._chosen = True
         self.wait_for_lists()
         self.page.locator(f"#{name.lower()}-tab").click()
+
+    def filter_by(self, field: str, choice: str) -> None:
+        """Set "Status", "Assigned to", "Team" or "Label" in the filter of the lists."""
+        self._chosen = True
+        self.page.locator("#filter-open").click()
+        menu = self.page.get_by_role("dialog", name="Filter")
+        menu.get_by_label(field).select_option(label=choice)
+        menu.get_by_role("button", name="Close").click()
 
     def set_status(self, status: str) -> None:
         """Choose "Available" or "Away"."""

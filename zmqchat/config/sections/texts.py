@@ -22,6 +22,9 @@ from zmqchat.i18n.language_files import PLACEHOLDER_OR_BRACE, Phrase, plural_for
 # Keys that a release has had. A file that replaces one of them must still load.
 RETIRED_KEYS = frozenset(
     {
+        "bell.open",
+        "bell.open_first",
+        "case.taken_over",
         "change.points_down",
         "change.points_up",
         "checklist.intro",
@@ -32,7 +35,9 @@ RETIRED_KEYS = frozenset(
         "customer.no_viewers",
         "customer.oldest",
         "customer.viewers",
+        "desk.mentions",
         "desk.not_loaded",
+        "desk.nothing_snoozed",
         "details.browser_os",
         "details.chat_language",
         "details.device",
@@ -44,6 +49,7 @@ RETIRED_KEYS = frozenset(
         "factor.needs_extra",
         "first_password.save",
         "labels.current",
+        "labels.filter",
         "metric.conversations_per_day",
         "metric.happy_per_day",
         "metric.prompt",

@@ -32,16 +32,12 @@ import { Roster } from "./state/roster.js";
 import { Search } from "./search/search.js";
 import { api, credentials, desk, names, startSession, usesAccounts } from "../chat/session.js";
 import { SetupStatus } from "../shell/setup-status.js";
-import { recordActivity } from "../ui/browser/visibility.js";
+import { isUserActive, recordActivity } from "../ui/browser/visibility.js";
 import { NoteForm } from "./writing/note-form.js";
 import { Team } from "./state/team.js";
 import { TeamDirectory } from "./state/team-directory.js";
 import { TypingTracker, TypingReporter } from "../chat/typing.js";
-import { showToast } from "../ui/toasts.js";
-import { t } from "../ui/i18n.js";
 import { isPaused, setPause } from "./status/alert-pause.js";
-
-const TAKEOVER_TOAST_MS = 8000;
 
 /** @type {(() => void)[]} called shortly after any change */
 export const renderers = [];
@@ -76,6 +72,7 @@ export const mentions =
         onOpen: openNotification,
         onNew: (item) => alerts.onBellItem(item, describeBellItem(item)),
         shown: () => (log.clientHeight > 0 ? chat.name : null),
+        isRowInView: (name) => lists.isInView(name),
         onChanged: render,
       })
     : null;
@@ -112,6 +109,7 @@ export const replies = new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
 export const getMentionable = () => ({ colleagues: team?.others ?? [], teams: directory?.all ?? [] });
 export const noteForm = new NoteForm(account?.user ?? desk, api, getMentionable, onCaseChange);
 renderers.push(() => noteForm.refreshPicker());
+/** @type {Lists} */
 export const lists = new Lists(
   { roster, presence, names, typingTracker, team, directory, mentions },
   {
@@ -147,7 +145,9 @@ export const search = new Search({
 });
 export const alerts = new MessageAlerts({
   isIncoming: (message) => message.sender !== desk && !isReadOnly && !roster.isDoneAfter(message),
-  isOpen: (conversation) => conversation === chat.name && log.clientHeight > 0,
+  // Sound is for a desk that is out of sight: an agent who is working here sees the lists.
+  isOpen: (conversation) =>
+    (conversation === chat.name && log.clientHeight > 0) || (lists.isVisible && isUserActive()),
   getAuthor: ({ sender }) => team?.getName(names.get(sender)) ?? names.get(sender),
   onOpen: (name) => name && navigation.open(name), // a failed service has no conversation
   getUrl: deskPath,
@@ -158,6 +158,9 @@ export const changes = new ChangeSync({
   onHeads: (heads) => {
     for (const head of heads) roster.onHeadChange(head);
     catchUp(heads.map(({ conversation }) => conversation));
+    // Only the list says whether a customer waits again because an answer failed.
+    const waiting = heads.map(({ conversation }) => roster.summary(conversation)).filter((row) => row.case?.waitingSince);
+    if (waiting.some(({ newest }) => newest?.sender === desk)) reportErrors(inbox.catchUp());
     render();
   },
   onReload: () => {
@@ -175,7 +178,6 @@ const session = startSession(account?.user ?? desk, {
   onNotFound: (conversation) => removal.closeHidden(conversation),
   beforeSend: (event) => {
     ownMessages.onSending(event.data);
-    if (event.key === KEY.MESSAGE) mentions?.dismiss(chat.name ?? "");
     return isReadOnly && event.key === KEY.READ ? null : event;
   },
   onRead: markReadByDesk,
@@ -235,7 +237,6 @@ export function catchUp(conversations) {
 /** @param {import("../net/protocol.js").CaseChange} change */
 export function onCaseChange(change) {
   const { conversation, entry } = change;
-  showTakeover(change);
   roster.onCaseChange(change);
   reportErrors(entries.onCaseChange(change));
   if (entry?.kind === "block" || entry?.kind === "unblock") {
@@ -243,20 +244,11 @@ export function onCaseChange(change) {
   }
   catchUp([conversation]);
   reportErrors(directory?.reloadIfUnknown(change.case.team));
-  if (entry?.kind === "done") mentions?.onDone(conversation);
-  if (entry?.kind === "note" && entry.author === account?.user) mentions?.dismiss(conversation);
+  if (entry?.kind === "note" && entry.author === account?.user) mentions?.markViewed(conversation);
   // After a handover ("give") to this agent, the previous agent's last answer needs no warning.
   if (entry?.kind === "give" && team?.isMine(change.case)) answerGuard.reset(conversation);
   if (change.mentions) noteForm.showMentions(change.mentions);
   render();
-}
-
-/** @param {import("../net/protocol.js").CaseChange} change not yet applied to the roster */
-function showTakeover({ conversation, entry }) {
-  const wasMine = team?.isMine(roster.summary(conversation).case);
-  if (!wasMine || entry?.kind !== "take" || entry.author === account?.user) return;
-  const text = t("case.taken_over", { agent: entry.agent, customer: names.get(conversation) });
-  showToast(text, "good", TAKEOVER_TOAST_MS);
 }
 
 /** @type {import("../shell/bell.js").OpenHandler} */
@@ -282,10 +274,10 @@ export function markReadByDesk(conversation, seq) {
  */
 function select(name, from = 0) {
   recordActivity();
-  mentions?.markViewed(name);
+  const unread = mentions?.markViewed(name);
   if (name === chat.name) return;
   openConversation(name, from);
-  const mention = mentions?.current.find(({ kind }) => kind === "mention");
+  const mention = unread?.find(({ kind }) => kind === "mention");
   if (!mention || from > 0) return;
   chat.goToRow(`entry ${mention.entry}`);
   noteForm.mode.show(true); // a reply to a colleague must not reach the customer

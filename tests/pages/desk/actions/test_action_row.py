@@ -132,7 +132,7 @@ def test_ten_common_actions_take_two_keys_or_clicks(windows, staff, queue, event
         hands.use("Enter", f"{option} .listbox-action")
         is_ready(desk, "Cem")
     ada.say("and where is the invoice?")
-    expect(page.locator("#mine-waiting")).to_be_visible()
+    expect(page.locator("#waiting-panel .person", has_text="the invoice")).to_be_visible()
     with hands.count("back to one of mine"):
         hands.use("Alt+m", "#mine-tab", "#mine-panel .person")
         is_ready(desk, "Ada")
@@ -186,7 +186,7 @@ def test_new_messages_and_drafts_hold_back_an_action_once(windows, staff, queue)
     colleague.say("I will pass you on", to=cem.user)
     handover = {"act": "give", "to": me, "seen": colleague.user}
     colleague.request(f"/api/conversations/{cem.user}/case", handover)
-    expect(desk.page.locator("#addressed")).to_contain_text("assigned Cem to you")
+    expect(desk.page.locator("#bell-news")).to_contain_text("assigned Cem to you")
     desk.say("not held back")
     cem.sees("not held back")
 
@@ -278,7 +278,7 @@ def test_assignments_and_mentions_lead_the_queue(windows, staff, queue):
     _ada, bea, cem = queue
     account, colleague = staff.hire("Ines"), staff.peer(windows, staff.hire("Olaf"))
     desk = staff.desk(windows, account)
-    page, reminder = desk.page, desk.page.locator("#unopened")
+    page = desk.page
     desk.open_tab("Waiting")
     desk.select("Ada")
     dan = windows.peers.customer(staff.urls[0], "Dan", "hi")
@@ -290,20 +290,17 @@ def test_assignments_and_mentions_lead_the_queue(windows, staff, queue):
     desk.selected.hover()  # releases the order of the rows
     colleague.request(f"/api/conversations/{cem.user}/entries", {"msg": "@Ines refund?"})
     colleague.request(f"/api/conversations/{bea.user}/case", {"act": "give", "to": account})
-    expect(page.locator("#waiting-panel .name")).to_have_text(["Cem", "Bea", "Ada"])
-    expect(reminder).to_contain_text("refund?”Open (1 of 2)")
+    expect(page.locator("#waiting-panel .name")).to_have_text(["Bea", "Ada"])
+    expect(desk.person("Bea")).to_contain_text("from Olaf")
     page.keyboard.press("Alt+c")
     desk.wait_for_actions()
     page.keyboard.press("Alt+c")  # confirms that Ada gets no answer
-    expect(page.locator("#addressed")).to_contain_text("Olaf mentioned you")
+    expect(desk.log.locator("[aria-current]")).to_contain_text("refund?")
     expect(desk.note).to_be_focused()
     desk.note.fill("checking")
     desk.note.press("Enter")
-    expect(page.locator("#addressed")).to_be_hidden()
+    expect(desk.log).to_contain_text("checking")
     page.set_viewport_size(SMALL_PHONE)
-    reminder.get_by_role("button", name="Open").click()
-    expect(page.locator("#addressed")).to_contain_text("Olaf assigned Bea to you")
-    expect(reminder).to_be_hidden()
     page.locator("#back").click()
     desk.select("Bea")
     page.go_back()
@@ -342,7 +339,6 @@ def test_a_bad_rating_stays_out_of_the_queue(windows, staff, queue):
     desk.page.keyboard.press("Alt+u")
     is_ready(desk, "Cem")
     expect(desk.page.locator("#waiting-count")).to_have_text("2")
-    expect(desk.page.locator("#unopened")).to_be_hidden()
 
 
 def test_internal_text_is_neither_sent_nor_lost(windows, staff, queue):

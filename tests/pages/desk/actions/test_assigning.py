@@ -72,7 +72,7 @@ def test_assignments_and_notes_reach_a_second_desk(windows: Windows, staff: Staf
     expect(boris.person(ZOE)).to_have_count(0)
     zoe.say("thank you, and the pegs?")
     expect(boris.person(ZOE)).to_be_visible()
-    expect(boris.page.get_by_role("tab", name="Mine 1 1 waiting")).to_be_visible()
+    expect(boris.page.get_by_role("tab", name="Mine 1")).to_be_visible()
     boris.open_tab("Waiting")
     expect(boris.person(ZOE)).to_contain_text("Yours")
 

@@ -32,7 +32,7 @@ def test_snooze_and_assign_panels_validate_input_and_add_notes(staff, windows):
     desk.return_to("Odile")
     expect(desk.log).to_contain_text("Pavel snoozed this conversation")
     customer.say("Any news?")
-    expect(desk.person("Odile")).to_contain_text("Back · Any news?")
+    expect(desk.person("Odile")).to_contain_text("Back: Any news?")
 
     desk.act("Assign to…")
     panel.get_by_role("combobox").fill("no such name")

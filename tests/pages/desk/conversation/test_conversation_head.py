@@ -27,7 +27,6 @@ def test_row_and_heading_show_assignee_snooze_and_reminder(windows, start_cluste
     empty = page.locator("#empty-pane")
     expect(empty.get_by_text("No conversations yet")).to_be_visible()
     expect(page.locator("#first-steps")).to_be_hidden()  # only admins set up the chat
-    expect(page.get_by_role("tab", name="Snoozed")).to_be_hidden()
 
     emma = windows.peers.customer(staff.urls[0], "Emma", "Where is my parcel?")
     ben, case = staff.peer(windows, account), f"/api/conversations/{emma.user}/case"
@@ -38,15 +37,16 @@ def test_row_and_heading_show_assignee_snooze_and_reminder(windows, start_cluste
     ben.request(case, {**snooze, "seen": account, "seq": 1})
     expect(empty).to_contain_text("You're all caught up")
     assert [head["conversation"] for head in ben.request(SNOOZED)] == [emma.user]
-    desk.open_tab("Snoozed")
+    desk.filter_by("Status", "Snoozed")
     expect(desk.person("Emma")).to_contain_text("Ask the carrier")
     empty.get_by_role("button", name="Emma").click()
     expect(page.locator("#case-timing")).to_contain_text("snoozed until")
 
     emma.say("Any news?")
     assert ben.request(SNOOZED) == []
+    page.locator("#filter-clear").click()
     desk.open_tab("Waiting")
-    expect(desk.person("Emma").locator(".line")).to_have_text("Back · Any news?")
+    expect(desk.person("Emma").locator(".line")).to_have_text("Back: Any news?")
     expect(page.locator("#case-reminder")).to_have_text("Reminder: Ask the carrier")
 
     hold_timers(page, TOAST_MS)

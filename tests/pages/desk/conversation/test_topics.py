@@ -19,9 +19,7 @@ def test_each_topic_has_its_own_labels(windows, staff):
     desk = staff.desk(windows, anna)
     page = desk.page
     shown, field = page.locator("#case-labels"), page.get_by_label("Find or create a label")
-    label_filter = page.get_by_label("Filter by label")
     earlier = page.locator("#customer-topics").get_by_role("button")
-    expect(label_filter).to_be_visible()
     desk.select("Kim")
 
     desk.close_unanswered()
@@ -32,10 +30,10 @@ def test_each_topic_has_its_own_labels(windows, staff):
     field.press("Enter")
     desk.return_to("Kim")
     expect(shown).to_have_text("Delivery")
-    label_filter.select_option(label="Delivery")
+    desk.filter_by("Label", "Delivery")
     expect(desk.person("Lars")).to_have_count(0)
-    expect(desk.person("Kim")).to_contain_text("Delivery")
-    label_filter.select_option("")
+    expect(desk.person("Kim")).to_be_visible()
+    desk.filter_by("Label", "All labels")
 
     for act in ("reopen", "done"):
         admin.request(f"/api/conversations/{kim.user}/case", {"act": act})

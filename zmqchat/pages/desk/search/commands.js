@@ -48,6 +48,7 @@ import {
   team,
 } from "../components.js";
 import { changeLabel } from "../conversation/label-picker.js";
+import { showFiltered } from "../lists/filter.js";
 import { activateShortcuts } from "../shortcuts.js";
 import { labels } from "../state/label-directory.js";
 import { CommandResults } from "./command-results.js";
@@ -138,9 +139,16 @@ const GO = [
   },
   list("desk.waiting", "waiting-tab"),
   list("desk.mine", "mine-tab"),
-  list("desk.online", "online-tab"),
   list("desk.all", "all-tab"),
-  list("desk.snoozed", "snoozed-tab"),
+  list("desk.online", "online-tab"),
+  {
+    ...list("desk.snoozed", "all-tab"),
+    run: () => {
+      panes.showLists();
+      showFiltered({ status: "snoozed" });
+    },
+  },
+  list("filter.title", "filter-open"),
   { text: "stats.title", icon: "chart", run: () => location.assign("/numbers"), when: isLead },
   { text: "settings.open", icon: "settings", run: () => location.assign("/settings"), when: isAdmin },
   { text: "team.title", icon: "group", run: () => location.assign("/team"), when: isLead },
@@ -205,7 +213,7 @@ function focusField() {
 
 /**
  * @param {import("../../ui/i18n.js").Key} text
- * @param {string} tab the id of the list's tab
+ * @param {string} tab the id of the list's tab, or of the filter button
  * @returns {Row}
  */
 function list(text, tab) {
