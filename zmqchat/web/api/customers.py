@@ -11,6 +11,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.customer_profile import (
     CustomerAddress,
     Details,
+    Edits,
     RawAttributes,
     Visit,
     check_attributes,
@@ -22,13 +23,16 @@ from zmqchat.protocol.customer_profile import (
 from zmqchat.protocol.names import get_customer_site, name_key, parse_name
 from zmqchat.store.accounts import accounts
 from zmqchat.store.accounts.read_log import ReadKind
+from zmqchat.store.cases import cases
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.records import AuditEntry
+from zmqchat.store.jobs import restore_hold
 from zmqchat.store.messages import customer_edits, customer_profile, delivery_states
 from zmqchat.store.messages.customer_edits import CustomerEdit
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import Only, operation
+from zmqchat.web.rest.services import Services
 
 
 class ProfileUpdate(msgspec.Struct):
@@ -60,6 +64,66 @@ class ProfileUpdateResult(msgspec.Struct, omit_defaults=True):
     unsubscribed: bool = False  # for customers, only if this conversation was e-mailed there
     # For a customer who has entered a new address; see `/api/identity`.
     address_proof: str = msgspec.field(default="", name="addressProof")
+
+
+class ContactStatus(msgspec.Struct, rename="camel"):
+    """Whether a customer is owed an answer, and whether it can be e-mailed."""
+
+    needs_answer: bool
+    mail_works: bool
+    email: str  # "" if there is none
+    unsubscribed: bool
+
+
+async def _is_unsubscribed(
+    services: Services, name: str, email: str, edits: Edits, is_agent: bool = False
+) -> bool:
+    if not email or not await services.outbound.mailer.is_unsubscribed(email):
+        return False
+    # A visitor could otherwise find out about any address by typing it.
+    return is_agent or await services.store.read(
+        delivery_states.was_sent_since, name, edits.links_revoked_at
+    )
+
+
+class ContactStatusHandler(ApiHandler):
+    """The facts from which the chat says how an answer will arrive."""
+
+    @operation(
+        "/api/customers/{user}/contact",
+        Right.SIGNED_IN,
+        "Get how an answer can reach a customer who leaves",
+        only=Only.OWNER_OR_AGENT,
+        response=ContactStatus,
+    )
+    async def get(self, user: str) -> None:
+        """The response is the customer's view, also for an agent.
+
+        `needsAnswer` is false after an answer, after closing, and for a thank-you. `mailWorks` is
+        true if a mail server is set up, sending is not paused, and the last attempt did not fail.
+        `email` is where e-mails go; it is `""` for an address that only an agent has entered.
+        """
+        name, store = await self.checked_conversation(user), self.services.store
+        details, edits = await store.read(customer_profile.find_with_edits, name)
+        email = email_for_customer(details, edits)
+        if email.lower() != details.preferred_email.lower():
+            email = ""
+        self.respond(
+            ContactStatus(
+                await store.read(cases.needs_answer, name),
+                await self._mail_works(),
+                email,
+                await _is_unsubscribed(self.services, name, email, edits),
+            )
+        )
+
+    async def _mail_works(self) -> bool:
+        outbound = self.services.outbound
+        return outbound.can_send_mail and not (
+            outbound.mailer.paused
+            or await self.services.store.read(restore_hold.is_held)
+            or await outbound.mailer.gateway.is_failing()
+        )
 
 
 class CustomerHandler(ApiHandler):
@@ -148,15 +212,7 @@ class CustomerHandler(ApiHandler):
                 name, account.display_name if account else name
             )
         email = details.preferred_email if self._is_agent else email_for_customer(details, edits)
-        # A visitor could otherwise find out about any address by typing it.
-        is_unsubscribed = (
-            bool(email)
-            and await mailer.is_unsubscribed(email)
-            and (
-                self._is_agent
-                or await store.read(delivery_states.was_sent_since, name, edits.links_revoked_at)
-            )
-        )
+        is_unsubscribed = await _is_unsubscribed(self.services, name, email, edits, self._is_agent)
         proof, sign_ins = "", services.access.sign_ins
         is_new = update.email and changes.get("email", "").lower() != before.email.lower()
         if update.prove and is_new and sign_ins is not None and not self._is_agent:
