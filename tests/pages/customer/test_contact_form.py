@@ -27,7 +27,7 @@ def run_shop(folder):
     with trusted_mail_server(folder) as office, shop_server(folder) as shop:
         auth = shop.settings()
         auth["sites"][0]["look"] = {"name": "Wool", "colour": "#006633"}
-        auth["sites"].append({"name": "outlet"})
+        auth["sites"].append({"name": "outlet", "contact": {"question": {"en": "Who is writing?"}}})
         mail = mail_section(office, folder, after_s=1)
         routing = {"show_queue_position": True}
         with ClusterProcesses(folder, nodes=1, auth=auth, mail=mail, routing=routing) as cluster:
@@ -65,15 +65,14 @@ def has_shop_look(page, title="Wool"):
 def test_address_is_asked_once_and_its_mail_opens_the_shops_pages(windows, mailing_shop):
     shop, staff, office = mailing_shop
     widget = write(windows, shop)
-    widget.frame.get_by_role("button", name="Add your e-mail").click()
-    field = widget.frame.locator("#reach input:visible")
+    field = widget.frame.locator("#address")
     expect(field).to_be_focused()
     field.press("Enter")
     expect(field).to_be_visible()  # an empty form doesn't close
     field.fill("ida@mail.example")
     field.press("Enter")
-    expect(widget.frame.locator("#reach-saved")).to_contain_text("will go to ida@mail.example")
-    expect(widget.frame.locator("#reach")).to_be_hidden()
+    expect(widget.frame.locator("#address-card")).to_contain_text("write to ida@mail.example")
+    expect(field).to_be_hidden()
     user = widget.user
     windows.close()
     agent = staff.peer(windows, staff.hire("Anna"))
@@ -95,7 +94,7 @@ def test_address_is_asked_once_and_its_mail_opens_the_shops_pages(windows, maili
     has_shop_look(page)
     customer.say("Thank you")
     customer.sees("Thank you")
-    expect(page.locator("#reach")).to_be_hidden()
+    expect(page.locator("#address")).to_be_hidden()
     page.goto(shop.chat)  # a bookmark without the site
     has_shop_look(page)
 
@@ -111,9 +110,10 @@ def test_a_visitor_in_a_frame_is_asked_for_an_address(windows, running):
     """Safari may forget them within days, so the name from the site is not enough."""
     shop, *_ = running
     widget = write(windows, shop, 'zmqchat("identify", { name: "Lia" })')
-    expect(widget.frame.get_by_role("button", name="Add your e-mail")).to_be_visible()
+    expect(widget.frame.locator("#address")).to_be_visible()
     widget = write(windows, shop, 'zmqchat("identify", { name: "Leo", email: "leo@example.com" })')
-    expect(widget.frame.locator("#reach")).to_be_hidden()
+    expect(widget.frame.locator("#address-card")).to_contain_text("write to leo@example.com")
+    expect(widget.frame.locator("#address")).to_be_hidden()
 
 
 def test_queue_position_appears_only_while_an_agent_is_there(windows, running):
@@ -130,8 +130,8 @@ def test_without_mail_no_address_is_asked_but_one_can_be_given(windows, staff):
     customer = windows.customer(staff.urls[0])
     customer.say("hello")
     page = customer.page
-    expect(page.get_by_text("Your message has arrived")).to_be_visible()
-    expect(page.locator("#reach")).to_be_hidden()
+    expect(page.get_by_text("You'll find our answer here when you come back.")).to_be_visible()
+    expect(page.locator("#address")).to_be_hidden()
     open_contact_form(page)
     page.locator("#reach-name").fill("ida@mail.example")  # the wrong field
     page.keyboard.press("Enter")
@@ -139,23 +139,15 @@ def test_without_mail_no_address_is_asked_but_one_can_be_given(windows, staff):
     expect(page.locator("#who")).to_contain_text("Visitor")
 
 
-def test_contact_form_appears_when_no_agent_is_available(
-    windows: Windows, mailing_staff: Staff
-) -> None:
-    """One line asks for an e-mail address; agents see it, the name, and any later change."""
+def test_the_menu_changes_the_name_and_the_address(windows: Windows, mailing_staff: Staff) -> None:
+    """Agents see the address from the conversation, the name, and any later change."""
     staff = mailing_staff
     customer = windows.customer(staff.urls[0])
-    asked = customer.page.get_by_role("form", name="How to reach you")
-    expect(customer.box).to_be_visible()
-    expect(asked).to_be_hidden()
     customer.say("anybody there?")
-    customer.sees("anybody there?")
-    expect(asked).to_contain_text("Leave your e-mail address and we'll get back to you.")
-    expect(customer.name).to_be_hidden()
-    address = asked.get_by_role("textbox", name="E-mail address")
-    address.fill("mia@example.com")
-    address.press("Enter")
-    expect(asked).to_be_hidden()
+    customer.page.locator("#address").fill("mia@example.com")
+    customer.page.locator("#address").press("Enter")
+    expect(customer.page.locator("#address-card")).to_be_visible()
+    address = customer.page.get_by_role("form", name="How to reach you").locator("[type=email]")
     customer.enter("Mia")
     desk = staff.desk(windows, staff.hire("Anna"))
     desk.select("Mia")
@@ -173,19 +165,19 @@ def test_contact_form_appears_when_no_agent_is_available(
     expect(email).to_contain_text("m@example.com")
 
 
-def test_contact_form_can_be_dismissed(windows: Windows, mailing_staff: Staff) -> None:
-    """It does not return with the next message or a reload.
-
-    An agent stays online here, because the form does return once the desk is empty.
-    """
-    mailing_staff.peer(windows, mailing_staff.hire("Ina"))
-    customer = windows.customer(mailing_staff.urls[0])
+def test_a_sites_own_question_is_the_only_one_and_can_be_dismissed(windows, running):
+    """It does not return with the next message or a reload."""
+    shop, *_ = running
+    customer = CustomerPage(windows.page(f"{shop.chat}/?site=outlet"))
+    form, notice = customer.page.locator("#reach"), customer.page.locator("#follow-up")
     customer.say("no names")
-    customer.sees("no names")
-    customer.page.get_by_role("button", name="No, thanks").click()
+    expect(form).to_contain_text("Who is writing?")
+    expect(notice).to_be_visible()
+    expect(customer.page.locator("#address")).to_be_hidden()
+    form.get_by_role("button", name="No, thanks").click()
     customer.say("please")
     customer.sees("please")
-    expect(customer.page.locator("#reach")).to_be_hidden()
+    expect(form).to_be_hidden()
     customer.page.reload()
-    customer.sees("please")
-    expect(customer.page.locator("#reach")).to_be_hidden()
+    expect(notice).to_contain_text("You'll find our answer here")
+    expect(form).to_be_hidden()

@@ -128,16 +128,18 @@ def test_the_settings_menu_fits_narrow_screens(windows: Windows, urls: list[str]
 def test_prompts_leave_room_for_the_messages(
     windows: Windows, mailing_staff: Staff, zoom: int
 ) -> None:
-    """One at a time, in a line; each can be closed, and a reload does not bring it back."""
+    """One at a time; a reload does not bring back one that is answered."""
     staff = mailing_staff
     windows.context = {"viewport": {"width": 360 // zoom, "height": 640 // zoom}, **TOUCH}
     customer = windows.customer(staff.urls[0])
     customer.box.fill("hello")
     customer.page.locator("#composer [type=submit]").tap()
     customer.sees("hello")
-    reach, rating = customer.page.locator("#reach"), customer.page.locator("#rating")
+    reach, rating = customer.page.locator("#address-form"), customer.page.locator("#rating")
     expect(reach).to_be_visible()
-    assert (reach.bounding_box() or {})["height"] < 60
+    customer.page.locator("#address").tap()
+    expect(customer.page.locator("#address")).to_be_in_viewport(ratio=0.95)
+    fits(customer.page)
     user = customer.identity["user"]
     agent = staff.peer(windows, staff.hire(f"Ada{zoom}"))
     agent.say("hi", to=user)
@@ -149,9 +151,8 @@ def test_prompts_leave_room_for_the_messages(
     expect(line).to_be_visible()
     assert customer.page.locator("#log").evaluate(VISIBLE_LOG) > 2
     customer.page.reload()
-    expect(reach).to_be_visible()
+    customer.sees("hi")
     expect(rating).to_be_hidden()
-    reach.get_by_role("button", name="No, thanks").tap()
     expect(reach).to_be_hidden()
 
 

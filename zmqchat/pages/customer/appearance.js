@@ -43,10 +43,9 @@ export function applySiteSettings(appearance = {}) {
   applyAppearance({ ...JSON.parse(metaContent("zmqchat-look")), ...overrides });
   const icon = /** @type {HTMLLinkElement} */ (document.querySelector("link[rel=icon]"));
   if (site.logo && parent === window) Object.assign(icon, { type: "", href: site.logo });
-  const privacy = document.getElementById("privacy"); // only pages with a chat have it
-  if (privacy && site.privacyUrl) {
-    privacy.querySelector("a")?.setAttribute("href", site.privacyUrl);
-    privacy.hidden = false;
+  if (!site.privacyUrl) return;
+  for (const link of document.querySelectorAll("a.privacy-link")) {
+    Object.assign(link, { href: site.privacyUrl, hidden: false });
   }
 }
 

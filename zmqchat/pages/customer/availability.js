@@ -15,7 +15,7 @@ const SIX_DAYS_MS = 6 * 24 * 3600 * 1000; // within this span, a weekday is unam
 
 const RECHECK_MS = 30_000; // the text depends on the current time
 
-const formatTime = dateFormatter({ timeStyle: "short" });
+const formatTime = dateFormatter({ hour: "numeric", minute: "2-digit" });
 const formatWeekday = dateFormatter({ weekday: "long" });
 const formatDate = dateFormatter({ day: "numeric", month: "long" });
 
@@ -27,11 +27,9 @@ export class Availability {
   #isAvailable = null;
   #changedAt = new Date(serverNow()); // when the availability last changed
   #areHoursStale = false; // whether the opening hours may have changed
-  /** @type {Date | null} time of the customer's last unanswered message */
-  #lastMessageAt = null;
   #onChanged;
 
-  /** @param {() => void} onChanged called when `extraRows` may have changed */
+  /** @param {() => void} onChanged called when the texts may have changed */
   constructor(onChanged) {
     this.#onChanged = onChanged;
     watchLanguage(() => this.#render());
@@ -54,39 +52,22 @@ export class Availability {
     this.#onChanged();
   }
 
-  /** @param {string} createTime timestamp of the customer's message */
-  onCustomerMessage(createTime) {
-    this.#lastMessageAt = new Date(new Date(createTime).getTime() + 1);
-    this.#onChanged();
+  get isAway() {
+    return this.#isAvailable === false;
   }
 
-  /** Record that the desk has replied. */
-  onDeskMessage() {
-    this.#lastMessageAt = null;
-    this.#onChanged();
-  }
-
-  /** @returns {ExtraRow[]} the away message and expected reply time, if no agent is available */
+  /** @returns {ExtraRow[]} the site's away message, if no agent is available */
   get extraRows() {
-    if (this.#isAvailable !== false) return [];
-    /** @type {ExtraRow[]} */
-    const extraRows = [];
-    const awayMessage = siteText(site.awayMessage);
-    if (awayMessage) {
-      extraRows.push({
-        key: "away",
-        kind: "greeting",
-        title: "",
-        text: awayMessage,
-        date: this.#changedAt,
-      });
-    }
-    if (this.#lastMessageAt !== null) {
-      const text = t("availability.received", { back: describeNextOpening(this.#openPeriods) });
-      // Rows of the kind "act" are displayed as status lines.
-      extraRows.push({ key: "promise", kind: "act", title: "", text, date: this.#lastMessageAt });
-    }
-    return extraRows;
+    const text = this.isAway ? siteText(site.awayMessage) : "";
+    return text ? [{ key: "away", kind: "greeting", title: "", text, date: this.#changedAt }] : [];
+  }
+
+  /** Return a sentence for a customer who is waiting for an answer. */
+  describeWait() {
+    if (!this.isAway) return t("availability.delayed");
+    const opening = findNextOpening(this.#openPeriods, serverNow());
+    if (opening === null) return t("availability.received", { back: t("availability.soon") });
+    return t(opening.day ? "availability.closed_later" : "availability.closed_today", opening);
   }
 
   /** Fetch the page again to get the current opening hours. */
@@ -116,11 +97,21 @@ export class Availability {
 
 /** @param {[number, number][]} openPeriods */
 export function describeNextOpening(openPeriods, now = serverNow()) {
+  const opening = findNextOpening(openPeriods, now);
+  if (opening === null) return t("availability.soon");
+  return t(opening.day ? "availability.later" : "availability.today", opening);
+}
+
+/**
+ * @param {[number, number][]} openPeriods
+ * @param {number} now
+ * @returns {{day: string, time: string} | null} null while open or without hours; `day` is "" today
+ */
+function findNextOpening(openPeriods, now) {
   const next = openPeriods.find(([, end]) => end > now)?.[0];
-  if (next === undefined || next <= now) return t("availability.soon");
+  if (next === undefined || next <= now) return null;
   const date = new Date(next);
   const time = formatTime(date);
-  if (toDateKey(date) === toDateKey(new Date(now))) return t("availability.today", { time });
-  const day = next - now < SIX_DAYS_MS ? formatWeekday(date) : formatDate(date);
-  return t("availability.later", { day, time });
+  if (toDateKey(date) === toDateKey(new Date(now))) return { day: "", time };
+  return { day: next - now < SIX_DAYS_MS ? formatWeekday(date) : formatDate(date), time };
 }

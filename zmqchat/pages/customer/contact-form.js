@@ -1,16 +1,16 @@
 /**
- * Asks how to reach the customer, and confirms what was stored.
+ * The form for the customer's name and e-mail address, above the message field.
  *
- * The *brief* form follows the first message, has only the e-mail field, and appears only if the
- * node can send mail. The full form also has the name. It opens from the preferences menu, and
- * replaces the brief one if a site asks before the first message, has its own question, or requires
- * an answer. A required form replaces the message field.
+ * It opens from the menu. It appears by itself only on a site that asks before the first message,
+ * has its own question, or requires an answer; a required form replaces the message field. Other
+ * sites ask only for the address, in the conversation (follow-up.js).
  *
  * @typedef {{email: string, unsubscribed?: boolean}} Contact
  */
 
 import { byId, metaContent, setText } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
+import { hasTouchKeyboard } from "../ui/enter-key.js";
 import { browserStorage } from "../ui/browser/storage.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 import { site, siteText } from "./site-settings.js";
@@ -22,18 +22,19 @@ const ASKED_EMAIL = "email"; // the same, but while no agent was available
 const COMPLETED = "completed"; // the required form was filled in
 const EXPANDED_CLASS = "opened"; // without this class, small screens show a single line
 const ADDRESS = /^\s*[^\s@]+@[^\s@]+\.[^\s@]+\s*$/;
-const TOUCH_QUERY = "(pointer: coarse)"; // matches devices with an on-screen keyboard
+const GENERATED_NAME = /\p{Nd}{6}/u; // "Visitor 123456", in any language
 
 /** Reset the form's state for the next user of this browser. */
 export function resetContactForm() {
   browserStorage.set(STATE_KEY, "");
 }
 
-const sendsMail = metaContent("zmqchat-sends-mail") === "yes";
+export const sendsMail = metaContent("zmqchat-sends-mail") === "yes";
 
-function isBriefSite() {
+/** Whether the site's settings make this form appear by itself. */
+export function hasSiteForm() {
   const { ask, when, question } = site.contact;
-  return ask !== "required" && when !== "before" && !siteText(question);
+  return ask !== "off" && (ask === "required" || when === "before" || siteText(question) !== "");
 }
 
 /** Whether the site's form asks for an address. Its own question or requirement always does. */
@@ -47,7 +48,7 @@ function asksForEmail() {
  * @returns {boolean} whether it has anything to ask
  */
 export function layOutContactForm(isAway, canRename = true) {
-  const [hasName, hasEmail] = [canRename && !isBriefSite(), asksForEmail()];
+  const [hasName, hasEmail] = [canRename, asksForEmail()];
   /** @type {import("../ui/i18n.js").Key} */
   let key = hasName ? "contact.online" : "contact.email_only";
   if (site.contact.ask === "required") key = "contact.required";
@@ -75,12 +76,15 @@ export class ContactForm {
   #errorLabel = byId("reach-problem", HTMLElement);
   #confirmation = byId("reach-saved", HTMLElement);
   #save;
+  #onChanged;
+  #onDeclined;
   #getCurrentName;
   #canRename;
   #hasName; // whether the customer or the site has already given a name
   #isRequired = site.contact.ask === "required";
   #isAway = false;
-  #isOpenedByUser = false; // whether the form was opened from the preferences menu
+  #isOpenedByUser = false;
+  #isForNameOnly = false; // whether the user opened it to add a name
   #savedEmail = "";
   #isUnsubscribed = false; // the saved address gets no e-mails
 
@@ -90,8 +94,13 @@ export class ContactForm {
    * @param {() => string} options.currentName returns the name that agents see
    * @param {boolean} options.canRename whether the customer can change that name
    * @param {(changed: {name?: string, email?: string}) => Promise<Contact | undefined>} options.save
+   * @param {() => void} options.onChanged called after the form has opened or closed
+   * @param {() => void} options.onDeclined called if the customer gives no address although no
+   *   agent is available
    */
-  constructor({ name, currentName, canRename, save }) {
+  constructor({ name, currentName, canRename, save, onChanged, onDeclined }) {
+    this.#onChanged = onChanged;
+    this.#onDeclined = onDeclined;
     this.#save = save;
     this.#getCurrentName = currentName;
     this.#canRename = canRename;
@@ -109,6 +118,15 @@ export class ContactForm {
     byId("reach-more", HTMLButtonElement).addEventListener("click", () => this.#expand());
     watchLanguage(() => this.#render());
     this.#render();
+  }
+
+  get isOpen() {
+    return !this.#form.hidden;
+  }
+
+  /** Whether the customer still has a generated name, and can change it. */
+  get lacksName() {
+    return this.#canRename && GENERATED_NAME.test(this.#getCurrentName());
   }
 
   /** @param {boolean} isAway whether no agent is available */
@@ -129,7 +147,7 @@ export class ContactForm {
   /** @param {Contact} contact the address on record */
   setEmail({ email, unsubscribed = false }) {
     this.#isUnsubscribed = unsubscribed;
-    if (!this.#email.value) this.#email.value = email;
+    if (["", this.#savedEmail].includes(this.#email.value)) this.#email.value = email;
     this.#savedEmail = email;
     if (email && this.#isRequired) browserStorage.set(STATE_KEY, COMPLETED);
     else if (email && this.#hasName) browserStorage.set(STATE_KEY, ASKED_EMAIL);
@@ -137,18 +155,21 @@ export class ContactForm {
   }
 
   /** Show the form even if the customer has already responded to it. */
-  open() {
+  open(isForNameOnly = false) {
     this.#isOpenedByUser = true;
-    this.#name.value ||= this.#getCurrentName();
+    this.#isForNameOnly = isForNameOnly;
+    if (isForNameOnly) this.#email.value = this.#savedEmail;
+    if (!this.lacksName) this.#name.value ||= this.#getCurrentName();
     this.#render();
     this.#expand();
+    this.#onChanged();
   }
 
   get #isDone() {
     const state = browserStorage.get(STATE_KEY);
-    if (site.contact.ask === "off" || state === COMPLETED) return true;
+    if (!hasSiteForm() || state === COMPLETED) return true;
     if (this.#isRequired) return false;
-    if (this.#savedEmail && (isBriefSite() || !this.#canRename)) return true;
+    if (this.#savedEmail && !this.#canRename) return true;
     if (this.#isAway && !this.#savedEmail && asksForEmail()) return state === ASKED_EMAIL;
     return state === ASKED_NAME || state === ASKED_EMAIL || !this.#canRename;
   }
@@ -159,9 +180,9 @@ export class ContactForm {
     if (this.#form.classList.toggle("required", shouldAsk && this.#isRequired)) {
       this.#form.classList.add(EXPANDED_CLASS);
     } else if (this.#isOpenedByUser) {
-      showFields(t("contact.label"), this.#canRename, true);
+      const question = t(this.#isForNameOnly ? "contact.name_only" : "contact.label");
+      showFields(question, this.#canRename, !this.#isForNameOnly);
     }
-    this.#form.classList.toggle("brief", isBriefSite()); // the widget collapses it to one line
     this.#form.hidden = !(this.#isOpenedByUser || shouldAsk);
     this.#name.required = !this.#name.hidden && (this.#isRequired || this.#email.hidden);
     this.#email.required = !this.#email.hidden && (this.#isRequired || this.#isOnlyEmailAsked);
@@ -180,9 +201,11 @@ export class ContactForm {
     this.#form.classList.remove(EXPANDED_CLASS);
     if (!this.#isRequired) browserStorage.set(STATE_KEY, this.#isAway ? ASKED_EMAIL : ASKED_NAME);
     else if (this.#savedEmail) browserStorage.set(STATE_KEY, COMPLETED);
+    if (this.#isAway && !this.#isOpenedByUser && !this.#savedEmail) this.#onDeclined();
     this.#isOpenedByUser = false;
     this.#render();
-    if (!matchMedia(TOUCH_QUERY).matches) byId("text", HTMLTextAreaElement).focus();
+    this.#onChanged();
+    if (!hasTouchKeyboard()) byId("text", HTMLTextAreaElement).focus();
   }
 
   async #submit() {
@@ -224,8 +247,9 @@ export class ContactForm {
   #confirm(isRenamed, email) {
     const sentences = isRenamed ? [t("contact.saved_name", { name: this.#getCurrentName() })] : [];
     const getsMail = sendsMail && !this.#isUnsubscribed;
-    if (email) sentences.push(t(getsMail ? "contact.saved_email" : "contact.saved", { email }));
-    else if (this.#savedEmail) sentences.push(t("contact.removed"));
+    const saved = t(getsMail ? "contact.saved_email" : "contact.saved", { email });
+    if (email && !this.#email.hidden) sentences.push(saved);
+    else if (!email && this.#savedEmail) sentences.push(t("contact.removed"));
     setText(this.#confirmation, sentences.join(" "));
   }
 }

@@ -11,6 +11,7 @@ import { byId, setText } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
 import { clearLocalData } from "../compose/clear-local-data.js";
 import { ContactForm, resetContactForm } from "./contact-form.js";
+import { FollowUp, resetFollowUp } from "./follow-up.js";
 import { OpenModeSignIn } from "./open-mode.js";
 import { MessageAlerts } from "../chat/notices.js";
 import { KEY } from "../net/protocol.js";
@@ -146,6 +147,7 @@ function startChat({ user, displayName }, chosenName = "") {
   const visibleIds = ["you", "download", "forget", "chat", "reach-open"];
   for (const id of visibleIds) byId(id, HTMLElement).hidden = false;
   showName(displayName);
+  /** @type {ContactForm} */
   const contactForm = new ContactForm({
     name: chosenName,
     currentName: () => names.get(user),
@@ -154,14 +156,23 @@ function startChat({ user, displayName }, chosenName = "") {
       if (name && signIn instanceof VisitorSignIn) {
         showName((await signIn.rename(name)).displayName);
       }
-      return email === undefined ? undefined : api.updateCustomer(user, { email });
+      if (email === undefined) return undefined;
+      const contact = await api.updateCustomer(user, { email });
+      followUp.setContact(contact);
+      followUp.announceChange();
+      return contact;
     },
+    onChanged: () => chat.extraRowsChanged(),
+    onDeclined: () => followUp.decline(),
   });
   byId("reach-open", HTMLButtonElement).addEventListener("click", () => {
     closePreferencesMenu();
     contactForm.open();
   });
-  const visit = new VisitReporter(api, user, (contact) => contactForm.setEmail(contact));
+  const visit = new VisitReporter(api, user, (contact) => {
+    contactForm.setEmail(contact);
+    followUp.onContactReported(contact);
+  });
   watchLanguage(() => visit.onLanguageChanged());
   const routing = new Routing(() => api.getReadState(user));
   const queue = new QueuePosition();
@@ -194,16 +205,17 @@ function startChat({ user, displayName }, chosenName = "") {
       },
       [KEY.DESK]: ({ data }) => setAvailable(data.here), // true if an agent is available
       [KEY.QUEUE]: ({ data }) => queue.show(data.ahead),
-      [KEY.RATE]: ({ data }) => rating.update(data),
+      [KEY.RATE]: ({ data }) => {
+        rating.update(data);
+        followUp.refresh(); // the conversation may have been closed without an answer
+      },
       [KEY.MESSAGE]: ({ data }) => {
         routing.finish();
         typingLine.onMessage(data);
         alerts.onMessage(data);
         unread.add(data);
         showTitle();
-        if (data.sender === desk) availability.onDeskMessage();
         if (data.sender !== user) return;
-        availability.onCustomerMessage(data.createTime);
         rating.close();
         contactForm.onCustomerMessage();
         visit.report();
@@ -221,7 +233,10 @@ function startChat({ user, displayName }, chosenName = "") {
         else chat.reopen(); // reloading reveals whether this customer was erased
       },
     },
-    extraRows: () => [greeting(), ...erasedNotices, ...availability.extraRows],
+    extraRows: () => {
+      followUp.update();
+      return [greeting(), ...erasedNotices, ...availability.extraRows];
+    },
     onRead: (_conversation, seq) => markRead(seq),
     beforeSend: (event) => routing.addRoute(event),
     onDisconnected: () => queue.show(null),
@@ -235,6 +250,8 @@ function startChat({ user, displayName }, chosenName = "") {
   });
   activateMessageActions(chat);
   new Intro(sendQuestion);
+  /** @type {FollowUp} */
+  const followUp = new FollowUp({ user, api, chat, availability, contactForm });
   const rating = new RatingForm((event) => connection.send(event));
   const typingReporter = new TypingReporter({
     send: (event) => connection.send(event),
@@ -286,6 +303,8 @@ function startChat({ user, displayName }, chosenName = "") {
   }
 
   byId("download", HTMLButtonElement).addEventListener("click", async () => {
+    closePreferencesMenu();
+    byId("settings-button", HTMLElement).focus();
     try {
       await downloadTranscript(api, { user, displayName: names.get(user) });
     } catch (error) {
@@ -322,6 +341,7 @@ async function resetAndReload(user, wasErased) {
 /** @param {string} user */
 async function clearUserData(user) {
   resetContactForm();
+  resetFollowUp();
   resetRatingDismissal();
   clearLocalData(user);
   await signIn.forget();

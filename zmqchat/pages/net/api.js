@@ -98,6 +98,15 @@ export class Api {
   }
 
   /**
+   * @param {string} user
+   * @returns {Promise<{email: string, unsubscribed: boolean, mailWorks: boolean,
+   *   needsAnswer: boolean}>}
+   */
+  async getContactStatus(user) {
+    return (await this.#request({ path: `/api/customers/${encodeURIComponent(user)}/contact` })).data;
+  }
+
+  /**
    * Update the customer's own details.
    * @param {string} user
    * @param {object} body

@@ -20,7 +20,7 @@ const { chooseLanguage, DEFAULT_LANGUAGE, t } = await import("../ui/i18n.js");
 const { Thread } = await import("../chat/thread.js");
 const { applyAppearance } = await import("../customer/appearance.js");
 const { Availability } = await import("../customer/availability.js");
-const { layOutContactForm } = await import("../customer/contact-form.js");
+const { hasSiteForm, layOutContactForm, sendsMail } = await import("../customer/contact-form.js");
 const { Intro } = await import("../customer/intro.js");
 const { greeting, site } = await import("../customer/site-settings.js");
 
@@ -47,7 +47,10 @@ document.documentElement.classList.add("hosted");
 byId("chat", HTMLElement).hidden = false;
 byId("status", HTMLElement).dataset.state = "online";
 // "reach" is the id of the contact form.
-for (const id of ["composer", "reach", "settings-button"]) byId(id, HTMLElement).inert = true;
+for (const id of ["composer", "reach", "follow-up", "settings-button"]) {
+  byId(id, HTMLElement).inert = true;
+}
+byId("log", HTMLElement).append(byId("follow-up", HTMLElement));
 await show({ values: {} });
 
 addEventListener("message", ({ source, origin, data }) => {
@@ -69,10 +72,10 @@ async function show({ values, open = true, language, away = false, contact = fal
   };
   await chooseLanguage(language || values["chat_language"] || site.language);
   showAppearance(values);
-  showContactForm(contact, away);
   intro.render();
   setOpen(open);
   availability.update(!away);
+  showContactForm(contact, away);
   const extraRows = [greeting(), ...availability.extraRows];
   thread.show(
     extraRows.map((extra) => ({ kind: "extra", key: extra.key, extra })),
@@ -107,8 +110,14 @@ function showContactForm(isRequested, isAway) {
   const { ask, when } = site.contact;
   const contactForm = byId("reach", HTMLElement);
   const hasQuestion = layOutContactForm(isAway);
-  contactForm.hidden = ask === "off" || !hasQuestion || !(isRequested || when === "before");
+  contactForm.hidden = !hasSiteForm() || !hasQuestion || !(isRequested || when === "before");
   contactForm.classList.toggle("required", ask === "required");
+  const asksInChat = isRequested && sendsMail && ask !== "off" && !hasSiteForm();
+  for (const id of ["follow-up", "address-form"]) byId(id, HTMLElement).hidden = !asksInChat;
+  if (!asksInChat) return;
+  const question = `${availability.describeWait()} ${t("contact.away")}`;
+  byId("follow-up-text", HTMLElement).textContent = question;
+  byId("address-skip", HTMLElement).textContent = t("contact.skip");
 }
 
 /** @param {boolean} isOpen */

@@ -39,8 +39,8 @@ function addLanguages() {
 }
 
 function renderChoices() {
-  renderThemes();
-  if (document.getElementById("enter-key")) renderEnterKey(); // only on chat pages
+  if (document.getElementById("themes")) renderThemes(); // customers get the site's theme
+  if (document.getElementById("enter-key")) renderEnterKey(); // only at the desk
 }
 
 function renderEnterKey() {

@@ -1,0 +1,147 @@
+"""The automatic message below an unanswered question, and its field for an e-mail address."""
+
+from __future__ import annotations
+
+import re
+from datetime import UTC, datetime, timedelta
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.pages.mail.server import mail_section, trusted_mail_server
+from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.pages import CustomerPage
+from tests.support.browser.staff import Staff
+from tests.support.cluster_processes import ClusterProcesses
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+PRIVACY_URL = "https://shop.example/privacy"
+QUESTION = "Where can we send our answer?"
+IN_CHAT = "You'll find our answer here when you come back."
+
+
+@pytest.fixture(scope="module")
+def shop(tmp_path_factory):
+    """Run a node with a mail server, a site that is closed for three days, and an open one."""
+    folder, today = tmp_path_factory.mktemp("shop"), datetime.now(UTC).date()
+    closed = [f"{today}..{today + timedelta(days=2)}"]
+    hours = dict.fromkeys(("weekdays", "sat", "sun"), "9:00-17:00")
+    hours |= {"time_zone": "UTC", "closed": closed}
+    sites = [{"name": "closed", "hours": hours, "privacy_url": PRIVACY_URL}, {"name": "open"}]
+    with trusted_mail_server(folder) as server:
+        settings = {
+            "auth": {"mode": "accounts", "sites": sites},
+            "mail": mail_section(server, folder),
+        }
+        with ClusterProcesses(folder, nodes=1, **settings) as cluster:
+            yield Staff(cluster)
+
+
+class Visitor(CustomerPage):
+    """The customer page with the parts of the automatic message."""
+
+    def __init__(self, page):
+        super().__init__(page)
+        self.notice = page.locator("#follow-up")
+        self.address = page.get_by_role("textbox", name="Your e-mail address")
+        self.card = page.locator("#address-card")
+
+    def press(self, name):
+        self.notice.get_by_role("button", name=name).click()
+
+
+def ask(windows, shop, site, text="Which yarn?", **options):
+    visitor = Visitor(windows.page(f"{shop.urls[0]}/?site={site}", **options))
+    expect(visitor.status).to_have_attribute("data-state", "online")
+    visitor.say(text)
+    visitor.sees(text)
+    return visitor
+
+
+def test_a_closed_shop_asks_for_the_address_and_says_what_it_stored(windows, shop):
+    windows.context = {"timezone_id": "Asia/Tokyo", "locale": "en-GB"}
+    visitor = ask(windows, shop, "closed")
+    page = visitor.page
+    expect(visitor.notice).to_contain_text(re.compile(r"We're closed until \w+day at 18:00\."))
+    expect(visitor.notice).to_contain_text(QUESTION)
+    expect(visitor.address).to_be_focused()
+    expect(visitor.notice.get_by_role("link", name="Privacy")).to_have_attribute(
+        "href", PRIVACY_URL
+    )
+    for typed, problem in (("jane,mail", "not a complete"), ("jane@mail", "The end is missing")):
+        visitor.address.fill(typed)
+        visitor.address.press("Enter")
+        expect(page.locator("#address-problem")).to_contain_text(problem)
+    is_accessible(page)
+    other_tab = Visitor(page.context.new_page())
+    other_tab.page.goto(page.url)
+    expect(other_tab.address).to_be_visible()
+
+    visitor.address.fill("jane@mial.example")
+    page.get_by_role("button", name="E-mail me the answer").dblclick()
+    for tab in (visitor, other_tab):
+        expect(tab.card).to_contain_text("We will write to jane@mial.example")
+        expect(tab.address).to_be_hidden()
+    expect(page.get_by_text("You can close this window now.")).to_be_visible()
+    is_accessible(page)
+
+    page.reload()
+    visitor.press("Change")
+    expect(visitor.address).to_have_value("jane@mial.example")
+    visitor.address.fill("jane@mail.example")
+    visitor.address.press("Enter")
+    expect(other_tab.card).to_contain_text("jane@mail.example")
+    visitor.press("Add your name")
+    expect(page.locator("#reach input:visible")).to_have_count(1)
+    visitor.name.fill("Jane")
+    visitor.name.press("Enter")
+    expect(page.locator("#who")).to_have_text("Jane")
+    expect(page.locator("#address-name")).to_be_hidden()
+    user, agent = visitor.identity["user"], shop.peer(windows, shop.hire("Anna"))
+    assert "jane@mail.example" in str(agent.request(f"/api/customers/{user}"))
+    agent.say("Merino.", to=user)
+    expect(visitor.notice).to_be_hidden()
+
+
+def test_text_in_the_wrong_field_is_not_lost(windows, shop):
+    visitor = ask(windows, shop, "closed", "Is it a gift for tom@mail.example?")
+    expect(visitor.address).to_have_value("tom@mail.example")  # offered, but not stored
+    expect(visitor.address).to_be_focused()
+    visitor.address.fill("and in blue please")
+    visitor.address.press("Enter")
+    expect(visitor.box).to_have_value("and in blue please")
+    expect(visitor.box).to_be_focused()
+    visitor.say("ida@mail.example")
+    expect(visitor.card).to_contain_text("We will write to ida@mail.example")
+
+
+def test_no_thanks_is_remembered_and_can_be_undone(windows, shop):
+    visitor = ask(windows, shop, "closed")
+    visitor.press("No, thanks")
+    expect(visitor.notice).to_contain_text(IN_CHAT)
+    visitor.page.reload()
+    visitor.say("And which needles?")
+    visitor.sees("And which needles?")
+    expect(visitor.notice).to_contain_text(IN_CHAT)
+    expect(visitor.address).to_be_hidden()
+    visitor.press("Add your e-mail")
+    expect(visitor.address).to_be_focused()
+
+
+def test_an_open_shop_asks_after_a_wait_and_interrupts_no_typing(windows, shop):
+    agent = shop.peer(windows, shop.hire("Ben"))
+    visitor = ask(windows, shop, "open", prepare=lambda page: page.clock.install())
+    page = visitor.page
+    expect(page.locator("#availability")).to_have_text("We're here")
+    visitor.box.fill("and also")
+    expect(visitor.notice).to_be_hidden()
+    page.clock.fast_forward("02:00")
+    expect(visitor.notice).to_contain_text(f"Sorry to keep you waiting. {QUESTION}")
+    page.clock.run_for(2000)
+    expect(visitor.box).to_be_focused()
+    visitor.address.fill("half@ma")
+    agent.say("One moment.", to=visitor.identity["user"])
+    visitor.sees("One moment.")
+    expect(visitor.address).to_have_value("half@ma")
+    expect(visitor.address).to_be_focused()

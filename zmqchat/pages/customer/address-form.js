@@ -1,0 +1,114 @@
+/** The field in the conversation that takes the customer's e-mail address. */
+
+import { byId, setText } from "../ui/dom.js";
+import { describeError } from "../net/failures.js";
+import { t, watchLanguage } from "../ui/i18n.js";
+
+const COMPLETE = /^[^\s@]+@[^\s@]+[.。][^\s@.。]{2,}[.。]?$/; // the node checks the details
+const WITHOUT_END = /^[^\s@]+@[^\s@.。,]*([.。].?)?$/;
+const ONE_WORD_WITH_AT = /^[^\s@]+@[^\s@]+$/;
+const SENTENCE = /^[^\s@]+(\s+[^\s@]+){2,}$/;
+
+/** @param {string} text a message; returns whether it is meant as an address and nothing else */
+export function isOnlyAddress(text) {
+  return ONE_WORD_WITH_AT.test(text.normalize("NFKC").trim());
+}
+
+export class AddressForm {
+  #form = byId("address-form", HTMLFormElement);
+  #field = byId("address", HTMLInputElement);
+  #errorLabel = byId("address-problem", HTMLElement);
+  #save;
+  #onSentence;
+  #onResized;
+  #isTyped = false;
+
+  /**
+   * @param {object} options
+   * @param {(email: string) => Promise<void>} options.save
+   * @param {(text: string) => void} options.onSentence gets a message that was typed here
+   * @param {() => void} options.onResized
+   */
+  constructor({ save, onSentence, onResized }) {
+    this.#save = save;
+    this.#onSentence = onSentence;
+    this.#onResized = onResized;
+    this.#form.addEventListener("submit", (event) => {
+      event.preventDefault();
+      this.submit();
+    });
+    this.#field.addEventListener("input", () => {
+      this.#isTyped = true;
+      this.#showError("");
+    });
+    // The arrow keys choose among the browser's suggestions here, not among the messages.
+    this.#field.addEventListener("keydown", (event) => {
+      if (event.key.startsWith("Arrow")) event.stopPropagation();
+    });
+    watchLanguage(() => this.#showError(""));
+  }
+
+  get isOpen() {
+    return !this.#form.hidden;
+  }
+
+  /** Whether closing the form would lose what the customer has typed. */
+  get hasInput() {
+    return this.isOpen && this.#isTyped && this.#field.value !== "";
+  }
+
+  /** @param {boolean} isOpen */
+  toggle(isOpen) {
+    this.#form.hidden = !isOpen;
+  }
+
+  /** @param {string} email */
+  fill(email) {
+    this.#field.value = email;
+    this.#isTyped = false;
+    this.#showError("");
+  }
+
+  focus() {
+    this.#field.focus();
+  }
+
+  /** With large text or a keyboard, the end of the conversation may not include the field. */
+  keepInView() {
+    if (document.activeElement !== this.#field) return;
+    for (const part of [this.#errorLabel, this.#field]) part.scrollIntoView({ block: "nearest" });
+  }
+
+  async submit() {
+    if (this.#form.hasAttribute("aria-busy")) return;
+    const text = this.#field.value.trim();
+    const email = text.normalize("NFKC");
+    if (SENTENCE.test(email)) {
+      this.fill("");
+      return this.#onSentence(text);
+    }
+    if (WITHOUT_END.test(email)) return this.#reject(t("address.incomplete"));
+    if (!COMPLETE.test(email)) return this.#reject(t("refused.bad_argument.email"));
+    this.#form.setAttribute("aria-busy", "true");
+    try {
+      await this.#save(email);
+    } catch (error) {
+      this.#reject(describeError(error));
+    } finally {
+      this.#form.removeAttribute("aria-busy");
+    }
+  }
+
+  /** @param {string} reason */
+  #reject(reason) {
+    this.#showError(reason);
+    this.focus();
+    this.#onResized();
+  }
+
+  /** @param {string} text "" for none */
+  #showError(text) {
+    setText(this.#errorLabel, text);
+    this.#field.setAttribute("aria-invalid", String(text !== ""));
+  }
+}

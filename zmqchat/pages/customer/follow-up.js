@@ -1,0 +1,286 @@
+/**
+ * The automatic message below an unanswered question. It says when and where the answer will
+ * arrive, and asks for an e-mail address if the answer can be e-mailed.
+ *
+ * It appears at once while no agent is available, and otherwise after `PATIENCE_MS`. It is not
+ * stored, and the next answer removes it.
+ *
+ * @typedef {import("../net/protocol.js").Message} Message
+ * @typedef {import("./contact-form.js").Contact} Contact
+ */
+
+import { AddressForm, isOnlyAddress } from "./address-form.js";
+import { serverNow } from "../ui/browser/clock.js";
+import { sendsMail } from "./contact-form.js";
+import { byId, setText } from "../ui/dom.js";
+import { lastAddress } from "../ui/email-address.js";
+import { hasTouchKeyboard } from "../ui/enter-key.js";
+import { t } from "../ui/i18n.js";
+import { rethrowUnexpected } from "../net/rest.js";
+import { site } from "./site-settings.js";
+import { browserStorage } from "../ui/browser/storage.js";
+import { isPageVisible } from "../ui/browser/visibility.js";
+
+const PATIENCE_MS = 120_000;
+const TYPING_DELAY_MS = 15_000; // an agent is typing, so the answer is near
+const HANDOVER_MS = 3000; // a bot may pass the customer on after its message
+const FOCUS_DELAY_MS = 1000; // lets the customer begin another message
+const DECLINED_MS = 24 * 3600_000; // how long "No, thanks" applies
+const DECLINED_KEY = "zmqchat-address-declined"; // holds the time
+const SAVED_KEY = "zmqchat-address-saved"; // holds the time; its change notifies other tabs
+
+/** Reset the question for the next user of this browser. */
+export function resetFollowUp() {
+  for (const key of [DECLINED_KEY, SAVED_KEY]) browserStorage.set(key, "");
+}
+
+export class FollowUp {
+  #root = byId("follow-up", HTMLElement);
+  #log = byId("log", HTMLElement);
+  #options;
+  #form;
+  /** @type {Contact} */
+  #contact = { email: "" };
+  #mailWorks = sendsMail;
+  /** @type {Message[]} the customer's messages since the last answer */
+  #unanswered = [];
+  #newestSeq = 0;
+  #wasAway = false;
+  #isShown = false;
+  #isEditing = false; // whether the customer has opened the form
+  #isJustSaved = false;
+  #timer = 0;
+  #requestCount = 0; // only the response to the latest request counts
+
+  /**
+   * @param {object} options
+   * @param {string} options.user
+   * @param {import("../net/api.js").Api} options.api
+   * @param {import("../chat/chat.js").Chat} options.chat
+   * @param {import("./availability.js").Availability} options.availability
+   * @param {import("./contact-form.js").ContactForm} options.contactForm
+   */
+  constructor(options) {
+    const { chat, contactForm } = options;
+    this.#options = options;
+    this.#form = new AddressForm({
+      save: (email) => this.#save(email),
+      onSentence: (text) => chat.composer.prepend(text),
+      onResized: () => chat.extraRowsChanged(),
+    });
+    this.#log.append(this.#root);
+    onSingleClick("address-skip", () => this.#skip());
+    onSingleClick("address-add", () => this.#edit());
+    onSingleClick("address-change", () => this.#edit());
+    onSingleClick("address-name", () => contactForm.open(true));
+    new ResizeObserver(() => this.#form.keepInView()).observe(this.#log);
+    document.addEventListener("visibilitychange", () => isPageVisible() && this.refresh());
+    addEventListener("storage", ({ key }) => {
+      if (key === DECLINED_KEY || key === SAVED_KEY) this.refresh();
+    });
+  }
+
+  /** Call this before each render of the conversation. */
+  update() {
+    const { chat, user, availability } = this.#options;
+    const messages = chat.messages.filter(({ withdrawn }) => !withdrawn);
+    const newest = messages.at(-1);
+    const isNew = (newest?.seq ?? 0) !== this.#newestSeq;
+    const answerIndex = messages.map(({ sender }) => sender === user).lastIndexOf(false);
+    this.#unanswered = messages.slice(answerIndex + 1);
+    if (isNew) this.#onNewest(newest);
+    if (isNew || availability.isAway !== this.#wasAway) this.#schedule();
+    this.#wasAway = availability.isAway;
+    this.#render();
+    queueMicrotask(() => this.#form.keepInView()); // after the conversation has scrolled
+  }
+
+  /** @param {Contact} contact the address on record */
+  setContact(contact) {
+    this.#contact = contact;
+    this.#changed();
+  }
+
+  /** @param {Contact} contact the response to a visit report, which may predate a change */
+  onContactReported(contact) {
+    if (!this.#isShown) this.#contact = contact;
+    else if (contact.email !== this.#contact.email) this.#load();
+  }
+
+  /** Notify other tabs that the customer has changed the address. */
+  announceChange() {
+    browserStorage.set(SAVED_KEY, String(Date.now()));
+  }
+
+  /** Don't ask for an address for a while. */
+  decline() {
+    browserStorage.set(DECLINED_KEY, String(Date.now()));
+  }
+
+  /** Ask a node whether the message is still true. */
+  refresh() {
+    if (this.#isShown) this.#load();
+  }
+
+  /** @param {Message | undefined} message */
+  #onNewest(message) {
+    this.#newestSeq = message?.seq ?? 0;
+    this.#isJustSaved = false;
+    if (!message || this.#unanswered.length === 0) this.#setShown(false);
+    else if (this.#isShown && !message.file) this.#takeAddress(message.msg);
+  }
+
+  /**
+   * A message that is only an address answers the question. Any other may name a third party's.
+   * @param {string} text
+   */
+  #takeAddress(text) {
+    const isAsking = this.#form.isOpen;
+    if (!isOnlyAddress(text)) {
+      if (isAsking && !this.#form.hasInput && lastAddress(text)) this.#form.fill(lastAddress(text));
+    } else if (this.#mayAsk && text.trim() !== this.#contact.email) {
+      this.#form.fill(text.trim());
+      if (isAsking) this.#form.submit();
+      else this.#isEditing = true;
+    }
+  }
+
+  #schedule() {
+    clearTimeout(this.#timer);
+    this.#requestCount += 1;
+    const { isAway } = this.#options.availability;
+    const [first] = this.#unanswered;
+    if (first && (isAway || this.#isShown)) this.#load();
+    else if (first) this.#loadAfter(Date.parse(first.createTime) + PATIENCE_MS - serverNow());
+    else if (isAway && this.#newestSeq > 0) this.#loadAfter(HANDOVER_MS);
+  }
+
+  /** @param {number} delayMs */
+  #loadAfter(delayMs) {
+    this.#timer = setTimeout(() => {
+      if (byId("typing", HTMLElement).textContent) this.#loadAfter(TYPING_DELAY_MS);
+      else this.#load();
+    }, Math.max(0, delayMs));
+  }
+
+  async #load() {
+    const { api, user, contactForm } = this.#options;
+    const request = ++this.#requestCount;
+    // Upgrade from 0.3: its nodes lack the route, so they get the same guess as an outage.
+    const status = await api.getContactStatus(user).catch(rethrowUnexpected);
+    if (request !== this.#requestCount) return;
+    if (status) {
+      this.#mailWorks = status.mailWorks;
+      this.#contact = status;
+      contactForm.setEmail(status);
+    }
+    this.#setShown(status?.needsAnswer ?? this.#unanswered.length > 0);
+    this.#changed();
+  }
+
+  /** @param {boolean} isDue */
+  #setShown(isDue) {
+    this.#isShown = isDue || this.#form.hasInput;
+    this.#isEditing &&= this.#isShown;
+  }
+
+  /** @param {string} email */
+  async #save(email) {
+    const { api, user, contactForm } = this.#options;
+    const contact = await api.updateCustomer(user, { email });
+    this.#requestCount += 1;
+    this.#isEditing = false;
+    this.#isJustSaved = true;
+    this.#form.fill("");
+    contactForm.setEmail(contact);
+    this.setContact(contact);
+    this.announceChange();
+  }
+
+  #skip() {
+    if (!this.#contact.email) this.decline();
+    this.#isEditing = false;
+    this.#form.fill("");
+    this.#changed();
+  }
+
+  #edit() {
+    this.#isEditing = true;
+    this.#form.fill(this.#contact.email);
+    this.#changed();
+    this.#form.focus();
+  }
+
+  #changed() {
+    this.#render();
+    this.#options.chat.extraRowsChanged();
+  }
+
+  get #mayAsk() {
+    return this.#mailWorks && site.contact.ask !== "off";
+  }
+
+  #render() {
+    const { availability, contactForm } = this.#options;
+    const { email, unsubscribed } = this.#contact;
+    const hadFocus = this.#root.contains(document.activeElement);
+    const isDeclined = Date.now() < Number(browserStorage.get(DECLINED_KEY)) + DECLINED_MS;
+    const isFree = this.#isShown && !contactForm.isOpen; // one question at a time
+    const lacksAddress = isFree && this.#mayAsk && !email;
+    const isAsking = isFree && (this.#isEditing || (lacksAddress && !isDeclined));
+    const hasCard = this.#mailWorks && email !== "" && !isAsking;
+    const isPromised = hasCard && !unsubscribed;
+    const isThanked = isPromised && this.#isJustSaved && isFree;
+
+    const sentences = [availability.describeWait()];
+    if (isAsking || (isPromised && this.#isJustSaved)) sentences.push(t("contact.away"));
+    else if (!isPromised && isFree) sentences.push(t("address.in_chat"));
+    setText(byId("follow-up-text", HTMLElement), sentences.join(" "));
+    const cardTitle = t(unsubscribed ? "address.unsubscribed" : "address.saved");
+    setText(byId("address-title", HTMLElement), cardTitle);
+    setText(byId("address-saved", HTMLElement), email);
+    setText(byId("address-skip", HTMLElement), t(email ? "message.cancel" : "contact.skip"));
+    byId("address-card", HTMLElement).classList.toggle("promised", isPromised);
+    const parts = {
+      "follow-up": this.#isShown,
+      "address-card": hasCard,
+      "address-change": isFree,
+      "address-name": isFree && contactForm.lacksName,
+      "address-add": lacksAddress && !isAsking,
+      "address-thanks": isThanked,
+    };
+    for (const [id, isShown] of Object.entries(parts)) byId(id, HTMLElement).hidden = !isShown;
+    if (isAsking && !this.#form.isOpen && !this.#isEditing) this.#startAsking();
+    this.#form.toggle(isAsking);
+    if (hadFocus && !isAsking) this.#recoverFocus();
+  }
+
+  #startAsking() {
+    const texts = this.#unanswered.filter(({ msg, file }) => msg !== file?.name);
+    this.#form.fill(lastAddress(texts.map(({ msg }) => msg).join("\n")));
+    setTimeout(() => {
+      const { composer } = this.#options.chat;
+      const focused = document.activeElement;
+      const isIdle = focused === this.#log || byId("composer", HTMLElement).contains(focused);
+      const isWriting = composer.text !== "" || composer.hasFiles;
+      if (isIdle && !isWriting && isPageVisible() && document.hasFocus()) this.#form.focus();
+    }, FOCUS_DELAY_MS);
+  }
+
+  /** Move the focus if its element was hidden, without opening an on-screen keyboard. */
+  #recoverFocus() {
+    const focused = document.activeElement;
+    if (focused !== document.body && !focused?.closest("[hidden]")) return;
+    if (hasTouchKeyboard()) (this.#isShown ? this.#root : this.#log).focus({ preventScroll: true });
+    else this.#options.chat.composer.focus();
+  }
+}
+
+/**
+ * Ignore the second click of a double click, which hits the button that the first one revealed.
+ * @param {string} id
+ * @param {() => void} action
+ */
+function onSingleClick(id, action) {
+  byId(id, HTMLButtonElement).addEventListener("click", ({ detail }) => detail < 2 && action());
+}
