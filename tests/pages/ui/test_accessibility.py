@@ -135,13 +135,13 @@ def test_transient_desk_states_are_accessible(
 
 def test_theme_follows_the_system_until_one_is_chosen(windows: Windows, urls: list[str]) -> None:
     """The choice survives a reload."""
-    page = windows.page(f"{urls[0]}/")
+    page = windows.page(f"{urls[0]}/desk")
     shown: dict[str, Any] = {}
     for theme in THEMES:
         page.emulate_media(color_scheme=theme)  # type: ignore[arg-type]
         shown[theme] = page.evaluate(BACKGROUND)
     assert shown["light"] != shown["dark"]
-    page.get_by_role("button", name="Settings").click()
+    page.locator("#settings-button").click()
     for choice, theme in (("Light", "light"), ("Dark", "dark"), ("System", "dark")):
         page.get_by_role("radio", name=choice).check()
         assert page.evaluate(BACKGROUND) == shown[theme]

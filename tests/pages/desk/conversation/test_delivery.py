@@ -77,7 +77,7 @@ def test_without_a_mail_server_the_agent_can_write_an_e_mail(windows, staff):
 def test_the_chat_promises_no_e_mail_to_an_unsubscribed_address(windows, mailing_staff):
     customer = windows.customer(mailing_staff.urls[0])
     customer.say("hello from Ina")
-    expect(customer.page.locator("#reach-email")).to_be_visible()
+    expect(customer.page.locator("#address")).to_be_visible()
     message = MessageTable.select(MessageTable.author).where(MessageTable.msg == "hello from Ina")
 
     def author():
@@ -90,6 +90,8 @@ def test_the_chat_promises_no_e_mail_to_an_unsubscribed_address(windows, mailing
         key = customer_profile.address_key(transactions.erased_names.hash_name, "ina@example.com")
         customer_profile.unsubscribe(transactions, key)
         delivery_states.record(transactions, user, "email", [sent])
-    customer.page.locator("#reach-email").fill("ina@example.com")
+    customer.page.locator("#address").fill("ina@example.com")
     customer.page.keyboard.press("Enter")
-    expect(customer.page.get_by_text(re.compile("Your address .* is saved"))).to_be_visible()
+    notice = customer.page.locator("#follow-up")
+    expect(notice).to_contain_text("E-mails are turned off for ina@example.com")
+    expect(notice).to_contain_text("You'll find our answer here")
