@@ -11,7 +11,7 @@ import { t } from "../../ui/i18n.js";
 import { getCards } from "../cards.js";
 import { makeGroupChatChips } from "./group-chats.js";
 import { formatSeconds } from "../../shell/forms/formats.js";
-import { canSendMail } from "../mail.js";
+import { canSendMail } from "../channels/mail.js";
 import { settingField } from "../setting.js";
 
 const DELAYS_S = [0, 30, 60, 120, 180, 300, 600, 900, 1800, 3600];

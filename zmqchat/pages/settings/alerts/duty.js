@@ -22,7 +22,7 @@ import { formatList, t } from "../../ui/i18n.js";
 import { poll } from "../../shell/forms/api.js";
 import { getCards } from "../cards.js";
 import { formatUpcoming } from "../../shell/forms/formats.js";
-import { canSendMail } from "../mail.js";
+import { canSendMail } from "../channels/mail.js";
 import { GROUP_CHAT_SECTION } from "./group-chats.js";
 
 const MAX_NAMES = 5;

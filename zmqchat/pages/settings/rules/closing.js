@@ -1,15 +1,15 @@
 /** The "Desk" page: closing conversations, labels and per-agent statistics. */
 
-import { menuControl, switchControl } from "../shell/forms/controls.js";
-import { formCard } from "../shell/forms/parts.js";
-import { make } from "../ui/dom.js";
-import { t } from "../ui/i18n.js";
-import { getCard, getCards } from "./cards.js";
-import { formatSeconds } from "../shell/forms/formats.js";
+import { menuControl, switchControl } from "../../shell/forms/controls.js";
+import { formCard } from "../../shell/forms/parts.js";
+import { make } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
+import { getCard, getCards } from "../cards.js";
+import { formatSeconds } from "../../shell/forms/formats.js";
 import { makeLabelsCard } from "./labels.js";
-import { settingField } from "./setting.js";
-import { usedLanguages } from "./website/texts.js";
-import { translationsControl } from "./website/translations.js";
+import { settingField } from "../setting.js";
+import { usedLanguages } from "../website/texts.js";
+import { translationsControl } from "../website/translations.js";
 
 const HOUR_S = 3600;
 const DELAYS_S = [300, 600, 1800, ...[1, 4, 12, 24, 48, 72, 168].map((hours) => hours * HOUR_S)];
@@ -66,7 +66,7 @@ function makeAutoCloseCard() {
  * @param {string} path
  * @param {string} label
  * @param {string} help
- * @param {import("../shell/forms/controls.js").Control} control
+ * @param {import("../../shell/forms/controls.js").Control} control
  */
 function makeField(path, label, help, control = switchControl()) {
   return settingField(getCard("desk"), path, label, control, { help });

@@ -1,19 +1,19 @@
 /**
  * The card that creates, renames, recolours and deletes labels.
  *
- * @typedef {import("../ui/label-chip.js").Label} Label
+ * @typedef {import("../../ui/label-chip.js").Label} Label
  */
 
-import { input, menuControl } from "../shell/forms/controls.js";
-import { formCard, hint, iconButton, liveRegion, row, setAriaLabel } from "../shell/forms/parts.js";
-import { confirmDialog } from "../ui/dialog.js";
-import { make, setText } from "../ui/dom.js";
-import { MAX_LABEL_CHARS, labelChip } from "../ui/label-chip.js";
-import { t } from "../ui/i18n.js";
-import { attempt, enqueue, request } from "../shell/forms/api.js";
+import { input, menuControl } from "../../shell/forms/controls.js";
+import { formCard, hint, iconButton, liveRegion, row, setAriaLabel } from "../../shell/forms/parts.js";
+import { confirmDialog } from "../../ui/dialog.js";
+import { make, setText } from "../../ui/dom.js";
+import { MAX_LABEL_CHARS, labelChip } from "../../ui/label-chip.js";
+import { t } from "../../ui/i18n.js";
+import { attempt, enqueue, request } from "../../shell/forms/api.js";
 
 const PATH = "/api/labels";
-/** @type {readonly import("../ui/i18n.js").Key[]} --label-1 to --label-6 in tokens.css */
+/** @type {readonly import("../../ui/i18n.js").Key[]} --label-1 to --label-6 in tokens.css */
 const COLOURS = Object.freeze([
   "label_settings.pink",
   "label_settings.orange",

@@ -1,7 +1,7 @@
 /**
  * The "E-mail" page: the mail server, the sender and a test message.
  *
- * @typedef {import("./cards.js").Card} Card
+ * @typedef {import("../cards.js").Card} Card
  */
 
 import {
@@ -10,19 +10,19 @@ import {
   segmentedControl,
   textControl,
   NO_AUTOCORRECT,
-} from "../shell/forms/controls.js";
-import { Field } from "../shell/forms/field.js";
-import { button, disclosure, formCard, hint, link, liveRegion, row } from "../shell/forms/parts.js";
-import { make, setText } from "../ui/dom.js";
-import { currentLanguage, t } from "../ui/i18n.js";
-import { request, TEST_TIMEOUT_MS } from "../shell/forms/api.js";
-import { getCard } from "./cards.js";
-import { colourControl } from "./website/colour.js";
-import { formatSeconds } from "../shell/forms/formats.js";
-import { makeHealthLine, reloadHealth } from "./health.js";
-import { makePasswordField } from "./password-field.js";
-import { describeProblem, makeDeliveryResult } from "./problems.js";
-import { saveAll, settingField } from "./setting.js";
+} from "../../shell/forms/controls.js";
+import { Field } from "../../shell/forms/field.js";
+import { button, disclosure, formCard, hint, link, liveRegion, row } from "../../shell/forms/parts.js";
+import { make, setText } from "../../ui/dom.js";
+import { currentLanguage, t } from "../../ui/i18n.js";
+import { request, TEST_TIMEOUT_MS } from "../../shell/forms/api.js";
+import { getCard } from "../cards.js";
+import { colourControl } from "../website/colour.js";
+import { formatSeconds } from "../../shell/forms/formats.js";
+import { makeHealthLine, reloadHealth } from "../health.js";
+import { makePasswordField } from "../password-field.js";
+import { describeProblem, makeDeliveryResult } from "../problems.js";
+import { saveAll, settingField } from "../setting.js";
 
 const DEFAULT_PORT = 587;
 const DELAYS_S = [60, 300, 600, 1800, 3600];

@@ -1,28 +1,28 @@
 /** The "Webhooks" page: add, test, pause and delete webhooks, and list their deliveries. */
 
-import { guardUnload } from "../compose/unload-guard.js";
-import { formatFullTime } from "../shell/relative-time.js";
+import { guardUnload } from "../../compose/unload-guard.js";
+import { formatFullTime } from "../../shell/relative-time.js";
 import {
   checklistControl,
   input,
   switchControl,
   textControl,
   NO_AUTOCORRECT,
-} from "../shell/forms/controls.js";
-import { Field } from "../shell/forms/field.js";
-import { button, disclosure, formCard, hint, liveRegion, row } from "../shell/forms/parts.js";
-import { confirmDialog } from "../ui/dialog.js";
-import { make, setText } from "../ui/dom.js";
-import { t } from "../ui/i18n.js";
-import { attempt, enqueue, request, TEST_TIMEOUT_MS } from "../shell/forms/api.js";
-import { Card, getCards } from "./cards.js";
-import { makeHealthLine, reloadHealth } from "./health.js";
-import { describeProblem, makeDeliveryResult } from "./problems.js";
-import { makeSecretSection } from "./secret.js";
-import { saveAll, settingField } from "./setting.js";
-import { teamOptions } from "./teams/teams.js";
+} from "../../shell/forms/controls.js";
+import { Field } from "../../shell/forms/field.js";
+import { button, disclosure, formCard, hint, liveRegion, row } from "../../shell/forms/parts.js";
+import { confirmDialog } from "../../ui/dialog.js";
+import { make, setText } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
+import { attempt, enqueue, request, TEST_TIMEOUT_MS } from "../../shell/forms/api.js";
+import { Card, getCards } from "../cards.js";
+import { makeHealthLine, reloadHealth } from "../health.js";
+import { describeProblem, makeDeliveryResult } from "../problems.js";
+import { makeSecretSection } from "../secret.js";
+import { saveAll, settingField } from "../setting.js";
+import { teamOptions } from "../teams/teams.js";
 
-/** @type {Record<string, import("../ui/i18n.js").Key>} */
+/** @type {Record<string, import("../../ui/i18n.js").Key>} */
 const EVENT_LABELS = {
   message: "webhooks.message",
   opened: "webhooks.opened",
