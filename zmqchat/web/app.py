@@ -43,7 +43,10 @@ APP_FILE = r"/(notification-worker\.js|desk\.webmanifest)"
 _DESK = "/desk(?:/c/[^/]+)?"
 # Pages by path, for each auth mode: "open" has no sign-in, and "accounts" authenticates users.
 OPEN_MODE_PAGES = {_DESK: "desk", "/look": "look"}
-_SETTINGS_PAGES = "website|texts|hours|mail|webhooks|data|teams|assignment|desk|alerts|sign-in"
+_SETTINGS_PAGES = (
+    "channels|website|mail|webhooks|appearance|hours|replies|teams|rules|alerts|sign-in|data"
+    "|texts|assignment|desk"  # parts of other pages
+)
 ACCOUNTS_MODE_PAGES = {
     _DESK: "desk",
     "/sign-in": "sign-in",

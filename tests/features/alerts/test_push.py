@@ -47,7 +47,7 @@ async def send_test(here):
     ("statuses", "title", "body"),
     [
         ([503, 201], "zoe is waiting", "Is the tent in stock?"),
-        ([413, 201], "A customer is waiting", "Open the desk to answer."),
+        ([413, 201], "A customer is waiting", "Open the inbox to answer."),
     ],
 )
 async def test_a_waiting_customer_is_pushed(tmp_path, service, monkeypatch, statuses, title, body):
@@ -127,9 +127,9 @@ async def test_the_key_is_created_once_and_survives_a_wrong_secret(tmp_path, ser
 @pytest.mark.parametrize(
     ("total", "show_content", "expected"),
     [
-        (1, False, ("A customer is waiting", "Open the desk to answer.", "/desk/c/shop%3AAda")),
+        (1, False, ("A customer is waiting", "Open the inbox to answer.", "/desk/c/shop%3AAda")),
         (1, True, ("Ada is waiting", "Hello", "/desk/c/shop%3AAda")),
-        (2, False, ("2 customers are waiting", "Open the desk to answer.", "/desk")),
+        (2, False, ("2 customers are waiting", "Open the inbox to answer.", "/desk")),
         (2, True, ("2 customers are waiting", "Ada, Bo", "/desk")),
         (999, True, ("999 customers are waiting", "Ada, Bo, Cy…", "/desk")),
     ],

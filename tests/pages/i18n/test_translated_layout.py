@@ -23,10 +23,11 @@ FIND_DEFECTS = Path(browser.__file__).with_name("layout.js").read_text(encoding=
 LAPTOP = {"width": 1280, "height": 720}
 WIDGET_WIDTH_PX = 400
 MIXED_TEXT = "أين طلبي ZX-4711؟\nWhere is my order?"
-# Staff pages besides the desk and the settings, with an element that shows they are loaded.
+# Staff pages besides the desk and the settings' menu, with an element that shows they are loaded.
 STAFF_PAGES = {
     "/numbers": "#workload tr",
     "/numbers?period=4-weeks": "#breakdown > *",
+    **{f"/settings/{name}": ".form-card" for name in ("website", "mail", "webhooks", "teams")},
     "/team": "main bdi.name",
     "/profile": ".form-card",
     "/read-log": ".form-card",

@@ -49,6 +49,11 @@ def go_to(page, name):
     expect(page.locator("h1")).to_have_text(name)
 
 
+def unfold(page, label):
+    """Open the folded section that holds a field."""
+    field(page, label).locator("xpath=ancestor::details/summary").click()
+
+
 def stored(page, section, item="-"):
     cards = page.evaluate("fetch('/api/settings').then((answer) => answer.json())")["data"]["cards"]
     return next(one["values"] for one in cards if (one["section"], one["item"]) == (section, item))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import expect
 
-from tests.pages.settings.forms import click, go_to, is_saved, open_as, stored
+from tests.pages.settings.forms import click, go_to, is_saved, open_as, stored, unfold
 from tests.support.browser.accessibility import is_accessible
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -19,6 +19,7 @@ def test_retention_is_confirmed_and_old_nodes_are_named(windows, start):
     staff.execute("DELETE FROM setting WHERE key LIKE 'feature_level%'")
     go_to(page, "Data")
     expect(page.locator("#upgrade")).to_contain_text("n1")
+    unfold(page, "Audit log (who changed what)")
     page.get_by_label("Audit log (").select_option(label="1 year")
     click(page, "Cancel")
     expect(page.get_by_label("Audit log (")).to_have_value("For ever")

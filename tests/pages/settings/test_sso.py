@@ -37,7 +37,7 @@ def test_admin_sets_up_single_sign_on_and_signs_in_with_it(windows, tmp_path):
         page.get_by_role("button", name="Link company account").click()
         expect(page.get_by_text("Your company account is linked")).to_be_visible()
 
-        page.get_by_role("link", name="Sign-in", exact=True).click()
+        page.goto(f"{url}/settings/sign-in")
         page.get_by_label("Allow passwords").click()
         expect(page.get_by_role("dialog")).to_contain_text("open sessions end")
         page.get_by_role("button", name="Switch off").click()
@@ -55,6 +55,7 @@ def test_admin_sets_up_single_sign_on_and_signs_in_with_it(windows, tmp_path):
 
 
 def set_up(page, issuer, client_id, secret):
+    page.get_by_role("button", name="Set up", exact=True).click()
     for label, text in (
         ("Issuer URL", issuer),
         ("Client ID", client_id),

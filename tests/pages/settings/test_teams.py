@@ -2,12 +2,27 @@
 
 from __future__ import annotations
 
+import contextlib
+
 import pytest
 from playwright.sync_api import expect
 
-from tests.pages.settings.forms import box, click, enter, field, go_to, is_saved, open_as, stored
+from tests.outbound.hooks import Hook
+from tests.pages.settings.forms import (
+    box,
+    click,
+    enter,
+    field,
+    go_to,
+    is_saved,
+    open_as,
+    stored,
+    unfold,
+)
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.phones import PHONE
+from tests.support.loop_thread import LoopThread
+from tests.support.processes import PATIENCE_S
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -39,15 +54,16 @@ def test_admin_sets_up_a_team_and_its_lead_manages_it(windows, start):
     expect(page.get_by_text("/pricing or /sale/, and the language is French")).to_be_visible()
     is_accessible(page)
 
-    page.get_by_role("link", name="Back to all teams").click()
+    page.get_by_role("link", name="Teams", exact=True).click()
     expect(page.get_by_text("Anna (lead)")).to_be_visible()
-    page.get_by_label("If no rule matches").select_option(label="Français")
     page.get_by_label("Their teams' and their own").check()
     is_saved(page, "Agents see")
     is_accessible(page)
-    go_to(page, "Assignment")
+    go_to(page, "Inbox rules")
+    page.get_by_label("If no rule matches").select_option(label="Français")
     box(page, "Assign conversations automatically").check()
     limit = "Maximum open conversations per agent"
+    unfold(page, limit)
     enter(page, limit, "0")
     expect(field(page, limit)).to_contain_text("from 1 to 1000")
     enter(page, limit, "3")
@@ -60,6 +76,7 @@ def test_admin_sets_up_a_team_and_its_lead_manages_it(windows, start):
     add_member(lead, ben)
     expect(lead.locator(".colleague", has_text="Ben")).to_contain_text("Français")
     expect(lead.locator("main").get_by_role("button")).to_have_count(2)  # add, and remove Ben
+    expect(lead.locator("a[href^='/settings']:visible")).to_have_count(0)
     is_accessible(lead)
     click(lead, "Remove Ben")
     expect(lead.locator(".colleague", has_text="Ben")).to_contain_text("No team")
@@ -79,10 +96,11 @@ def test_auditor_reads_the_log(windows, start):
     page = open_as(windows, shop, "Greta", "/team")
     row = page.locator(".colleague", has_text="Ada")
     click(row, "Edit")
-    page.get_by_label("Role").select_option(label="Auditor")
+    page.get_by_label("Role").select_option(label="Auditor (read-only)")
     click(page, "Save")
     expect(row).to_contain_text("Auditor")
-    go_to(page, "Read log")
+    go_to(page, "Data")
+    page.get_by_role("link", name="Who read what").click()
     box(page, "Record who opens, searches and exports").check()
     is_saved(page, "Record who opens, searches and exports")
     page.evaluate(
@@ -90,28 +108,37 @@ def test_auditor_reads_the_log(windows, start):
     )
 
     auditor = shop.page(windows, ada, "/team")
-    auditor.get_by_role("link", name="Read log").and_(auditor.locator("main a")).click()
+    auditor.get_by_role("link", name="Who read what").click()
     click(auditor, "Show older entries")
     expect(auditor.locator(".entries li").last).to_contain_text("Greta searched for “wool0”")
     expect(auditor.locator("main").get_by_role("switch")).to_have_count(0)
+    expect(auditor.locator("a[href^='/settings']:visible")).to_have_count(0)
     is_accessible(auditor)
     auditor.get_by_label("Show entries for").select_option(ada)
     expect(auditor.get_by_text("No entries")).to_be_visible()
 
 
-def test_webhooks_filter_by_team_and_old_nodes_block_visibility(windows, start):
-    shop = start()
+@pytest.fixture
+def hook(tmp_path):
+    hook, serving = Hook(tmp_path), contextlib.AsyncExitStack()
+    with LoopThread("webhook", PATIENCE_S) as thread:
+        thread.wait(serving.enter_async_context(hook.serving()))
+        yield hook
+        thread.wait(serving.aclose())
+
+
+def test_webhooks_filter_by_team_and_old_nodes_block_visibility(windows, hook, start):
+    shop = start(webhooks=[hook.settings()])
     page = open_as(windows, shop, "Greta", "/settings/teams")
     create_team(page, "Sales")
-    go_to(page, "Webhooks")
-    enter(page, "Address to notify", "crm.example/events")  # no event follows
-    click(page, "Add the webhook")
-    expect(page.get_by_role("button", name="Copy the key")).to_be_focused()
+    go_to(page, "Channels")
+    page.get_by_role("link", name="Webhooks").click()
     page.get_by_label("Sales").check()
     is_saved(page, "Only for these teams")
 
     shop.execute("DELETE FROM setting WHERE key LIKE 'feature_level%'")
-    go_to(page, "Teams and routing")
+    go_to(page, "Team")
+    page.get_by_role("link", name="Teams", exact=True).click()
     expect(page.locator("#upgrade")).to_contain_text("They ignore teams")
     page.get_by_label("Their teams' and their own").check()
     expect(field(page, "Agents see")).to_contain_text("once all servers are upgraded")

@@ -118,7 +118,7 @@ def phones(studio: Studio) -> Page:
 
 
 def settings(studio: Studio) -> Page:
-    page = studio.staff("/settings/website")
+    page = studio.staff("/settings/appearance")
     page.frame_locator("iframe").locator("#log .aside").first.wait_for(state="attached")
     return page
 

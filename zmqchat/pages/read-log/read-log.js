@@ -14,11 +14,13 @@ import { getCard, loadCards } from "../settings/cards.js";
 import { formatDuration } from "../shell/forms/formats.js";
 import { reloadPage, settingField } from "../settings/setting.js";
 import { activateAppHeader } from "../shell/app-header.js";
+import { loadProblems, showMenu } from "../shell/settings-menu.js";
 import { confirmDialog } from "../ui/dialog.js";
-import { byId, make, setText } from "../ui/dom.js";
+import { byId, make, metaContent, setText } from "../ui/dom.js";
 import { isolate, t, watchLanguage } from "../ui/i18n.js";
 
 const PERIODS_DAYS = [7, 14, 30, 90, 180, 365, 730];
+const BUILT_IN_ACCOUNT = metaContent("zmqchat-desk"); // its name means nothing to its owner
 
 const isAdmin = account.role === "admin";
 const staff = new StaffApi(credentials);
@@ -36,7 +38,10 @@ let oldestId;
 let requestCount = 0;
 
 activateAppHeader(account);
-byId("settings-nav", HTMLElement).hidden = !isAdmin;
+if (isAdmin) {
+  showMenu("/settings/data");
+  loadProblems(credentials);
+}
 watchLanguage(reloadPage);
 if (isAdmin || account.auditor) await start();
 else setText(errorLabel, t("read_log.forbidden"));
@@ -61,7 +66,8 @@ async function start() {
 async function loadAgentsAndNodes() {
   const [colleagues, { oldNodes }] = await Promise.all([staff.list(), request("/api/setup")]);
   for (const { user, displayName, role } of colleagues) {
-    if (role !== "bot") agentMenu.add(new Option(`${displayName} (${user})`, user));
+    const name = user === BUILT_IN_ACCOUNT ? displayName : `${displayName} (${user})`;
+    if (role !== "bot") agentMenu.add(new Option(name, user));
   }
   const nodes = oldNodes.join(", ");
   if (nodes) content.prepend(make("p", "form-panel", t("read_log.old_nodes", { nodes })));
@@ -123,7 +129,8 @@ function makeEntry({ at: timestamp, agent, displayName, kind, conversation, deta
     exported: t(customer ? "read_log.downloaded" : "read_log.exported", values),
   }[kind];
   // Display names can change and are not unique, so the accounts are shown too.
-  const accounts = make("span", "", isolate(agent), conversation ? ` → ${isolate(conversation)}` : "");
+  const reader = agent === BUILT_IN_ACCOUNT ? t("team.first_admin") : isolate(agent);
+  const accounts = make("span", "", reader, conversation ? ` → ${isolate(conversation)}` : "");
   accounts.dir = "ltr";
   const text = make("div", "", action, hint(formatFullTime(new Date(timestamp)), " · ", accounts));
   return Object.assign(make("li", "", text), { tabIndex: -1 });

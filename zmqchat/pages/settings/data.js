@@ -1,14 +1,15 @@
-/** The "Data" page: retention periods, and the data that the chat accepts. */
+/** The "Data" page: retention periods, and what is collected about customers and staff. */
 
 import { checklistControl, menuControl, switchControl } from "../shell/forms/controls.js";
 import { formCard, hint, link, row } from "../shell/forms/parts.js";
 import { confirmDialog } from "../ui/dialog.js";
+import { make } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 import { request } from "../shell/forms/api.js";
 import { getCard } from "./cards.js";
 import { FILE_TYPES } from "./file-types.js";
 import { formatDuration } from "../shell/forms/formats.js";
-import { settingField } from "./setting.js";
+import { advanced, settingField } from "./setting.js";
 
 const YEAR_DAYS = 365;
 const RETENTION_YEARS = [10, 6, 3, 2, 1];
@@ -31,8 +32,10 @@ export function makeDataPage() {
     t("data.retention"),
     hint(t("data.retention_hint")),
     makeRetentionField("conversations", t("data.conversations")),
-    makeRetentionField("files", t("data.files")),
-    makeRetentionField("audit", t("data.audit")),
+    advanced(
+      makeRetentionField("files", t("data.files")),
+      makeRetentionField("audit", t("data.audit")),
+    ),
   );
   const types = checklistControl(
     Object.entries(FILE_TYPES).map(([type, format]) => {
@@ -48,11 +51,20 @@ export function makeDataPage() {
     settingField(getCard("masking"), "card_numbers", t("data.masking"), switchControl(), {
       help: t("data.masking_hint"),
     }),
-    settingField(getCard("files"), "types", t("data.types"), types, { help: t("data.types_hint") }),
+    advanced(
+      settingField(getCard("files"), "types", t("data.types"), types, { help: t("data.types_hint") }),
+    ),
+  );
+  const staff = formCard(
+    t("data.staff"),
+    settingField(getCard("desk"), "agent_statistics", t("reports.per_agent"), switchControl(), {
+      help: t("reports.per_agent_hint"),
+    }),
+    row(link(t("pages.read_log"), "/read-log")),
   );
   const download = Object.assign(link(t("data.export_link"), "/api/export"), { download: "" });
   const exportCard = formCard(t("data.export"), hint(t("data.export_hint")), row(download));
-  return { cards: [retention, collection, exportCard] };
+  return { cards: [retention, collection], aside: make("div", "form-stack", staff, exportCard) };
 }
 
 /**

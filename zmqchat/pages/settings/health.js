@@ -9,6 +9,7 @@
  * @property {string} name its kind in English, followed by its host or name, if it has one
  * @property {"untested" | "working" | "paused" | "slow" | "behind" | "failing"} state
  * @property {boolean} isProblem
+ * @property {number} failingSeconds
  * @property {number | null} succeededAt
  * @property {string} cause
  * @property {number | null} responseSeconds
@@ -18,6 +19,7 @@
 import { formCard, link, panel } from "../shell/forms/parts.js";
 import { make, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
+import { explainMailStatus } from "./problems.js";
 import { poll } from "../shell/forms/api.js";
 import { formatDuration, formatTimeAgo } from "../shell/forms/formats.js";
 
@@ -33,20 +35,20 @@ const KINDS = {
 /** @type {Record<string, string>} */
 const TONES = { working: "good", slow: "bad", behind: "bad", failing: "bad" };
 
-/** @type {ServiceHealth[]} */
-let services = [];
-/** @type {(() => void)[]} */
+/** @type {ServiceHealth[] | undefined} */
+let latest;
+/** @type {((services: ServiceHealth[]) => void)[]} */
 const listeners = [];
 /** @type {(() => Promise<void>) | undefined} */
 let load;
 
-/** @param {() => void} listener called now and after each update */
-function watchHealth(listener) {
+/** @param {(services: ServiceHealth[]) => void} listener called after each update */
+export function watchHealth(listener) {
   listeners.push(listener);
-  listener();
+  if (latest) listener(latest);
   load ??= poll("/api/services", (data) => {
-    services = data;
-    for (const update of listeners) update();
+    latest = data;
+    for (const update of listeners) update(data);
   });
 }
 
@@ -62,8 +64,9 @@ export async function reloadHealth() {
  */
 export function makeHealthLine(kind, card) {
   const line = make("p", "state-line health");
+  line.hidden = true;
   card.watch(reloadHealth);
-  watchHealth(() => {
+  watchHealth((services) => {
     const service = services.find((other) => other.kind === kind && other.item === card.item);
     line.hidden = service === undefined;
     line.dataset["tone"] = TONES[service?.state ?? ""] ?? "";
@@ -83,13 +86,18 @@ export function makeHealthCard(kinds) {
   return card;
 }
 
-/** The panel above every page, which links to each service that has a problem. */
-export function makeProblemPanel() {
+/**
+ * A panel that links to each service that has a problem.
+ * @param {string[]} exceptKinds
+ */
+export function makeProblemPanel(exceptKinds) {
   const list = make("div", "form-stack");
   const element = Object.assign(panel(t("health.problems"), list), { id: "service-problems" });
   /** @param {ServiceHealth} service */
   const makeLink = (service) => link(describeName(service), KINDS[service.kind]?.[1] ?? "/ops");
-  keepListing(element, list, ({ isProblem }) => isProblem, makeLink);
+  /** @param {ServiceHealth} service */
+  const isListed = ({ kind, isProblem }) => isProblem && !exceptKinds.includes(kind);
+  keepListing(element, list, isListed, makeLink);
   return element;
 }
 
@@ -100,7 +108,8 @@ export function makeProblemPanel() {
  * @param {(service: ServiceHealth) => Node | string} makeName
  */
 function keepListing(container, list, isListed, makeName) {
-  watchHealth(() => {
+  container.hidden = true;
+  watchHealth((services) => {
     const lines = services.filter(isListed).map((service) => {
       const name = make("strong", "", makeName(service));
       const line = make("p", "state-line health", name, " · ", describeState(service));
@@ -116,17 +125,17 @@ function keepListing(container, list, isListed, makeName) {
 }
 
 /** @param {ServiceHealth} service */
-function describeName({ kind, name }) {
+export function describeName({ kind, name }) {
   return kind in KINDS ? t(KINDS[kind][0], { name: name.slice(kind.length + 1) }) : name;
 }
 
 /** @param {ServiceHealth} service */
-function describeState({ state, cause, succeededAt, responseSeconds, queueAgeSeconds }) {
+export function describeState({ kind, state, cause, succeededAt, responseSeconds, queueAgeSeconds }) {
   switch (state) {
     case "working":
       return t("health.working", { time: formatTimeAgo(succeededAt ?? 0) });
     case "failing":
-      return t("health.failing", { cause });
+      return t("health.failing", { cause: explainCause(kind, cause) });
     case "behind":
       return t("health.behind", { time: formatDuration(Math.round(queueAgeSeconds / 60), "minute") });
     case "slow":
@@ -136,4 +145,13 @@ function describeState({ state, cause, succeededAt, responseSeconds, queueAgeSec
     default:
       return t("health.untested");
   }
+}
+
+/**
+ * @param {string} kind
+ * @param {string} cause as the server reports it; a mail server's reply starts with its status
+ */
+export function explainCause(kind, cause) {
+  const status = kind === "mail" && cause.match(/^[45]\d\d\b/)?.[0];
+  return status ? `${explainMailStatus(Number(status))} (${cause})` : cause;
 }

@@ -14,7 +14,7 @@ import { saveAll } from "./setting.js";
  * @param {import("./cards.js").Card} card
  * @param {string} serverPath the setting that names the server
  * @param {string} label
- * @param {string} help
+ * @param {string | Node} help
  */
 export function makePasswordField(card, serverPath, label, help) {
   const passwordInput = input({ type: "password", autocomplete: "new-password" });

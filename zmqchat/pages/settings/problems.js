@@ -8,6 +8,8 @@ import { currentLanguage, DEFAULT_LANGUAGE, t, translateIfKnown } from "../ui/i1
 import { formatTimeAgo } from "../shell/forms/formats.js";
 import { DAYS } from "./hours/week.js";
 
+const SIGN_IN_STATUSES = [530, 534, 535]; // RFC 4954, section 6
+
 /** @param {unknown} error a REST error; anything else is rethrown */
 export function describeProblem(error) {
   const problem = error instanceof Refused ? error.data?.problems?.[0] : undefined;
@@ -33,6 +35,12 @@ export function makeConflictPanel({ changedBy, changedAt }, originalValue, curre
   values.append(make("dt", "", t("conflict.theirs")), make("dd", "", currentValue));
   const title = t("conflict.title", { name, time: formatTimeAgo(changedAt ?? Date.now()) });
   return panel(title, values, row(...buttons));
+}
+
+/** @param {number | null | undefined} status of a mail server's refusal; absent if it didn't reply */
+export function explainMailStatus(status) {
+  if (!status) return t("email.unreachable");
+  return t(SIGN_IN_STATUSES.includes(status) ? "email.sign_in_refused" : "email.refused");
 }
 
 /**

@@ -16,7 +16,7 @@
 
 import { allowUnload, guardUnload } from "../compose/unload-guard.js";
 import { Field } from "../shell/forms/field.js";
-import { button } from "../shell/forms/parts.js";
+import { button, disclosure } from "../shell/forms/parts.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { tabStorage } from "../ui/browser/storage.js";
 import { t } from "../ui/i18n.js";
@@ -56,6 +56,11 @@ export function reloadPage() {
 /** @param {ConstructorParameters<typeof Setting>} parameters */
 export function settingField(...parameters) {
   return new Setting(...parameters).element;
+}
+
+/** @param {...Node} children rarely needed settings, hidden until the user asks for them */
+export function advanced(...children) {
+  return Object.assign(disclosure(t("form.advanced"), ...children), { className: "advanced" });
 }
 
 export class Setting {
@@ -192,6 +197,7 @@ export class Setting {
   /** @param {unknown} error */
   #showFailure(error) {
     this.#isRejected = error instanceof Refused;
+    this.element.closest("details")?.setAttribute("open", ""); // a folded error would be missed
     if (error instanceof Unreachable) {
       this.#field.showPending(t("form.offline"));
       this.#retryTimer = setTimeout(() => this.save(), RETRY_MS);

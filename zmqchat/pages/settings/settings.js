@@ -6,68 +6,91 @@
  * @property {Node[]} cards
  * @property {Node} [aside] the second column
  * @property {Node[]} [actions] shown beside the title
+ * @property {boolean} [isWide] whether the cards take both columns
  */
 
-import { panel } from "../shell/forms/parts.js";
+import { panel, setAriaLabel } from "../shell/forms/parts.js";
 import { makeAlertsPage } from "./alerts/alerts.js";
 import { account, credentials } from "../shell/forms/api.js";
-import { makeAssignmentPage } from "./rules/assignment.js";
 import { loadCards } from "./cards.js";
-import { makeDataPage } from "./data.js";
-import { makeDeskPage } from "./rules/closing.js";
-import { makeProblemPanel } from "./health.js";
-import { makeHoursPage } from "./hours/hours.js";
+import { makeChannelsPage } from "./channels/channels.js";
 import { makeMailPage } from "./channels/mail.js";
+import { makeWebhooksPage } from "./channels/webhooks.js";
+import { makeDataPage } from "./data.js";
+import { watchHealth } from "./health.js";
+import { makeHoursPage } from "./hours/hours.js";
+import { makeRepliesPage } from "./replies.js";
+import { makeRulesPage } from "./rules/rules.js";
 import { hasUnsaved, navigate, reloadPage } from "./setting.js";
 import { makeSignInPage } from "./sign-in.js";
 import { makeTeamsPage } from "./teams/teams.js";
-import { makeTextsPage } from "./website/texts.js";
-import { makeWebhooksPage } from "./channels/webhooks.js";
+import { makeAppearancePage } from "./website/appearance.js";
 import { makeWebsitePage } from "./website/website.js";
 import { activateAppHeader } from "../shell/app-header.js";
+import { CHANNELS_PATH, markProblems, showMenu } from "../shell/settings-menu.js";
 import { byId, make, setText } from "../ui/dom.js";
 import { SetupStatus } from "../shell/setup-status.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 
-/** @type {Record<string, () => Page>} */
+/**
+ * Pages by the last part of their address. `under` is the menu entry of a page that has none.
+ * @type {Record<string, {title: import("../ui/i18n.js").Key, build: () => Page, under?: string}>}
+ */
 const PAGES = {
-  website: makeWebsitePage,
-  texts: makeTextsPage,
-  hours: makeHoursPage,
-  teams: makeTeamsPage,
-  assignment: makeAssignmentPage,
-  desk: makeDeskPage,
-  alerts: makeAlertsPage,
-  mail: makeMailPage,
-  webhooks: makeWebhooksPage,
-  "sign-in": makeSignInPage,
-  data: makeDataPage,
+  channels: { title: "pages.channels", build: makeChannelsPage },
+  website: { title: "website.title", build: makeWebsitePage, under: CHANNELS_PATH },
+  mail: { title: "pages.mail", build: makeMailPage, under: CHANNELS_PATH },
+  webhooks: { title: "pages.webhooks", build: makeWebhooksPage, under: CHANNELS_PATH },
+  appearance: { title: "website.appearance", build: makeAppearancePage },
+  hours: { title: "pages.hours", build: makeHoursPage },
+  replies: { title: "replies.title", build: makeRepliesPage },
+  teams: { title: "pages.team", build: makeTeamsPage, under: "/team" },
+  rules: { title: "pages.rules", build: makeRulesPage },
+  alerts: { title: "pages.alerts", build: makeAlertsPage },
+  "sign-in": { title: "pages.sign_in", build: makeSignInPage },
+  data: { title: "pages.data", build: makeDataPage },
+};
+/** @type {Record<string, [page: string, cardId: string]>} addresses that lead to part of a page */
+const ALIASES = {
+  texts: ["appearance", "texts"],
+  assignment: ["rules", "assignment"],
+  desk: ["rules", "closing"],
 };
 
-const menu = byId("settings-nav", HTMLElement);
+const requestedName = location.pathname.split("/")[2];
+const [pageName, cardId] = ALIASES[requestedName] ?? [requestedName ?? "channels"];
 
+if (cardId) history.replaceState(null, "", `/settings/${pageName}${location.search}#${cardId}`);
 activateAppHeader(account);
-menu.hidden = account.role !== "admin";
 watchLanguage(reloadPage);
+if (account.role === "admin") showFrame();
 if (await loadCards(byId("problem", HTMLElement))) {
-  const name = location.pathname.split("/")[2];
-  byId("frame", HTMLElement).classList.toggle("shows-menu", !name);
-  showPage(name || "website");
-  byId("upgrade", HTMLElement).append(makeProblemPanel());
-  new SetupStatus(credentials, makeUpgradeNotice(name)).refresh();
+  showContent(PAGES[pageName].build());
+  watchHealth(markProblems);
+  new SetupStatus(credentials, makeUpgradeNotice(pageName)).refresh();
   document.addEventListener("click", saveBeforeLeaving);
 }
 
-/** @param {string} name */
-function showPage(name) {
-  const entry = /** @type {HTMLElement} */ (menu.querySelector(`[href="/settings/${name}"]`));
-  entry.setAttribute("aria-current", "page");
-  const title = entry.textContent?.trim() ?? "";
-  setText(byId("title", HTMLElement), title);
-  document.title = `${title} · ${document.title}`;
-  const { cards, aside = "", actions = [] } = PAGES[name]();
+function showFrame() {
+  const { title, under } = PAGES[pageName];
+  const path = `/settings/${pageName}`;
+  showMenu(under ?? path, under === "/team" ? path : undefined);
+  byId("frame", HTMLElement).classList.toggle("shows-menu", !requestedName);
+  setText(byId("title", HTMLElement), t(title));
+  document.title = `${t(title)} · ${document.title}`;
+  if (under !== CHANNELS_PATH) return;
+  byId("parent", HTMLElement).hidden = false;
+  setAriaLabel(byId("back", HTMLAnchorElement), t("pages.channels")).href = under;
+}
+
+/** @param {Page} page */
+function showContent({ cards, aside, actions = [], isWide = false }) {
+  const content = byId("content", HTMLElement);
   byId("actions", HTMLElement).append(...actions);
-  byId("content", HTMLElement).append(make("div", "form-stack", ...cards), aside);
+  content.classList.toggle("settings-columns", !isWide);
+  content.classList.toggle("single", !aside);
+  content.append(make("div", "form-stack", ...cards), aside ?? "");
+  if (location.hash) document.getElementById(location.hash.slice(1))?.scrollIntoView();
 }
 
 /**
@@ -75,7 +98,7 @@ function showPage(name) {
  * @param {string} page
  */
 function makeUpgradeNotice(page) {
-  const key = ["teams", "assignment"].includes(page) ? "access.old_nodes" : "pages.old_nodes";
+  const key = ["teams", "rules"].includes(page) ? "access.old_nodes" : "pages.old_nodes";
   const text = make("p");
   const masking = make("p");
   const notice = panel(t("pages.upgrading"), text, masking);

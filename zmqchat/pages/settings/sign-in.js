@@ -9,7 +9,6 @@ import {
   button,
   codeBlock,
   copyButton,
-  disclosure,
   formCard,
   hint,
   link,
@@ -24,14 +23,27 @@ import { getCard, getCards } from "./cards.js";
 import { makeHealthLine, reloadHealth } from "./health.js";
 import { makePasswordField } from "./password-field.js";
 import { makeDeliveryResult } from "./problems.js";
-import { saveAll, settingField } from "./setting.js";
+import { advanced, hasUnsaved, saveAll, settingField } from "./setting.js";
 
 export function makeSignInPage() {
   const card = getCard("sso");
-  return {
-    cards: [makeProviderCard(card), makeGroupsCard(card), makeFactorCard()],
-    aside: make("div", "form-stack", makeUrlsCard(), makeTestCard(card)),
-  };
+  const provider = makeProviderCard(card);
+  const groups = makeGroupsCard(card);
+  const aside = make("div", "form-stack", makeUrlsCard(), makeTestCard(card));
+  // Most shops have no company sign-in, so its form appears only on request.
+  const setUp = button(t("form.set_up"), () => {
+    showForm(true);
+    provider.querySelector("input")?.focus();
+  });
+  const offer = formCard(t("sso.title"), hint(t("sso.intro")), row(setUp));
+  showForm(Boolean(card.values["issuer"]) || hasUnsaved());
+  return { cards: [makeFactorCard(), offer, provider, groups], aside };
+
+  /** @param {boolean} isShown */
+  function showForm(isShown) {
+    offer.hidden = isShown;
+    provider.hidden = groups.hidden = aside.hidden = !isShown;
+  }
 }
 
 /** @param {Card} card */
@@ -56,8 +68,7 @@ function makeProviderCard(card) {
         `${t("sso.passwords_question")} ${t("sign_in.sessions_end")}`,
       ),
     }),
-    disclosure(
-      t("email.more"),
+    advanced(
       settingField(card, "name", t("sso.name"), textControl()),
       settingField(card, "scopes", t("sso.scopes"), textControl(NO_AUTOCORRECT)),
     ),
@@ -82,13 +93,13 @@ function makeGroupsCard(card) {
   return formCard(
     t("sso.groups"),
     hint(t("sso.groups_hint")),
-    settingField(card, "groups_claim", t("sso.claim"), textControl(NO_AUTOCORRECT)),
     settingField(card, "admin_groups", t("sso.admin_groups"), groupsControl()),
     settingField(card, "auditor_groups", t("sso.auditor_groups"), groupsControl()),
     settingField(card, "agent_groups", t("sso.agent_groups"), groupsControl(), {
       help: t("sso.agent_groups_hint"),
     }),
     ...teams,
+    advanced(settingField(card, "groups_claim", t("sso.claim"), textControl(NO_AUTOCORRECT))),
   );
 }
 

@@ -11,7 +11,7 @@ import { button, iconButton, liveRegion, row, setAriaLabel } from "../shell/form
 import { describeError } from "../net/failures.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { confirmDialog } from "../ui/dialog.js";
-import { make, setText } from "../ui/dom.js";
+import { make, metaContent, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
 import { t } from "../ui/i18n.js";
 import { isActiveAgent } from "./roster.js";
@@ -29,7 +29,9 @@ export class MemberEditor {
     getKey: ({ user }) => user,
     make: ({ user }) => new Option("", user),
     update: (option, { user, displayName }) => {
-      setText(option, user ? `${displayName} (${user})` : displayName);
+      const isBuiltIn = user === metaContent("zmqchat-desk");
+      const name = isBuiltIn && displayName === user ? t("team.first_admin") : displayName;
+      setText(option, user && !isBuiltIn ? `${name} (${user})` : name);
     },
   });
 

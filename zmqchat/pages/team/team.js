@@ -21,9 +21,11 @@ import { byId, make, metaContent, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { activateAppHeader } from "../shell/app-header.js";
+import { loadProblems, showMenu } from "../shell/settings-menu.js";
 import { currentLanguage, formatList, t, watchLanguage } from "../ui/i18n.js";
 
 const POLL_MS = 5000;
+const BUILT_IN_ACCOUNT = metaContent("zmqchat-desk"); // its name means nothing to its owner
 
 const errorLabel = byId("problem", HTMLElement);
 const resultLabel = byId("done", HTMLElement);
@@ -54,7 +56,10 @@ credentials.useCookie(account.xsrf);
 const staff = new StaffApi(credentials);
 const roster = new Roster(staff);
 const isAdmin = account.role === "admin";
-byId("settings-nav", HTMLElement).hidden = !isAdmin;
+if (isAdmin) {
+  showMenu("/team", "/team");
+  loadProblems(credentials);
+}
 if (hasLeadAccess(account)) await start();
 else byId("refused", HTMLElement).hidden = false;
 
@@ -142,8 +147,10 @@ function updateRow(row, colleague) {
   const isInvited = !canSignIn && role !== "bot" && presence === "gone";
   row.dataset.presence = presence;
   updateAvatar(findElement("avatar"), { account: user, displayName, picture });
-  setText(findElement("name"), displayName);
-  setText(findElement("account"), isSelf ? t("team.you", { name: user }) : user);
+  const isUnnamed = displayName === BUILT_IN_ACCOUNT;
+  setText(findElement("name"), isUnnamed ? t("team.first_admin") : displayName);
+  const signInName = user === BUILT_IN_ACCOUNT ? (colleague.email ?? "") : user;
+  setText(findElement("account"), isSelf ? t("team.you", { name: signInName }) : signInName);
   setText(findElement("role"), t(colleague.auditor ? "roles.auditor" : `team.${role}`));
   setText(findElement("memberships"), describeTeams(colleague));
   // An agent who has no desk page open counts as offline ("gone"). Hide that on the user's own row.
@@ -196,7 +203,8 @@ function edit(colleague) {
   fields.role.value = colleague?.auditor ? "auditor" : (colleague?.role ?? "agent");
   fields.user.readOnly = colleague !== null;
   // To prevent a lockout, admins cannot change the role of the desk account.
-  const isDeskAccount = fields.user.value === metaContent("zmqchat-desk");
+  const isDeskAccount = fields.user.value === BUILT_IN_ACCOUNT;
+  dialog.classList.toggle("built-in", isDeskAccount);
   fields.role.disabled = isDeskAccount || colleague?.role === "bot";
   setText(byId("colleague-title", HTMLElement), colleague?.displayName ?? t("team.invite"));
   setText(saveButton, t(colleague ? "replies.save" : "team.create_link"));

@@ -14,7 +14,7 @@ import { getCard, getCards } from "../cards.js";
 import { DevicesCard } from "../../profile/devices.js";
 import { makeDutyCard } from "./duty.js";
 import { makeHealthCard } from "../health.js";
-import { settingField } from "../setting.js";
+import { advanced, settingField } from "../setting.js";
 import { hasHours } from "../hours/week.js";
 
 export function makeAlertsPage() {
@@ -27,7 +27,7 @@ export function makeAlertsPage() {
       makeStepsCard(alerts),
       makeHealthCard(["push", "group_chat"]),
       makeAfterHoursCard(alerts),
-      makeDetailsCard(alerts),
+      advanced(makeDetailsCard(alerts)),
     ],
     aside: make("div", "form-stack", makeSampleCard(alerts), ...personalCards),
   };

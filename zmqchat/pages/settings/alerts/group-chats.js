@@ -79,7 +79,7 @@ function makeGroupChatChip(card, errorLabel, nextFocus) {
 class GroupChatDialog {
   #card;
   #controls;
-  #dialog = make("dialog", "group-chat-dialog");
+  #dialog = make("dialog", "settings-dialog");
   #url = input({ ...NO_AUTOCORRECT, inputMode: "url" });
   #urlField = new Field(t("channels.url"), this.#url, t("channels.url_hint"));
   #signingSecret = input(NO_AUTOCORRECT);

@@ -1,5 +1,5 @@
 /**
- * The "E-mail" page: the mail server, the sender and a test message.
+ * The "E-mail" channel: the mailbox that the chat sends from, and a test message.
  *
  * @typedef {import("../cards.js").Card} Card
  */
@@ -12,7 +12,9 @@ import {
   NO_AUTOCORRECT,
 } from "../../shell/forms/controls.js";
 import { Field } from "../../shell/forms/field.js";
-import { button, disclosure, formCard, hint, link, liveRegion, row } from "../../shell/forms/parts.js";
+import { IS_LOCALHOST } from "../../shell/forms/local-address.js";
+import { button, formCard, hint, link, liveRegion, row } from "../../shell/forms/parts.js";
+import { confirmDialog } from "../../ui/dialog.js";
 import { make, setText } from "../../ui/dom.js";
 import { currentLanguage, t } from "../../ui/i18n.js";
 import { request, TEST_TIMEOUT_MS } from "../../shell/forms/api.js";
@@ -20,9 +22,10 @@ import { getCard } from "../cards.js";
 import { colourControl } from "../website/colour.js";
 import { formatSeconds } from "../../shell/forms/formats.js";
 import { makeHealthLine, reloadHealth } from "../health.js";
+import { findProvider, OTHER, providerControl, PROVIDERS } from "./mail-providers.js";
 import { makePasswordField } from "../password-field.js";
-import { describeProblem, makeDeliveryResult } from "../problems.js";
-import { saveAll, settingField } from "../setting.js";
+import { describeProblem, explainMailStatus, makeDeliveryResult } from "../problems.js";
+import { advanced, saveAll, Setting, settingField } from "../setting.js";
 
 const DEFAULT_PORT = 587;
 const DELAYS_S = [60, 300, 600, 1800, 3600];
@@ -31,10 +34,37 @@ const SECURITY_BY_PORT = { 465: "tls", 587: "starttls" };
 
 export function makeMailPage() {
   const card = getCard("mail");
-  return {
-    cards: [makeStatusCard(card), makeServerCard(card), makeSenderCard(card)],
-    aside: makeTestCard(),
-  };
+  const provider = providerControl();
+  const server = makeServerSetting(card);
+  const providerCard = formCard(t("email.where"), provider.element);
+  const { element, layOut } = makeMailboxCard(card, server.element);
+  const sendingCard = makeSendingCard(card);
+  providerCard.hidden = server.isLocked;
+  provider.element.addEventListener("change", choose);
+  card.watch(() => {
+    if (provider.get() !== OTHER) showStored(); // the user may be about to type another server
+  });
+  return { cards: [providerCard, element, sendingCard], aside: makeTestCard(card) };
+
+  function showStored() {
+    provider.set(findProvider(card.unsavedValues["server"] ?? card.values["server"]));
+    showFields();
+  }
+
+  function showFields() {
+    element.hidden = sendingCard.hidden = provider.get() === null;
+    layOut(PROVIDERS[provider.get()]?.helpUrl);
+  }
+
+  async function choose() {
+    const choice = provider.get();
+    if (choice === OTHER || choice === card.values["server"]) return showFields();
+    const answers = { yes: t("email.change"), no: t("form.cancel") };
+    if (card.secret === "stored" && !(await confirmDialog(t("email.change_question"), answers))) {
+      return showStored();
+    }
+    server.setValue(choice);
+  }
 }
 
 export function canSendMail() {
@@ -44,60 +74,86 @@ export function canSendMail() {
 }
 
 /** @param {Card} card */
-function makeStatusCard(card) {
-  const statusLine = liveRegion("state-line");
-  card.watch(() => {
-    const { server, sender } = card.values;
-    const state = canSendMail() ? "email.set_up" : "email.no_password";
-    statusLine.classList.toggle("state-line", !canSendMail());
-    setText(statusLine, t(server && sender ? state : "email.off"));
-  });
-  return make("div", "form-card", makeHealthLine("mail", card), statusLine);
+function makeServerSetting(card) {
+  const control = textControl({ ...NO_AUTOCORRECT, placeholder: "smtp.shop.example:587" });
+  /** @param {string | null} server */
+  const relatedChanges = (server) => {
+    const security = SECURITY_BY_PORT[server?.match(/:(\d+)$/)?.[1] ?? DEFAULT_PORT];
+    const user = server && server in PROVIDERS ? card.values["sender"] : null;
+    return keepEditable(card, { security, user });
+  };
+  const help = t("email.server_hint");
+  return new Setting(card, "server", t("email.server"), control, { help, relatedChanges });
 }
 
-/** @param {Card} card */
-function makeServerCard(card) {
-  const server = textControl({ ...NO_AUTOCORRECT, placeholder: "smtp.shop.example:587" });
+/**
+ * @param {Card} card
+ * @param {import("../cards.js").Values} changes
+ * @returns {import("../cards.js").Values} the changes that have a value and are not locked
+ */
+function keepEditable({ locked }, changes) {
+  const entries = Object.entries(changes);
+  return Object.fromEntries(entries.filter(([path, value]) => value && !locked.includes(path)));
+}
+
+/**
+ * @param {Card} card
+ * @param {HTMLElement} serverField
+ */
+function makeMailboxCard(card, serverField) {
+  const sender = textControl({ ...NO_AUTOCORRECT, inputMode: "email", placeholder: "chat@shop.example" });
+  /** @param {string | null} address is also the user name, unless the admin has entered another */
+  const relatedChanges = (address) => {
+    const { server, user, sender: previous } = card.values;
+    const isUserName = server in PROVIDERS && (!user || user === previous);
+    return isUserName ? keepEditable(card, { user: address }) : {};
+  };
+  const userField = settingField(card, "user", t("email.user"), textControl(NO_AUTOCORRECT), {
+    help: t("email.user_hint"),
+  });
   const security = segmentedControl([
     ["starttls", "STARTTLS"],
     ["tls", "SSL/TLS"],
     ["none", t("email.unencrypted")],
   ]);
-  /** @param {string | null} address */
-  const relatedChanges = (address) => {
-    const usualMode = SECURITY_BY_PORT[address?.match(/:(\d+)$/)?.[1] ?? DEFAULT_PORT];
-    return usualMode && !card.locked.includes("security") ? { security: usualMode } : {};
-  };
-  const help = t("email.server_hint");
-  return formCard(
-    t("email.server_title"),
-    settingField(card, "server", t("email.server"), server, { help, relatedChanges }),
-    settingField(card, "security", t("email.security"), security, {
-      help: t("email.security_hint"),
-    }),
-    settingField(card, "user", t("email.user"), textControl(NO_AUTOCORRECT)),
-    makePasswordField(card, "server", t("email.password"), t("email.password_hint")),
+  const securityField = settingField(card, "security", t("email.security"), security, {
+    help: t("email.security_hint"),
+  });
+  const helpLink = Object.assign(link(t("email.app_password_link"), ""), {
+    target: "_blank",
+    rel: "noreferrer",
+  });
+  const appHelp = make("span", "", t("email.app_password"), " ", helpLink);
+  const otherHelp = make("span", "", t("email.password_hint"));
+  const help = make("span", "", appHelp, otherHelp);
+  const passwordField = makePasswordField(card, "server", t("email.password"), help);
+  const element = formCard(
+    t("email.sign_in"),
+    settingField(card, "sender", t("email.sender"), sender, { relatedChanges }),
+    passwordField,
+    advanced(securityField),
   );
+  return { element, layOut };
+
+  /** @param {string} [helpUrl] of a known provider, whose server and user name are folded away */
+  function layOut(helpUrl) {
+    appHelp.hidden = !helpUrl;
+    otherHelp.hidden = !appHelp.hidden;
+    if (helpUrl) helpLink.href = helpUrl;
+    const next = helpUrl ? securityField : passwordField;
+    if (userField.nextSibling !== next) next.before(serverField, userField);
+  }
 }
 
 /** @param {Card} card */
-function makeSenderCard(card) {
-  const sender = textControl({
-    ...NO_AUTOCORRECT,
-    inputMode: "email",
-    placeholder: "chat@shop.example",
-  });
+function makeSendingCard(card) {
   const delay = menuControl(DELAYS_S, formatSeconds);
   const url = textControl({ ...NO_AUTOCORRECT, inputMode: "url" });
   const fallbackHelp = { help: t("email.fallback_hint") };
   return formCard(
-    t("email.sender_title"),
-    settingField(card, "sender", t("email.sender"), sender, {
-      help: link(t("email.sender_hint"), "/settings/website"),
-    }),
-    settingField(card, "after_s", t("email.delay"), delay),
-    disclosure(
-      t("email.more"),
+    t("email.sending"),
+    settingField(card, "after_s", t("email.delay"), delay, { help: t("email.delay_hint") }),
+    advanced(
       settingField(card, "name", t("email.name"), textControl(), fallbackHelp),
       settingField(card, "colour", t("website.colour"), colourControl(), fallbackHelp),
       settingField(card, "url", t("email.url"), url, { help: t("email.url_hint") }),
@@ -105,28 +161,46 @@ function makeSenderCard(card) {
   );
 }
 
-function makeTestCard() {
+/** @param {Card} card */
+function makeTestCard(card) {
   const recipient = input({ type: "email", autocomplete: "email", required: true });
-  const result = liveRegion();
-  const sendButton = button(t("email.send_test"), async () => {
-    if (!recipient.reportValidity()) return;
+  const [statusLine, result] = [liveRegion(), liveRegion()];
+  const localWarning = hint(t("email.local"));
+  const sendButton = button(t("email.send_test"), sendTest, "");
+  const form = make("div", "form-stack", new Field(t("email.to"), recipient).element);
+  form.append(row(sendButton), result, localWarning);
+  recipient.addEventListener("keydown", ({ key }) => key === "Enter" && sendButton.click());
+  card.watch(() => {
+    const { server, sender, url } = card.values;
+    const state = canSendMail() ? "email.set_up" : "email.no_password";
+    setText(statusLine, t(server && sender ? state : "email.off"));
+    recipient.defaultValue = sender ?? "";
+    form.hidden = !server;
+    localWarning.hidden = !IS_LOCALHOST || Boolean(url);
+  });
+  return formCard(t("email.test"), statusLine, makeHealthLine("mail", card), form);
+
+  async function sendTest() {
     if (!(await saveAll())) return setText(result, t("test.unsaved"));
+    if (!recipient.reportValidity()) return;
     result.replaceChildren(hint(t("test.sending")));
     const body = { to: recipient.value, language: currentLanguage() };
     try {
-      result.replaceChildren(
-        makeDeliveryResult(await request("/api/mail/test", body, TEST_TIMEOUT_MS)),
-      );
+      const outcome = await request("/api/mail/test", body, TEST_TIMEOUT_MS);
+      result.replaceChildren(makeTestResult(outcome, body.to));
     } catch (error) {
       result.replaceChildren(make("p", "problem", describeProblem(error)));
     }
     await reloadHealth();
-  });
-  recipient.addEventListener("keydown", ({ key }) => key === "Enter" && sendButton.click());
-  return formCard(
-    t("email.test"),
-    new Field(t("email.to"), recipient).element,
-    row(sendButton),
-    result,
-  );
+  }
+}
+
+/**
+ * @param {Parameters<typeof makeDeliveryResult>[0]} outcome
+ * @param {string} address
+ */
+function makeTestResult(outcome, address) {
+  const { ok, status, reason } = outcome;
+  if (ok) return makeDeliveryResult({ ok, response: "" }, t("email.test_sent", { address }));
+  return makeDeliveryResult(outcome, reason ? undefined : explainMailStatus(status));
 }

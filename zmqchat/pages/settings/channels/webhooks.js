@@ -1,4 +1,4 @@
-/** The "Webhooks" page: add, test, pause and delete webhooks, and list their deliveries. */
+/** The "Webhooks" channel: add, test, pause and delete webhooks, and list their deliveries. */
 
 import { guardUnload } from "../../compose/unload-guard.js";
 import { formatFullTime } from "../../shell/relative-time.js";

@@ -67,7 +67,7 @@ function makeStatusCards(card) {
     if (version !== card.version) reload();
     version = card.version;
   });
-  const footnote = hint(t("hours.rule"), " ", link(t("hours.away_link"), "/settings/texts"));
+  const footnote = hint(t("hours.rule"), " ", link(t("hours.away_link"), "/settings/appearance#texts"));
   return {
     summary: make("div", "form-card", statusLine),
     schedule: formCard(t("hours.forecast"), list, footnote),

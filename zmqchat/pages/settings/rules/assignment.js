@@ -1,4 +1,4 @@
-/** The "Assignment" page: automatic assignment, and showing customers their queue position. */
+/** The card for automatic assignment, and showing customers their queue position. */
 
 import { menuControl, switchControl, textControl } from "../../shell/forms/controls.js";
 import { formCard } from "../../shell/forms/parts.js";
@@ -6,11 +6,11 @@ import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { getCard } from "../cards.js";
 import { formatSeconds } from "../../shell/forms/formats.js";
-import { settingField } from "../setting.js";
+import { advanced, settingField } from "../setting.js";
 
 const RESPONSE_TIMES_S = [30, 60, 120, 180, 300, 600, 900, 1800, 3600];
 
-export function makeAssignmentPage() {
+export function makeAssignmentCard() {
   const routing = getCard("routing");
   const limit = textControl({ inputMode: "numeric" });
   const responseTime = menuControl(RESPONSE_TIMES_S, formatSeconds);
@@ -28,8 +28,8 @@ export function makeAssignmentPage() {
     t("assignment.position"),
     t("assignment.position_hint"),
   );
-  const autoAssignCard = formCard(t("assignment.title"), enableField, options);
-  return { cards: [autoAssignCard, formCard(t("assignment.queue"), queue)] };
+  const card = formCard(t("pages.assignment"), enableField, advanced(options, queue));
+  return Object.assign(card, { id: "assignment" });
 
   /**
    * @param {string} path

@@ -1,4 +1,4 @@
-/** The "Desk" page: closing conversations, labels and per-agent statistics. */
+/** The card for closing conversations, by hand and automatically. */
 
 import { menuControl, switchControl } from "../../shell/forms/controls.js";
 import { formCard } from "../../shell/forms/parts.js";
@@ -6,8 +6,7 @@ import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { getCard, getCards } from "../cards.js";
 import { formatSeconds } from "../../shell/forms/formats.js";
-import { makeLabelsCard } from "./labels.js";
-import { settingField } from "../setting.js";
+import { advanced, settingField } from "../setting.js";
 import { usedLanguages } from "../website/texts.js";
 import { translationsControl } from "../website/translations.js";
 
@@ -15,20 +14,7 @@ const HOUR_S = 3600;
 const DELAYS_S = [300, 600, 1800, ...[1, 4, 12, 24, 48, 72, 168].map((hours) => hours * HOUR_S)];
 const REMINDER_PATH = "auto_close.reminder";
 
-export function makeDeskPage() {
-  const closingCard = formCard(
-    t("closing.title"),
-    makeField("keep_done_on_thanks", t("closing.thanks"), t("closing.thanks_hint")),
-    makeField("ask_label", t("closing.ask_label"), t("closing.ask_label_hint")),
-  );
-  const statistics = formCard(
-    t("stats.title"),
-    makeField("agent_statistics", t("reports.per_agent"), t("reports.per_agent_hint")),
-  );
-  return { cards: [closingCard, makeAutoCloseCard(), makeLabelsCard(), statistics] };
-}
-
-function makeAutoCloseCard() {
+export function makeClosingCard() {
   const card = getCard("desk");
   const makeDelayMenu = () => menuControl(DELAYS_S, formatSeconds);
   const languages = [
@@ -59,7 +45,11 @@ function makeAutoCloseCard() {
     t("closing.enable"),
     t("closing.enable_hint"),
   );
-  return formCard(t("closing.automatic"), enableField, options);
+  const more = advanced(
+    makeField("keep_done_on_thanks", t("closing.thanks"), t("closing.thanks_hint")),
+    makeField("ask_label", t("closing.ask_label"), t("closing.ask_label_hint")),
+  );
+  return Object.assign(formCard(t("closing.title"), enableField, options, more), { id: "closing" });
 }
 
 /**

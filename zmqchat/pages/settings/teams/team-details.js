@@ -33,7 +33,6 @@ export function makeTeamCards(team, roster) {
   team.watch(() => setText(title, team.values["name"]));
   roster.watch(() => members.show());
   return [
-    row(link(t("routing.back"), OVERVIEW_PATH)),
     make("section", "form-card", title, name, members.element),
     makeRulesCard(team),
     makeCustomerChoiceCard(team),
@@ -53,7 +52,8 @@ function makeCustomerChoiceCard(team) {
   });
   team.watch(() => (field.hidden = !team.values["offered"]));
   const offeredField = settingField(team, "offered", t("routing.offered"), switchControl());
-  const notes = getCard("routing").values["ask_customer"] ? [] : [hint(t("routing.not_asked"))];
+  const note = hint(link(t("routing.not_asked"), "/settings/rules"));
+  const notes = getCard("routing").values["ask_customer"] ? [] : [note];
   return formCard(t("routing.choice"), ...notes, offeredField, field);
 }
 

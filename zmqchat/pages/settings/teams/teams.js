@@ -1,6 +1,6 @@
-/** The "Teams and routing" page: the teams, and the routing and visibility of conversations. */
+/** The "Teams" tab of the "Team" page: the teams, and who sees their conversations. */
 
-import { input, menuControl, segmentedControl, switchControl } from "../../shell/forms/controls.js";
+import { input, segmentedControl } from "../../shell/forms/controls.js";
 import { Field } from "../../shell/forms/field.js";
 import { button, formCard, hint, link, liveRegion, row, setAriaLabel } from "../../shell/forms/parts.js";
 import { StaffApi } from "../../net/staff.js";
@@ -26,13 +26,13 @@ export function makeTeamsPage() {
   const team = teams.find(({ item }) => item === requestedId);
   if (team) return { cards: [errorLabel, ...makeTeamCards(team, roster)] };
   const list = make("ul", "entries", ...teams.map((card) => makeTeamEntry(card, roster)));
-  const overview = formCard(t("routing.teams"), hint(t("routing.intro")), list, makeNewTeamField());
-  const options = teams.length > 0 ? [makeRoutingCard(teams), makeVisibilityCard()] : [];
+  const overview = make("div", "form-card", hint(t("routing.intro")), list, makeNewTeamField());
+  const options = teams.length > 0 ? [makeVisibilityCard()] : [];
   return { cards: [errorLabel, overview, ...options] };
 }
 
 /** @param {string} id */
-function teamName(id) {
+export function teamName(id) {
   const team = getCards("team").find(({ item }) => item === id);
   return team?.values["name"] ?? t("routing.deleted", { id });
 }
@@ -92,23 +92,6 @@ function makeNewTeamField() {
       field.showError(describeProblem(error));
     }
   }
-}
-
-/** @param {Card[]} teams */
-function makeRoutingCard(teams) {
-  const routing = getCard("routing");
-  const ids = teams.map(({ item }) => item);
-  const describeTeam = (/** @type {string | null} */ id) =>
-    id ? teamName(id) : t("routing.no_team");
-  const defaultTeamMenu = menuControl([null, ...ids], describeTeam);
-  return formCard(
-    t("routing.title"),
-    hint(t("routing.order")),
-    settingField(routing, "ask_customer", t("routing.ask"), switchControl(), {
-      help: t("routing.ask_hint"),
-    }),
-    settingField(routing, "default_team", t("routing.default"), defaultTeamMenu),
-  );
 }
 
 function makeVisibilityCard() {

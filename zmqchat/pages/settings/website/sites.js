@@ -2,9 +2,9 @@
 
 import { input, menuControl } from "../../shell/forms/controls.js";
 import { Field } from "../../shell/forms/field.js";
-import { button, formCard, hint, liveRegion, row } from "../../shell/forms/parts.js";
-import { confirmDialog } from "../../ui/dialog.js";
-import { make } from "../../ui/dom.js";
+import { button, liveRegion, row, setAriaLabel } from "../../shell/forms/parts.js";
+import { confirmDialog, openDialog } from "../../ui/dialog.js";
+import { icon, make } from "../../ui/dom.js";
 import { tabStorage } from "../../ui/browser/storage.js";
 import { currentLanguage, t } from "../../ui/i18n.js";
 import { attempt } from "../../shell/forms/api.js";
@@ -85,19 +85,19 @@ export function makeSiteMenu(current, choices = getCards("site")) {
   return [new Field(t("sites.menu"), menu.element).element];
 }
 
-/** @param {Card} site */
-export function makeSitesCard(site) {
+export function makeAddSiteButton() {
+  const element = button(t("sites.add"), askForSite);
+  element.prepend(icon("add"));
+  return element;
+}
+
+function askForSite() {
   const name = input();
-  const field = new Field(t("sites.name"), name);
-  const errorLabel = liveRegion("problem", "alert");
-  const remove = button(
-    t("sites.delete"),
-    () => attempt(errorLabel, () => deleteSite(site)),
-    "quiet",
-  );
-  remove.hidden = site.inFile;
-  const actions = row(make("button", "light", t("sites.add")), remove);
-  const form = make("form", "form-stack", field.element, actions, errorLabel);
+  const field = new Field(t("sites.name"), name, t("sites.hint"));
+  const cancel = button(t("form.cancel"), () => dialog.close());
+  const answers = make("div", "answers", cancel, make("button", "", t("texts.add")));
+  const form = make("form", "form-stack", field.element, answers);
+  const dialog = setAriaLabel(make("dialog", "settings-dialog", form), t("sites.add"));
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
     if (!name.value.trim()) return field.showError(t("sites.no_name"));
@@ -109,9 +109,16 @@ export function makeSitesCard(site) {
       field.showError(describeProblem(error));
     }
   });
-  const card = formCard(t("sites.title"), hint(t("sites.hint")), form);
-  site.watch(() => (card.hidden = site.version === 0 && !site.inFile));
-  return card;
+  openDialog(dialog);
+}
+
+/** @param {Card} site */
+export function makeDeleteSiteRow(site) {
+  const errorLabel = liveRegion("problem", "alert");
+  const remove = button(t("sites.delete"), () => attempt(errorLabel, () => deleteSite(site)));
+  const element = row(remove, errorLabel);
+  site.watch(() => (element.hidden = site.inFile || site.version === 0));
+  return element;
 }
 
 /** @param {Card} site */
@@ -119,7 +126,7 @@ async function deleteSite(site) {
   const question = t("sites.delete_question", { name: siteName(site) });
   if (!(await confirmDialog(question, { yes: t("form.delete"), no: t("form.cancel") }))) return;
   await site.delete();
-  await navigate("/settings/website");
+  await navigate("/settings/channels");
 }
 
 /** @param {string} name as the user typed it */

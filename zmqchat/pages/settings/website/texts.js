@@ -1,23 +1,16 @@
 /**
- * The "Texts" page: greeting, away message, contact form and saved replies, in any language.
+ * The texts of the chat, in any language: greeting, away message and contact form.
  *
  * @typedef {import("../cards.js").Card} Card
- * @typedef {import("../../net/protocol.js").Reply} Reply
  */
 
-import { editReplies } from "../../shell/reply-editor.js";
 import { menuControl, NO_AUTOCORRECT, segmentedControl, textControl } from "../../shell/forms/controls.js";
 import { Field } from "../../shell/forms/field.js";
-import { button, formCard, hint, liveRegion, row, setAriaLabel } from "../../shell/forms/parts.js";
-import { Api } from "../../net/api.js";
-import { NodeList } from "../../net/nodes.js";
-import { make, metaContent } from "../../ui/dom.js";
+import { button, disclosure, formCard, hint, row, setAriaLabel } from "../../shell/forms/parts.js";
+import { metaContent } from "../../ui/dom.js";
 import { knownLanguages, languageName } from "../../ui/languages.js";
-import { formatList, t } from "../../ui/i18n.js";
-import { attempt, credentials } from "../../shell/forms/api.js";
-import { Preview } from "./preview.js";
-import { settingField } from "../setting.js";
-import { currentSite, makeSiteMenu } from "./sites.js";
+import { t } from "../../ui/i18n.js";
+import { advanced, settingField } from "../setting.js";
 import { translationsControl } from "./translations.js";
 
 const GREETING_PATH = "look.greeting";
@@ -25,14 +18,15 @@ const SUGGESTIONS_PATH = "questions"; // suggested questions that a customer can
 const AWAY_PATH = "away_message";
 const CONTACT_PROMPT_PATH = "contact.question";
 
-export function makeTextsPage() {
-  const site = currentSite();
-  const preview = new Preview(site);
-  const { aside, toggle } = preview.asColumn();
+/**
+ * @param {Card} site
+ * @param {import("./preview.js").Preview} preview
+ */
+export function makeTextCards(site, preview) {
   /** @type {ReturnType<typeof translationsControl>[]} */
   const editableControls = [];
   const messages = formCard(
-    t("texts.messages"),
+    t("pages.texts"),
     makeTextField(GREETING_PATH, t("texts.greeting"), t("composer.greeting")),
     makeTextField(SUGGESTIONS_PATH, t("texts.suggested"), "", t("texts.suggested_hint")),
     makeTextField(AWAY_PATH, t("texts.away"), "", t("texts.away_hint")),
@@ -42,13 +36,14 @@ export function makeTextsPage() {
     makeTextField(CONTACT_PROMPT_PATH, t("texts.question"), t("contact.online")),
   );
   contact.addEventListener("focusin", () => preview.show({ contact: true }));
-  const languages = makeLanguagesCard(site, (tag) => {
+  const languages = makeLanguagesSection(site, (tag) => {
     addLanguage(tag);
     /** @type {HTMLElement | null} */ (messages.querySelector(`[lang="${tag}"]`))?.focus();
   });
   site.watch(() => usedLanguages(site).forEach(addLanguage));
-  const cards = [...makeSiteMenu(site), languages, messages, contact, makeRepliesCard(site)];
-  return { cards, aside, actions: [toggle] };
+  messages.id = "texts";
+  messages.append(languages);
+  return [messages, contact];
 
   /** @param {string} tag */
   function addLanguage(tag) {
@@ -86,7 +81,7 @@ export function usedLanguages({ values, unsavedValues }) {
  * @param {Card} site
  * @param {(tag: string) => void} add
  */
-function makeLanguagesCard(site, add) {
+function makeLanguagesSection(site, add) {
   const tags = knownLanguages().map(({ tag }) => tag.toLowerCase());
   const menu = menuControl(["", ...tags], (tag) => (tag ? languageName(tag) : t("texts.choose")));
   const addChosen = () => {
@@ -98,14 +93,12 @@ function makeLanguagesCard(site, add) {
     setAriaLabel(menu.element, t("texts.another")),
     button(t("texts.add"), addChosen),
   );
-  return formCard(
+  return disclosure(
     t("texts.languages"),
-    hint(t("texts.any_language")),
-    makeChatLanguageField(site),
-    settingField(site, "language", t("texts.main"), menuControl(tags, languageName), {
-      help: t("texts.main_hint"),
-    }),
     new Field(t("texts.another"), addRow, t("texts.another_hint")).element,
+    makeChatLanguageField(site),
+    settingField(site, "language", t("texts.main"), menuControl(tags, languageName)),
+    hint(t("texts.any_language")),
   );
 }
 
@@ -142,32 +135,5 @@ function makeContactCard(site, promptField) {
   const urlField = settingField(site, "privacy_url", t("texts.privacy_url"), url, {
     help: t("texts.privacy_url_hint"),
   });
-  return formCard(t("texts.contact"), askField, whenField, promptField, urlField, privacyNote);
-}
-
-/** @param {Card} site */
-function makeRepliesCard(site) {
-  const api = new Api(new NodeList([location.origin]), credentials);
-  const list = make("ul", "entries");
-  const errorLabel = liveRegion("problem", "alert");
-  const add = button(t("replies.new"), () => edit());
-  attempt(errorLabel, load);
-  return formCard(t("replies.title"), hint(t("texts.replies_hint")), list, row(add), errorLabel);
-
-  async function load() {
-    list.replaceChildren(...(await api.replies()).map(makeEntry));
-  }
-
-  /** @param {Reply} reply */
-  function makeEntry({ name, texts }) {
-    const languages = hint(formatList(Object.keys(texts).map(languageName)));
-    return make("li", "", button(name, () => edit(name), "quiet"), languages);
-  }
-
-  /** @param {string} [name] */
-  async function edit(name) {
-    await editReplies(api, name, usedLanguages(site));
-    add.focus();
-    await attempt(errorLabel, load);
-  }
+  return formCard(t("texts.contact"), askField, urlField, advanced(whenField, promptField, privacyNote));
 }

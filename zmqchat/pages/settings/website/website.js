@@ -1,26 +1,22 @@
 /**
- * The "Your website" page: addresses, appearance, embed code and signed-in customers.
+ * The "Website" channel: addresses, embed code and signed-in customers.
  *
  * @typedef {import("../cards.js").Card} Card
  */
 
-import { menuControl, segmentedControl, switchControl, textControl } from "../../shell/forms/controls.js";
+import { menuControl, segmentedControl } from "../../shell/forms/controls.js";
 import { Field } from "../../shell/forms/field.js";
-import { codeBlock, copyButton, disclosure, formCard, hint, link, row } from "../../shell/forms/parts.js";
+import { codeBlock, copyButton, disclosure, formCard, hint, row } from "../../shell/forms/parts.js";
 import { make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { addressesControl, correctAddresses } from "./addresses.js";
 import { poll } from "../../shell/forms/api.js";
 import { getCard } from "../cards.js";
 import { buildTokenSamples, IDENTIFY_CALL } from "./code-samples.js";
-import { colourControl } from "./colour.js";
 import { makeDeveloperLink, makeEmbedCode, makeLocalhostWarning } from "./embed-code.js";
-import { logoControl } from "./logo.js";
-import { Preview } from "./preview.js";
 import { makeSecretSection } from "../secret.js";
-import { settingField } from "../setting.js";
-import { currentSite, makeSiteMenu, makeSitesCard } from "./sites.js";
-import { translationsControl } from "./translations.js";
+import { advanced, settingField } from "../setting.js";
+import { currentSite, makeDeleteSiteRow, makeSiteMenu } from "./sites.js";
 
 /** @type {Record<string, import("../../ui/i18n.js").Key>} */
 const IDENTITY_MODES = {
@@ -32,29 +28,15 @@ const IDENTITY_MODES = {
 export function makeWebsitePage() {
   const site = currentSite();
   const code = makeEmbedCode(site);
-  const { aside, toggle } = new Preview(site).asColumn();
   const codeCard = formCard(
     t("code.title"),
     make("p", "", t("code.hint")),
     code,
     ...makeLocalhostWarning(),
-    row(copyButton(t("form.copy"), code), makeDeveloperLink(code)),
+    row(copyButton(t("code.copy"), code, ""), makeDeveloperLink(code)),
   );
-  const cards = [makeAddressCard(site), makeAppearanceCard(site), codeCard, makeAgentsCard()];
-  return {
-    cards: [...makeSiteMenu(site), ...cards, makeIdentityCard(site), makeSitesCard(site)],
-    aside,
-    actions: [toggle, copyButton(t("code.copy"), code, "")],
-  };
-}
-
-function makeAgentsCard() {
-  return formCard(
-    t("website.agents"),
-    settingField(getCard("support"), "show_agents", t("website.show_agents"), switchControl(), {
-      help: t("website.show_agents_hint"),
-    }),
-  );
+  const more = advanced(makeIdentityCard(site), makeDeleteSiteRow(site));
+  return { cards: [...makeSiteMenu(site), makeAddressCard(site), codeCard, more] };
 }
 
 /** @param {Card} site */
@@ -71,37 +53,7 @@ function makeAddressCard(site) {
     lastSeenList = status.sightings;
     show();
   });
-  return formCard(t("website.title"), field);
-}
-
-/** @param {Card} site */
-function makeAppearanceCard(site) {
-  const name = textControl({ placeholder: t("service.name") });
-  const languages = [site.values["language"]];
-  const greeting = translationsControl(t("texts.greeting"), languages, t("composer.greeting"));
-  const position = segmentedControl([
-    ["auto", t("website.automatic")],
-    ["left", t("website.left")],
-    ["right", t("website.right")],
-  ]);
-  const theme = segmentedControl([
-    ["system", t("website.automatic")],
-    ["light", t("settings.theme_light")],
-    ["dark", t("settings.theme_dark")],
-  ]);
-  return formCard(
-    t("website.appearance"),
-    settingField(site, "look.name", t("website.name"), name),
-    settingField(site, "look.colour", t("website.colour"), colourControl()),
-    settingField(site, "look.greeting", t("texts.greeting"), greeting, {
-      help: link(t("website.more_languages"), "/settings/texts"),
-    }),
-    settingField(site, "look.logo", t("logo.title"), logoControl(), { help: t("logo.hint") }),
-    row(
-      settingField(site, "look.position", t("website.corner"), position),
-      settingField(site, "look.theme", t("website.theme"), theme),
-    ),
-  );
+  return make("div", "form-card", field);
 }
 
 /** @param {Card} site */

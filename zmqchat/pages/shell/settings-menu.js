@@ -1,0 +1,61 @@
+/** The menu of the settings, which only admins see. It marks the current page, and problems. */
+
+import { NO_AUTH, rethrowUnexpected, sendRequest } from "../net/rest.js";
+import { byId, icon } from "../ui/dom.js";
+import { t } from "../ui/i18n.js";
+
+const TIMEOUT_MS = 15_000;
+export const CHANNELS_PATH = "/settings/channels";
+/** @type {Record<string, string>} the page that explains a problem; by default, the channels */
+const PAGE_BY_SERVICE = {
+  push: "/settings/alerts",
+  group_chat: "/settings/alerts",
+  sso: "/settings/sign-in",
+};
+
+const menu = byId("settings-nav", HTMLElement);
+
+/**
+ * @param {string} path the address of the menu's current entry
+ * @param {string} [tabPath] the address of the current tab, on the "Team" page
+ */
+export function showMenu(path, tabPath) {
+  menu.hidden = false;
+  menu.querySelector(`[href="${path}"]`)?.setAttribute("aria-current", "page");
+  if (!tabPath) return;
+  const tabs = byId("team-tabs", HTMLElement);
+  tabs.hidden = false;
+  tabs.querySelector(`[href="${tabPath}"]`)?.setAttribute("aria-current", "page");
+}
+
+/** @param {{kind: string, isProblem: boolean}[]} services */
+export function markProblems(services) {
+  const problems = services.filter(({ isProblem }) => isProblem);
+  const paths = problems.map(({ kind }) => PAGE_BY_SERVICE[kind] ?? CHANNELS_PATH);
+  for (const entry of menu.querySelectorAll("a")) {
+    const mark = entry.querySelector(".icon-broken");
+    if (!paths.includes(entry.pathname)) mark?.remove();
+    else if (!mark) entry.append(makeMark());
+  }
+}
+
+/**
+ * Mark the problems once, on a page that does not watch the services.
+ * @param {import("../net/credentials.js").Credentials} credentials
+ */
+export async function loadProblems(credentials) {
+  const auth = credentials.authFor(location.origin) ?? NO_AUTH;
+  const request = { path: "/api/services", timeoutMs: TIMEOUT_MS };
+  try {
+    markProblems((await sendRequest(location.origin, request, auth)).data);
+  } catch (error) {
+    rethrowUnexpected(error);
+  }
+}
+
+function makeMark() {
+  const mark = icon("broken");
+  mark.setAttribute("role", "img");
+  mark.setAttribute("aria-label", t("health.problems"));
+  return mark;
+}
