@@ -30,7 +30,6 @@ let profile;
 let canSendMail = false;
 
 activateAppHeader(account);
-byId("settings-nav", HTMLElement).hidden = account.role !== "admin";
 byId("profile-frame", HTMLElement).hidden = false;
 try {
   [profile, canSendMail] = await Promise.all([fetchProfile(), canResetPassword()]);
