@@ -18,7 +18,7 @@ import pytest
 from playwright.sync_api import Browser, Page
 
 from tests.outbound.smtp_server import SmtpServer
-from tests.pages.mail.server import trusted_mail_server
+from tests.pages.mail.server import mail_section, trusted_mail_server
 from tests.support.browser import chromium
 from tests.support.browser.contexts import ContextPool
 from tests.support.browser.pages import Windows
@@ -81,8 +81,8 @@ def staff(tmp_path_factory: pytest.TempPathFactory, node_count: int) -> Iterator
 def mailing_staff(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Staff]:
     """Start a node that has a mail server, and so asks customers for their address."""
     folder = tmp_path_factory.mktemp("mailing")
-    with SmtpServer(folder) as server:
-        mail = {"server": server.address, "sender": "chat@shop.example"}
+    with trusted_mail_server(folder) as server:
+        mail = mail_section(server, folder)
         with ClusterProcesses(folder, nodes=1, auth=ACCOUNTS, mail=mail) as cluster:
             yield Staff(cluster)
 

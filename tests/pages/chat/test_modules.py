@@ -264,7 +264,7 @@ def test_availability_follows_the_clock_and_new_hours(windows: Windows, urls: li
     # Nodes read the hours at startup, so pages fetch them after a reconnect.
     page.route(page.url, lambda route: route.fulfill(body=NEW_HOURS, content_type="text/html"))
     page.evaluate("connect()")
-    expect(line).to_have_text(re.compile("We'll be back on .*January"))
+    expect(line).to_have_text(re.compile("Back on .*January"))
 
 
 def test_logo_url_is_encoded_once(page: Page) -> None:

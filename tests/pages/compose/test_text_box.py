@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.support.browser.ime import IME_KEY, InputMethod, are_guarded
-from tests.support.browser.pages import CustomerPage, Windows
+from tests.support.browser.pages import CustomerPage, DeskPage, Windows
 from tests.support.browser.phones import PHONE, TOUCH
 from tests.support.browser.traffic import Traffic
 from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES, Key
@@ -37,7 +37,9 @@ def press_enter(customer: CustomerPage, key_code: int = IME_KEY) -> None:
 def test_ime_enter_submits_no_form(windows: Windows, urls: list[str]) -> None:
     """In Chrome's event order it submits neither the name nor a message; the next Enter does."""
     customer = windows.customer(urls[0])
-    are_guarded(customer.page, "name", "rating-line", "reach-name", "reach-email", "text")
+    are_guarded(
+        customer.page, "name", "rating-line", "reach-name", "reach-email", "address", "text"
+    )
     ime = InputMethod(customer.page)
     customer.name.focus()
     ime.compose("wan")
@@ -131,11 +133,11 @@ def test_ime_enter_chooses_no_saved_reply(windows: Windows, urls: list[str]) -> 
     expect(desk.box).to_have_value("Tents are waterproof.")
 
 
-def choose_enter(customer: CustomerPage, choice: str) -> None:
+def choose_enter(desk: DeskPage, choice: str) -> None:
     """Choose in the settings what Enter does."""
-    customer.page.get_by_role("button", name="Settings").click()
-    customer.page.get_by_role("radio", name=choice).check()
-    customer.page.keyboard.press("Escape")
+    desk.page.locator("#settings-button").click()
+    desk.page.get_by_role("radio", name=choice).check()
+    desk.page.keyboard.press("Escape")
 
 
 def test_enter_sends_or_makes_a_new_line(customer: CustomerPage) -> None:
@@ -151,23 +153,29 @@ def test_enter_sends_or_makes_a_new_line(customer: CustomerPage) -> None:
     expect(customer.box).to_have_value("")
     assert customer.texts() == ["up\ndown"]
 
-    # Otherwise Ctrl+Enter or Cmd+Enter sends; the setting survives a reload.
-    expect(customer.box).to_have_attribute("enterkeyhint", "send")
-    choose_enter(customer, "Inserts a new line")
-    expect(customer.box).to_have_attribute("enterkeyhint", "enter")
-    customer.page.reload()
-    customer.box.press_sequentially("one")
-    customer.box.press("Enter")
-    customer.box.press_sequentially("two")
-    customer.box.press("Control+Enter")
-    customer.sees("one\ntwo")
+
+def test_an_agent_can_let_enter_make_a_new_line(windows: Windows, urls: list[str]) -> None:
+    """Then Ctrl+Enter or Cmd+Enter sends; the setting survives a reload."""
+    windows.peers.customer(urls[0], "Enno C", "hello")
+    desk = windows.desk(urls[0])
+    desk.select("Enno C")
+    expect(desk.box).to_have_attribute("enterkeyhint", "send")
+    choose_enter(desk, "Inserts a new line")
+    expect(desk.box).to_have_attribute("enterkeyhint", "enter")
+    desk.page.reload()
+    desk.sees("hello")
+    desk.box.press_sequentially("one")
+    desk.box.press("Enter")
+    desk.box.press_sequentially("two")
+    desk.box.press("Control+Enter")
+    desk.sees("one\ntwo")
     for text, key in (("three", "Meta+Enter"), ("four", "Control+Shift+Enter")):
-        customer.box.press_sequentially(text)
-        customer.box.press(key)
-        customer.sees(text)
-    choose_enter(customer, "Sends the message")
-    customer.say("five")
-    customer.sees("five")
+        desk.box.press_sequentially(text)
+        desk.box.press(key)
+        desk.sees(text)
+    choose_enter(desk, "Sends the message")
+    desk.say("five")
+    desk.sees("five")
 
 
 def test_enter_makes_a_new_line_on_a_touch_screen(windows: Windows, urls: list[str]) -> None:

@@ -19,8 +19,8 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 # Which node serves documents, and which serves their scripts and styles.
 WAYS = {"old, new": ("old", "new"), "new, old": ("new", "old"), "any": ("any", "any")}
-# The desk treats these as optional, but the browser still logs an old node's 404.
-NEW_ROUTES = re.compile(r"status of 404 .*/(api/services|delivery)\)")
+# The pages treat these as optional, but the browser still logs an old node's 404.
+NEW_ROUTES = re.compile(r"status of 404 .*/(api/services|contact|delivery)\)")
 BALANCER = """
 defaults
     mode http

@@ -59,7 +59,7 @@ def can_write(page: Page, chat: Page | FrameLocator, zoom: int) -> None:
         send.tap()
         sent = chat.locator(".message", has_text=f"at {width} x {height}")
         expect(sent).to_have_attribute("data-state", "stored")
-        expect(sent.or_(chat.locator(".aside")).last).to_be_in_viewport()
+        expect(sent.or_(chat.locator(".aside, #follow-up:visible")).last).to_be_in_viewport()
 
 
 def fits(page: Page) -> None:
