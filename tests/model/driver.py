@@ -39,6 +39,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.db import threads
 from zmqchat.store.messages import conversations, delivery_states
 from zmqchat.store.notifications import bell
+from zmqchat.store.outbound import answer_mails
 
 __all__ = ["Driver", "Refused", "View"]
 
@@ -144,9 +145,18 @@ class Driver:
     def edit(self, author: str, customer: str, seq: int, text: str | None) -> None:
         self._run(self._node.edits.change(self._identity(author), customer, seq, text))
 
-    def fail_delivery(self, customer: str, seq: int) -> None:
-        result = delivery_states.DeliveryResult(seq, DeliveryState.FAILED, "refused")
-        self._write(delivery_states.record, customer, "email", [result])
+    def fail_delivery(self, customer: str, *seqs: int) -> None:
+        failed = DeliveryState.FAILED
+        results = [delivery_states.DeliveryResult(seq, failed, "refused") for seq in seqs]
+        self._write(delivery_states.record, customer, "email", results)
+
+    def resend(self, customer: str) -> None:
+        """Queue the failed answers again, as an agent's retry does."""
+        self._write(answer_mails.queue_now, customer, 0, again=True)
+
+    def confirm_delivery(self, customer: str, seqs: list[int]) -> None:
+        results = [delivery_states.DeliveryResult(seq, DeliveryState.SENT) for seq in seqs]
+        self._write(delivery_states.record, customer, "email", results)
 
     def type(self, agent: str, customer: str) -> None:
         async def send_event() -> None:
@@ -172,8 +182,9 @@ class Driver:
     def distribute(self, assignee: str | None) -> None:
         self._run(self._assigner.distribute(self._identity(ADMIN), assignee, dry_run=False))
 
-    def rate(self, customer: str, rating: str) -> None:
-        self._write(cases.rate, customer, Rating(rating), "")
+    def rate(self, customer: str, rating: str, seq: int | None = None) -> None:
+        """Rate in the chat, or with ``seq`` in the e-mail that has this answer."""
+        self._write(cases.rate, customer, Rating(rating), "", seq)
 
     # Accounts, teams and settings.
 

@@ -147,6 +147,7 @@ class CaseMachine(Shop, RuleBasedStateMachine):
         message = self._pick([m for m in record.messages if m.author == customer], age)
         text = f"And order {self.now_ms}?" if kind == "question" else TEXTS.get(kind)
         self.product.edit(customer, customer, message.seq, text)
+        record.edited_ms = self.now_ms
         message.kind, message.is_withdrawn = kind or message.kind, kind is None
         if kind == "question":
             message.written_ms = self.now_ms
@@ -161,6 +162,21 @@ class CaseMachine(Shop, RuleBasedStateMachine):
     def customer_rates(self, customer, kind):
         self.product.rate(customer, kind)
         self.records[customer].rate(self.now_ms, kind, self.product.views()[customer].assignee)
+
+    @event(
+        6,
+        when=lambda record: record.is_done and record.standing("answer"),
+        customer=customers,
+        kind=st.sampled_from(["good", "bad"]),
+        age=st.integers(0, 1),
+    )
+    def customer_rates_by_mail(self, customer, kind, age):
+        record = self.records[customer]
+        self.product.rate(customer, kind, self._pick(record.standing("answer"), age).seq)
+        require(
+            not age or len(record.standing("answer")) == 1, "an old e-mail rated a later answer"
+        )
+        record.rate(self.now_ms, kind, self.product.views()[customer].assignee)
 
     # Answers.
 
@@ -191,6 +207,30 @@ class CaseMachine(Shop, RuleBasedStateMachine):
         answer = self._pick([m for m in record.standing("answer") if m.author != BOT], age)
         self.product.fail_delivery(customer, answer.seq)
         record.fail_answer(self.now_ms, answer)
+
+    @event(12, when=Record.failed_answers, customer=customers, fails_again=seldom)
+    def retry_answers(self, customer, fails_again):
+        """Whether the wait ends after other events is the product's choice, within limits."""
+        record = self.records[customer]
+        answers = record.failed_answers()
+        first = self._pick(answers, len(answers))
+        self.product.resend(customer)
+        if fails_again:
+            self.product.fail_delivery(customer, *(answer.seq for answer in answers))
+            for answer in answers:
+                answer.has_failed = False
+            for answer in reversed(answers):
+                record.fail_answer(self.now_ms, answer)
+            return
+        self.product.confirm_delivery(customer, [answer.seq for answer in answers])
+        ends_wait = record.is_waiting and not self.product.views()[customer].is_waiting
+        failed_ms = record.undelivered_ms or 0
+        is_needed = any(ms > failed_ms for ms in (*record.asked_ms, *record.queued_ms))
+        require(not (ends_wait and is_needed), "a retry ended another wait", first)
+        is_last = all(m.sent_ms < first.written_ms for m in record.messages if m.author == customer)
+        if self.now_ms - failed_ms < 2000 and is_last and not record.edited_ms:
+            require(ends_wait, "a customer waits for an answer that was sent", first)
+        record.resend_answers(answers, ends_wait=ends_wait)
 
     @event(5, by=people, customer=customers, delay_ms=delays_ms)
     def schedule_answer(self, by, customer, delay_ms):

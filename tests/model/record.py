@@ -81,6 +81,8 @@ class Record:
     is_handover_closed: bool = False  # until the closing is undone
     is_taken: bool = False  # the assignee's own choice, which ends when they leave
     typing: tuple[str, int] | None = None  # who typed last, and when
+    edited_ms: int = 0  # when the customer last changed a message
+    undelivered_ms: int | None = None  # when a failed answer last queued the customer
 
     def standing(self, kind: str) -> list[Message]:
         return [m for m in self.written(kind) if not m.has_failed]
@@ -156,11 +158,25 @@ class Record:
 
     def fail_answer(self, now_ms: int, answer: Message) -> None:
         """Queue the customer, unless a later answer stands."""
-        answer.has_failed = True
+        answer.has_failed, was_waiting = True, self.is_waiting
         self._take_back(answer)
         later = [m for m in self.standing("answer") if m.seq > answer.seq]
         if all(map(self._first_missed_ms, later)) and not (self.is_waiting or self.is_blocked):
             self.start_wait(now_ms)
+        if self.is_waiting and not was_waiting:
+            self.undelivered_ms = now_ms
+
+    def failed_answers(self) -> list[Message]:
+        return [m for m in self.written("answer") if m.has_failed]
+
+    def resend_answers(self, answers: list[Message], *, ends_wait: bool) -> None:
+        """Note that failed answers were sent after all. A wait ends when the first was written."""
+        for answer in answers:
+            answer.has_failed = False
+        if ends_wait:
+            if (self.since_ms or math.inf) > answers[0].sent_ms:
+                self.since_ms = None  # the failure had started it
+            self._end_wait(answers[0].sent_ms, answer=answers[0])
 
     def _take_back(self, answer: Message) -> None:
         """Let the wait that this answer ended last until the next answer."""

@@ -69,6 +69,8 @@ def step(name: str, **arguments) -> Step:
 
 ANSWER = step("answer", by="anna")
 FAIL = step("answer_fails", age=0)
+RETRY = step("retry_answers", fails_again=False)
+THANKS = step("customer_writes", kind="thanks")
 WITHDRAW = step("change_answer", withdraw=True, age=0)
 SCHEDULE = step("schedule_answer", by="anna", delay_ms=MINUTE_MS)
 CLOSE = step("close", by="anna", as_thanks=False, is_stale=False)
@@ -95,8 +97,18 @@ STORIES = {
     "two scheduled answers": [SCHEDULE, SCHEDULE, step("customer_writes", kind="question"), LATER],
     "only answer fails after Done": [ANSWER, CLOSE, FAIL, LATER, CLOSE, LATER],
     "second answer fails": [ANSWER, ANSWER, SNOOZE, FAIL, FAIL, ANSWER],
+    "sent after all": [ANSWER, CLOSE, FAIL, step("retry_answers", fails_again=True), RETRY],
+    "both answers sent after all": [ANSWER, ANSWER, FAIL, FAIL, RETRY],
+    "edited before a retry": [ANSWER, FAIL, step("customer_edits", kind="question", age=0), RETRY],
+    "rated by e-mail": [ANSWER, CLOSE, step("customer_rates_by_mail", kind="bad", age=0)],
+    "given back after thanks for no answer": [
+        CLOSE,
+        THANKS,
+        step("close", by="anna", as_thanks=True, is_stale=False),
+        step("reopen_or_take", by="anna", action="GiveBack"),
+    ],
     "only answer withdrawn": [ANSWER, WITHDRAW, LATER, LATER],
-    "withdrawn after thanks": [ANSWER, step("customer_writes", kind="thanks"), CLOSE, WITHDRAW],
+    "withdrawn after thanks": [ANSWER, THANKS, CLOSE, WITHDRAW],
     "handed over after scheduling": [
         ANSWER,
         SCHEDULE,

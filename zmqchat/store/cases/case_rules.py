@@ -238,11 +238,11 @@ def _reopen(case: CaseState, event: events.Reopen, now_ms: int) -> Change:
 
 
 def _mark_unanswered(case: CaseState, event: events.MarkUnanswered, now_ms: int) -> Change:
-    return Change(waits.resume(case, now_ms), NewEntry(CaseAction.WAIT, event.by))
+    return Change(waits.mark_unanswered(case, now_ms), NewEntry(CaseAction.WAIT, event.by))
 
 
 def _mark_urgent(case: CaseState, event: events.MarkUrgent, now_ms: int) -> Change:
-    case = replace(waits.resume(case, now_ms), is_urgent=True)
+    case = replace(waits.mark_unanswered(case, now_ms), is_urgent=True)
     return Change(case, NewEntry(CaseAction.URGENT, event.by))
 
 

@@ -47,9 +47,14 @@ def resume(case: CaseState, now_ms: int) -> CaseState:
     """Open the case and queue the customer from the last question, as if it had no answer."""
     if case.waiting_since is not None:
         return replace(case, is_done=False)
-    if case.thanked_at is not None or not case.waits:
-        return start(case, case.thanked_at or now_ms)
+    if not case.waits:
+        return start(case, now_ms)
     return start(replace(case, waits=case.waits[:-1]), case.waits[-1].since)
+
+
+def mark_unanswered(case: CaseState, now_ms: int) -> CaseState:
+    """Like `resume`, but thanks that left the case closed count as the last question."""
+    return resume(case, now_ms) if case.thanked_at is None else start(case, case.thanked_at)
 
 
 def drop_snooze(case: CaseState) -> CaseState:

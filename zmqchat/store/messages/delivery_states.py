@@ -143,17 +143,24 @@ def _resent_event(database: Database, row: ConversationTable, seq: int) -> Answe
     if row.waiting_since is None:
         return None
     entry, message = CaseEntryTable, MessageTable
-    entries = entry.select(entry.added_reason).where(
-        entry.conversation == row.id, entry.kind != NOTE
+    is_decision = (
+        (entry.kind != NOTE) | entry.reason.is_null(False) | entry.added_reason.is_null(False)
     )
+    entries = entry.select(entry.added_reason).where(entry.conversation == row.id, is_decision)
     if entries.order_by(entry.id.desc()).limit(1).scalar(database) != RequeueReason.UNDELIVERED:
         return None
-    unread = (message.seq > row.customer_read_seq) & case_history.has_failed()
-    asked = (message.seq > seq) & (message.author == row.customer)
-    if message.select().where(message.conversation == row.id, unread | asked).exists(database):
+    if (answer := case_history.find_answer(database, row, message.seq == seq)) is None:
         return None
-    answer = case_history.find_answer(database, row, message.seq == seq)
-    return None if answer is None else AnswerResent(answer)
+    messages = message.select().where(message.conversation == row.id)
+    # A scheduled answer may have been written at any time during the wait.
+    is_scheduled = messages.where(message.seq == seq, message.after_seq.is_null(False)).exists(
+        database
+    )
+    written_at = min(answer.at, row.waiting_since) if is_scheduled else answer.at
+    unread = (message.seq > row.customer_read_seq) & case_history.has_failed()
+    is_new = (message.seq > seq) | (message.edit_time >= written_at)
+    is_open = messages.where(unread | ((message.author == row.customer) & is_new)).exists(database)
+    return None if is_open else AnswerResent(answer)
 
 
 def _has_failed_before(database: Database, row: ConversationTable, seq: int, author: str) -> bool:
