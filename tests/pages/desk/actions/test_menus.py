@@ -53,6 +53,7 @@ def test_send_and_snooze_sends_only_once_a_time_is_chosen(staff, windows):
     customer.sees("I will ask")
     assert "cancelled" not in customer.texts()
     desk.return_to("Lena")
+    expect(desk.bubble("I will ask").locator(".author")).to_have_text("You")
     expect(page.locator("#case-timing")).to_have_text("snoozed until the customer writes")
 
 
