@@ -59,7 +59,7 @@ import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { describeErrorCode } from "../net/failures.js";
 import { renderFormatted } from "./formatting/render.js";
 import { linkify } from "./links.js";
-import { authorName, getQuote, makeQuote, updateQuote } from "./quote.js";
+import { authorName, getQuote, isAuthor, makeQuote, updateQuote } from "./quote.js";
 import { UPLOAD_LOST } from "../compose/unsent.js";
 import { dateFormatter, t, currentLanguage } from "../ui/i18n.js";
 
@@ -102,7 +102,7 @@ export function storedEntry(message, view) {
   const { version = 0, withdrawn = false } = message;
   return {
     key: String(message.seq),
-    author: authorName(message, view),
+    author: message.agent !== null && isAuthor(message, view) ? t("message.you") : authorName(message, view),
     account: message.sender,
     picture: names.agentPicture(message.agent),
     isFromDesk: message.sender === desk,
@@ -134,7 +134,7 @@ export function unsentEntry(unsent, view) {
   const state = getState(unsent);
   return {
     key: unsent.clientId,
-    author: agent ?? t("message.you"),
+    author: t("message.you"),
     account: unsent.sender,
     picture: names.agentPicture(agent),
     isFromDesk: unsent.sender === desk,
