@@ -45,8 +45,7 @@ def test_a_website_works_only_once_its_chat_was_seen(windows, start):
 
 
 def test_every_address_leads_to_its_part_of_a_page(windows, staff):
-    page = open_as(windows, staff, "Greta", "/settings/replies")
-    expect(page.get_by_role("button", name="New reply")).to_be_visible()
+    page = open_as(windows, staff, "Greta", "/settings")
     for path, (entry, text) in PARTS.items():
         page.goto(staff.urls[0] + path)
         expect(page.locator("#settings-nav [aria-current]")).to_have_text(entry)

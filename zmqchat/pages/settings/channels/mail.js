@@ -58,6 +58,7 @@ export function makeMailPage() {
 
   async function choose() {
     const choice = provider.get();
+    if (choice === card.values["server"]) server.revert(); // discards another server's draft
     if (choice === OTHER || choice === card.values["server"]) return showFields();
     const answers = { yes: t("email.change"), no: t("form.cancel") };
     if (card.secret === "stored" && !(await confirmDialog(t("email.change_question"), answers))) {
