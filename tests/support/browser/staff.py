@@ -105,7 +105,7 @@ class Staff:
 
 
 def fill_in(page: Page, name: str, password: str = PASSWORD) -> None:
-    page.get_by_label("Account or e-mail address", exact=True).fill(name)
+    page.get_by_label("User name or e-mail address", exact=True).fill(name)
     page.get_by_label("Password", exact=True).fill(password)
     page.keyboard.press("Enter")
 
