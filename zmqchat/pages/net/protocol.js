@@ -208,6 +208,7 @@
  * @property {Message | null} lastMessage
  * @property {string} updatedAt
  * @property {Case} case
+ * @property {string | null} [failure] why the last message, an answer, was not delivered
  * @property {string} cursor
  *
  * @typedef {object} ReadState A conversation's newest seq and read marks.
