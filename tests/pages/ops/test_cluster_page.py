@@ -23,11 +23,15 @@ def test_admin_monitors_the_cluster(windows, start_cluster):
     customer = windows.customer(staff.urls[1])
     customer.enter("Kiran")
     wire = Wire()
-    page = staff.page(windows, staff.hire("Cleo", role=Role.ADMIN), "/ops", prepare=wire.tap)
+    cleo = staff.hire("Cleo", role=Role.ADMIN)
+    staff.peer(windows, cleo)
+    page = staff.page(windows, cleo, "/ops", prepare=wire.tap)
     user = customer.identity["user"]
     row = page.get_by_role("region", name="Who is connected").get_by_role("row", name=user)
     expect(row.get_by_role("cell").nth(1)).to_have_text(re.compile("^n[123]$"))
     assert wire.bytes <= MAX_PAGE_BYTES, f"{wire.bytes} bytes"
+    expect(page.locator("#sessions tr", has_text=cleo)).to_have_count(2)
+    expect(page.locator("#totals > *", has_text="Agents")).to_have_text(re.compile(r"^\D*1\D*$"))
     row.get_by_role("button").click()
     page.get_by_role("dialog").get_by_role("button", name="Disconnect").click()
     expect(page.get_by_text(f"Ended a connection of {user}.")).to_be_visible()

@@ -154,13 +154,11 @@ function render() {
   const statuses = reports.flatMap((node) => (node.status === null ? [] : [node.status]));
   problemList.show(problems);
   byId("well", HTMLElement).hidden = problems.length > 0; // the "no problems" message
-  const sum = (/** @type {"customers" | "agents"} */ field) => {
-    return String(statuses.reduce((total, status) => total + status[field], 0));
-  };
+  const customers = statuses.reduce((total, status) => total + status.customers, 0);
   byId("totals", HTMLElement).replaceChildren(
     makeCard("ops.nodes", `${statuses.length}/${reports.length}`),
-    makeCard("ops.customers", sum("customers")),
-    makeCard("ops.agents", sum("agents")),
+    makeCard("ops.customers", String(customers)),
+    makeCard("ops.agents", countAgents()),
     makeCard("stats.waiting", String(queueStats.waiting), formatLongestWait()),
   );
   showCharts(reports);
@@ -259,7 +257,7 @@ function updateNode(row, { name, since, status }) {
           status.version,
           started,
           String(status.customers),
-          String(status.agents),
+          countAgents(name),
           status.memoryBytes === null ? "–" : `${Math.round(status.memoryBytes / MIB)} MiB`,
           `${Math.round(100 * status.cpu)} %`,
           formatAsMs(status.loopLag),
@@ -268,6 +266,15 @@ function updateNode(row, { name, since, status }) {
   row.classList.toggle("silent", status === null);
   /** @type {HTMLElement} */ (row.querySelector("button")).hidden = status === null;
   fillRow(row, texts, t("ops.drain"), `${t("ops.drain")}: ${name}`);
+}
+
+/**
+ * Count people, not sessions: each open page has one. The list of sessions puts agents first.
+ * @param {string} [node] by default, all nodes
+ */
+function countAgents(node) {
+  const sessions = openSessions.filter((one) => one.role !== "customer" && one.node === (node ?? one.node));
+  return String(new Set(sessions.map(({ user }) => user)).size);
 }
 
 function showSessions() {
