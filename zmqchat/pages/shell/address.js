@@ -3,6 +3,9 @@
 /** The agent to filter by, or null. Read before the desk rewrites its URL. */
 export const linkedAssignee = new URLSearchParams(location.search).get("assignee");
 
+/** Whether a `deskLink` opened this page. */
+export const returnsToLink = new URLSearchParams(location.search).has("back");
+
 /** @param {string} assignee the agent to filter by; "" for unassigned conversations */
 export function assigneePath(assignee) {
   return "/desk?" + new URLSearchParams({ assignee });
@@ -12,6 +15,14 @@ export function assigneePath(assignee) {
 export function deskPath(conversation) {
   if (conversation === null || /^\.\.?$/.test(conversation)) return "/desk"; // URLs drop . and ..
   return `/desk/c/${encodeURIComponent(conversation)}`;
+}
+
+/**
+ * Link to a conversation so that Back returns to the linking page, instead of to the desk's lists.
+ * @param {string} conversation
+ */
+export function deskLink(conversation) {
+  return `${deskPath(conversation)}?back`;
 }
 
 /**

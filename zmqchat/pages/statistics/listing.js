@@ -24,7 +24,7 @@
  * @property {number | null} entry
  */
 
-import { deskPath } from "../shell/address.js";
+import { deskLink } from "../shell/address.js";
 import { removalWatchers } from "../shell/standby.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { byId, make, setText } from "../ui/dom.js";
@@ -172,7 +172,7 @@ function makeRow(row, figure) {
   if (figure === "wait") name.append(" ", make("strong", "", formatDuration((waitedMs ?? 0) / 1000)));
   const when = Object.assign(make("time", "", formatTime(new Date(time))), { dateTime: time });
   const link = make("a", "", name, when, make("bdi", "excerpt", msg));
-  link.href = entry === null ? deskPath(conversation) : ratingUrl({ conversation, entry });
+  link.href = entry === null ? deskLink(conversation) : ratingUrl({ conversation, entry });
   if (agent && agentName) {
     const avatar = Object.assign(makeAvatar(), { title: agentName });
     updateAvatar(avatar, { account: agent, displayName: agentName });

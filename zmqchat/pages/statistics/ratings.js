@@ -15,7 +15,7 @@
  * @property {string | null} agentName
  */
 
-import { deskPath } from "../shell/address.js";
+import { deskLink } from "../shell/address.js";
 import { showTime } from "../shell/relative-time.js";
 import { removalWatchers } from "../shell/standby.js";
 import { byId, icon, make, setText } from "../ui/dom.js";
@@ -113,7 +113,7 @@ export function makeThumb(rating) {
 
 /** @param {{conversation: string, entry: number}} rating */
 export function ratingUrl({ conversation, entry }) {
-  return `${deskPath(conversation)}#entry-${entry}`;
+  return `${deskLink(conversation)}#entry-${entry}`;
 }
 
 /**
