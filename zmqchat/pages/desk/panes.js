@@ -7,7 +7,7 @@
  */
 
 import { byId } from "../ui/dom.js";
-import { conversationFromPath, deskPath } from "../shell/address.js";
+import { conversationFromPath, deskPath, returnsToLink } from "../shell/address.js";
 import { watchPhoneLayout } from "./phone.js";
 
 export class Panes {
@@ -77,6 +77,9 @@ export class Panes {
   /** Add a history entry for the lists first, so that Back does not close the installed app. */
   #initHistory() {
     const linked = conversationFromPath(location.pathname);
+    if (linked !== null && returnsToLink) {
+      return history.replaceState({ conversation: linked, pane: "chat" }, "", deskPath(linked));
+    }
     this.saveConversation(null);
     if (linked === null) return;
     this.#desk.dataset.pane = "chat";
