@@ -92,6 +92,7 @@ def test_address_is_asked_once_and_its_mail_opens_the_shops_pages(windows, maili
     customer = CustomerPage(page)
     customer.sees("It left today.")
     has_shop_look(page)
+    expect(page.get_by_role("link", name="Website")).to_have_attribute("href", shop.origin)
     customer.say("Thank you")
     customer.sees("Thank you")
     expect(page.locator("#address")).to_be_hidden()

@@ -145,3 +145,12 @@ def test_an_open_shop_asks_after_a_wait_and_interrupts_no_typing(windows, shop):
     visitor.sees("One moment.")
     expect(visitor.address).to_have_value("half@ma")
     expect(visitor.address).to_be_focused()
+    visitor.address.fill("half@mail.example")
+    visitor.address.press("Enter")
+    expect(visitor.card).to_be_visible()
+    agent.say("It is in stock.", to=visitor.identity["user"])
+    expect(visitor.notice).to_be_hidden()
+    page.reload()  # sets the page's clock by the node's again
+    expect(page.locator("#availability")).to_have_text("We're here")
+    visitor.say("In blue?")
+    expect(visitor.bubble("In blue?")).to_contain_text("will go to half@mail.example")

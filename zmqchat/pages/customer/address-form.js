@@ -71,12 +71,14 @@ export class AddressForm {
 
   focus() {
     this.#field.focus();
+    this.keepInView();
   }
 
   /** With large text or a keyboard, the end of the conversation may not include the field. */
   keepInView() {
     if (document.activeElement !== this.#field) return;
-    for (const part of [this.#errorLabel, this.#field]) part.scrollIntoView({ block: "nearest" });
+    const caption = this.#errorLabel.textContent ? this.#errorLabel : this.#field.labels?.[0];
+    for (const part of [caption, this.#field]) part?.scrollIntoView({ block: "nearest" });
   }
 
   async submit() {

@@ -7,7 +7,8 @@
 
 import { applySiteSettings } from "./appearance.js";
 import { Availability } from "./availability.js";
-import { byId, setText } from "../ui/dom.js";
+import { addReceipts } from "../chat/bubble.js";
+import { byId, metaContent, setText } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
 import { clearLocalData } from "../compose/clear-local-data.js";
 import { ContactForm, resetContactForm } from "./contact-form.js";
@@ -67,6 +68,10 @@ const signIn = usesAccounts
 
 const isStandalone = location.pathname === "/"; // otherwise framed.js has applied the settings
 if (isStandalone) applySiteSettings();
+const website = metaContent("zmqchat-website");
+if (website && isStandalone && parent === window) {
+  Object.assign(byId("website", HTMLAnchorElement), { href: website, hidden: false });
+}
 names.onAgentShown = loadProfile;
 activatePreferencesMenu();
 form.addEventListener("submit", async (event) => {
@@ -236,6 +241,11 @@ function startChat({ user, displayName }, chosenName = "") {
     extraRows: () => {
       followUp.update();
       return [greeting(), ...erasedNotices, ...availability.extraRows];
+    },
+    addReceipts: (entries) => {
+      addReceipts(entries);
+      const [newest, note] = [entries.at(-1), followUp.note];
+      if (note && newest?.isOwn && !newest.withdrawn) newest.status += ` · ${note}`;
     },
     onRead: (_conversation, seq) => markRead(seq),
     beforeSend: (event) => routing.addRoute(event),

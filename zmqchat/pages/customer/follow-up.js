@@ -42,6 +42,7 @@ export class FollowUp {
   /** @type {Contact} */
   #contact = { email: "" };
   #mailWorks = sendsMail;
+  #promisedSeq = -1; // the message whose answer can be e-mailed, as a node has confirmed
   /** @type {Message[]} the customer's messages since the last answer */
   #unanswered = [];
   #newestSeq = 0;
@@ -78,6 +79,13 @@ export class FollowUp {
     addEventListener("storage", ({ key }) => {
       if (key === DECLINED_KEY || key === SAVED_KEY) this.refresh();
     });
+  }
+
+  /** Until the message appears: a line for the newest question, if its answer can be e-mailed. */
+  get note() {
+    const { email } = this.#contact;
+    const isCurrent = this.#promisedSeq === this.#options.chat.messages.at(-1)?.seq;
+    return isCurrent && email && !this.#isShown ? t("contact.saved_email", { email }) : "";
   }
 
   /** Call this before each render of the conversation. */
@@ -150,9 +158,14 @@ export class FollowUp {
     this.#requestCount += 1;
     const { isAway } = this.#options.availability;
     const [first] = this.#unanswered;
-    if (first && (isAway || this.#isShown)) this.#load();
-    else if (first) this.#loadAfter(Date.parse(first.createTime) + PATIENCE_MS - serverNow());
-    else if (isAway && this.#newestSeq > 0) this.#loadAfter(HANDOVER_MS);
+    if (!first) {
+      if (isAway && this.#newestSeq > 0) this.#loadAfter(HANDOVER_MS);
+    } else if (isAway || this.#isShown) {
+      this.#load();
+    } else {
+      this.#loadAfter(Date.parse(first.createTime) + PATIENCE_MS - serverNow());
+      if (this.#mailWorks && this.#contact.email) this.#load(false);
+    }
   }
 
   /** @param {number} delayMs */
@@ -163,7 +176,8 @@ export class FollowUp {
     }, Math.max(0, delayMs));
   }
 
-  async #load() {
+  /** @param {boolean} mayShow false to update only the note */
+  async #load(mayShow = true) {
     const { api, user, contactForm } = this.#options;
     const request = ++this.#requestCount;
     // Upgrade from 0.3: its nodes lack the route, so they get the same guess as an outage.
@@ -174,7 +188,9 @@ export class FollowUp {
       this.#contact = status;
       contactForm.setEmail(status);
     }
-    this.#setShown(status?.needsAnswer ?? this.#unanswered.length > 0);
+    const isPromised = status?.needsAnswer && status.mailWorks && !status.unsubscribed;
+    this.#promisedSeq = isPromised ? this.#newestSeq : -1;
+    if (mayShow) this.#setShown(status?.needsAnswer ?? this.#unanswered.length > 0);
     this.#changed();
   }
 
