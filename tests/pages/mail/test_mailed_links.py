@@ -151,9 +151,9 @@ def test_the_browser_that_entered_an_address_verifies_it(windows, mailing_staff)
     customer = windows.customer(mailing_staff.urls[0])
     customer.say("hello from Ina")
     page, user = customer.page, customer.identity["user"]
-    page.locator("#reach-email").fill("ina@example.com")
+    page.locator("#address").fill("ina@example.com")
     page.keyboard.press("Enter")
-    expect(page.locator("#reach-email")).to_be_hidden()
+    expect(page.locator("#address-card")).to_be_visible()
     with mailing_staff.transactions() as transactions:
         key = customer_profile.address_key(transactions.erased_names.hash_name, "ina@example.com")
         page.goto(rating_link(mailing_staff, user, jti=key).partition("&")[0])
