@@ -11,7 +11,10 @@ from tests.outbound.smtp_server import SmtpServer, text_of
 from tests.store.messages.uploading import CHUNK, upload, with_file
 from tests.store.stores import draft, store_draft
 from tests.support.accounts import ask, bearer, data_of, error_of
+from tests.support.client import DESK
 from tests.web.world import world
+from zmqchat.features.installed import DATA
+from zmqchat.features.privacy import privacy
 from zmqchat.outbound import gate, mail
 from zmqchat.outbound.results import Verdict
 from zmqchat.protocol.webhooks import EventKind
@@ -167,3 +170,11 @@ async def test_the_link_to_one_address_verifies_no_other(open_shop, monkeypatch)
         for proof in (await shop.enter("other@example.com"), shop.proof):
             await shop.open(letter, proof)
             assert not await shop.is_verified()
+
+
+async def test_the_link_of_an_erased_customer_says_so(open_shop):
+    async with open_shop() as shop:
+        await shop.answer()
+        body = {"mail": links(await shop.send())[0]["open"], "addressProof": shop.proof}
+        await shop.store.write(privacy.erase, DATA, shop.user, desk=DESK)
+        assert error_of(await shop.post("/api/identity", body)) == (410, "erased")

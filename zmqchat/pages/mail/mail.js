@@ -42,7 +42,10 @@ for (const choice of ["good", "bad"]) {
   byId(`rate-${choice}`, HTMLElement).addEventListener("click", () => choose(choice));
 }
 for (const button of document.querySelectorAll(".to-open")) {
-  button.addEventListener("click", () => showStep("open"));
+  button.addEventListener("click", () => {
+    showStep("open");
+    byId("open", HTMLElement).querySelector("button")?.focus();
+  });
 }
 // Where only a site's users can chat, they must sign in there.
 const isOnSite = metaContent("zmqchat-identity") === "required" && !website.hidden;
@@ -115,7 +118,6 @@ async function unsubscribe(name, confirmation) {
 /** @param {string} id */
 function showStep(id) {
   for (const one of document.querySelectorAll(".step")) one.toggleAttribute("hidden", one.id !== id);
-  if (id !== "rate") byId(id, HTMLElement).querySelector("button")?.focus();
 }
 
 /**
