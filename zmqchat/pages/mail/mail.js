@@ -29,6 +29,7 @@ let rating = link.get("rating");
 addEventListener("hashchange", () => location.reload());
 if (isForAgent) showAlertsTitle();
 else applySiteSettings();
+website.href = metaContent("zmqchat-website");
 website.hidden = isForAgent || !website.getAttribute("href");
 byId("open-title", HTMLElement).textContent = site.name
   ? t("mail.heading", { name: site.name })

@@ -155,7 +155,7 @@ export class DeliveryStatus {
     if (status === "ready") {
       const isAtOnce = this.#atOnce.has(this.#conversation ?? "");
       const text = isAtOnce
-        ? t("delivery.at_once", { email: address })
+        ? make("span", "by-mail", t("delivery.at_once", { email: address }))
         : t("delivery.by_mail", { name, time: formatDelay(afterS) });
       const label = t(isAtOnce ? "message.cancel" : "delivery.now");
       return [text, " ", makeButton(label, () => this.#toggleAtOnce())];
