@@ -5,7 +5,7 @@
  * The identity is saved in browser storage and also in a cookie set by the node, because Safari
  * clears local storage after seven days without a visit. Cross-site frames have no such cookie.
  *
- * A link from an e-mail can give one tab an identity of its own, which ends with the tab.
+ * A link from an e-mail can give one tab a separate identity, which ends with the tab.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/credentials.js").Credentials} Credentials

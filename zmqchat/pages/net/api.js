@@ -115,7 +115,7 @@ export class Api {
    */
   async updateCustomer(user, body) {
     const path = `/api/customers/${encodeURIComponent(user)}`;
-    const { data } = await this.#request({ path, body: { ...body, prove: true } });
+    const { data } = await this.#request({ path, body: "email" in body ? { ...body, prove: true } : body });
     if (data.addressProof) storeAddressProof(data.addressProof);
     return data;
   }

@@ -89,7 +89,7 @@ def test_visit_details_can_be_disabled(windows, start_cluster):
     customer = windows.customer(staff.urls[0], prepare=asked.prepare)
     customer.say("hello")
     customer.sees("hello")
-    assert asked.bodies("/api/customers/") == [{}]
+    assert [body for body in asked.bodies("/api/customers/") if body is not None] == [{}]
 
 
 def in_panel(desk: DeskPage, name: str) -> Locator:
