@@ -91,18 +91,24 @@ class Chat:
         self.feeds = Feeds(store, self.hub, cluster, self.trace, rng)
         self.polls = DatabasePolls(bus, rng)
         self.polls.subscribe(settings.reload_task)
+
+        # Cases, and changes to stored messages.
         self.bell = Bell(settings, store, self.polls)
         self.cases = Cases(store, bus, self.hub, self.feeds.heads, self.bell.on_entry)
         self.edits = MessageEdits(settings, store, self.hub, self.cases, self.polls)
         self.delivery_reporter = DeliveryReporter(settings, store, self.hub, self.cases, self.polls)
         self.recovery = Recovery(store, self.feeds, self.cases, cluster, rng)
         self.resumes = ResumeService(settings, store, self.trace)
+
+        # Presence and availability.
         self.typing = TypingRelay(self.hub, bus, cluster, settings, store)
         self.presence = DeskPresence(store, self.hub, cluster)
-        self.filter = EventFilter(store, self.hub, self.presence.restricted.on_owner_changed)
         self.availability = AgentAvailability(store, self.hub, settings.teams, rng)
         self.desk_status = DeskStatus(settings, store, self.availability)
         self.looking = LookingAgents(store, cluster.peers.own.number)
+
+        # Access.
+        self.filter = EventFilter(store, self.hub, self.presence.restricted.on_owner_changed)
         self.single_session = SingleSession(store, bus, cluster, config, secret)
         self.revocation = Revocation(
             store,
@@ -113,6 +119,8 @@ class Chat:
             should_check_passwords=config.auth.mode != "open",
             rng=rng,
         )
+
+        # New messages.
         self.delivery = Delivery(
             store,
             bus,
@@ -135,7 +143,17 @@ class Chat:
             cluster.peers.own.number,
             rng,
         )
-        self._handlers: dict[type, Callable[[Session, Any], None]] = {
+
+        self._handlers = self._create_handlers()
+        _configure_writer(store, settings)
+        settings.on_change(lambda: _configure_writer(store, settings))
+        settings.teams.on_change(self._on_teams_changed)
+        cluster.listen(
+            self.presence.on_change, self.availability.set_connected_agents, self._on_member_event
+        )
+
+    def _create_handlers(self) -> dict[type, Callable[[Session, Any], None]]:
+        return {
             Send: self.delivery.handle_send,
             MarkRead: self.delivery.mark_read,
             Typing: self.typing.on_typing,
@@ -145,18 +163,6 @@ class Chat:
             Looking: self.looking.on_looking,
             Ping: lambda session, _: session.push(PING_FRAME),
         }
-
-        def configure_writer() -> None:
-            store.set_routing(settings.config.teams, settings.config.routing)
-            store.set_keep_done_on_thanks(enabled=settings.config.desk.keep_done_on_thanks)
-            store.transactions.masks_card_numbers = settings.config.masking.card_numbers
-
-        configure_writer()
-        settings.on_change(configure_writer)
-        settings.teams.on_change(self._on_teams_changed)
-        cluster.listen(
-            self.presence.on_change, self.availability.set_connected_agents, self._on_member_event
-        )
 
     @property
     def periodic_tasks(self) -> tuple[PeriodicTask, ...]:
@@ -345,3 +351,10 @@ class Chat:
         """Check the database for messages and logins whose mesh frames may have been lost."""
         self.recovery.recheck.run_soon()
         self.single_session.recheck.run_soon()
+
+
+def _configure_writer(store: Store, settings: LiveSettings) -> None:
+    config = settings.config
+    store.set_routing(config.teams, config.routing)
+    store.set_keep_done_on_thanks(enabled=config.desk.keep_done_on_thanks)
+    store.transactions.masks_card_numbers = config.masking.card_numbers
