@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+import base64
 from typing import Any
 
 import pytest
 
 from tests.features.privacy.persons import DESK, erase, exported, left, store_personal_data
+from tests.store.messages.uploading import CHUNK, upload, with_file
 from tests.store.stores import TempDatabase, draft, mark, opened, send, store_draft
 from tests.support.client import until
 from zmqchat.errors import ErrorCode, Refused, StartError
@@ -73,6 +75,17 @@ async def test_export_contains_all_personal_data(db: TempDatabase) -> None:
     with open_database(db.url) as transactions:
         newest = audit_log.read(transactions.database, limit=1)[0]
     assert (newest.action, newest.actor, newest.subject) == ("export", "operator", "Ann")
+
+
+async def test_export_contains_the_content_of_own_files_only(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        own, other = await upload(store, "u1", chunks=2), await upload(store, "u2")
+        for name, file in (("u1", own), ("u2", other)):
+            await store_draft(store, with_file(draft(name, "look"), file))
+    file_record, *parts = (one for one in exported(db, "u1") if one["kind"].startswith("file"))
+    assert (file_record["kind"], file_record["id"]) == ("file", own.id)
+    assert [(part["file"], part["number"]) for part in parts] == [(own.id, 0), (own.id, 1)]
+    assert b"".join(base64.b64decode(part["base64"]) for part in parts) == 2 * CHUNK
 
 
 async def test_large_export_is_complete_and_ordered(db: TempDatabase) -> None:

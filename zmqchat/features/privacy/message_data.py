@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 from collections.abc import Iterator
 from typing import Any
 
@@ -14,6 +15,7 @@ from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.ids import format_id
 from zmqchat.store.db.paging import MAX_PARAMETERS, batched
+from zmqchat.store.db.records import StoredFile
 from zmqchat.store.db.rows import MessageRow
 from zmqchat.store.declarations import ExpiredRows, PersonalData, PurgeRule, Record
 from zmqchat.store.messages import conversations, earlier_texts, files, scheduled
@@ -125,7 +127,7 @@ OLD_SCHEDULED_MESSAGES = PurgeRule(
 
 
 def _export_files(database: Database, name: str) -> Iterator[Record]:
-    """Yield the metadata of the person's files, without their content."""
+    """Yield each file, then its content in parts, so that its size does not affect memory use."""
     for row in files.list_for_person(database, name):
         yield {
             "id": row.key,
@@ -136,6 +138,11 @@ def _export_files(database: Database, name: str) -> Iterator[Record]:
             "createTime": iso_time(row.created_at),
             "message": None if row.message is None else format_id(row.message),
         }
+        stored, number = StoredFile(row.id, row.to_file()), 0
+        while chunk := files.read_chunk(database, stored, number):
+            content = base64.b64encode(chunk).decode()
+            yield {"kind": "file part", "file": row.key, "number": number, "base64": content}
+            number += 1
 
 
 def _upload_rows(_: Database, person: Person) -> Iterator[RowChange]:
