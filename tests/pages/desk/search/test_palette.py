@@ -18,7 +18,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 def test_enter_after_a_name_changes_nothing(windows: Windows, staff: Staff) -> None:
     """Only the server knows the customer. While it is slow or fails, Enter runs no command."""
     windows.expect_outage()
-    tomas = windows.peers.customer(staff.urls[0], "Tomas", "hello")
+    tomas = windows.peers.customer(staff.urls[0], "Tomas", "from Tomas")
     tomas.request(f"/api/customers/{tomas.user}", {"email": "mark@example.com"})
     windows.peers.customer(staff.urls[0], "Paula", "hello")
     desk = staff.desk(windows, staff.hire("Anna"))
@@ -41,13 +41,14 @@ def test_enter_after_a_name_changes_nothing(windows: Windows, staff: Staff) -> N
     held[0].continue_()
     expect(desk.selected).to_have_text("Tomas")
 
+    desk.sees("from Tomas")
     search.open().fill("mark urgent")  # a command that the agent selects does not wait
+    wait_for(desk, 2, held)
     for key in ("ArrowDown", "Enter"):
         search.field.press(key)
-    expect(search.field).to_be_hidden()
-    search.open().fill("urgent")
-    expect(search.hit("Mark as not urgent")).to_contain_text("Tomas")
-    page.unroute_all(behavior="ignoreErrors")
+    expect(page.locator("#case-urgent")).to_have_attribute("title", "Mark as not urgent (Alt+X)")
+    expect(desk.selected).to_have_text("Tomas")
+    held[1].continue_()
 
 
 def test_commands_act_on_the_open_conversation(windows: Windows, staff: Staff) -> None:
@@ -57,21 +58,22 @@ def test_commands_act_on_the_open_conversation(windows: Windows, staff: Staff) -
     desk = staff.desk(windows, staff.hire("Anna"))
     page, search = desk.page, SearchBox(desk.page)
     desk.select("Dora")
+    expect(page.locator("#case-assign")).to_be_visible()
     search.open()
     expect(search.group("With Dora").first).to_have_text("Assign to…AltO")
     is_accessible(page)
-    search.find("assign gre")
-    expect(search.selected).to_contain_text("Assign to Greta")
+    search.wait_for_hit("assign gre", "Assign to Greta")
     search.find("greta")
     expect(search.status).to_have_text("No results")
-    search.open_first("label ret")
+    search.wait_for_hit("label ret", "Add label: Returns")
+    search.field.press("Enter")
     expect(search.field).to_be_hidden()
-    search.find("label ret")
-    expect(search.selected).to_contain_text("Remove label: Returns")
+    search.wait_for_hit("label ret", "Remove label: Returns")
     search.open_first("assign gre")
     expect(page.locator("#case-result")).to_have_text("Assigned Dora to Greta")
 
     desk.select("Cem")
+    desk.wait_for_actions()
     search.find("mark as urgent")
     greta.request(f"/api/conversations/{cem.user}/case", {"act": "urgent"})
     expect(page.locator("#case-urgent")).to_have_attribute("title", "Mark as not urgent (Alt+X)")
@@ -91,6 +93,9 @@ def test_commands_depend_on_the_role_and_the_state(windows: Windows, staff: Staf
     expect(search.hit("Your profile")).to_be_visible()
     for text in ("Settings", "Statistics", "Mark as done", "Write a note"):
         expect(search.hit(text)).to_have_count(0)
+    search.find("opening hours")
+    expect(search.status).to_have_text("No results")
+    search.find("")
     search.hit("Set yourself away").click()
     expect(page.locator("#away")).to_have_text("Away")
     search.open_first("dark")
@@ -99,5 +104,12 @@ def test_commands_depend_on_the_role_and_the_state(windows: Windows, staff: Staf
     expect(page.locator("#online-tab")).to_have_attribute("aria-selected", "true")
 
     admin = staff.desk(windows, staff.hire("Olga", role=Role.ADMIN)).page
-    SearchBox(admin).open_first("statis")
-    admin.wait_for_url("**/numbers*")
+    search = SearchBox(admin)
+    search.find("settings")
+    offered = search.group("Commands").locator(".hit-name").all_text_contents()
+    search.open_first("opening hours")
+    admin.wait_for_url("**/settings/hours")
+    pages = admin.locator("#settings-nav a")
+    expect(pages).to_have_count(9)
+    expect(pages.first).not_to_have_text("")
+    assert {text.strip() for text in pages.all_text_contents()} == {*offered, "Team"} - {"Settings"}

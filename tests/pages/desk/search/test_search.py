@@ -158,7 +158,7 @@ def test_labels_and_names_are_found(windows: Windows, urls: list[str]) -> None:
         expect(desk.selected).to_have_text(name)
 
     desk.page.unroute("**/api/search*")
-    search.find("warr")
+    search.wait_for_hit("warr", "Warranty")
     expect(search.group("Labels")).to_have_text("Warranty")
     search.open_first("warr")
     expect(desk.page.locator("#all-panel .person")).to_have_count(1)

@@ -11,7 +11,7 @@
  * @property {() => unknown} [run]
  * @property {() => unknown} [when] a further condition for being available
  * @property {() => string} [detail] shown after the text, in search results
- * @property {() => Command[]} [variants] commands that skip this one's panel; found only by typing
+ * @property {() => Command[]} [variants] commands that skip this one's panel or menu; found only by typing
  * @property {string} [argument] the part of a variant's text that names a colleague, time or label
  * @property {string} [id] distinguishes variants with the same text
  * @property {boolean} [isCommon] whether the palette lists it before anything is typed
@@ -150,10 +150,28 @@ const GO = [
   },
   list("filter.title", "filter-open"),
   { text: "stats.title", icon: "chart", run: () => location.assign("/numbers"), when: isLead },
-  { text: "settings.open", icon: "settings", run: () => location.assign("/settings"), when: isAdmin },
+  {
+    text: "settings.open",
+    icon: "settings",
+    run: () => location.assign("/settings"),
+    when: isAdmin,
+    variants: listSettingsPages,
+  },
   { text: "team.title", icon: "group", run: () => location.assign("/team"), when: isLead },
   { text: "header.profile", icon: "person", run: () => location.assign("/profile"), when: () => account },
 ];
+
+/** @type {Readonly<Record<string, import("../../ui/i18n.js").Key>>} by path; "Team" is a row above */
+const SETTINGS_PAGES = {
+  channels: "pages.channels",
+  appearance: "website.appearance",
+  hours: "pages.hours",
+  replies: "replies.title",
+  rules: "pages.rules",
+  alerts: "pages.alerts",
+  "sign-in": "pages.sign_in",
+  data: "pages.data",
+};
 
 /** @type {Row[]} */
 const YOU = [
@@ -220,10 +238,9 @@ function list(text, tab) {
   const run = () => {
     search.close();
     panes.showLists();
-    document.getElementById(tab)?.click();
+    byId(tab, HTMLElement).click();
   };
-  const when = () => document.getElementById(tab)?.hidden === false;
-  return { text, icon: "list", detail: () => t("palette.list"), run, when };
+  return { text, icon: "list", detail: () => t("palette.list"), run };
 }
 
 /**
@@ -239,6 +256,17 @@ function theme(value, name) {
     run: () => /** @type {HTMLElement | null} */ (document.querySelector(`#themes [value=${value}]`))?.click(),
     when: () => currentTheme() !== value,
   };
+}
+
+/** @returns {Command[]} */
+function listSettingsPages() {
+  return Object.entries(SETTINGS_PAGES).map(([page, text]) => ({
+    group: "go",
+    text,
+    icon: "settings",
+    detail: () => t("settings.open"),
+    run: () => location.assign(`/settings/${page}`),
+  }));
 }
 
 /** The panels that a variant skips would have warned about the draft. */

@@ -176,14 +176,13 @@ export class Palette {
 
   #render() {
     const { groups, request } = this.view;
-    const found = this.isOpen ? this.commands?.find(request.query, this.#showsAllCommands) : null;
-    const commands = found ?? [];
+    const commands = (this.isOpen && this.commands?.find(request.query, this.#showsAllCommands)) || [];
     const options = this.#buildOptions(groups, commands);
     const selectedKey = this.#listbox.selected?.key;
     this.#hasSelected &&= options.some(({ key }) => key === selectedKey);
     this.#first = options[0];
     this.#listbox.show(options, this.#hasSelected ? selectedKey : undefined);
-    this.view.showStatus(countResults(groups) + commands.length);
+    this.view.showStatus(countResults(groups) || commands.length);
   }
 
   /**
