@@ -143,6 +143,11 @@ def test_desk_has_no_layout_defects(windows, staff, language):
         page.locator(f"#{button}").dispatch_event("click")  # some are in a closed menu
         check_layout(page, ".popover")
         page.locator(".popover-head > button").last.dispatch_event("click")
+    page.locator("#log").press("?")
+    check_layout(page, "#palette .hit")
+    page.locator("#search-text").fill("Zoe order")
+    check_layout(page, "#palette [aria-busy=false] mark")
+    page.keyboard.press("Escape")
     page.locator("#note-mode").click()
     page.locator("#settings-button").click()
     check_layout(page, "#settings")

@@ -194,30 +194,43 @@ class CustomerHandler(ApiHandler):
         edit = self._parse_edit(update, changes.pop("email", None) if update.edit else None)
         if edit is None:  # the customer's requests must not use up an agent's edits
             services.limiter.requests.check_customer_update(name)
-        store, mailer = services.store, services.outbound.mailer
-        before = await store.read(customer_profile.find, name)
+        before = await services.store.read(customer_profile.find, name)
+        details, edits = await self._save(name, before, changes, edit)
+        email = details.preferred_email if self._is_agent else email_for_customer(details, edits)
+        is_unsubscribed = await _is_unsubscribed(services, name, email, edits, self._is_agent)
+        proof = self._make_proof(name, before, changes.get("email", "")) if update.prove else ""
+        self.respond(ProfileUpdateResult(email, ignored, is_unsubscribed, proof))
+
+    async def _save(
+        self, name: str, before: Details, changes: dict[str, Any], edit: CustomerEdit | None
+    ) -> tuple[Details, Edits]:
+        """Store the changes, and pass them on to the audit log, the mailer and the desks."""
+        store = self.services.store
         is_edited = edit is not None and await store.write(customer_edits.apply, name, edit)
         _, has_changed = await store.write(customer_profile.update, name, changes)
         details, edits = await store.read(customer_profile.find_with_edits, name)
-        if details.preferred_email != before.preferred_email:
+        old_email, new_email = before.preferred_email, details.preferred_email
+        if new_email != old_email:
             if self._is_agent and (edit is None or edit.email is None):
                 entry = AuditEntry(
                     customer_edits.AUDIT_ACTION, self.caller.user, name, detail="email"
                 )
                 await store.write(audit_log.record, entry)
-            await mailer.on_address_changed(name, before.preferred_email, details.preferred_email)
+            await self.services.outbound.mailer.on_address_changed(name, old_email, new_email)
         if is_edited or has_changed:
             account = await store.read(accounts.find, name)
-            services.chat.typing.notify_customer_changed(
+            self.services.chat.typing.notify_customer_changed(
                 name, account.display_name if account else name
             )
-        email = details.preferred_email if self._is_agent else email_for_customer(details, edits)
-        is_unsubscribed = await _is_unsubscribed(self.services, name, email, edits, self._is_agent)
-        proof, sign_ins = "", services.access.sign_ins
-        is_new = update.email and changes.get("email", "").lower() != before.email.lower()
-        if update.prove and is_new and sign_ins is not None and not self._is_agent:
-            proof = sign_ins.make_address_proof(name, changes["email"])
-        self.respond(ProfileUpdateResult(email, ignored, is_unsubscribed, proof))
+        return details, edits
+
+    def _make_proof(self, name: str, before: Details, email: str) -> str:
+        """Return the proof for a new address that the customer has entered, or ""."""
+        sign_ins = self.services.access.sign_ins
+        is_new = email != "" and email.lower() != before.email.lower()
+        if self._is_agent or sign_ins is None or not is_new:
+            return ""
+        return sign_ins.make_address_proof(name, email)
 
     def _parse_edit(self, update: ProfileUpdate, email: str | None) -> CustomerEdit | None:
         if not update.edit:
