@@ -266,6 +266,9 @@ def test_init_writes_defaults_and_never_overwrites(run: Run) -> None:
     assert config.load("nodes.yaml") == config.default_config("127.0.0.1:8001")
     again = CommandResult(ERROR, "", ["zmqchat: nodes.yaml already exists; left unchanged"])
     assert run("init") == again
+    file = Path("nodes.yaml")
+    file.write_text(file.read_text().replace("# mail:", "mail:"))
+    assert config.load(file).mail.internal
 
 
 def test_config_commands_import_no_network_library(tmp_path: Path) -> None:

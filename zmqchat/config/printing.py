@@ -30,7 +30,9 @@ _DEFAULTS_HEADER = """\
 _STARTER_HEADER = """\
 # A chat with one node. `zmqchat up` runs it, `zmqchat config check` validates this file.
 # `zmqchat config default` prints all keys.
-# Set the appearance, texts, opening hours and e-mail in the browser, under Settings."""
+# Set the appearance, texts, opening hours and e-mail in the browser, under Settings.
+# To allow a mail server on this computer or in a private network, remove the next line's "# ":
+# mail: {internal: true}"""
 _STARTER_KEYS = ("nodes", "database")
 _FIXED_LANGUAGES = {"en": "", "zh": ""}  # programs and older nodes expect both in every greeting
 

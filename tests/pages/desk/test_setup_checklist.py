@@ -45,6 +45,7 @@ def test_checklist_and_restore_banner_are_controlled_by_admins(windows, start_cl
 
     page.get_by_role("tabpanel").get_by_text("a first try").click()
     DeskPage(page).box.fill("a draft")
+    page.locator("#back").click()  # on a phone, the conversation covers the header
     page.get_by_role("button", name="Personal settings").click()
     page.get_by_role("link", name="Statistics").click()
     page.wait_for_url("**/numbers*")

@@ -6,7 +6,10 @@
  *   visible to customers.
  */
 
+import { metaContent } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
+
+const DESK = metaContent("zmqchat-desk");
 
 export class DisplayNames {
   /** @type {(displayName: string) => void} called when an agent's name is rendered */
@@ -67,6 +70,7 @@ export class DisplayNames {
    * @returns {string} the name to display, marked as a bot where applicable
    */
   agentLabel(displayName) {
+    if (displayName === DESK) return t("service.name"); // the owner has not chosen a name
     this.onAgentShown(displayName);
     const name = this.#firstNames.get(displayName) ?? displayName;
     return this.#bots.includes(displayName) ? t("desk.bot", { name }) : name;

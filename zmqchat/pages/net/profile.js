@@ -61,10 +61,11 @@ export async function requestResetLink(name, language) {
 
 /**
  * @param {string} token
- * @returns {Promise<string>} the account that the link is for
+ * @returns {Promise<string>} the name with which the link's account signs in
  */
 export async function checkResetLink(token) {
-  return (await fetchData(`${RESET_PATH}/check`, { token })).user;
+  const { user, signInName = user } = await fetchData(`${RESET_PATH}/check`, { token });
+  return signInName;
 }
 
 /**
