@@ -16,7 +16,7 @@ from zmqchat.store.accounts import bots
 from zmqchat.store.cases import case_entries, cases
 from zmqchat.store.cases.case_events import Take
 from zmqchat.store.db.events import Receiver
-from zmqchat.store.messages import delivery_states
+from zmqchat.store.messages import conversations, delivery_states
 from zmqchat.store.messages.delivery_states import DeliveryResult
 from zmqchat.store.models import DeliveryStateTable
 from zmqchat.store.outbound import answer_mails, event_queue
@@ -149,3 +149,19 @@ async def test_an_answer_without_a_state_is_sent_only_to_a_first_address(db, had
         await answer(store)
         await store.write(answer_mails.queue_again, "zoe", 1000, had_address=had_address)
         assert await store.read(event_queue.count, "mail") == queued
+
+
+async def test_a_failure_is_listed_until_the_answer_is_retried(db):
+    async with with_question(db) as store:
+
+        async def failure():
+            (head,) = await store.read(conversations.list_waiting, before=None, limit=9)
+            return head.failure
+
+        await answer(store)
+        await report(store, 2)
+        await store.write(answer_mails.queue_now, "zoe", 600_000, again=False)
+        assert await failure() is not None
+        await store.write(answer_mails.queue_now, "zoe", 600_000, again=True)
+        assert await failure() is None
+        assert db.run("SELECT due_at - at FROM event") == [(600_000,)]
