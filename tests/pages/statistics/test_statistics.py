@@ -106,6 +106,12 @@ def test_figures_open_their_conversations(windows, start_cluster):
     staff.peer(windows, lea).say("yes", to=kim.user)
     page = staff.page(windows, lea, "/numbers?period=4-weeks")
     panel = page.get_by_role("dialog", name="1 conversation")
+    page.locator("#totals button").first.click()
+    panel.get_by_role("link", name="Kim").click()
+    expect(page.locator("#log")).to_contain_text("is the tent dry?")
+    page.go_back()
+    expect(panel.get_by_role("link", name="Kim")).to_be_visible()
+    page.locator("#listing-close").click()
     for place in "#totals", "#days", "#busy", "#breakdown":
         figure = page.locator(f"{place} button").first
         figure.press("Enter")
