@@ -27,7 +27,7 @@ def test_a_rating_comment_survives_a_lost_connection(windows: Windows, staff: St
     good = customer.page.get_by_role("button", name="Good", exact=True)
     place = good.bounding_box()
     good.click()
-    expect(customer.page.get_by_text("Thank you!")).to_be_visible()
+    expect(customer.page.get_by_text("Thank you!", exact=True)).to_be_visible()
     assert good.bounding_box() == place  # it does not move away under the pointer
     line = customer.page.get_by_role("textbox", name="Anything to add?")
 

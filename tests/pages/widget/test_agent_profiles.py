@@ -64,5 +64,5 @@ def test_customer_taps_a_question_sees_the_agent_and_rates(windows, own_shop):
     expect(frame.get_by_text("What went wrong?")).to_be_visible()
     expect(widget.box).to_be_hidden()
     frame.get_by_role("button", name="Skip the comment").click()
-    expect(frame.get_by_text("Thank you!")).to_be_visible()
+    expect(frame.get_by_text("Thank you!", exact=True)).to_be_visible()
     expect(widget.box).to_have_value("a draft")
