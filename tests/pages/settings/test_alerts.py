@@ -75,7 +75,8 @@ def test_admin_edits_the_steps_and_turns_on_a_device(windows, shop):
     page.get_by_label("Pause alerts").select_option(label="For 1 hour")
     expect(page.get_by_text("Greta has paused alerts until")).to_be_visible()
     page.get_by_label("Pause alerts").select_option(label="Not paused")
-    expect(page.get_by_text(re.compile(r"alerts are for .*Greta.*\.$"))).to_be_visible()
+    duty = page.get_by_role("status").filter(has_text="alerts are for")
+    expect(duty).to_have_text(re.compile(r"^Right now, alerts are for [^.]*Greta[^.]*\.$"))
 
     body = page.evaluate("async () => (await fetch('/api/alerts/duty')).json()")
     body["data"]["failing"] = ["mail"]
