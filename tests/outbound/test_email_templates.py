@@ -64,6 +64,15 @@ def test_the_name_of_an_attachment_adds_no_header(name: str) -> None:
     assert part.get_filename("").endswith(name[-5:])
 
 
+@pytest.mark.parametrize(
+    ("kind", "read"), [("text/plain", "Grüße"), ("message/rfc822", "Grüße".encode())]
+)
+def test_texts_and_mails_are_attached_unchanged(kind: str, read: str | bytes) -> None:
+    file = File("0" * 32, "a", kind, 7)
+    mail = build_and_parse(replace(answer("a"), file=file), attachments={file.id: "Grüße".encode()})
+    assert [part.get_content() for part in mail.iter_attachments()] == [read]
+
+
 def test_agent_name_and_text_are_escaped_in_html() -> None:
     html = text_of(build_and_parse(answer("<img src=x>\na & b", "<b>")), "html")
     assert "&lt;img src=x&gt;<br>a &amp; b" in html

@@ -21,6 +21,7 @@ from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Close
 from zmqchat.store.db.events import Receiver
+from zmqchat.store.models import EventTable
 
 CLOSE = Close(("anna", "Anna"))
 
@@ -109,6 +110,16 @@ async def test_a_letter_whose_files_are_refused_is_sent_without_them(open_shop, 
         monkeypatch.setattr(shop.server, "handle_DATA", refuse_files)
         await shop.answer("Here", await upload(shop.store, shop.user, "anna"))
         assert "File: 图.png" in text_of(await shop.send())
+
+
+async def test_files_do_not_hold_up_a_letter(open_shop):
+    async with open_shop() as shop:
+        await shop.answer("Here", await upload(shop.store, shop.user, "anna"))
+        tries = EventTable.update(tries=mail.MAX_TRIES_WITH_FILES)
+        await shop.store.write(lambda transactions: tries.execute(transactions.database))
+        letter = await shop.send()
+    assert list(letter.iter_attachments()) == []
+    assert "File: 图.png" in text_of(letter)
 
 
 async def test_only_the_closing_answer_can_be_rated(open_shop):

@@ -144,6 +144,9 @@ async def test_mail_server_is_entered_tested_and_held_after_a_restore(
     texts = {str(one["To"]): text_of(one) for one in server.mails}
     assert f"{here.url}/reset" in texts["anna@shop.example"]
     assert "It ships today" in texts["zoe@example.com"]
-    for one in server.mails:
+    mails = {str(one["To"]): one for one in server.mails}
+    letter = mails.pop("zoe@example.com")
+    assert letter["From"].addresses[0].display_name == "anna at Tent Shop"
+    for one in mails.values():
         assert one["From"].addresses[0].display_name == "Tent Shop"
         assert look["look.logo"] in text_of(one, "html")

@@ -6,6 +6,7 @@ name of the desk. A letter therefore has the customer's own words only for a ver
 
 from __future__ import annotations
 
+import contextlib
 import html
 import itertools
 from collections.abc import Iterator, Mapping, Sequence
@@ -25,7 +26,7 @@ from zmqchat.outbound.email_templates import (
 from zmqchat.outbound.text import inline
 from zmqchat.protocol import formatted_text
 from zmqchat.protocol.cases import Rating
-from zmqchat.protocol.client_events import Message
+from zmqchat.protocol.client_events import File, Message
 from zmqchat.protocol.names import one_line
 from zmqchat.protocol.text_direction import directed_text
 
@@ -105,11 +106,22 @@ def build_answer_email(
     mail.add_alternative(page, subtype="html")
     for file in (answer.file for answer in letter.answers if answer.file):
         if (content := letter.attachments.get(file.id)) is not None:
-            maintype, _, subtype = file.type.partition("/")
-            # Python would decode a name such as ``=?utf-8?q?=0A?=`` to a line break.
-            filename = one_line(file.name).replace("=?", "=_")
-            mail.add_attachment(content, maintype=maintype, subtype=subtype, filename=filename)
+            _attach(mail, file, content)
     return mail
+
+
+def _attach(mail: EmailMessage, file: File, content: bytes) -> None:
+    maintype, _, subtype = file.type.partition("/")
+    params = {}
+    if maintype == "message":  # RFC 2046 forbids base64 for this type
+        maintype, subtype = "application", "octet-stream"
+    elif maintype == "text":
+        with contextlib.suppress(UnicodeDecodeError):
+            content.decode()
+            params["charset"] = "utf-8"
+    # Python would decode a name such as ``=?utf-8?q?=0A?=`` to a line break.
+    filename = one_line(file.name).replace("=?", "=_")
+    mail.add_attachment(content, maintype, subtype, filename=filename, params=params)
 
 
 class _Writer:

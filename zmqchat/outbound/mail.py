@@ -57,6 +57,8 @@ RECEIVER = answer_mails.RECEIVER
 OPEN_LINK_LIFETIME_S = 7 * 24 * 3600
 UNSUBSCRIBE_LINK_LIFETIME_S = 365 * 24 * 3600
 MAX_QUESTIONS = 5  # quoted in a letter
+# A server may refuse a large e-mail with a temporary error, or by closing the connection.
+MAX_TRIES_WITH_FILES = 3
 _SENDING = (MailStatus.READY, MailStatus.BAD_ADDRESS, MailStatus.FAILING)
 
 
@@ -224,7 +226,7 @@ class Mailer:
             await self._record(unread, DeliveryState.FAILED, FailureReason.NO_SUCH_ADDRESS)
             return await self._drop(customer, "the e-mail address is not valid")
 
-        may_attach, has_attached = True, False
+        may_attach, has_attached = backlog.events[0].tries < MAX_TRIES_WITH_FILES, False
 
         async def build() -> OutgoingMail:
             nonlocal unread, has_attached
