@@ -88,6 +88,14 @@ async def test_export_contains_the_content_of_own_files_only(db: TempDatabase) -
     assert b"".join(base64.b64decode(part["base64"]) for part in parts) == 2 * CHUNK
 
 
+async def test_export_omits_the_content_of_files_that_an_agent_has_not_sent(db):
+    async with opened(db) as store:
+        await store_draft(store, draft("u1", "hello"))
+        await upload(store, "u1", "anna")
+    for name in ("u1", "anna"):
+        assert [one["kind"] for one in exported(db, name) if "file" in one["kind"]] == ["file"]
+
+
 async def test_large_export_is_complete_and_ordered(db: TempDatabase) -> None:
     async with opened(db) as store:
         sent = [send(store, draft("u1", f"text {n}")) for n in range(1203)]

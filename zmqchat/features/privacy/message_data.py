@@ -138,6 +138,8 @@ def _export_files(database: Database, name: str) -> Iterator[Record]:
             "createTime": iso_time(row.created_at),
             "message": None if row.message is None else format_id(row.message),
         }
+        if row.conversation != name or (row.message is None and row.uploader != name):
+            continue  # it is about another customer, or an agent has not sent it
         stored, number = StoredFile(row.id, row.to_file()), 0
         while chunk := files.read_chunk(database, stored, number):
             content = base64.b64encode(chunk).decode()
