@@ -132,9 +132,12 @@ def test_a_thumb_counts_after_send_and_the_conversation_stays_in_its_tab(windows
     is_accessible(page)
     page.get_by_role("button", name="Continue", exact=True).click()
     CustomerPage(page).sees("Where is my order?")
+    page.locator("#text").fill("My draft")
     page.reload()
     CustomerPage(page).sees("Where is my order?")
+    expect(page.locator("#text")).to_have_value("My draft")
     assert page.evaluate("localStorage.getItem('zmqchat-identity')") is None
+    assert "My draft" not in page.evaluate("JSON.stringify({...localStorage})")
     assert page.context.cookies() == []
 
 

@@ -9,7 +9,7 @@
  *   is sent. `replyTo` is the sequence number of the quoted message, whose text is not stored.
  */
 
-import { browserStorage } from "../ui/browser/storage.js";
+import { browserStorage, personalStorage } from "../ui/browser/storage.js";
 
 const MESSAGE_PREFIX = "zmqchat-draft/";
 export const NOTE_PREFIX = "zmqchat-note/";
@@ -106,7 +106,7 @@ export class Drafts {
   /** The conversations that have a draft. */
   get conversations() {
     flush();
-    return browserStorage.keys(this.#prefix).map((key) => key.slice(this.#prefix.length));
+    return personalStorage().keys(this.#prefix).map((key) => key.slice(this.#prefix.length));
   }
 
   get isEmpty() {
@@ -115,20 +115,20 @@ export class Drafts {
 
   clear() {
     for (const key of unsaved.keys()) if (key.startsWith(this.#prefix)) unsaved.delete(key);
-    browserStorage.removeAll(this.#prefix);
+    personalStorage().removeAll(this.#prefix);
   }
 }
 
 /** @param {string} key */
 function forget(key) {
   unsaved.delete(key);
-  browserStorage.set(key, "");
+  personalStorage().set(key, "");
 }
 
 function flush() {
   clearTimeout(flushTimer);
   for (const [key, draft] of unsaved) {
-    browserStorage.set(key, draft.text && JSON.stringify(draft));
+    personalStorage().set(key, draft.text && JSON.stringify(draft));
   }
   unsaved.clear();
 }
@@ -138,7 +138,7 @@ function flush() {
  * @returns {Draft}
  */
 function read(key) {
-  return unsaved.get(key) ?? parse(browserStorage.get(key)) ?? EMPTY;
+  return unsaved.get(key) ?? parse(personalStorage().get(key)) ?? EMPTY;
 }
 
 /**

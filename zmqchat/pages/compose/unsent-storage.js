@@ -19,7 +19,7 @@
  * @property {string} refusalText the error text that came with `refusal`
  */
 
-import { browserStorage, tabStorage } from "../ui/browser/storage.js";
+import { browserStorage, hasTabIdentity, tabStorage } from "../ui/browser/storage.js";
 
 const PREFIX = "zmqchat-unsent/";
 const STORAGES = [tabStorage, browserStorage];
@@ -45,8 +45,9 @@ export class UnsentStorage {
     const saved = JSON.stringify({ ...message, replyTo, formatted, refusal, refusalText });
     const isUploading = file !== null && file.id === "";
     const key = this.#prefix + clientId;
-    tabStorage.set(key, isUploading ? saved : "");
-    browserStorage.set(key, isUploading ? "" : saved);
+    const endsWithTab = isUploading || hasTabIdentity();
+    tabStorage.set(key, endsWithTab ? saved : "");
+    browserStorage.set(key, endsWithTab ? "" : saved);
   }
 
   /** @param {string} clientId */

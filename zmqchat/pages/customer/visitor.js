@@ -17,9 +17,8 @@
 import { storeAddressProof } from "../net/address-proof.js";
 import { Refused, rethrowUnexpected, Unreachable } from "../net/rest.js";
 import { metaContent } from "../ui/dom.js";
-import { browserStorage, tabStorage } from "../ui/browser/storage.js";
+import { browserStorage, hasTabIdentity, IDENTITY_KEY, personalStorage, tabStorage } from "../ui/browser/storage.js";
 
-const IDENTITY_KEY = "zmqchat-identity";
 const SIGNED_OUT_KEY = "zmqchat-identity-dropped"; // if set, the cookie is not restored
 const FRAMED_PATH = "/chat"; // the server validates the `site` parameter only on this page
 const RENEW_AFTER_MS = 30 * 24 * 3600 * 1000;
@@ -152,9 +151,7 @@ export class VisitorSignIn {
   }
 }
 
-const hasTabIdentity = () => tabStorage.get(IDENTITY_KEY) !== "";
 const usesCookie = () => !browserStorage.isDelegated && !hasTabIdentity();
-const identityStorage = () => (hasTabIdentity() ? tabStorage : browserStorage);
 
 /** @param {Identity | null} identity one for this tab only; null returns to that of the browser */
 export function storeTabIdentity(identity) {
@@ -167,7 +164,7 @@ export function storeTabIdentity(identity) {
  * @param {Identity} identity
  * @returns {StoredIdentity}
  */
-export function storeIdentity({ token, user, displayName, expiresAt }, storage = identityStorage()) {
+export function storeIdentity({ token, user, displayName, expiresAt }, storage = personalStorage()) {
   const now = Date.now();
   const renewAt = now + Math.min(RENEW_AFTER_MS, (expiresAt - now) / 2);
   const identity = { token, user, displayName, renewAt };
@@ -178,7 +175,7 @@ export function storeIdentity({ token, user, displayName, expiresAt }, storage =
 /** @returns {StoredIdentity | null} */
 export function loadIdentity() {
   try {
-    const { token, user, displayName, renewAt } = JSON.parse(identityStorage().get(IDENTITY_KEY));
+    const { token, user, displayName, renewAt } = JSON.parse(personalStorage().get(IDENTITY_KEY));
     const texts = [token, user, displayName];
     const isValid = texts.every((text) => typeof text === "string" && text !== "");
     return isValid && typeof renewAt === "number" ? { token, user, displayName, renewAt } : null;

@@ -5,13 +5,13 @@
  * It is never handed to a host page, whose storage the page behind the link cannot read.
  */
 
-import { originStorage } from "../ui/browser/storage.js";
+import { hasTabIdentity, originStorage } from "../ui/browser/storage.js";
 
 const PROOF_KEY = "zmqchat-address-proof";
 
 /** @param {string} proof "" deletes it */
 export function storeAddressProof(proof) {
-  originStorage.set(PROOF_KEY, proof);
+  if (!hasTabIdentity()) originStorage.set(PROOF_KEY, proof);
 }
 
 export function loadAddressProof() {
