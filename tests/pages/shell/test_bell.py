@@ -34,7 +34,7 @@ def test_assignment_and_mention_are_marked_until_opened(windows, staff):
     expect(desk.person("Mia Peak").locator(".name")).to_have_css("font-weight", "600")
     desk.filter_by("Status", "Done")
     expect(bell).to_have_accessible_name("For me: 2 new")  # the row is out of view
-    page.locator("#filter-clear").click()
+    desk.open_tab("Mine")
     expect(bell).to_have_accessible_name("For me: 1 new")
     with page.expect_response("**/api/notifications/read"):
         desk.select("Mia Peak")

@@ -58,7 +58,7 @@ export const inbox = new Inbox(api, roster, names, render, (removed) => removal.
 export const typingTracker = new TypingTracker(account?.user ?? desk, render);
 /** @type {CustomerDetails} */
 export const details = new CustomerDetails(api, render, () => chat.messages);
-export const delivery = new DeliveryStatus(api, renderWithThread);
+export const delivery = new DeliveryStatus(api, isReadOnly, renderWithThread);
 export const away =
   account && !isReadOnly ? new AwayStatus(api, account.user, true, { isPaused, setPause }) : null;
 export const attention = new AttentionReporter((event) => connection.send(event));
@@ -147,7 +147,7 @@ export const alerts = new MessageAlerts({
   isIncoming: (message) => message.sender !== desk && !isReadOnly && !roster.isDoneAfter(message),
   // Sound is for a desk that is out of sight: an agent who is working here sees the lists.
   isOpen: (conversation) =>
-    (conversation === chat.name && log.clientHeight > 0) || (lists.isVisible && isUserActive()),
+    (conversation === chat.name && log.clientHeight > 0) || (lists.isVisible && !lists.isFiltered && isUserActive()),
   getAuthor: ({ sender }) => team?.getName(names.get(sender)) ?? names.get(sender),
   onOpen: (name) => name && navigation.open(name), // a failed service has no conversation
   getUrl: deskPath,

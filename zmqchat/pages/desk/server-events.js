@@ -62,13 +62,13 @@ const handlers = {
     typingTracker.onMessage(data);
     alerts.onMessage(data);
     if (!ownMessages.isFromThisPage(data)) onOtherMessage(data, answersOpenChat);
-    if (data.sender === desk) reportErrors(delivery.onAnswer(data.conversation));
+    if (data.sender === desk) reportErrors(delivery.onAnswer(data.conversation, ownMessages.isFromThisPage(data)));
     catchUp([data.conversation]);
     render();
   },
   [KEY.EDIT]: ({ data }) => {
     for (const holder of [roster, answerGuard, mentions, search]) holder?.onEdit(data);
-    if (data.sender === desk) reportErrors(delivery.onAnswer(data.conversation));
+    if (data.sender === desk) reportErrors(delivery.onAnswer(data.conversation, ownMessages.isFromThisPage(data)));
     render();
   },
   [KEY.DELIVERY]: ({ data }) => {

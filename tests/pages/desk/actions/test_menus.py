@@ -32,7 +32,7 @@ def test_menu_works_by_keyboard(staff, windows):
         keys.press("Alt+x")
     assert request.value.post_data_json["act"] == "urgent"
     expect(page.get_by_role("menu")).to_have_count(0)
-    desk.act("Mark as not urgent")
+    desk.act("No longer urgent")
     expect(page.locator("#case-urgency")).to_be_empty()
 
 

@@ -46,7 +46,7 @@ def test_enter_after_a_name_changes_nothing(windows: Windows, staff: Staff) -> N
     wait_for(desk, 2, held)
     for key in ("ArrowDown", "Enter"):
         search.field.press(key)
-    expect(page.locator("#case-urgent")).to_have_attribute("title", "Mark as not urgent (Alt+X)")
+    expect(page.locator("#case-urgent")).to_have_attribute("title", "No longer urgent (Alt+X)")
     expect(desk.selected).to_have_text("Tomas")
     held[1].continue_()
 
@@ -76,11 +76,11 @@ def test_commands_act_on_the_open_conversation(windows: Windows, staff: Staff) -
     desk.wait_for_actions()
     search.find("mark as urgent")
     greta.request(f"/api/conversations/{cem.user}/case", {"act": "urgent"})
-    expect(page.locator("#case-urgent")).to_have_attribute("title", "Mark as not urgent (Alt+X)")
+    expect(page.locator("#case-urgent")).to_have_attribute("title", "No longer urgent (Alt+X)")
     search.field.press("Enter")  # must not reverse what the colleague did
     expect(search.field).to_be_hidden()
     search.find("urgent")
-    expect(search.selected).to_contain_text("Mark as not urgent")
+    expect(search.selected).to_contain_text("No longer urgent")
     search.open_first("snooze tomorrow")
     expect(page.locator("#case-result")).to_have_text("Snoozed: Cem")
 

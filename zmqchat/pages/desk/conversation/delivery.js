@@ -59,6 +59,7 @@ export function describeFailure(reason) {
 
 export class DeliveryStatus {
   #api;
+  #isReadOnly;
   #onLoaded;
   #line = byId("outlook", HTMLElement);
   /** @type {string | null} */
@@ -75,9 +76,11 @@ export class DeliveryStatus {
 
   /**
    * @param {import("../../net/api.js").Api} api
+   * @param {boolean} isReadOnly whether the agent is an auditor
    * @param {() => void} onLoaded
    */
-  constructor(api, onLoaded) {
+  constructor(api, isReadOnly, onLoaded) {
+    this.#isReadOnly = isReadOnly;
     this.#api = api;
     this.#onLoaded = onLoaded;
     byId("log", HTMLElement).addEventListener("click", ({ target }) => {
@@ -110,9 +113,12 @@ export class DeliveryStatus {
     if (conversation === this.#conversation) await this.#loader.request();
   }
 
-  /** @param {string} conversation one with a new or edited answer, which may await an e-mail */
-  async onAnswer(conversation) {
-    if (this.#atOnce.has(conversation)) await this.#sendNow(conversation, false);
+  /**
+   * @param {string} conversation one with a new or edited answer, which may await an e-mail
+   * @param {boolean} isOwn whether it was written on this page; a colleague expects the delay
+   */
+  async onAnswer(conversation, isOwn) {
+    if (isOwn && this.#atOnce.has(conversation)) await this.#sendNow(conversation, false);
     else if (!this.#isOnline) await this.reload(conversation);
   }
 
@@ -231,6 +237,7 @@ export class DeliveryStatus {
    * @returns {Receipt["remedy"]}
    */
   #findRemedy({ state, reason }) {
+    if (this.#isReadOnly) return undefined;
     if (reason === "no_such_address") {
       return { action: "change-address", label: t("delivery.change_address") };
     }

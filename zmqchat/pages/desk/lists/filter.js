@@ -1,6 +1,8 @@
 /**
- * The filter beside the tabs. It applies to every list, survives a reload, and is described in a
- * strip above the lists.
+ * The filter beside the tabs. It survives a reload, and is described in a strip above the lists.
+ *
+ * Team and label apply to every list. Status and assignee apply only to "All", and end when another
+ * tab is chosen, since they would hide the customers who are waiting.
  *
  * @typedef {import("./filter-rules.js").ListFilter} ListFilter
  *
@@ -26,11 +28,14 @@ export function activateFilter() {
     setFilter({});
     button.focus();
   });
+  byId("tabs", HTMLElement).addEventListener("change", () => {
+    const { status, assignee, ...rest } = lists.filter;
+    if (byId("all-panel", HTMLElement).hidden && (status ?? assignee) !== undefined) setFilter(rest);
+  });
   renderers.push(renderStrip);
   labels.watchers.add(dropDeletedLabel);
   search.setLabels({ list: () => labels.all, open: (id) => showFiltered({ label: String(id) }) });
-  if (linkedAssignee === null) setFilter(history.state?.filter ?? {});
-  else showFiltered({ assignee: linkedAssignee, status: "open" });
+  applyFilter(linkedAssignee === null ? (history.state?.filter ?? {}) : { assignee: linkedAssignee, status: "open" });
 }
 
 /** @param {ListFilter} filter shown in the "All" list */
@@ -38,6 +43,12 @@ export function showFiltered(filter) {
   search.close();
   byId("all-tab", HTMLElement).click();
   setFilter(filter);
+}
+
+/** @param {ListFilter} filter */
+function applyFilter(filter) {
+  if ((filter.status ?? filter.assignee) === undefined) setFilter(filter);
+  else showFiltered(filter);
 }
 
 /** @param {ListFilter} filter */
@@ -111,17 +122,14 @@ function makeField({ name, title, any, choices }) {
   select.selectedIndex = choices.findIndex(([value]) => value === lists.filter[name]) + 1;
   select.addEventListener("change", () => {
     const value = choices[select.selectedIndex - 1]?.[0];
-    const filter = { ...lists.filter, [name]: value };
-    // The other lists omit most snoozed and closed conversations, and those of colleagues.
-    if (value && (name === "status" || name === "assignee")) showFiltered(filter);
-    else setFilter(filter);
+    applyFilter({ ...lists.filter, [name]: value });
   });
   const label = Object.assign(make("label", "", title), { htmlFor: select.id });
   return make("div", "popover-field", label, select);
 }
 
 function renderStrip() {
-  const isSet = Object.values(lists.filter).some((value) => value !== undefined);
+  const isSet = lists.isFiltered;
   byId("filter-strip", HTMLElement).hidden = !isSet;
   button.classList.toggle("active", isSet);
   setText(byId("filter-text", HTMLElement), isSet ? listFields().flatMap(describe).join(" · ") : "");

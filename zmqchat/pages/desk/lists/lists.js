@@ -86,7 +86,11 @@ export class Lists {
     return this.#accountsByList[this.#currentList] ?? [];
   }
 
-  /** @param {ListFilter} filter applies to every list */
+  get isFiltered() {
+    return Object.values(this.filter).some((value) => value !== undefined);
+  }
+
+  /** @param {ListFilter} filter its status and assignee apply only to "all" */
   setFilter(filter) {
     this.filter = filter;
     this.reset();
@@ -114,7 +118,8 @@ export class Lists {
     };
     const unfiltered = this.#buildLists(this.#showsReserved ? [...waiting, ...others] : waiting);
     for (const list of LISTS) {
-      const shown = unfiltered[list].filter((name) => matchesFilter(this.filter, this.#getCase(name)));
+      const filter = list === "all" ? this.filter : { team: this.filter.team, label: this.filter.label };
+      const shown = unfiltered[list].filter((name) => matchesFilter(filter, this.#getCase(name)));
       this.#accountsByList[list] = shown;
       if (list === this.#currentList) this.#overdue = findOverdue(shown, this.#getCase, serverNow());
       const hasMore = inbox.isLoaded && inbox.hasMore && list === "all";
