@@ -93,6 +93,17 @@ async def test_a_bad_rating_follows_the_customers_changes(db):
         assert await listed(store, "ben") == []
 
 
+async def test_a_good_rating_is_listed_only_with_a_comment(db):
+    async with shop(db) as store:
+        await store.write(cases.act, "zoe", Close(BEN))
+        _, entry = await store.write(cases.rate, "zoe", Rating.GOOD, "")
+        assert await listed(store, "ben") == []
+        for comment in ("Make it 24 roses!", "No, 36."):
+            await store.write(cases.rate, "zoe", Rating.GOOD, comment)
+            assert await listed(store, "ben") == [("comment", comment, False)]
+            await store.write(bell.mark_read, "ben", [entry.id])
+
+
 async def test_a_reminder_appears_when_its_snooze_ends(db):
     async with shop(db) as store:
         await store.write(cases.act, "zoe", Snooze(BEN, await store.time_ms() + 10**8, "Call back"))

@@ -267,6 +267,7 @@ function makeText(item) {
 /** @param {BellItem} item */
 function makeIcon({ kind, author, authorName, picture }) {
   if (kind === "rating") return make("span", "bell-symbol", icon("unhappy"));
+  if (kind === "comment") return make("span", "bell-symbol", icon("thumb"));
   if (author === "") return make("span", "bell-symbol", icon("bell"));
   const avatar = makeAvatar();
   updateAvatar(avatar, { account: author, displayName: authorName, picture });
@@ -277,6 +278,7 @@ function makeIcon({ kind, author, authorName, picture }) {
 export function describeBellItem({ kind, author, authorName, customerName, team, reason }) {
   const keys = /** @type {const} */ ({
     assigned: author ? "desk.assigned" : "desk.auto_assigned",
+    comment: "bell.comment",
     mention: team ? "bell.team_mention" : "desk.mentioned",
     note: reason === "not_sent" ? "bell.not_sent" : "bell.note_about",
     rating: "bell.rating",

@@ -150,7 +150,8 @@ def _rated(case: CaseState, event: events.Rated, _now_ms: int) -> Change:
         raise Refused(ErrorCode.FORBIDDEN, "the conversation is not done")
     agent = event.answered_by
     entry = NewEntry(event.rating, event.by, agent, event.comment, replaces=event.replaces)
-    recipients = [agent or event.closed_by] if event.rating is Rating.BAD else []
+    needs_reading = event.rating is Rating.BAD or bool(event.comment)
+    recipients = [agent or event.closed_by] if needs_reading else []
     return Change(case, entry, _notify(recipients, NotificationKind.RATING))
 
 

@@ -1,4 +1,4 @@
-"""In-app notifications (the bell): assignments, mentions, notes, bad ratings, reminders.
+"""In-app notifications (the bell): assignments, mentions, notes, ratings, reminders.
 
 A notification refers to a *case entry* (an action, a note or a rating), whose id is in the column
 ``about``. The entry's text is not copied, so deleting the entry also removes the notification.
@@ -13,7 +13,7 @@ from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
 import msgspec
-from peewee import JOIN, fn
+from peewee import JOIN, Case, fn
 
 from zmqchat.protocol.cases import (
     ASSIGNMENT_ACTIONS,
@@ -60,6 +60,7 @@ MAX_UNREAD = 100  # listed at a time; older notifications appear once these are 
 MAX_READ_ITEMS = 30
 MAX_QUOTED_CHARS = 200
 
+_RATINGS = frozenset(Rating)
 _IS_UNREAD = NotificationTable.read_at.is_null()
 
 UnreadState = frozenset[tuple[int, int]]  # the entry id and time of each unread notification
@@ -69,7 +70,7 @@ class BellItem(msgspec.Struct, rename="camel"):
     """A notification for an agent."""
 
     entry: int  # the id of its case entry
-    kind: str  # assigned, mention, note, rating, snooze or service
+    kind: str  # assigned, mention, note, rating (bad), comment (good rating), snooze or service
     conversation: str
     customer_name: str
     author: str  # an account; "" for automatic changes
@@ -93,7 +94,7 @@ def on_entry(
     elif entry.kind in ASSIGNMENT_ACTIONS:
         superseded = tasks if entry.author else tasks[:1]  # a timer does not cancel a reminder
         _delete(database, _matches_kinds(conversation_id, *superseded) & _IS_UNREAD)
-    elif entry.kind == Rating.BAD and _mark_rating_unread(database, now_ms, conversation_id, entry):
+    elif entry.kind in _RATINGS and _mark_rating_unread(database, now_ms, conversation_id, entry):
         return
     for agent, kind, team in notices:
         if _receives_notifications(database, agent):
@@ -188,7 +189,8 @@ def _select(*columns: Any) -> Any:
         .join(ConversationTable)
         .join(entry, on=(entry.id == table.about) & (entry.conversation == table.conversation))
         .where(table.kind.in_([kind.value for kind in KINDS]))
-        .where(entry.kind != str(Rating.GOOD))  # hides bad ratings that were changed to good
+        # Hides ratings that were changed to good, unless they have a comment.
+        .where((entry.kind != str(Rating.GOOD)) | (entry.msg != ""))
     )
 
 
@@ -236,7 +238,8 @@ def _quoted_text() -> Any:
 
 def _list_matching(database: Database, viewer: Viewer, where: Any, limit: int) -> list[BellItem]:
     table, entry = NotificationTable, CaseEntryTable
-    columns = (ConversationTable.customer, entry.id, table.kind, table.text, _quoted_text())
+    listed_kind = Case(None, [(entry.kind == str(Rating.GOOD), "comment")], table.kind)
+    columns = (ConversationTable.customer, entry.id, listed_kind, table.text, _quoted_text())
     authorship = (entry.author, entry.agent, UserTable.picture)
     entry_reason = fn.COALESCE(entry.reason, entry.added_reason)
     query = (
