@@ -17,6 +17,7 @@ from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
 from zmqchat.outbound import gate, mail
 from zmqchat.outbound.results import Verdict
+from zmqchat.protocol.server_events import PublicProfile
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Close
@@ -42,14 +43,15 @@ class Shop:
         saved = await self.post(f"/api/customers/{self.user}", body, person or self.ann)
         return data_of(saved).get("addressProof", "")
 
-    async def answer(self, text="On its way", file=None):
-        answer = draft(self.user, text, agent="anna")
+    async def answer(self, text="On its way", file=None, agent="anna"):
+        answer = draft(self.user, text, agent=agent)
         await store_draft(self.store, with_file(answer, file) if file else answer)
 
-    async def send(self):
+    async def send(self, public_profiles=None):
         """Send the queued answers, and return the e-mail."""
         node = self.here.node
         post = mailer(node, [node.services.clock.now_ms()], mail_settings(self.server))
+        post._settings.teams.public_profiles = public_profiles or {}
         backlog = await read_backlog(node, self.user)
         while (outcome := await post.send(backlog)).verdict is Verdict.SKIPPED:
             backlog = backlog._replace(events=backlog.events[outcome.events :])
@@ -85,6 +87,17 @@ def open_shop(tmp_path, monkeypatch):
     with SmtpServer(tmp_path) as server:
         monkeypatch.setenv("SSL_CERT_FILE", str(server.certificate))
         yield opened
+
+
+async def test_a_letter_names_an_agent_as_the_chat_does(open_shop):
+    async with open_shop() as shop:
+        await shop.answer("Hello!\n\nOn its way", agent="Anna Reid")
+        letter = await shop.send({"Anna Reid": PublicProfile("Anna", None)})
+    html = letter.get_body(("html",)).get_content()
+    assert "Anna at " in letter["From"]
+    assert "On its way\n\nAnna\n" in text_of(letter)
+    assert "Reid" not in html
+    assert "<br><br>" not in html
 
 
 async def test_files_are_attached_while_they_fit(open_shop, monkeypatch):
@@ -151,7 +164,7 @@ async def test_an_address_is_verified_in_the_browser_that_entered_it(open_shop):
     async with open_shop() as shop:
         await shop.answer()
         letter = await shop.send()
-        assert "tent" not in text_of(letter) + text_of(letter, "html")
+        assert not re.search(r"\btent", text_of(letter) + text_of(letter, "html"))
         assert "Not you?" in text_of(letter)
         elsewhere = await shop.open(letter)
         assert await shop.enter("ann@straße.de", elsewhere) == ""  # it was there already

@@ -39,13 +39,14 @@ MAX_ATTACHED_BYTES = 7_000_000
 _HTML = """\
 <!doctype html>
 <html lang="{language}" dir="{direction}">
+<head><meta name="viewport" content="width=device-width,initial-scale=1"></head>
 <body>
 <div dir="{direction}" style="max-width:640px;font:16px/1.55 system-ui,sans-serif;\
 overflow-wrap:break-word">
 {blocks}
 </div></body></html>
 """
-_BLOCK = '<div style="margin:0 0 14px;{style}">{markup}</div>'
+_BLOCK = '<div style="margin:0 0 12px;{style}">{markup}</div>'
 _LINK = '<a href="{url}" style="{style}">{text}</a>'
 _THUMB_STYLE = (
     "display:inline-block;margin-top:6px;padding:9px 16px;border:1px solid #838896;"
@@ -144,7 +145,7 @@ class _Writer:
         yield _Block("--", _RULE)
         if letter.asks_for_rating:
             yield self._thumbs()
-        yield self._footer()
+        yield from self._footer()
         if letter.is_verified and letter.questions:
             yield self._questions()
 
@@ -154,13 +155,16 @@ class _Writer:
             plain = directed_text(formatted_text.to_text(text))
             yield _paragraph([_Block(plain, formatted_text.to_html(text))])
         elif text:
-            yield _paragraph([_Block(directed_text(text), lines_to_html(text))])
+            parts = map(lines_to_html, text.split("\n\n"))
+            yield _paragraph(
+                [_Block(directed_text(text), formatted_text.PARAGRAPH_GAP.join(parts))]
+            )
         if (file := answer.file) is None:
             return
         name = inline(file.name, t.direction)
         if file.id not in self._letter.attachments:
             yield _paragraph([self._link(t("answer_mail.file", name=name), self._links.open)])
-        elif not text:
+        else:
             yield _paragraph([self._line(name)])
 
     def _signature(self, answer: Message, *, is_last: bool) -> Iterator[_Block]:
@@ -185,13 +189,14 @@ class _Writer:
     def _rating_url(self, rating: Rating) -> str:
         return f"{self._links.open}&rating={rating}&seq={self._letter.answers[-1].seq}"
 
-    def _footer(self) -> _Block:
+    def _footer(self) -> Iterator[_Block]:
         t, links = self._t, self._links
         chat = [self._line(t("answer_mail.note")), self._link(t("answer_mail.open"), links.open)]
         stop = [self._link(t("mail.stop"), links.unsubscribe, "color:inherit")]
         if not self._letter.is_verified:
             stop.insert(0, self._line(t("answer_mail.why")))
-        return _paragraph([_join(chat, " ", " "), _join(stop, " ", " ")], _SMALL_STYLE)
+        yield _paragraph([_join(chat, " ", " ")])
+        yield _paragraph([_join(stop, " ", " ")], _SMALL_STYLE)
 
     def _questions(self) -> _Block:
         side = "right" if self._t.direction == "rtl" else "left"

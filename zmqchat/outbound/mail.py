@@ -310,11 +310,8 @@ class Mailer:
     async def _read_letter(
         self, unread: Sequence[webhooks.Event], attachments: dict[str, bytes], *, is_verified: bool
     ) -> Letter:
-        customer, desk = unread[0].conversation, self._settings.config.support.account
-        answers = [
-            replace(answer, agent=None) if answer.agent == desk else answer  # it names no person
-            for answer in _answers_of(unread)
-        ]
+        customer = unread[0].conversation
+        answers = [replace(one, agent=self._public_name(one.agent)) for one in _answers_of(unread)]
         earlier = await self._store.read(
             conversations.read_page, customer, before=answers[0].seq, limit=MAX_QUESTIONS
         )
@@ -322,6 +319,13 @@ class Mailer:
         questions = [question for question in own if not question.withdrawn][::-1]
         is_closing = await self._store.read(cases.awaits_rating, customer, answers[-1].seq)
         return Letter(answers, attachments, is_verified, questions, is_closing)
+
+    def _public_name(self, agent: str | None) -> str | None:
+        """Return the name that the chat shows to customers; the desk's own names no person."""
+        if agent is None or agent == self._settings.config.support.account:
+            return None
+        profile = self._settings.teams.public_profiles.get(agent)
+        return profile.first_name if profile else agent
 
     def _build(self, first: webhooks.Event, letter: Letter, to: str, visit: Visit) -> OutgoingMail:
         customer = first.conversation

@@ -171,6 +171,10 @@ def _span_to_text(span: Span) -> str:
     return span.text if target in ("", span.text) else f"{span.text} ({target})"
 
 
+# An empty line in an e-mail. Some mail clients ignore the height of an empty element.
+PARAGRAPH_GAP = '<div style="font-size:12px;line-height:12px"><br></div>'
+
+
 def to_html(text: str) -> str:
     """Render a formatted text as HTML for e-mails, which have no style sheet."""
     return "".join(_blocks_to_html(parse(text)))
@@ -182,7 +186,8 @@ def _blocks_to_html(lines: list[Line]) -> Iterator[str]:
             code = html.escape("\n".join(line.spans[0].text for line in group))
             yield f'<pre dir="ltr" style="margin:4px 0;white-space:pre-wrap">{code}</pre>'
         elif kind == "text":
-            yield from (f'<div dir="auto">{_line_to_html(line)}</div>' for line in group)
+            for markup in map(_line_to_html, group):
+                yield PARAGRAPH_GAP if markup == "<br>" else f'<div dir="auto">{markup}</div>'
         else:
             tag = "ul" if kind == "bullet" else "ol"
             yield f'<{tag} dir="auto" style="margin:4px 0;padding:0 28px">'
