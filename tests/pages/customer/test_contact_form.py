@@ -138,6 +138,7 @@ def test_without_mail_no_address_is_asked_but_one_can_be_given(windows, staff):
     page.keyboard.press("Enter")
     expect(page.locator("#reach-saved")).to_have_text("Your address ida@mail.example is saved.")
     expect(page.locator("#who")).to_contain_text("Visitor")
+    expect(page.locator("#who")).to_be_hidden()
 
 
 def test_the_menu_changes_the_name_and_the_address(windows: Windows, mailing_staff: Staff) -> None:

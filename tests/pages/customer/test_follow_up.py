@@ -13,6 +13,7 @@ from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.pages import CustomerPage
 from tests.support.browser.staff import Staff
 from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import wait_until
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -84,6 +85,7 @@ def test_a_closed_shop_asks_for_the_address_and_says_what_it_stored(windows, sho
         expect(tab.card).to_contain_text("We will write to jane@mial.example")
         expect(tab.address).to_be_hidden()
     expect(page.get_by_text("You can close this window now.")).to_be_visible()
+    expect(visitor.notice).to_be_focused()
     is_accessible(page)
 
     page.reload()
@@ -116,8 +118,32 @@ def test_text_in_the_wrong_field_is_not_lost(windows, shop):
     expect(visitor.card).to_contain_text("We will write to ida@mail.example")
 
 
+def test_a_typed_address_is_saved_without_a_confirmation(windows, shop):
+    visitor = ask(windows, shop, "closed")
+    visitor.address.fill("ida@mail.example")
+    visitor.box.click()
+    expect(visitor.card).to_contain_text("We will write to ida@mail.example")
+    expect(visitor.box).to_be_focused()
+
+    other_tab = Visitor(visitor.page.context.new_page())
+    other_tab.page.goto(visitor.page.url)
+    other_tab.press("Change")
+    other_tab.address.fill("ida@work.example")
+    other_tab.page.goto("about:blank")
+    agent, path = (
+        shop.peer(windows, shop.hire("Cleo")),
+        f"/api/customers/{visitor.identity['user']}",
+    )
+    wait_until(
+        lambda: "ida@work.example" in str(agent.request(path)),
+        "the address",
+        state=lambda: agent.request(path),
+    )
+
+
 def test_no_thanks_is_remembered_and_can_be_undone(windows, shop):
     visitor = ask(windows, shop, "closed")
+    visitor.address.fill("not@wanted.example")
     visitor.press("No, thanks")
     expect(visitor.notice).to_contain_text(IN_CHAT)
     visitor.page.reload()
@@ -153,4 +179,6 @@ def test_an_open_shop_asks_after_a_wait_and_interrupts_no_typing(windows, shop):
     page.reload()  # sets the page's clock by the node's again
     expect(page.locator("#availability")).to_have_text("We're here")
     visitor.say("In blue?")
-    expect(visitor.bubble("In blue?")).to_contain_text("will go to half@mail.example")
+    expect(visitor.bubble("In blue?")).to_contain_text(
+        "if you leave, we answer to half@mail.example"
+    )

@@ -30,6 +30,8 @@ def test_a_rating_comment_survives_a_lost_connection(windows: Windows, staff: St
     expect(customer.page.get_by_text("Thank you!", exact=True)).to_be_visible()
     assert good.bounding_box() == place  # it does not move away under the pointer
     line = customer.page.get_by_role("textbox", name="Anything to add?")
+    expect(line).not_to_be_focused()
+    expect(customer.box).to_be_visible()
 
     def comment(text: str, reconnect: Callable[[], None]) -> None:
         line.fill(text)

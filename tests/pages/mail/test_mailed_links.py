@@ -146,8 +146,11 @@ def test_an_expired_link_leads_to_the_chat(windows, staff):
     page = windows.page(rating_link(staff, "v-0123456789abcdef", exp=1))
     page.get_by_role("button", name="Send").click()
     expect(page.get_by_role("heading", name="This link has expired")).to_be_focused()
-    page.get_by_role("button", name="Continue in the chat").click()
+    page.get_by_role("button", name="Start a new conversation").click()
     expect(CustomerPage(page).box).to_be_visible()
+    page.goto(rating_link(staff, "v-0123456789abcdef").partition("&")[0][:-5])  # cut off
+    expect(page.get_by_role("heading", name="or is incomplete")).to_be_visible()
+    expect(page.get_by_role("button", name="Continue in the chat")).to_be_visible()
 
 
 def test_the_browser_that_entered_an_address_verifies_it(windows, mailing_staff):

@@ -53,7 +53,6 @@ def test_rating_reaches_the_desk_and_the_statistics(windows: Windows, staff: Sta
     is_accessible(customer.page)
     customer.page.get_by_role("button", name="Good", exact=True).click()
     expect(line).to_have_value("quick & kind")
-    customer.page.get_by_role("button", name="Skip the comment").click()
     customer.say("and where are the pegs?")
     expect(customer.page.locator("#rating")).to_be_hidden()
 

@@ -62,7 +62,7 @@ def test_customer_taps_a_question_sees_the_agent_and_rates(windows, own_shop):
     agent.mark_done(widget.user, "It ships today.")
     frame.get_by_role("button", name="Not good").click()
     expect(frame.get_by_text("What went wrong?")).to_be_visible()
-    expect(widget.box).to_be_hidden()
-    frame.get_by_role("button", name="Skip the comment").click()
+    widget.box.click()  # the message field stays, and closes the empty comment
+    expect(frame.locator("#rating-line")).to_be_hidden()
     expect(frame.get_by_text("Thank you!", exact=True)).to_be_visible()
     expect(widget.box).to_have_value("a draft")

@@ -91,11 +91,29 @@ export class AddressForm {
     }
     if (WITHOUT_END.test(email)) return this.#reject(t("address.incomplete"));
     if (!COMPLETE.test(email)) return this.#reject(t("refused.bad_argument.email"));
+    await this.#store(email, (reason) => this.#reject(reason));
+  }
+
+  /** Save a complete address that the customer has typed but not confirmed. The focus stays. */
+  async saveTyped() {
+    const email = this.#field.value.trim().normalize("NFKC");
+    if (!this.hasInput || !COMPLETE.test(email) || this.#form.hasAttribute("aria-busy")) return;
+    await this.#store(email, (reason) => {
+      this.#showError(reason);
+      this.#onResized();
+    });
+  }
+
+  /**
+   * @param {string} email
+   * @param {(reason: string) => void} onFailed
+   */
+  async #store(email, onFailed) {
     this.#form.setAttribute("aria-busy", "true");
     try {
       await this.#save(email);
     } catch (error) {
-      this.#reject(describeError(error));
+      onFailed(describeError(error));
     } finally {
       this.#form.removeAttribute("aria-busy");
     }

@@ -22,7 +22,7 @@ const ASKED_EMAIL = "email"; // the same, but while no agent was available
 const COMPLETED = "completed"; // the required form was filled in
 const EXPANDED_CLASS = "opened"; // without this class, small screens show a single line
 const ADDRESS = /^\s*[^\s@]+@[^\s@]+\.[^\s@]+\s*$/;
-const GENERATED_NAME = /\p{Nd}{6}/u; // "Visitor 123456", in any language
+export const GENERATED_NAME = /\p{Nd}{6}/u; // "Visitor 123456", in any language
 
 /** Reset the form's state for the next user of this browser. */
 export function resetContactForm() {

@@ -11,7 +11,7 @@ import { addReceipts } from "../chat/bubble.js";
 import { byId, metaContent, setText } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
 import { clearLocalData } from "../compose/clear-local-data.js";
-import { ContactForm, resetContactForm } from "./contact-form.js";
+import { ContactForm, GENERATED_NAME, resetContactForm } from "./contact-form.js";
 import { FollowUp, resetFollowUp } from "./follow-up.js";
 import { OpenModeSignIn } from "./open-mode.js";
 import { MessageAlerts } from "../chat/notices.js";
@@ -149,7 +149,7 @@ async function resumeChat(person) {
 function startChat({ user, displayName }, chosenName = "") {
   form.hidden = true;
   // The contact form's element ids start with "reach".
-  const visibleIds = ["you", "download", "forget", "chat", "reach-open"];
+  const visibleIds = ["download", "forget", "chat", "reach-open"];
   for (const id of visibleIds) byId(id, HTMLElement).hidden = false;
   showName(displayName);
   /** @type {ContactForm} */
@@ -272,6 +272,7 @@ function startChat({ user, displayName }, chosenName = "") {
   /** @param {string} name */
   function showName(name) {
     setText(byId("who", HTMLElement), name);
+    byId("you", HTMLElement).hidden = usesAccounts && GENERATED_NAME.test(name);
     names.update({ [user]: name });
   }
 

@@ -75,7 +75,15 @@ export class FollowUp {
     onSingleClick("address-change", () => this.#edit());
     onSingleClick("address-name", () => contactForm.open(true));
     new ResizeObserver(() => this.#form.keepInView()).observe(this.#log);
-    document.addEventListener("visibilitychange", () => isPageVisible() && this.refresh());
+    // Not within the message: "No, thanks" takes the focus before it is clicked.
+    this.#root.addEventListener("focusout", ({ relatedTarget }) => {
+      if (!this.#root.contains(/** @type {Node | null} */ (relatedTarget))) this.#form.saveTyped();
+    });
+    addEventListener("pagehide", () => this.#form.saveTyped());
+    document.addEventListener("visibilitychange", () => {
+      if (isPageVisible()) this.refresh();
+      else this.#form.saveTyped();
+    });
     addEventListener("storage", ({ key }) => {
       if (key === DECLINED_KEY || key === SAVED_KEY) this.refresh();
     });
@@ -85,7 +93,7 @@ export class FollowUp {
   get note() {
     const { email } = this.#contact;
     const isCurrent = this.#promisedSeq === this.#options.chat.messages.at(-1)?.seq;
-    return isCurrent && email && !this.#isShown ? t("contact.saved_email", { email }) : "";
+    return isCurrent && email && !this.#isShown ? t("address.if_you_leave", { email }) : "";
   }
 
   /** Call this before each render of the conversation. */
@@ -146,6 +154,7 @@ export class FollowUp {
     const isAsking = this.#form.isOpen;
     if (!isOnlyAddress(text)) {
       if (isAsking && !this.#form.hasInput && lastAddress(text)) this.#form.fill(lastAddress(text));
+      this.#form.saveTyped(); // a tap on Send may leave the focus in the field
     } else if (this.#mayAsk && text.trim() !== this.#contact.email) {
       this.#form.fill(text.trim());
       if (isAsking) this.#form.submit();
@@ -268,7 +277,7 @@ export class FollowUp {
     for (const [id, isShown] of Object.entries(parts)) byId(id, HTMLElement).hidden = !isShown;
     if (isAsking && !this.#form.isOpen && !this.#isEditing) this.#startAsking();
     this.#form.toggle(isAsking);
-    if (hadFocus && !isAsking) this.#recoverFocus();
+    if (hadFocus && !isAsking) this.#recoverFocus(isThanked);
   }
 
   #startAsking() {
@@ -283,11 +292,15 @@ export class FollowUp {
     }, FOCUS_DELAY_MS);
   }
 
-  /** Move the focus if its element was hidden, without opening an on-screen keyboard. */
-  #recoverFocus() {
+  /**
+   * Move the focus if its element was hidden, without opening an on-screen keyboard.
+   * @param {boolean} isFinished whether the customer has been invited to leave
+   */
+  #recoverFocus(isFinished) {
     const focused = document.activeElement;
     if (focused !== document.body && !focused?.closest("[hidden]")) return;
-    if (hasTouchKeyboard()) (this.#isShown ? this.#root : this.#log).focus({ preventScroll: true });
+    const place = this.#isShown ? this.#root : this.#log;
+    if (isFinished || hasTouchKeyboard()) place.focus({ preventScroll: true });
     else this.#options.chat.composer.focus();
   }
 }

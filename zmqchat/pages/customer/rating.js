@@ -48,9 +48,9 @@ export class RatingForm {
       this.#isCommenting = false;
       if (this.#rating) this.#sendRating(this.#rating);
     });
-    byId("rating-cancel", HTMLButtonElement).addEventListener("click", () => {
-      this.#isCommenting = false;
-      this.#input.value = this.#savedComment;
+    byId("text", HTMLElement).addEventListener("focus", () => {
+      if (!this.#isCommenting) return;
+      this.#isCommenting = this.#input.value !== this.#savedComment;
       this.#render();
     });
     byId("rating-skip", HTMLButtonElement).addEventListener("click", () => {
@@ -113,19 +113,17 @@ export class RatingForm {
   }
 
   /**
-   * Show or hide the comment field. The field is as tall as the composer, so the buttons do not
-   * move.
+   * Show or hide the comment field. It opens above the buttons, so that they do not move, and
+   * takes the focus only if it asks what went wrong.
    * @param {boolean} isShown
    */
   #toggleComment(isShown) {
     const hadFocus = this.#comment.contains(document.activeElement);
     const isOpenedByClick =
       isShown && this.#comment.hidden && this.#form.contains(document.activeElement);
-    const { height } = byId("composer", HTMLElement).getBoundingClientRect();
-    if (height > 0) this.#comment.style.setProperty("--composer-height", `${height}px`);
     this.#comment.hidden = !isShown;
     this.#form.classList.toggle("commenting", isShown);
-    if (isOpenedByClick && !hasTouchKeyboard()) this.#input.focus();
+    if (isOpenedByClick && this.#rating === "bad" && !hasTouchKeyboard()) this.#input.focus();
     if (hadFocus && !isShown) byId(hasTouchKeyboard() ? "log" : "text", HTMLElement).focus();
   }
 }

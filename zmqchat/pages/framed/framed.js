@@ -18,7 +18,7 @@ import { setFrameVisible } from "../ui/browser/visibility.js";
 import { browserStorage, tabStorage } from "../ui/browser/storage.js";
 
 const TOUCH_QUERY = "(pointer: coarse)"; // matches devices with an on-screen keyboard
-const FIELD_IDS = ["text", "rating-line", "name", "reach-name", "reach-email"];
+const FIELD_IDS = ["text", "name", "reach-name", "reach-email"];
 // While one of these overlays is open, Escape closes the overlay instead of the chat.
 const OVERLAY_SELECTOR =
   "dialog[open], [aria-expanded='true'], :focus-within > .reply-bar:not([hidden])";

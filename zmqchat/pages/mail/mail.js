@@ -20,6 +20,8 @@ import { byId, metaContent } from "../ui/dom.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { t } from "../ui/i18n.js";
 
+const COMPLETE_TOKEN = /^[\w-]+\.[\w-]+\.[\w-]{43}/; // a JSON Web Token with an HS256 signature
+
 const link = new URLSearchParams(location.hash.slice(1));
 const isForAgent = link.has("stop-alerts");
 const mail = link.get("open");
@@ -54,9 +56,9 @@ byId("result-chat", HTMLElement).addEventListener("click", () => {
   location.assign(isOnSite ? website.href : `/${location.search}`);
 });
 
-const step = ["open", "stop", "stop-alerts"].find((name) => link.get(name));
+const step = ["open", "stop", "stop-alerts"].find((name) => COMPLETE_TOKEN.test(link.get(name) ?? ""));
 if (!step) showResult("mail.unusable", "chat");
-else if (step === "open" && (rating === "good" || rating === "bad")) {
+else if (step === "open" && link.get("seq") && (rating === "good" || rating === "bad")) {
   choose(rating);
   showStep("rate");
 } else showStep(step);
@@ -130,6 +132,8 @@ function showResult(text, next) {
   title.textContent = t(text);
   byId("result-open", HTMLElement).hidden = next !== "open";
   byId("result-chat", HTMLElement).hidden = next !== "chat" || isForAgent;
+  const hasConversation = isOnSite || (text === "mail.unusable" && loadIdentity() !== null);
+  byId("result-chat", HTMLElement).textContent = t(hasConversation ? "mail.to_chat" : "mail.new_chat");
   showStep("result");
   title.focus();
 }

@@ -115,7 +115,8 @@ export class Api {
    */
   async updateCustomer(user, body) {
     const path = `/api/customers/${encodeURIComponent(user)}`;
-    const { data } = await this.#request({ path, body: "email" in body ? { ...body, prove: true } : body });
+    const request = "email" in body ? { body: { ...body, prove: true }, keepalive: true } : { body };
+    const { data } = await this.#request({ path, ...request });
     if (data.addressProof) storeAddressProof(data.addressProof);
     return data;
   }

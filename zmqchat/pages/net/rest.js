@@ -14,6 +14,7 @@
  * @property {string} path
  * @property {Record<string, string | number | undefined>} [query]
  * @property {object} [body] if present, the request is a POST
+ * @property {boolean} [keepalive] whether the request continues after the page has closed
  * @property {number} [timeoutMs]
  * @property {string} [timeoutCode] if set, a timeout throws `Refused` with this code. This prevents
  *   a retry on another node, which would only add to the database load.
@@ -105,11 +106,11 @@ export function checkResponse(node, status, result, headers) {
  * @returns {Promise<[Response, any]>} the response and its parsed body
  */
 async function fetchJson(url, request, { credentials, headers }) {
-  const { body, timeoutMs = RESPONSE_TIMEOUT_MS, timeoutCode } = request;
+  const { body, keepalive, timeoutMs = RESPONSE_TIMEOUT_MS, timeoutCode } = request;
   const controller = new AbortController();
   const timer = setTimeout(() => controller.abort(), timeoutMs);
   /** @type {RequestInit} */
-  const options = { credentials, headers, cache: "no-store", signal: controller.signal };
+  const options = { credentials, headers, keepalive, cache: "no-store", signal: controller.signal };
   if (body !== undefined) {
     options.method = "POST";
     options.body = JSON.stringify(body);

@@ -34,7 +34,7 @@ def test_the_desk_follows_an_answer(windows, mail_server, start_cluster, tmp_pat
     expect(outlook).to_contain_text("has left. Goes by e-mail if unread for")
     expect(receipt).to_contain_text("e-mail follows at")
     mail_server.refusal_of_recipient = "552 5.2.2 full"
-    outlook.get_by_role("button", name="E-mail it now").click()
+    outlook.get_by_role("button", name="Skip the wait").click()
     expect(receipt).to_contain_text(re.compile("Could not be delivered: .?mailbox full"))
     mail_server.refusal_of_recipient = ""
     desk.bubble("On its way").get_by_role("button", name="Try again").click()
