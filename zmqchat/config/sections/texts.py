@@ -71,6 +71,7 @@ RETIRED_KEYS = frozenset(
         "pages.desk",
         "pages.teams",
         "pages.website",
+        "rating.skip",
         "refused.reply_languages",
         "roles.organise",
         "routing.back",

@@ -58,7 +58,7 @@ export class Mentions {
 
   /** @returns {BellItem[]} oldest first; excludes ratings and failed services, which need no reply */
   get unread() {
-    return this.#bell.unread.filter(({ kind }) => kind !== "rating" && kind !== "service").reverse();
+    return this.#bell.unread.filter(({ kind }) => !["rating", "comment", "service"].includes(kind)).reverse();
   }
 
   reload() {
