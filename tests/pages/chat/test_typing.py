@@ -75,6 +75,11 @@ def test_typing_expires_unless_refreshed(windows: Windows, urls: list[str]) -> N
     wait_for(desk, 1, render)
     desk.page.clock.run_for(FORGOTTEN_MS - 1000)
     expect(line).to_have_text("Eve is writing an answer too")
+    desk.box.fill("Me too")
+    desk.box.press("Enter")
+    expect(desk.page.locator("#answered-first")).to_contain_text("Eve is writing an answer too")
+    desk.box.press("Enter")
+    expect(desk.box).to_have_value("")
     desk.page.clock.run_for(2000)
     expect(line).to_have_text("")
 

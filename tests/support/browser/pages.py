@@ -239,8 +239,7 @@ class DeskPage(ChatPage):
     def assign(self, name: str) -> None:
         """Assign the open conversation to a colleague or a team."""
         self.act("Assign to…")
-        option = self.page.get_by_role("dialog").get_by_role("option", name=name)
-        option.get_by_text("Assign", exact=True).click()
+        self.page.get_by_role("dialog").get_by_role("option", name=name).click()
 
     def return_to(self, name: str) -> None:
         """Open a customer again after Done, Snooze or Assign, which move on to the next one."""

@@ -13,6 +13,7 @@
  * @property {string} key
  * @property {"act" | "note" | "greeting" | "topic"} kind The kind "act" is a status line, such as
  *   "Ann took this conversation". The kind "topic" is the divider before a customer's new question.
+ * @property {string} [author] shown before the title
  * @property {string} title "" for none
  * @property {string} text
  * @property {Date} date the time that determines the row's position

@@ -4,6 +4,7 @@
  * @typedef {import("../net/protocol.js").Account} Account
  */
 
+import { staffName } from "./staff-name.js";
 import { watchSignOut } from "./agent.js";
 import { Standby } from "./standby.js";
 import { hasLeadAccess } from "../net/account.js";
@@ -58,8 +59,8 @@ export function showForRole(account) {
 /** @param {Pick<Account, "user" | "displayName" | "picture">} account */
 export function showAccount({ user, displayName, picture }) {
   const avatar = makeAvatar();
-  updateAvatar(avatar, { account: user, displayName, picture });
+  updateAvatar(avatar, { account: user, displayName: staffName(displayName), picture });
   byId("settings-button", HTMLElement).replaceChildren(avatar);
-  byId("agent", HTMLElement).textContent = displayName;
+  byId("agent", HTMLElement).textContent = staffName(displayName);
   byId("account-menu", HTMLElement).hidden = false;
 }

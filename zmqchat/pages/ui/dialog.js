@@ -18,20 +18,22 @@ export async function openDialog(dialog) {
 /**
  * Ask for confirmation. Browsers block the native `confirm()` in cross-origin frames.
  * @param {string} text
- * @param {{yes: string, no: string, isDestructive?: boolean}} answers button labels
+ * @param {{yes: string, no: string, title?: string, isDestructive?: boolean}} options button
+ *   labels, and a heading
  * @returns {Promise<boolean>} whether the user confirmed; Escape cancels
  */
-export async function confirmDialog(text, { yes, no, isDestructive = false }) {
+export async function confirmDialog(text, { yes, no, title = "", isDestructive = false }) {
   const confirm = makeButton(yes, "yes", isDestructive ? "destructive" : "");
   const form = make(
     "form",
     "question",
+    title && make("h2", "", title),
     make("p", "", text),
-    make("div", "answers", makeButton(no, "no", "light"), confirm),
+    make("div", "answers", makeButton(no, "no", "quiet"), confirm),
   );
   form.method = "dialog";
   const dialog = make("dialog", "", form);
-  dialog.setAttribute("aria-label", text);
+  dialog.setAttribute("aria-label", `${title} ${text}`.trim());
   return (await openDialog(dialog)) === "yes";
 }
 

@@ -8,7 +8,6 @@
  * @property {string} [group] a heading; consecutive options with the same one are grouped
  * @property {string} [detail]
  * @property {Node} [icon]
- * @property {string} [action] a button label; if set, only a click on the button picks the option
  */
 
 import { make } from "./dom.js";
@@ -26,7 +25,6 @@ export class Listbox {
   #control;
   #onPick;
   #onSelect;
-  #onClickSelect;
 
   /**
    * @param {object} options
@@ -36,15 +34,12 @@ export class Listbox {
    *   list
    * @param {(option: T, event: Event) => void} options.onPick
    * @param {(option: T | null) => void} [options.onSelect]
-   * @param {() => void} [options.onClickSelect] called when a click selects an option but does not
-   *   pick it
    */
-  constructor({ id, label, control, onPick, onSelect, onClickSelect }) {
+  constructor({ id, label, control, onPick, onSelect }) {
     const { element } = this;
     this.#control = control ?? element;
     this.#onPick = onPick;
     this.#onSelect = onSelect;
-    this.#onClickSelect = onClickSelect;
     element.id = id;
     element.tabIndex = control ? -1 : 0;
     element.setAttribute("role", "listbox");
@@ -95,13 +90,9 @@ export class Listbox {
     const row = make("div", "listbox-option", option.icon ?? "", label, detail);
     row.id = `${this.element.id}-${index}`;
     row.setAttribute("role", "option");
-    // ARIA forbids a real button inside an option. Keyboard users press Enter instead.
-    const action = option.action ? row.appendChild(make("span", "listbox-action", option.action)) : null;
-    action?.setAttribute("aria-hidden", "true");
     row.addEventListener("click", (event) => {
       this.#select(index);
-      if (action === null || event.target === action) this.#onPick(option, event);
-      else this.#onClickSelect?.();
+      this.#onPick(option, event);
     });
     return row;
   }

@@ -73,14 +73,15 @@ export class Popover {
     addEventListener("resize", this.#position);
   }
 
-  /** Align with the anchor, on the side that has more room. */
+  /** Align with the anchor, and extend towards the sides that have more room. */
   #position = () => {
     const { style, dataset, offsetWidth } = this.element;
     const { top, bottom, left, right, width } = this.#anchor.getBoundingClientRect();
     const isAbove = top > innerHeight - bottom;
     const maxX = innerWidth - offsetWidth;
     const start = isRightToLeft() ? document.documentElement.clientWidth - right : left;
-    const x = width === 0 ? maxX / 2 : Math.min(start, maxX - MARGIN_PX);
+    const aligned = start > innerWidth / 2 ? start + width - offsetWidth : start;
+    const x = width === 0 ? maxX / 2 : Math.min(aligned, maxX - MARGIN_PX);
     dataset.side = isAbove ? "above" : "below";
     style.setProperty("--popover-x", `${Math.max(x, MARGIN_PX)}px`);
     style.setProperty("--popover-y", `${(isAbove ? innerHeight - top : bottom) + MARGIN_PX}px`);

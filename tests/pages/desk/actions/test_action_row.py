@@ -129,7 +129,7 @@ def test_ten_common_actions_take_two_keys_or_clicks(windows, staff, queue, event
         option = f"dialog [role=option]:has-text('{colleague}')"
         expect(page.locator(option)).to_be_visible()
         hands.type(colleague)
-        hands.use("Enter", f"{option} .listbox-action")
+        hands.use("Enter", option)
         is_ready(desk, "Cem")
     ada.say("and where is the invoice?")
     expect(page.locator("#waiting-panel .person", has_text="the invoice")).to_be_visible()

@@ -36,12 +36,14 @@ def test_snooze_and_assign_panels_validate_input_and_add_notes(staff, windows):
 
     desk.act("Assign to…")
     panel.get_by_role("combobox").fill("no such name")
+    panel.get_by_label("Add a note").fill("needs")
     expect(panel.get_by_role("button", name="Assign")).to_be_disabled()
-    expect(panel.get_by_text("ask the carrier")).to_be_in_viewport()  # the latest note
+    panel.get_by_label("Add a note").fill("")
     keys.press("Escape")
     expect(panel).to_have_count(0)
 
     desk.act("Assign to…")
+    expect(panel.get_by_role("option", name="First admin")).to_have_count(1)
     panel.get_by_role("combobox").fill("quin")
     expect(panel.get_by_role("option", name="Joaquin")).to_be_visible()
     expect(panel.get_by_role("option", selected=True)).to_contain_text("0 open, 0 waiting")
@@ -55,6 +57,33 @@ def test_snooze_and_assign_panels_validate_input_and_add_notes(staff, windows):
     keys.press("Alt+r")
     expect(desk.log).to_contain_text("Pavel gave this conversation back")
     expect(page.locator("#case-whose")).to_be_empty()
+
+
+def test_actions_say_what_they_changed_and_what_a_colleague_did(staff, windows):
+    windows.expect_outage()  # one request is refused
+    customer = windows.peers.customer(staff.urls[0], "Ulla", "Is it waterproof?")
+    vera, will = (staff.desk(windows, staff.hire(name)) for name in ("Vera", "Will"))
+    for desk in (vera, will):
+        desk.select("Ulla")
+    result = vera.page.locator("#case-result")
+    vera.say("It is.")
+    will.sees("It is.")
+
+    vera.act("Mark as urgent")
+    expect(result).to_have_text("Urgent, and back in Waiting: Ulla")
+    expect(will.page.locator("#answered-earlier")).to_contain_text("Vera has already answered")
+
+    vera.act("Unassign")
+    expect(result).to_have_text("Unassigned: Ulla")
+    vera.page.keyboard.press("Alt+r")
+    expect(vera.page.locator("#case-assign-text")).to_have_text("You")
+
+    vera.act("Snooze")
+    vera.page.get_by_role("dialog").get_by_role("combobox").wait_for()
+    path = f"/api/conversations/{customer.user}/case"
+    staff.peer(windows, staff.hire("Xaver")).request(path, {"act": "done"})
+    vera.page.get_by_role("option", name="In 2 hours").click()
+    expect(vera.page.get_by_role("dialog").get_by_role("alert")).to_contain_text("marked as done")
 
 
 def test_typing_continues_at_the_caret_after_a_panel_closes(staff, windows):

@@ -41,7 +41,7 @@ def identify_with_site_data() -> str:
         "fields": {"Plan": "pro", "Orders": 3},
     }
     signed["token"] = jwt.encode(claims, SECRET, algorithm="HS256")
-    signed |= {"fields": {"Cart": "2 tents"}}
+    signed |= {"fields": {"Cart": "2 tents", "Voucher": "SPRING"}}
     return f'zmqchat("identify", {json.dumps(signed)})'
 
 
@@ -70,15 +70,13 @@ def test_panel_shows_visit_details_and_site_data(windows: Windows, shop: Shop) -
     expect(desk.detail("Looking at")).to_have_text("Tents")
 
     expect(desk.selected).to_have_text("Zoé")
-    desk.page.get_by_text("Details from the site").click()
-    proven, said = [
-        desk.page.locator("#customer-details h3", has_text=title).locator("+ dl")
-        for title in ("Confirmed by the site", "not confirmed")
-    ]
-    expect(proven).to_contain_text("pro")
     expect(desk.page.locator("#customer-email")).to_have_text("zoe@example.comVerified")
-    expect(said).to_have_text("Cart2 tents")
-    expect(proven).not_to_contain_text("tents")
+    expect(desk.detail("Plan")).to_have_text("pro")
+    expect(desk.detail("Cart")).to_have_text("2 tentsnot confirmed")
+    expect(desk.detail("Cart")).to_be_visible()
+    expect(desk.detail("Voucher")).to_be_hidden()
+    desk.page.get_by_text("More details").click()
+    expect(desk.detail("Voucher")).to_be_visible()
 
 
 def test_visit_details_can_be_disabled(windows, start_cluster):
@@ -106,7 +104,7 @@ def test_a_spammer_is_blocked(windows: Windows, staff: Staff) -> None:
     desk.page.set_viewport_size({"width": 1280, "height": 2000})  # others wait, too
     desk.select("Spam")
     in_panel(desk, "Actions for this customer").click()
-    desk.page.get_by_role("menuitem", name="Block this customer").click()
+    desk.page.get_by_role("menuitem", name="Block…").click()
     desk.page.get_by_role("dialog").get_by_role("button", name="Block").click()
     expect(desk.page.locator("#customer-blocked")).to_have_text("Blocked: can't write to you")
     expect(desk.page.get_by_role("log")).to_contain_text("Anna blocked this customer")
@@ -173,7 +171,7 @@ def test_admin_downloads_and_erases_a_customer(windows: Windows, start_cluster) 
     assert b"forget me" in download.value.path().read_bytes()
     in_panel(desk, "Actions for this customer").click()
     page.get_by_role("menuitem", name="Erase this customer").click()
-    expect(page.get_by_role("dialog")).to_contain_text("messages (1), files (0)")
+    expect(page.get_by_role("dialog")).to_contain_text("1 message, 0 files")
     expect(page.get_by_role("button", name="Cancel")).to_be_focused()
     is_accessible(page)
     page.get_by_role("button", name="Erase for good").click()

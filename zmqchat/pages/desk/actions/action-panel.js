@@ -7,17 +7,18 @@
  * @typedef {(fields: ActionFields) => Promise<unknown>} SubmitAction throws if the request fails
  */
 
-import { describeError } from "../../net/failures.js";
 import { make, setText } from "../../ui/dom.js";
 import { hasTouchKeyboard } from "../../ui/enter-key.js";
 import { watchComposition } from "../../ui/ime.js";
 import { Popover } from "../../ui/popover.js";
 import { showError } from "../../ui/toasts.js";
+import { describeActionError } from "./action-result.js";
 import { panelDrafts } from "./panel-drafts.js";
 
 /** @template Fields */
 export class ActionPanel {
   button = make("button");
+  hint = make("span");
   #errorLabel = make("p", "problem");
   #popover;
   #getFields;
@@ -33,24 +34,24 @@ export class ActionPanel {
    * @param {HTMLElement} options.anchor
    * @param {HTMLElement[]} options.content
    * @param {HTMLElement} options.focus
-   * @param {string} options.hint
-   * @param {import("../../chat/timeline.js").ExtraRow[]} [options.entries] the notes and actions,
-   *   passed if the agent needs to read the notes while the panel is open
+   * @param {string} [options.hint]
    * @param {() => Fields | null} options.getFields returns null if the input is incomplete
    * @param {(fields: Fields) => Promise<unknown>} options.submit throws if the request fails
    */
-  constructor({ content, hint, entries, getFields, submit, ...options }) {
+  constructor({ content, hint = "", getFields, submit, ...options }) {
     this.#getFields = getFields;
     this.#submit = submit;
     this.#errorLabel.setAttribute("role", "alert");
-    const footer = make("div", "popover-foot", make("span", "", hint), this.button);
+    Object.assign(this.hint, { id: `${options.id}-hint`, textContent: hint });
+    const footer = make("div", "popover-foot", this.hint, this.button);
     this.#popover = new Popover({
       ...options,
-      content: [...quoteLatestNote(entries), ...content, this.#errorLabel, footer],
+      content: [...content, this.#errorLabel, footer],
       focus: hasTouchKeyboard() ? undefined : options.focus, // a keyboard would cover the options
     });
     const { element } = this.#popover;
     element.classList.add("action-panel");
+    element.setAttribute("aria-describedby", this.hint.id);
     this.button.addEventListener("click", () => this.send());
     const isComposing = watchComposition(element);
     element.addEventListener("keydown", (event) => {
@@ -91,24 +92,11 @@ export class ActionPanel {
       delete this.#drafts[this.#popover.element.id];
       this.#popover.close();
     } catch (error) {
-      this.showError(describeError(error));
+      this.showError(describeActionError(error));
     } finally {
       this.#isSending = false;
     }
   }
-}
-
-/**
- * Repeat the latest note inside the panel, because the panel covers the conversation.
- * @param {import("../../chat/timeline.js").ExtraRow[]} [entries]
- */
-function quoteLatestNote(entries = []) {
-  const notes = entries.filter(({ kind }) => kind === "note").slice(-1);
-  return notes.map(({ title, text }) => {
-    const quote = make("p", "latest-note", make("strong", "", title), make("bdi", "", text));
-    quote.tabIndex = 0; // allows keyboard scrolling
-    return quote;
-  });
 }
 
 /**

@@ -1,10 +1,13 @@
 /** Confirms the latest action in a toast. The menu offers "Undo" until the next action. */
 
+import { describeError } from "../../net/failures.js";
+import { Refused } from "../../net/rest.js";
 import { byId, make } from "../../ui/dom.js";
 import { showToast } from "../../ui/toasts.js";
 import { t } from "../../ui/i18n.js";
 
 const DURATION_MS = 8000;
+const sheet = matchMedia("(max-width: 640px) and (pointer: coarse)"); // as in menu.css
 
 let shownFor = ""; // the conversation that the result names
 
@@ -31,8 +34,11 @@ export function showResult(conversation, text, undo) {
   if (undo === null) return;
   const menuItem = byId("case-undo", HTMLElement);
   menuItem.hidden = false;
+  // The other items must not move: a sheet grows upwards, and a menu downwards.
+  if (sheet.matches) menuItem.parentElement?.prepend(menuItem);
+  else menuItem.parentElement?.append(menuItem);
   byId("case-undo-text", HTMLElement).textContent = t("case.undo_result", { text });
-  const button = make("button", "quiet", t("case.undo"));
+  const button = make("button", "quiet", t("case.undo"), menuItem.querySelector(".keys")?.cloneNode(true) ?? "");
   button.title = menuItem.title;
   button.tabIndex = -1; // toasts are hidden from screen readers
   button.onclick = menuItem.onclick = () => {
@@ -42,4 +48,10 @@ export function showResult(conversation, text, undo) {
     undo();
   };
   toast.append(button);
+}
+
+/** @param {unknown} error the error of a failed action */
+export function describeActionError(error) {
+  const isDone = error instanceof Refused && error.message.includes("cannot snooze a case that is done");
+  return isDone ? t("snooze.is_done") : describeError(error);
 }

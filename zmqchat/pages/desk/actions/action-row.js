@@ -5,11 +5,21 @@
  * hides a button for lack of space, a menu shows its stand-in, an item with `data-for`.
  */
 
+import { staffName } from "../../shell/staff-name.js";
 import { updateAvatar } from "../../ui/avatar.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { Menu } from "../../ui/menu.js";
-import { assign, changeCase, markDone, sendAndDone, sendAndSnooze, snooze } from "./case-actions.js";
+import {
+  assign,
+  changeCase,
+  markDone,
+  markUrgent,
+  sendAndDone,
+  sendAndSnooze,
+  snooze,
+  unassign,
+} from "./case-actions.js";
 import {
   actionPause,
   answerGuard,
@@ -17,8 +27,10 @@ import {
   currentCase,
   isReadOnly,
   renderers,
+  roster,
   search,
   team,
+  typingTracker,
 } from "../components.js";
 import { InternalTextGuard } from "../writing/internal-text.js";
 import { ScheduledList } from "../writing/scheduled-list.js";
@@ -50,9 +62,11 @@ export function activateActionRow() {
     shownCase?.snoozed ? changeCase("unsnooze") : snooze(anchorFor(snoozeButton)),
   );
   onClick(done, () => (shownCase?.status === "done" ? changeCase("reopen") : markDone()));
-  onClick(take, () => changeCase(team?.isMine(shownCase) ? "give_back" : "take"));
+  onClick(take, () => (team?.isMine(shownCase) ? unassign() : changeCase("take")));
   onClick(wait, () => changeCase("wait"));
-  onClick(urgent, () => changeCase(shownCase?.urgent ? "not_urgent" : "urgent"));
+  onClick(urgent, () => (shownCase?.urgent ? changeCase("not_urgent") : markUrgent()));
+  onClick(button("mention-next"), () => button("case-next").click());
+  renderers.push(showEarlierAnswer);
   makeMenu(button("tools-more"), "tools-menu");
   activateSendMenu();
   watchComposer();
@@ -95,7 +109,8 @@ function watchComposer() {
   chat.composer.hooks = {
     maySend: () => {
       if (actionPause.blocksSending) return false;
-      const isAllowed = internalText.maySend() && answerGuard.maySend(chat.name);
+      const colleague = typingTracker.get(chat.name).find(({ user, typing }) => typing && user !== chat.name);
+      const isAllowed = internalText.maySend() && answerGuard.maySend(chat.name, colleague?.displayName);
       if (isAllowed) search.close(); // search results would hide the queue
       return isAllowed;
     },
@@ -107,6 +122,15 @@ function watchComposer() {
       if (isCleared) answerGuard.reset(chat.name);
     },
   };
+}
+
+/** An urgent conversation waits even if it has an answer, so a second agent might repeat that. */
+function showEarlierAnswer() {
+  const current = currentCase();
+  const newest = current?.urgent && current.waitingSince ? roster.summary(chat.name ?? "").newest : null;
+  const author = newest && !newest.withdrawn && team?.others.find(({ displayName }) => displayName === newest.agent);
+  const text = author ? t("composer.urgent_answered", { name: staffName(author.displayName) }) : "";
+  setText(byId("answered-earlier", HTMLElement), text);
 }
 
 /** @param {import("../../net/protocol.js").Case | null} current */
@@ -143,7 +167,7 @@ function showAssignee(current) {
   const name = team?.isMine(current) ? t("message.you") : (team?.assigneeName(current) ?? "");
   const avatar = byId("case-avatar", HTMLElement);
   avatar.hidden = !person;
-  if (person) updateAvatar(avatar, { ...person, account: person.user });
+  if (person) updateAvatar(avatar, { ...person, account: person.user, displayName: staffName(person.displayName) });
   assignButton.setAttribute("aria-label", [name, t("case.assign")].filter(Boolean).join(", "));
   return name;
 }

@@ -11,11 +11,10 @@ import { t } from "../../ui/i18n.js";
 import { rethrowUnexpected } from "../../net/rest.js";
 import { makeAvatar, updateAvatar } from "../../ui/avatar.js";
 import { icon, make, setText } from "../../ui/dom.js";
-import { hasTouchKeyboard } from "../../ui/enter-key.js";
 import { Listbox } from "../../ui/listbox.js";
 import { fold, makeMatcher } from "../../ui/search-text.js";
-import { ActionPanel, makeField } from "./action-panel.js";
-import { entries } from "../components.js";
+import { staffName } from "../../shell/staff-name.js";
+import { ActionPanel } from "./action-panel.js";
 
 /**
  * @param {object} options
@@ -31,7 +30,8 @@ export function openAssignPanel(options) {
   const { anchor, api, team, directory, conversation, assignee, submit } = options;
   const [search, note, empty] = [make("input"), make("textarea"), make("p", "empty")];
   Object.assign(search, { placeholder: t("assign.search"), autocomplete: "off" });
-  Object.assign(note, { rows: 1, placeholder: t("assign.note_hint") });
+  Object.assign(note, { rows: 1, placeholder: t("assign.note") });
+  note.setAttribute("aria-label", t("assign.note"));
   search.setAttribute("aria-label", t("assign.search"));
   empty.setAttribute("role", "status");
   /** @type {Listbox<Recipient>} */
@@ -40,7 +40,6 @@ export function openAssignPanel(options) {
     label: "assign.recipients",
     control: search,
     onPick: () => panel.send(),
-    onClickSelect: () => hasTouchKeyboard() || note.focus(),
     onSelect: (recipient) => {
       panel.button.disabled = recipient === null;
       const name = recipient?.team === "" ? "" : recipient?.label;
@@ -48,15 +47,13 @@ export function openAssignPanel(options) {
       setText(empty, recipient ? "" : t("assign.no_match"));
     },
   });
-  const noteField = makeField(t("assign.note"), note);
+  const noteField = make("div", "popover-field", note);
   const panel = new ActionPanel({
     id: "assign-panel",
     title: t("case.assign"),
     anchor,
     content: [make("div", "popover-field", search), list.element, empty, noteField],
     focus: search,
-    entries: entries.extraRows,
-    hint: t("assign.hint"),
     getFields: () => {
       const { selected } = list;
       return selected && { act: "give", to: selected.to, team: selected.team, msg: note.value };
@@ -64,6 +61,10 @@ export function openAssignPanel(options) {
     submit,
   });
   panel.bindDraft(conversation, note);
+  // A click on a name assigns at once. After a note, the button says who would get it.
+  const showButton = () => (panel.button.hidden = note.value === "");
+  note.addEventListener("input", showButton);
+  showButton();
 
   /** @type {import("../../net/protocol.js").AgentWorkload[]} */
   let workload = [];
@@ -75,7 +76,6 @@ export function openAssignPanel(options) {
     const colleagues = team.others.filter(({ user }) => active.size === 0 || active.has(user));
     const all = listRecipients(colleagues, directory?.all ?? [], workload);
     for (const recipient of all) {
-      recipient.action = t("assign.submit");
       if (recipient.to === assignee) recipient.detail = t("assign.current");
     }
     const hits = all.filter(({ label }) => matches(label));
@@ -122,10 +122,11 @@ function listRecipients(colleagues, teams, workload) {
   /** @param {Colleague} colleague */
   const toRecipient = ({ user, displayName, picture, here }) => {
     const [avatar, load] = [makeAvatar(), workload.find((agent) => agent.user === user)];
-    updateAvatar(avatar, { account: user, displayName, picture });
+    const label = staffName(displayName);
+    updateAvatar(avatar, { account: user, displayName: label, picture });
     const group = t(here ? "assign.available" : "assign.away");
     const detail = load && t("assign.workload", { open: load.open, waiting: load.waiting });
-    return { key: `agent ${user}`, to: user, label: displayName, group, detail, icon: avatar };
+    return { key: `agent ${user}`, to: user, label, group, detail, icon: avatar };
   };
   const noTeam = teams.length > 0 ? [{ id: "", name: t("case.no_team"), members: [] }] : [];
   const teamOptions = [...teams, ...noTeam].map(({ id, name, members }) => {

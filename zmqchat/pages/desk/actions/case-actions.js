@@ -10,14 +10,13 @@
  */
 
 import { api, names, observers } from "../../chat/session.js";
-import { describeError } from "../../net/failures.js";
 import { KEY } from "../../net/protocol.js";
 import { rethrowUnexpected } from "../../net/rest.js";
 import { serverNow } from "../../ui/browser/clock.js";
-import { byId } from "../../ui/dom.js";
+import { byId, setText } from "../../ui/dom.js";
 import { showError } from "../../ui/toasts.js";
 import { t } from "../../ui/i18n.js";
-import { showResult } from "./action-result.js";
+import { describeActionError, showResult } from "./action-result.js";
 import {
   actionPause,
   answerGuard,
@@ -59,6 +58,38 @@ export function changeCase(act) {
   // These turn their button into one that closes the case.
   if (act === "reopen" || act === "wait") actionPause.start();
   return showFailure(caseRequests.send(snapshot(), { act }));
+}
+
+export function unassign() {
+  const target = snapshot();
+  const undo = () => caseRequests.send({ ...target, seen: null }, { act: "take" });
+  return sendAndConfirm(target, "give_back", "case.result_unassigned", undo);
+}
+
+/** Mark the case as urgent. This also queues a customer who is not waiting, which the toast says. */
+export function markUrgent() {
+  const [target, before] = [snapshot(), currentCase()];
+  if (!before || before.waitingSince) return changeCase("urgent");
+  const undo = async () => {
+    await caseRequests.send(target, { act: "not_urgent" });
+    await restore(target, before);
+  };
+  // No action takes an open conversation out of the queue again.
+  const canUndo = before.status === "done" || before.snoozed;
+  return sendAndConfirm(target, "urgent", "case.result_urgent", canUndo ? undo : null);
+}
+
+/**
+ * @param {CaseSnapshot} target
+ * @param {string} act
+ * @param {import("../../ui/i18n.js").Key} result
+ * @param {(() => Promise<void>) | null} undo
+ */
+function sendAndConfirm(target, act, result, undo) {
+  const { conversation } = target;
+  const text = t(result, { customer: names.get(conversation) });
+  const confirm = () => showResult(conversation, text, undo && (() => showFailure(undo())));
+  return showFailure(caseRequests.send(target, { act }).then(confirm));
 }
 
 /** Close the case again, because the customer's last message was only a thank-you. */
@@ -195,9 +226,9 @@ function snoozeOptions(anchor, conversation) {
   return { anchor, conversation, customerName: names.get(conversation), currentReminder };
 }
 
-/** @param {{showError: (text: string) => void}} panel */
+/** @param {{hint: HTMLElement}} panel */
 function warnIfDraft(panel) {
-  if (chat.composer.hasContent) panel.showError(t("composer.unsent"));
+  if (chat.composer.hasContent) setText(panel.hint, t("composer.unsent"));
 }
 
 /** Scroll to messages that have not been on the screen yet. Return whether there were any. */
@@ -335,6 +366,6 @@ async function showFailure(request) {
     await request;
   } catch (error) {
     rethrowUnexpected(error);
-    showError(describeError(error));
+    showError(describeActionError(error));
   }
 }

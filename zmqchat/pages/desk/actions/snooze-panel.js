@@ -3,8 +3,7 @@
 import { t } from "../../ui/i18n.js";
 import { serverDate } from "../../ui/browser/clock.js";
 import { icon, make, setText } from "../../ui/dom.js";
-import { ActionPanel, makeField } from "./action-panel.js";
-import { entries } from "../components.js";
+import { ActionPanel } from "./action-panel.js";
 import { lastSnoozes } from "./panel-drafts.js";
 import { TimePicker, timeOption } from "./time-picker.js";
 
@@ -25,7 +24,8 @@ export function openSnoozePanel(options) {
   // A snooze that ended early can be repeated with the same wake-up time.
   const interrupted = previous && previous.time > serverDate() ? previous : null;
   const reminder = make("input");
-  Object.assign(reminder, { maxLength: 200, autocomplete: "off" });
+  Object.assign(reminder, { maxLength: 200, autocomplete: "off", placeholder: t("snooze.reminder") });
+  reminder.setAttribute("aria-label", t("snooze.reminder"));
   const untilReply = { key: "reply", label: t("snooze.until_reply"), icon: icon("speech") };
   /** @type {TimePicker} */
   const picker = new TimePicker({
@@ -51,9 +51,8 @@ export function openSnoozePanel(options) {
     id: "snooze-panel",
     title,
     anchor,
-    content: [makeField(t("snooze.reminder"), reminder), picker.list.element, picker.dateField],
+    content: [make("div", "popover-field", reminder), picker.list.element, picker.dateField],
     focus: reminder,
-    entries: entries.extraRows,
     hint: t(isUnanswered ? "snooze.hint_waiting" : "snooze.hint", { name: customerName }),
     getFields,
     submit: async (fields) => {

@@ -3,36 +3,38 @@
 import { describeError } from "../../net/failures.js";
 import { Refused, rethrowUnexpected } from "../../net/rest.js";
 import { make, setText } from "../../ui/dom.js";
+import { hasTouchKeyboard } from "../../ui/enter-key.js";
 import { t } from "../../ui/i18n.js";
 import { watchComposition } from "../../ui/ime.js";
 import { showError } from "../../ui/toasts.js";
 
 /**
- * Show a form in place of a row. Enter saves, and Escape cancels.
+ * Show a form in place of a row. Enter saves, and Escape cancels; touch screens get buttons.
  * @param {object} options
  * @param {HTMLElement} options.row
  * @param {HTMLElement} options.button gets the focus afterwards
  * @param {string} options.label
- * @param {string} options.hint
+ * @param {string} options.hint the tooltip of the input
  * @param {Partial<HTMLInputElement>} options.properties those of the input, with its value
  * @param {boolean} [options.canRemove] adds a button that saves ""
  * @param {(value: string) => Promise<void>} options.save
  * @returns {() => void} closes the form
  */
 export function openField({ row, button, label, hint, properties, canRemove = false, save }) {
-  const input = Object.assign(make("input"), { autocomplete: "off", spellcheck: false }, properties);
+  const input = Object.assign(make("input"), { autocomplete: "off", spellcheck: false, title: hint }, properties);
   const original = input.value;
-  const help = Object.assign(make("small", "", hint), { id: `${row.id}-hint` });
   const problem = make("p", "problem");
   const [cancel, remove] = [t("message.cancel"), t("customer.remove_email")].map((text) =>
     Object.assign(make("button", "quiet", text), { type: "button" }),
   );
-  const buttons = make("div", "", make("button", "", t("edit.save")), cancel);
+  const buttons = hasTouchKeyboard()
+    ? make("div", "", make("button", "", t("edit.save")), cancel)
+    : make("div", "", make("small", "", t("customer.edit_keys")));
+  remove.classList.add("customer-remove");
   if (canRemove) buttons.append(remove);
-  const form = make("form", "customer-field", input, help, problem, buttons);
+  const form = make("form", "customer-field", input, problem, buttons);
   form.noValidate = true; // the node validates, and accepts more addresses than browsers do
   input.setAttribute("aria-label", label);
-  input.setAttribute("aria-describedby", help.id);
   problem.setAttribute("role", "alert");
 
   const isComposing = watchComposition(input);

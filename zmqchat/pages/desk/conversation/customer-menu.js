@@ -103,8 +103,12 @@ async function toggleBlock(customer, isBlocked) {
  */
 async function erase(customer, path, { messages, files }) {
   const name = names.get(customer);
-  const question = t("customer.erase_question", { name, messages, files });
-  const answers = { yes: t("customer.erase_yes"), no: t("message.cancel"), isDestructive: true };
+  const question = t("customer.erase_question", {
+    messages: t("customer.message_count", { count: messages }),
+    files: t("customer.file_count", { count: files }),
+  });
+  const title = t("customer.erase_title", { name });
+  const answers = { title, yes: t("customer.erase_yes"), no: t("message.cancel"), isDestructive: true };
   if (!(await confirmDialog(question, answers))) return;
   const progress = showToast(t("customer.erasing", { name }), "good", PROGRESS_TOAST_MS);
   try {

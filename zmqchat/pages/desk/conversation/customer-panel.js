@@ -1,9 +1,9 @@
 /**
- * The customer panel: name, addresses, three facts, and the data that the site sends. That data is
+ * The customer panel: name, addresses, a few facts, and the data that the site sends. That data is
  * either confirmed (the API field `proven`) or not (`said`).
  *
  * @typedef {import("./customer-details.js").Address} Address
- * @typedef {[string, string | Node]} Row label and value
+ * @typedef {[string, string | Node, string?]} Row label, value and remark
  */
 
 import { names } from "../../chat/session.js";
@@ -22,6 +22,8 @@ const UNVERIFIED = Object.freeze({
   site: "customer.from_site",
   page: "customer.from_site",
 });
+
+const SHOWN_FIELDS = 3; // of the site's data; the others are folded
 
 const element = (/** @type {string} */ name) => byId(`customer-${name}`, HTMLElement);
 /** @type {string | null} */
@@ -55,7 +57,6 @@ export function showCustomer(name, isOnline) {
   setText(element("blocked"), details.current?.blocked ? t("details.blocked") : "");
   showAddresses();
   showFacts(isOnline);
-  showSiteData();
 }
 
 function editName() {
@@ -112,27 +113,34 @@ function describeAddress({ address, source, verified }, isPreferred) {
 
 /** @param {boolean} isOnline */
 function showFacts(isOnline) {
-  const { title, address = "", timeZone = "" } = details.current?.visit ?? {};
-  const facts = makeSection("", [
+  const { visit, proven, said, siteName = "" } = details.current ?? {};
+  const { title, address = "", timeZone = "" } = visit ?? {};
+  const fields = [...fieldRows(proven?.fields, ""), ...fieldRows(said?.fields, t("details.unconfirmed"))];
+  const facts = makeList([
+    [t("details.site"), siteName],
     [t(isOnline ? "details.on_page" : "details.was_on_page"), pageLink(title || address, address)],
-    [t("details.language"), languageName(details.language)],
+    ...fields.slice(0, SHOWN_FIELDS),
+    [t("details.language"), languageName(withoutRegion(details.language))],
     [t("details.time"), formatLocalTime(timeZone)],
   ]);
   replaceIfChanged(element("facts"), facts);
+  const folded = fields.slice(SHOWN_FIELDS);
+  element("site").hidden = folded.length === 0;
+  replaceIfChanged(element("site-fields"), makeList(folded));
 }
 
-function showSiteData() {
-  const { proven, said, siteName = "" } = details.current ?? {};
-  const sections = [
-    ...makeSection(t("details.verified"), Object.entries(proven?.fields ?? {})),
-    ...makeSection(t("details.unverified"), Object.entries(said?.fields ?? {})),
-  ];
-  const title = siteName ? t("customer.site_data", { site: siteName }) : t("customer.site_data_unnamed");
-  element("site").hidden = sections.length === 0;
-  setText(element("site-name"), title);
-  replaceIfChanged(element("site-fields"), sections);
-  const onlyName = siteName && sections.length === 0;
-  replaceIfChanged(element("site-only"), onlyName ? makeSection("", [[t("details.site"), siteName]]) : []);
+/**
+ * @param {Record<string, string> | undefined} fields
+ * @param {string} remark
+ * @returns {Row[]}
+ */
+function fieldRows(fields, remark) {
+  return Object.entries(fields ?? {}).flatMap(([label, value]) => (value === "" ? [] : [[label, value, remark]]));
+}
+
+/** @param {string} tag a language tag. In Chinese, the region decides the script, and so stays. */
+function withoutRegion(tag) {
+  return tag.startsWith("zh") ? tag : tag.split("-")[0];
 }
 
 /**
@@ -146,18 +154,16 @@ function replaceIfChanged(container, nodes) {
   if (!isSame) container.replaceChildren(...nodes);
 }
 
-/**
- * @param {string} title "" for none
- * @param {Row[]} rows
- */
-function makeSection(title, rows) {
+/** @param {Row[]} rows */
+function makeList(rows) {
   const nonEmpty = rows.filter(([, value]) => value !== "");
   if (nonEmpty.length === 0) return [];
   const list = make("dl");
-  for (const [label, value] of nonEmpty) {
-    list.append(make("div", "", make("dt", "", label), make("dd", "", make("bdi", "", value))));
+  for (const [label, value, remark] of nonEmpty) {
+    const description = make("dd", "", make("bdi", "", value), remark ? make("small", "", remark) : "");
+    list.append(make("div", "", make("dt", "", label), description));
   }
-  return title ? [make("h3", "", title), list] : [list];
+  return [list];
 }
 
 /**

@@ -15,6 +15,7 @@
  * @property {(id: string) => string} team a function that returns a team's name
  */
 
+import { staffName } from "../../shell/staff-name.js";
 import { CoalescedLoad } from "../../net/coalesced-load.js";
 import { nullIfNotFound } from "../../net/rest.js";
 import { t } from "../../ui/i18n.js";
@@ -31,7 +32,7 @@ const LABELS = Object.freeze({
   unblock: (names) => t("entry.unblock", names),
   urgent: (names) => t("entry.urgent", names),
   not_urgent: (names) => t("entry.not_urgent", names),
-  note: (names) => t("entry.note", names),
+  note: () => t("entry.note_title"),
   good: (names) => t("entry.good", names),
   bad: (names) => t("entry.bad", names),
 });
@@ -67,7 +68,7 @@ function isNote({ kind, msg }) {
  * @param {NameLookup} getName
  */
 function entryText({ kind, agent, to, team, reason }, getName) {
-  const names = { agent, name: getName.agent(to ?? ""), team: team ? getName.team(team) : "" };
+  const names = { agent: staffName(agent), name: getName.agent(to ?? ""), team: team ? getName.team(team) : "" };
   if (reason && reason in REASON_LABELS) return t(REASON_LABELS[reason], names);
   if (reason && (kind === "give" || kind === "give_back")) {
     return t(to ? (AUTO_ASSIGN_LABELS[reason] ?? "entry.auto") : "entry.auto_released", names);
@@ -147,6 +148,7 @@ export class CaseEntries {
     const rows = this.#entries.map((entry) => ({
       key: `entry ${entry.id}`,
       kind: /** @type {"note" | "act"} */ (isNote(entry) ? "note" : "act"),
+      author: entry.kind === "note" && !REASON_LABELS[entry.reason ?? ""] ? staffName(entry.agent) : "",
       title: entryText(entry, this.#getName),
       text: entry.msg,
       date: new Date(entry.createTime),

@@ -24,6 +24,7 @@
  * @typedef {Omit<Command, "group">} Row
  */
 
+import { staffName } from "../../shell/staff-name.js";
 import { names } from "../../chat/session.js";
 import { hasLeadAccess } from "../../net/account.js";
 import { describeError } from "../../net/failures.js";
@@ -289,7 +290,9 @@ function listAssignments() {
       run: () => submitAction({ act: "give", ...recipient }),
     });
   return [
-    ...colleagues.map(({ user, displayName, here }) => assignTo(displayName, { to: user }, here ? "" : t("assign.away"))),
+    ...colleagues.map(({ user, displayName, here }) =>
+      assignTo(staffName(displayName), { to: user }, here ? "" : t("assign.away")),
+    ),
     ...teams.map(({ id, name }) => assignTo(name, { team: id }, "")),
   ];
 }

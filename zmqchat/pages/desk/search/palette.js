@@ -19,6 +19,7 @@ import { makeHit } from "./search-groups.js";
 import { countResults, SearchView, toOptions } from "./search-view.js";
 
 const GROUP_ROWS = 4; // so that the later groups are in view
+const HINT_EM = 13; // the width that the placeholder needs
 const NOTE_ROWS = 2; // in addition to the messages
 
 export class Palette {
@@ -89,6 +90,8 @@ export class Palette {
   /** @param {string} query */
   #show(query) {
     if (!this.isOpen) this.#dialog.showModal();
+    const isNarrow = this.#field.clientWidth < HINT_EM * parseFloat(getComputedStyle(this.#field).fontSize);
+    this.#field.placeholder = t(isNarrow ? "search.label" : "palette.hint");
     this.#field.value = query;
     this.#find(query);
   }
@@ -182,7 +185,7 @@ export class Palette {
     this.#hasSelected &&= options.some(({ key }) => key === selectedKey);
     this.#first = options[0];
     this.#listbox.show(options, this.#hasSelected ? selectedKey : undefined);
-    this.view.showStatus(countResults(groups) || commands.length);
+    this.view.showStatus(countResults(groups) || commands.length, true);
   }
 
   /**

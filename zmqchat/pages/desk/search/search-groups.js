@@ -40,6 +40,7 @@ import { icon, make } from "../../ui/dom.js";
 import { fold, makeMatcher, tokenize } from "../../ui/search-text.js";
 import { excerpt } from "./highlight.js";
 import { formatWaitTime, showTime } from "../../shell/relative-time.js";
+import { staffName } from "../../shell/staff-name.js";
 import { plainText } from "../../chat/formatting/parse.js";
 
 const EXCERPT_CHARS = 140;
@@ -190,5 +191,5 @@ function highlight(text, query) {
 
 /** @param {string} name */
 function byline(name) {
-  return t("people.preview", { name, text: "" });
+  return t("people.preview", { name: staffName(name), text: "" });
 }

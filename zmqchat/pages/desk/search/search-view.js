@@ -99,10 +99,15 @@ export class SearchView {
     this.#load();
   }
 
-  /** @param {number} count the number of results */
-  showStatus(count) {
-    const { isPending, error, query } = this.request;
+  /**
+   * @param {number} count the number of results
+   * @param {boolean} [hidesCount] whether a status that only counts them is for screen readers alone
+   */
+  showStatus(count, hidesCount = false) {
+    const { isPending, isSpecific, isComplete, hasMoreNotes, error, query } = this.request;
     const hasFailed = !isPending && error !== null;
+    const isOnlyCount = count > 0 && !hasFailed && isSpecific && isComplete && !hasMoreNotes;
+    this.#status.classList.toggle("unseen", hidesCount && isOnlyCount);
     this.#section.setAttribute("aria-busy", String(isPending));
     this.#status.classList.toggle("problem", hasFailed);
     this.#retryButton.hidden = !hasFailed;

@@ -8,6 +8,7 @@
  * @typedef {import("../../net/protocol.js").Case} Case
  */
 
+import { staffName } from "../../shell/staff-name.js";
 import { t } from "../../ui/i18n.js";
 
 export class Team {
@@ -71,7 +72,7 @@ export class Team {
 
   /** @param {string} user */
   getName(user) {
-    return this.#names.agentLabel(this.#colleagues.get(user)?.displayName ?? user);
+    return this.#names.agentLabel(staffName(this.#colleagues.get(user)?.displayName ?? user));
   }
 
   /** @param {Case | null} caseState */

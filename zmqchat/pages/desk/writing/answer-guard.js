@@ -1,13 +1,14 @@
 /**
  * Blocks the first attempt at an action and shows a warning; the second attempt succeeds. "Send" is
- * blocked if a colleague has just answered. "Send and done" is blocked if the customer has written
- * in the meantime. "Done" is blocked if there is a draft, or no answer.
+ * blocked if a colleague has just answered, or is typing. "Send and done" is blocked if the customer
+ * has written in the meantime. "Done" is blocked if there is a draft, or no answer.
  *
  * @typedef {import("../../net/protocol.js").Message} Message
  */
 
 import { byId, make, truncate } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
+import { staffName } from "../../shell/staff-name.js";
 import { plainText } from "../../chat/formatting/parse.js";
 
 const MAX_QUOTE_CHARS = 200;
@@ -20,6 +21,7 @@ export class AnswerGuard {
   #unseen = [];
   /** @type {{title: string, message: Message} | null} the message in the notice */
   #shown = null;
+  #knowsOfTypist = false; // whether this draft was blocked while a colleague was typing
   #warnedAbout = ""; // the conversation and its newest message, when "Done" was last blocked
 
   /** @param {(conversation: string) => boolean} hasDraft */
@@ -67,11 +69,17 @@ export class AnswerGuard {
     else this.#showMessage(this.#shown.title, edited);
   }
 
-  /** @param {string | null} conversation */
-  maySend(conversation) {
+  /**
+   * @param {string | null} conversation
+   * @param {string} [typist] the display name of a colleague who is typing an answer
+   */
+  maySend(conversation, typist) {
     const answer = this.#take(conversation, isAnswer);
-    this.#setNotice();
-    if (answer === undefined) return true;
+    const isNews = typist !== undefined && !this.#knowsOfTypist;
+    this.#knowsOfTypist ||= isNews;
+    const title = isNews ? t("composer.colleague_typing", { name: staffName(typist) }) : "";
+    this.#setNotice(isNews ? [make("b", "", title), t("composer.send_anyway")] : []);
+    if (answer === undefined) return !isNews;
     const { agent, sender } = answer;
     const name = agent && agent !== sender ? agent : t("composer.colleague");
     this.#showMessage(t("composer.answered_first", { name }), answer);
@@ -114,6 +122,7 @@ export class AnswerGuard {
 
   hideNotice() {
     this.#warnedAbout = "";
+    this.#knowsOfTypist = false;
     this.#setNotice();
   }
 

@@ -9,6 +9,7 @@
  * @property {import("../../net/protocol.js").TeamInfo[]} teams
  */
 
+import { staffName } from "../../shell/staff-name.js";
 import { makeAvatar, updateAvatar } from "../../ui/avatar.js";
 import { watchComposition } from "../../ui/ime.js";
 import { Listbox } from "../../ui/listbox.js";
@@ -101,9 +102,9 @@ export class MentionPicker {
 function makeOptions({ colleagues, teams }) {
   const people = colleagues.map(({ user, displayName, picture, here }) => {
     const icon = makeAvatar();
-    updateAvatar(icon, { account: user, displayName, picture });
+    updateAvatar(icon, { account: user, displayName: staffName(displayName), picture });
     const isUnique = colleagues.filter((other) => other.displayName === displayName).length === 1;
-    const [key, label] = isUnique ? [displayName, displayName] : [user, `${displayName} (${user})`];
+    const [key, label] = isUnique ? [displayName, staffName(displayName)] : [user, `${displayName} (${user})`];
     return { key, label, icon, detail: here ? "" : t("note.is_away") };
   });
   const users = new Set(colleagues.map(({ user }) => user));
@@ -127,7 +128,7 @@ export function describeMentions({ notified, noAccess, unresolved }, { colleague
   /** @type {[string, "good" | "bad"][]} */
   const sentences = [];
   for (const [key, users, kind] of groups) {
-    const names = formatList(users.map((user) => byUser.get(user)?.displayName ?? user));
+    const names = formatList(users.map((user) => staffName(byUser.get(user)?.displayName ?? user)));
     if (names) sentences.push([t(key, { names }), kind]);
   }
   for (const { name, candidates } of unresolved) {

@@ -14,6 +14,7 @@ import { isSendKey } from "../../ui/enter-key.js";
 import { watchComposition } from "../../ui/ime.js";
 import { showToast, showError } from "../../ui/toasts.js";
 import { t } from "../../ui/i18n.js";
+import { staffName } from "../../shell/staff-name.js";
 import { NoteMode } from "./note-mode.js";
 import { describeMentions, MentionPicker } from "./mention-picker.js";
 
@@ -67,10 +68,21 @@ export class NoteForm {
   open(name) {
     this.#name = name;
     this.#picker.close();
+    byId("mention-line", HTMLElement).hidden = true;
     this.#field.value = this.#getDraft(name);
     if (document.activeElement === this.#field) this.mode.switchTo(false);
     else this.mode.show(false);
     this.#showHint();
+  }
+
+  /**
+   * Say why this conversation has opened. A reply to the colleague must not reach the customer.
+   * @param {string} authorName
+   */
+  showForMention(authorName) {
+    this.mode.show(true);
+    setText(byId("mention-text", HTMLElement), t("note.mentioned", { name: staffName(authorName) }));
+    byId("mention-line", HTMLElement).hidden = false;
   }
 
   /** @param {string} name a conversation; the result is always false for the open one */
