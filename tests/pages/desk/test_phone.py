@@ -55,10 +55,8 @@ def test_replies_labels_and_assignment_work_by_buttons(staff, windows):
     expect(
         panel.get_by_role("option", name="Ben Currently assigned", selected=False)
     ).to_be_visible()
+    panel.get_by_label("Add a note").fill("knows tents")
     panel.get_by_role("option", name="Greta").click()
-    page.keyboard.type("knows tents")
-    expect(panel.get_by_label("Add a note")).to_have_value("knows tents")
-    panel.get_by_role("button", name="Assign to Greta").click()
     expect(page.locator("#case-result")).to_have_text("Assigned Thea to Greta")
 
 

@@ -22,6 +22,7 @@ from zmqchat.i18n.language_files import PLACEHOLDER_OR_BRACE, Phrase, plural_for
 # Keys that a release has had. A file that replaces one of them must still load.
 RETIRED_KEYS = frozenset(
     {
+        "assign.hint",
         "assignment.queue",
         "assignment.title",
         "bell.open",
@@ -46,6 +47,8 @@ RETIRED_KEYS = frozenset(
         "details.device",
         "details.email",
         "details.no_mail",
+        "details.unverified",
+        "details.verified",
         "devices.add_phone",
         "devices.public_address",
         "email.more",
@@ -53,6 +56,7 @@ RETIRED_KEYS = frozenset(
         "email.sender_hint",
         "email.sender_title",
         "email.server_title",
+        "entry.note",
         "factor.needs_extra",
         "first_password.save",
         "labels.current",

@@ -254,7 +254,7 @@ export function onCaseChange(change) {
 /** @type {import("../shell/bell.js").OpenHandler} */
 function openNotification({ conversation, entry, authorName, kind }, isReply) {
   navigation.jump(conversation, 0, entry);
-  if (kind === "mention") noteForm.mode.show(true);
+  if (kind === "mention") noteForm.showForMention(authorName);
   if (isReply) noteForm.replyTo(authorName);
   else focusComposer();
 }
@@ -280,7 +280,7 @@ function select(name, from = 0) {
   const mention = unread?.find(({ kind }) => kind === "mention");
   if (!mention || from > 0) return;
   chat.goToRow(`entry ${mention.entry}`);
-  noteForm.mode.show(true); // a reply to a colleague must not reach the customer
+  noteForm.showForMention(mention.authorName);
 }
 
 /**

@@ -10,6 +10,7 @@
  * @property {(entries: number[]) => Promise<unknown>} markNotificationsRead
  */
 
+import { staffName } from "./staff-name.js";
 import { deskPath } from "./address.js";
 import { requestOwnNode } from "../net/account.js";
 import { CoalescedLoad } from "../net/coalesced-load.js";
@@ -270,7 +271,7 @@ function makeIcon({ kind, author, authorName, picture }) {
   if (kind === "comment") return make("span", "bell-symbol", icon("thumb"));
   if (author === "") return make("span", "bell-symbol", icon("bell"));
   const avatar = makeAvatar();
-  updateAvatar(avatar, { account: author, displayName: authorName, picture });
+  updateAvatar(avatar, { account: author, displayName: staffName(authorName), picture });
   return avatar;
 }
 
@@ -285,7 +286,7 @@ export function describeBellItem({ kind, author, authorName, customerName, team,
     service: "bell.service",
     snooze: "bell.snooze",
   });
-  return t(keys[kind] ?? "bell.title", { agent: authorName, name: customerName, team });
+  return t(keys[kind] ?? "bell.title", { agent: staffName(authorName), name: customerName, team });
 }
 
 /** @param {BellItem} item whether a colleague may expect a reply to it */

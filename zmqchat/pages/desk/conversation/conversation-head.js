@@ -5,6 +5,7 @@
  * @typedef {import("../../net/protocol.js").Case} Case
  */
 
+import { staffName } from "../../shell/staff-name.js";
 import { names } from "../../chat/session.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
@@ -37,7 +38,7 @@ export function showChatHeading(name, caseState, isLoading) {
     "case-reminder":
       (caseState && reminderText(caseState)) || (name && roster.hasExpired(name) && t("desk.expired")),
     typing: typists.some(({ user }) => user === name) && t("typing.customer"),
-    "colleague-typing": colleague && t("composer.colleague_typing", { name: colleague.displayName }),
+    "colleague-typing": colleague && t("composer.colleague_typing", { name: staffName(colleague.displayName) }),
   };
   for (const [id, text] of Object.entries(texts)) setText(byId(id, HTMLElement), text || "");
   byId("case-labels", HTMLElement).title = texts["case-labels"]; // the line may cut them off

@@ -13,6 +13,7 @@
  * @property {[string, string][]} choices values and their texts
  */
 
+import { staffName } from "../../shell/staff-name.js";
 import { linkedAssignee } from "../../shell/address.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
@@ -66,7 +67,7 @@ function dropDeletedLabel() {
 /** @returns {FilterField[]} */
 function listFields() {
   const colleagues = (team?.others ?? []).map(({ user }) => choice(user, team?.getName(user) ?? user));
-  const own = account && !account.auditor ? [choice(account.user, account.displayName)] : [];
+  const own = account && !account.auditor ? [choice(account.user, staffName(account.displayName))] : [];
   return [
     {
       name: "status",
