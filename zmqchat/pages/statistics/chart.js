@@ -76,7 +76,7 @@ function makeAxis(metric, max) {
   const lines = [];
   for (let value = 0; value <= axisMax; value += step) {
     const text = unit ? t(unit.key, { count: value / unit.size }) : metric.format(value);
-    const line = make("span", "line", text);
+    const line = make("span", "line", make("span", "", text));
     line.style.insetBlockEnd = `${(100 * value) / axisMax}%`;
     lines.push(line);
   }

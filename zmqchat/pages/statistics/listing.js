@@ -27,7 +27,8 @@
 import { deskLink } from "../shell/address.js";
 import { removalWatchers } from "../shell/standby.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
-import { byId, make, setText } from "../ui/dom.js";
+import { serverNow } from "../ui/browser/clock.js";
+import { byId, icon, make, setText } from "../ui/dom.js";
 import { dateFormatter, t } from "../ui/i18n.js";
 import { formatDuration } from "./metrics.js";
 import { formatPeriod } from "./periods.js";
@@ -35,6 +36,7 @@ import { makeThumb, ratingUrl } from "./ratings.js";
 import { fetchData, ReportView, setError } from "./requests.js";
 
 const PAGE_SIZE = 50;
+const WEEKDAY_MS = 6 * 24 * 3600_000; // an older weekday could be taken for today
 const TITLES = /** @type {const} */ ({
   conversations: "listing.conversations",
   busy: "listing.conversations",
@@ -48,7 +50,8 @@ const [title, subtitle, list, range, previous, next, closeButton] = [
   "title", "subtitle", "rows", "range", "previous", "next", "close",
 ].map((name) => byId(`listing-${name}`, HTMLElement));
 const narrowScreen = matchMedia("(max-width: 60rem)");
-const formatTime = dateFormatter({ day: "numeric", month: "short", hour: "numeric", minute: "2-digit" });
+const formatWeekday = dateFormatter({ weekday: "short", hour: "numeric", minute: "2-digit" });
+const formatDay = dateFormatter({ day: "numeric", month: "short", hour: "numeric", minute: "2-digit" });
 const view = new ReportView(load, show, closeListing);
 
 /** @type {Place} */
@@ -170,8 +173,9 @@ function makeRow(row, figure) {
   const name = make("span", "customer", make("bdi", "", customerName));
   if (rating) name.prepend(makeThumb(rating));
   if (figure === "wait") name.append(" ", make("strong", "", formatDuration((waitedMs ?? 0) / 1000)));
+  const formatTime = serverNow() - Date.parse(time) < WEEKDAY_MS ? formatWeekday : formatDay;
   const when = Object.assign(make("time", "", formatTime(new Date(time))), { dateTime: time });
-  const link = make("a", "", name, when, make("bdi", "excerpt", msg));
+  const link = make("a", "", icon("chat"), name, when, make("bdi", "excerpt", msg));
   link.href = entry === null ? deskLink(conversation) : ratingUrl({ conversation, entry });
   if (agent && agentName) {
     const avatar = Object.assign(makeAvatar(), { title: agentName });

@@ -57,7 +57,15 @@ export function formatPeriod({ from, to }) {
     year: isThisYear ? undefined : "numeric",
     timeZone: "UTC",
   });
-  return format.formatRange(new Date(from), new Date(to));
+  const parts = format.formatRangeToParts(new Date(from), new Date(to));
+  // "25–31 May": a dash between two days needs no spaces, unlike that in "25 May – 7 Jun".
+  const isDay = (/** @type {number} */ index) => parts[index]?.type === "day";
+  return parts
+    .map(({ value }, index) => {
+      const isDash = isDay(index - 1) && isDay(index + 1) && value.trim() === "–";
+      return isDash ? "–" : value;
+    })
+    .join("");
 }
 
 /**
