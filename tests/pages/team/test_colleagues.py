@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
+from tests.pages.team.rows import choose
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.marked_texts import OWN_NAMES, UNMARKED, is_time, mark_words
 from tests.support.browser.pages import Windows
@@ -48,13 +49,15 @@ def test_admin_invites_disables_and_enables_a_colleague(windows: Windows, staff:
     page.get_by_role("button", name="Close").click()
     expect(row).to_contain_text("Available")
 
-    row.get_by_role("button", name="Disable").click()
+    choose(row, "Disable")
     page.get_by_role("dialog").get_by_role("button", name="Disable").click()
     expect(page.get_by_role("status")).to_have_text("Rosa is disabled.")
-    expect(row.get_by_role("button", name="Enable")).to_be_focused()
+    expect(row.get_by_role("button", name="More actions")).to_be_focused()
     expect(page.get_by_role("list", name="Disabled")).to_contain_text("rosa-team")
     hers.wait_for_url("**/sign-in?**")
     expect(hers.get_by_role("alert")).to_contain_text("this account may not be used any more")
+    page.keyboard.press("Enter")
+    expect(row.get_by_role("menuitem", name="Enable")).to_be_focused()
     page.keyboard.press("Enter")
     expect(page.get_by_role("status")).to_have_text("Rosa can sign in again.")
 
@@ -70,7 +73,7 @@ def test_admin_edits_a_colleague_and_creates_a_new_link(windows: Windows, staff:
     page.keyboard.press("Escape")
 
     row = colleague(page, name)
-    row.get_by_role("button", name="Edit").click()
+    choose(row, "Edit")
     expect(dialog.get_by_label("User name", exact=True)).not_to_be_editable()
     dialog.get_by_label("Name, as others see it").fill("Tom Tailor")
     dialog.get_by_label("E-mail").fill("tom@example.com")
@@ -78,11 +81,11 @@ def test_admin_edits_a_colleague_and_creates_a_new_link(windows: Windows, staff:
     dialog.get_by_role("button", name="Save").click()
     expect(row).to_contain_text("Tom Tailor")
     expect(row).to_contain_text("Admin")
-    row.get_by_role("button", name="Edit").click()
+    choose(row, "Edit")
     expect(dialog.get_by_label("E-mail")).to_have_value("tom@example.com")
     page.keyboard.press("Escape")
 
-    row.get_by_role("button", name="New link").click()
+    choose(row, "New link")
     dialog.get_by_role("button", name="Create link").click()
     link = dialog.get_by_role("textbox").input_value()
     his = windows.page(link.replace("#", "?next=/profile#"))  # skips the first start
@@ -115,6 +118,9 @@ def test_team_page_is_accessible_and_fully_translated(windows: Windows, staff: S
     names = page.locator(".colleague :is(.name, .account, .avatar)").all_text_contents()
     left = {text for text in page.evaluate(UNMARKED) if not is_time(text)}
     assert left <= {name, *names, *OWN_NAMES}
+    page.locator("#disabled-list .more").first.click()
+    is_accessible(page)
+    page.keyboard.press("Escape")
     page.set_viewport_size(PHONE)
     is_accessible(page)
     page.locator("#invite").click()

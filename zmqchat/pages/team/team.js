@@ -17,8 +17,9 @@ import { StaffApi } from "../net/staff.js";
 import { showLedTeams } from "./led-teams.js";
 import { Roster } from "./roster.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
-import { byId, make, metaContent, setText } from "../ui/dom.js";
+import { byId, icon, make, metaContent, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
+import { Menu } from "../ui/menu.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { activateAppHeader } from "../shell/app-header.js";
 import { loadProblems, showMenu } from "../shell/settings-menu.js";
@@ -109,26 +110,26 @@ function render() {
 function makeRow({ user }) {
   const name = make("bdi", "name");
   name.id = `name-${++rowCount}`; // account names may contain spaces
-  const actions = make("div", "acts");
-  const addButton = (
-    /** @type {string} */ className,
-    /** @type {(member: Colleague) => void} */ action,
-  ) => {
-    const button = make("button", `quiet ${className}`);
-    button.type = "button";
-    button.setAttribute("aria-describedby", name.id);
-    button.addEventListener("click", () => action(findColleague(user)));
-    actions.append(button);
-  };
-  addButton("edit", edit);
-  addButton("link", createLink);
-  addButton("reset", resetFactors);
-  addButton("switch", toggleDisabled);
-  actions.append(Object.assign(make("a", "form-link"), { href: "/profile" }));
-  const identity = make("div", "", make("p", "", name), make("p", "account"));
-  identity.append(make("p", "memberships"));
-  const status = make("div", "", make("p", "role"), make("p", "state"));
-  return make("li", "colleague", makeAvatar(), identity, status, actions);
+  const more = make("button", "quiet more", icon("dots"));
+  more.id = `more-${rowCount}`;
+  more.setAttribute("aria-describedby", name.id);
+  const actions = { edit, link: createLink, reset: resetFactors, switch: toggleDisabled };
+  const items = Object.entries(actions).map(([className, action]) => {
+    const item = make("button", className);
+    item.addEventListener("click", () => action(findColleague(user)));
+    return item;
+  });
+  const profile = Object.assign(make("a", "profile"), { href: "/profile" });
+  const menu = new Menu(more, make("div", "", ...items, profile));
+  const details = make("p", "details", make("bdi", "account"), make("span", "memberships"));
+  const identity = make("div", "", make("p", "", name), details);
+  const standing = make("div", "standing", make("p", "role"), make("p", "state"));
+  return make("li", "colleague", makeAvatar(), identity, standing, more, menu.element);
+}
+
+/** @param {Colleague} colleague */
+function getName({ displayName }) {
+  return displayName === BUILT_IN_ACCOUNT ? t("team.first_admin") : displayName;
 }
 
 /**
@@ -136,7 +137,8 @@ function makeRow({ user }) {
  * @param {Colleague} colleague
  */
 function updateRow(row, colleague) {
-  const { user, displayName, picture, role, hasPassword, hasSecondFactor, presence } = colleague;
+  const { user, picture, role, hasPassword, hasSecondFactor, presence } = colleague;
+  const displayName = getName(colleague);
   const isDisabled = colleague.disabled;
   const isSelf = user === account.user;
   const findElement = (/** @type {string} */ name) => {
@@ -144,11 +146,10 @@ function updateRow(row, colleague) {
   };
   const presenceTexts = { here: t("away.off"), away: t("away.on"), gone: t("team.offline") };
   const canSignIn = hasPassword || hasSecondFactor || colleague.sso;
-  const isInvited = !canSignIn && role !== "bot" && presence === "gone";
+  const isInvited = !canSignIn && role !== "bot" && user !== BUILT_IN_ACCOUNT && presence === "gone";
   row.dataset.presence = presence;
   updateAvatar(findElement("avatar"), { account: user, displayName, picture });
-  const isUnnamed = displayName === BUILT_IN_ACCOUNT;
-  setText(findElement("name"), isUnnamed ? t("team.first_admin") : displayName);
+  setText(findElement("name"), displayName);
   const signInName = user === BUILT_IN_ACCOUNT ? (colleague.email ?? "") : user;
   setText(findElement("account"), isSelf ? t("team.you", { name: signInName }) : signInName);
   setText(findElement("role"), t(colleague.auditor ? "roles.auditor" : `team.${role}`));
@@ -156,12 +157,13 @@ function updateRow(row, colleague) {
   // An agent who has no desk page open counts as offline ("gone"). Hide that on the user's own row.
   const isSelfOffline = isSelf && presence === "gone";
   setText(findElement("state"), isInvited ? t("team.invited") : presenceTexts[presence]);
+  findElement("more").setAttribute("aria-label", t("case.more"));
   setText(findElement("edit"), t("message.edit"));
   setText(findElement("link"), t("team.link"));
   setText(findElement("reset"), t("factor.reset"));
   setText(findElement("switch"), t(isDisabled ? "team.enable" : "team.disable"));
-  setText(findElement("form-link"), t("header.profile"));
-  findElement("form-link").hidden = !isSelf;
+  setText(findElement("profile"), t("header.profile"));
+  findElement("profile").hidden = !isSelf;
   findElement("state").hidden = isDisabled || isSelfOffline;
   findElement("edit").hidden = isDisabled || isSelf;
   findElement("link").hidden = isDisabled || isSelf || role === "bot";
@@ -186,7 +188,7 @@ function describeTeams({ user, role, auditor }) {
  */
 function getLastMemberWarning(user) {
   const teams = formatList(roster.teamsLeftUnstaffedWithout(user).map(({ name }) => name));
-  return teams && t("members.last", { name: findColleague(user).displayName, teams });
+  return teams && t("members.last", { name: getName(findColleague(user)), teams });
 }
 
 /** @param {string} user */
@@ -206,7 +208,7 @@ function edit(colleague) {
   const isDeskAccount = fields.user.value === BUILT_IN_ACCOUNT;
   dialog.classList.toggle("built-in", isDeskAccount);
   fields.role.disabled = isDeskAccount || colleague?.role === "bot";
-  setText(byId("colleague-title", HTMLElement), colleague?.displayName ?? t("team.invite"));
+  setText(byId("colleague-title", HTMLElement), colleague ? getName(colleague) : t("team.invite"));
   setText(saveButton, t(colleague ? "replies.save" : "team.create_link"));
   setText(byId("colleague-problem", HTMLElement), "");
   dialog.showModal();
@@ -264,7 +266,9 @@ async function saveChanges({ user, displayName, email, role, auditor }, values) 
 }
 
 /** @param {Colleague} colleague */
-async function createLink({ user, displayName, hasPassword, sso }) {
+async function createLink(colleague) {
+  const { user, hasPassword, sso } = colleague;
+  const displayName = getName(colleague);
   const question = t("team.link_question", { name: displayName });
   const answers = { yes: t("team.create_link"), no: t("message.cancel") };
   const unlinkQuestion = t("sso.unlink_question", { name: displayName });
@@ -277,7 +281,8 @@ async function createLink({ user, displayName, hasPassword, sso }) {
 }
 
 /** @param {Colleague} colleague */
-async function resetFactors({ user, displayName: name }) {
+async function resetFactors(colleague) {
+  const [user, name] = [colleague.user, getName(colleague)];
   const answers = { yes: t("factor.reset"), no: t("message.cancel") };
   if (!(await confirmDialog(t("factor.reset_question", { name }), answers))) return;
   await attempt(async () => {
@@ -289,7 +294,9 @@ async function resetFactors({ user, displayName: name }) {
 }
 
 /** @param {Colleague} colleague */
-async function toggleDisabled({ user, displayName, disabled: isDisabled }) {
+async function toggleDisabled(colleague) {
+  const { user, disabled: isDisabled } = colleague;
+  const displayName = getName(colleague);
   const effects = [t("team.disable_question", { name: displayName }), getLastMemberWarning(user)];
   const question = effects.join("\n\n").trim();
   const answers = { yes: t("team.disable"), no: t("message.cancel") };
@@ -301,12 +308,12 @@ async function toggleDisabled({ user, displayName, disabled: isDisabled }) {
     t(isDisabled ? "team.is_enabled" : "team.is_disabled", { name: displayName }),
   );
   const row = (isDisabled ? activeList : disabledList).child(user);
-  /** @type {HTMLElement | null | undefined} */ (row?.querySelector(".switch"))?.focus();
+  row?.querySelector("button")?.focus();
 }
 
 /** @param {SignInLink} signInLink */
 function showLink({ user, link, expiresAt, emailedTo }) {
-  const name = findColleague(user).displayName;
+  const name = getName(findColleague(user));
   const address = byId("link-address", HTMLInputElement);
   setText(byId("link-title", HTMLElement), t("team.link_title", { name }));
   const time = formatFullTime(new Date(expiresAt));
