@@ -47,11 +47,16 @@ def test_opening_hours_breaks_and_days_off_are_saved(windows, start):
     is_saved(page, "Holidays and other days when you're closed")
     hours = stored(page, "support")
     assert hours["hours.fri"] == "9:00-12:30, 14:00-18:00"
-    assert hours["hours.sat"] == "9:00-12:30, 14:00-17:00"
+    assert hours["hours.sat"] == "9:00-12:30, 14:00-18:00"  # it closes when Friday does
     assert hours["hours.time_zone"] == "Europe/Berlin"
     assert hours["hours.closed"] == [f"{NEXT_YEAR}-12-31", f"{NEXT_YEAR + 1}-01-01"]
     click(field(page, "Tuesday"), "Remove this break")
     expect(field(page, "Tuesday").get_by_label("To", exact=True)).to_have_value(re.compile("^6:00"))
+    closing = field(page, "Wednesday").get_by_label("To", exact=True).last
+    closing.fill("11pm")
+    page.keyboard.press("Tab")
+    expect(closing).to_have_value(re.compile("^11:00"))  # as the node stored it
+    assert stored(page, "support")["hours.wed"] == "9:00-12:30, 14:00-23:00"
     page.set_viewport_size({"width": 360, "height": 740})
     assert page.locator("main").evaluate("main => main.scrollWidth") == 360
     is_accessible(page)

@@ -1,14 +1,20 @@
 """The mail settings: setting up a server, and whether it works."""
 
+import asyncio
 import re
+from contextlib import contextmanager
 
 import pytest
+from aiosmtpd.handlers import Sink
+from aiosmtpd.smtp import SMTP
 from playwright.sync_api import expect
 
 from tests.outbound.smtp_server import PASSWORD, USER
 from tests.pages.mail.server import mail_section
 from tests.pages.settings.forms import box, click, enter, field, go_to, is_saved, open_as, stored
 from tests.support.browser.accessibility import is_accessible
+from tests.support.loop_thread import LoopThread
+from tests.support.processes import PATIENCE_S
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.db.health import ServiceId
 from zmqchat.store.models import ServiceHealthTable
@@ -25,6 +31,25 @@ def let_the_failure_last(staff):
             table.update(failing_since=table.failing_since - 300_000).execute(database)
         changes = service_notifications.plan(database, {ServiceId("mail"): "mail"}, now_ms)
         service_notifications.apply(transactions, changes)
+
+
+@contextmanager
+def unencrypted_server():
+    """Yield the address of a mail server that accepts everything, and offers no STARTTLS."""
+
+    async def listen():
+        loop = asyncio.get_running_loop()
+        return await loop.create_server(lambda: SMTP(Sink(), loop=loop), "127.0.0.1", 0)
+
+    async def close():
+        server.close()
+
+    with LoopThread("unencrypted mail", PATIENCE_S) as thread:
+        server = thread.wait(listen())
+        try:
+            yield f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
+        finally:
+            thread.wait(close())
 
 
 def test_mail_page_says_working_only_after_a_success(windows, start_cluster, mail_server, tmp_path):
@@ -81,6 +106,21 @@ def test_a_mail_server_is_set_up_and_tested(windows, start, mail_server):
     expect(page.locator(".delivery")).to_contain_text(re.compile("Sent to .?chat@shop.example"))
     expect(box(page, "Password")).to_have_value("")
     is_accessible(page)
+
+
+def test_a_server_without_encryption_leads_to_that_setting(windows, start):
+    page = open_as(windows, start(mail={"internal": True}), "Greta", "/settings/mail")
+    with unencrypted_server() as address:
+        page.get_by_label("Somewhere else").check()
+        enter(page, "Your e-mail address", "chat@shop.example")
+        enter(page, "Server", address)
+        click(page, "Send a test e-mail")
+        expect(page.locator(".delivery")).to_contain_text("offers no encryption")
+        click(page.locator(".delivery"), "Encryption")
+        expect(page.get_by_role("radio", name="STARTTLS")).to_be_focused()
+        page.get_by_role("radio", name="None").check()
+        click(page, "Send a test e-mail")
+        expect(page.locator(".delivery")).to_contain_text("Sent to")
 
 
 def test_a_known_provider_needs_only_an_address_and_a_password(windows, start):

@@ -15,14 +15,17 @@ export function makeRepliesPage() {
   const api = new Api(new NodeList([location.origin]), credentials);
   const list = make("ul", "saved-replies");
   const errorLabel = liveRegion("problem", "alert");
-  const add = button(t("replies.new"), () => edit(), "");
+  const add = button(t("replies.new"), () => edit());
   add.prepend(icon("add"));
+  const addFirst = Object.assign(button(t("replies.none"), () => edit(), "quiet"), { hidden: true });
+  const card = make("div", "form-card", hint(t("texts.replies_hint")), addFirst, list, errorLabel);
   attempt(errorLabel, load);
-  const card = make("div", "form-card", hint(t("texts.replies_hint")), list, errorLabel);
-  return { cards: [card], actions: [add], isWide: true };
+  return { cards: [card], actions: [add] };
 
   async function load() {
-    list.replaceChildren(...(await api.replies()).map(makeEntry));
+    const replies = await api.replies();
+    list.replaceChildren(...replies.map(makeEntry));
+    addFirst.hidden = !card.classList.toggle("no-replies", replies.length === 0);
   }
 
   /** @param {import("../net/protocol.js").Reply} reply */

@@ -6,7 +6,6 @@
  * @property {Node[]} cards
  * @property {Node} [aside] the second column
  * @property {Node[]} [actions] shown beside the title
- * @property {boolean} [isWide] whether the cards take both columns
  */
 
 import { panel, setAriaLabel } from "../shell/forms/parts.js";
@@ -84,11 +83,9 @@ function showFrame() {
 }
 
 /** @param {Page} page */
-function showContent({ cards, aside, actions = [], isWide = false }) {
+function showContent({ cards, aside, actions = [] }) {
   const content = byId("content", HTMLElement);
   byId("actions", HTMLElement).append(...actions);
-  content.classList.toggle("settings-columns", !isWide);
-  content.classList.toggle("single", !aside);
   content.append(make("div", "form-stack", ...cards), aside ?? "");
   if (location.hash) document.getElementById(location.hash.slice(1))?.scrollIntoView();
 }

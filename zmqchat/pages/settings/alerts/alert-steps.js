@@ -37,9 +37,15 @@ export function makeStepsCard(alerts) {
  */
 function makeDelayField(alerts, step, recipients) {
   const menu = menuControl(DELAYS_S, (seconds) =>
-    seconds ? t("alerts.after", { time: formatSeconds(seconds, "short") }) : t("alerts.at_once"),
+    seconds ? t("alerts.after", { time: formatDelay(seconds) }) : t("alerts.at_once"),
   );
   return makeHiddenLabelField(alerts, `${step}.after_s`, t("alerts.delay", { recipients }), menu);
+}
+
+/** @param {number} seconds */
+function formatDelay(seconds) {
+  const isMinutes = seconds >= 60 && seconds % 60 === 0;
+  return isMinutes ? t("ago.minutes", { count: seconds / 60 }) : formatSeconds(seconds, "short");
 }
 
 /**

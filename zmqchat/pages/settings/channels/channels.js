@@ -31,7 +31,6 @@ export function makeChannelsPage() {
   return {
     cards: [makeProblemPanel(["mail", "webhook"]), make("div", "form-card", list)],
     actions: sites.length > 0 ? [makeAddSiteButton()] : [],
-    isWide: true,
   };
 }
 

@@ -28,6 +28,7 @@ import { describeProblem, explainMailStatus, makeDeliveryResult } from "../probl
 import { advanced, saveAll, Setting, settingField } from "../setting.js";
 
 const DEFAULT_PORT = 587;
+const NO_STARTTLS = "STARTTLS extension not supported"; // in the error of aiosmtplib
 const DELAYS_S = [60, 300, 600, 1800, 3600];
 /** @type {Record<string, string>} */
 const SECURITY_BY_PORT = { 465: "tls", 587: "starttls" };
@@ -36,15 +37,15 @@ export function makeMailPage() {
   const card = getCard("mail");
   const provider = providerControl();
   const server = makeServerSetting(card);
-  const providerCard = formCard(t("email.where"), provider.element);
-  const { element, layOut } = makeMailboxCard(card, server.element);
+  const providerCard = formCard(t("email.where"), provider.element, hint(t("email.no_microsoft")));
+  const { element, securityField, layOut } = makeMailboxCard(card, server.element);
   const sendingCard = makeSendingCard(card);
   providerCard.hidden = server.isLocked;
   provider.element.addEventListener("change", choose);
   card.watch(() => {
     if (provider.get() !== OTHER) showStored(); // the user may be about to type another server
   });
-  return { cards: [providerCard, element, sendingCard], aside: makeTestCard(card) };
+  return { cards: [providerCard, element, sendingCard], aside: makeTestCard(card, securityField) };
 
   function showStored() {
     provider.set(findProvider(card.unsavedValues["server"] ?? card.values["server"]));
@@ -134,7 +135,7 @@ function makeMailboxCard(card, serverField) {
     passwordField,
     advanced(securityField),
   );
-  return { element, layOut };
+  return { element, securityField, layOut };
 
   /** @param {string} [helpUrl] of a known provider, whose server and user name are folded away */
   function layOut(helpUrl) {
@@ -153,6 +154,7 @@ function makeSendingCard(card) {
   const fallbackHelp = { help: t("email.fallback_hint") };
   return formCard(
     t("email.sending"),
+    hint(t("email.replies_hint")),
     settingField(card, "after_s", t("email.delay"), delay, { help: t("email.delay_hint") }),
     advanced(
       settingField(card, "name", t("email.name"), textControl(), fallbackHelp),
@@ -162,8 +164,11 @@ function makeSendingCard(card) {
   );
 }
 
-/** @param {Card} card */
-function makeTestCard(card) {
+/**
+ * @param {Card} card
+ * @param {HTMLElement} securityField
+ */
+function makeTestCard(card, securityField) {
   const recipient = input({ type: "email", autocomplete: "email", required: true });
   const [statusLine, result] = [liveRegion(), liveRegion()];
   const localWarning = hint(t("email.local"));
@@ -188,7 +193,7 @@ function makeTestCard(card) {
     const body = { to: recipient.value, language: currentLanguage() };
     try {
       const outcome = await request("/api/mail/test", body, TEST_TIMEOUT_MS);
-      result.replaceChildren(makeTestResult(outcome, body.to));
+      result.replaceChildren(makeTestResult(outcome, body.to, securityField));
     } catch (error) {
       result.replaceChildren(make("p", "problem", describeProblem(error)));
     }
@@ -199,9 +204,19 @@ function makeTestCard(card) {
 /**
  * @param {Parameters<typeof makeDeliveryResult>[0]} outcome
  * @param {string} address
+ * @param {HTMLElement} securityField
  */
-function makeTestResult(outcome, address) {
-  const { ok, status, reason } = outcome;
+function makeTestResult(outcome, address, securityField) {
+  const { ok, status, reason, response } = outcome;
   if (ok) return makeDeliveryResult({ ok, response: "" }, t("email.test_sent", { address }));
+  if (response.includes(NO_STARTTLS)) {
+    const showSetting = () => {
+      securityField.closest("details")?.setAttribute("open", "");
+      /** @type {HTMLElement | null} */ (securityField.querySelector(":checked"))?.focus();
+    };
+    const result = makeDeliveryResult({ ok, response: "" }, t("email.no_encryption"));
+    result.append(row(button(t("email.security"), showSetting)));
+    return result;
+  }
   return makeDeliveryResult(outcome, reason ? undefined : explainMailStatus(status));
 }

@@ -24,6 +24,7 @@ import {
   hasHours,
   inheritedHours,
   initialZone,
+  suggestShift,
   TIME_ZONE_PATH,
   WEEKDAYS_PATH,
   WORKDAYS,
@@ -94,7 +95,8 @@ function makeScheduleEntry(when, text) {
 /** @param {Card} card */
 function makeWeekCard(card) {
   const days = DAYS.map((day, index) => {
-    const control = dayControl(dayName(index), inheritedHours(card, day));
+    const suggest = () => suggestShift(card, day);
+    const control = dayControl(dayName(index), inheritedHours(card, day), suggest);
     const relatedChanges = () => initialZone(card);
     return new Setting(card, day, dayName(index), control, { relatedChanges });
   });

@@ -35,6 +35,20 @@ export function inheritedHours({ values }, day) {
 
 /**
  * @param {Card} card
+ * @param {string} day
+ * @returns {string} from the opening to the closing time of the closest open day before this one
+ */
+export function suggestShift(card, day) {
+  const index = DAYS.indexOf(day);
+  const hours = [...DAYS.slice(index), ...DAYS.slice(0, index)]
+    .map((other) => card.values[other] || inheritedHours(card, other))
+    .filter((other) => other !== CLOSED)
+    .at(-1);
+  return hours?.replace(/-.*-/, "-") ?? DEFAULT_SHIFT;
+}
+
+/**
+ * @param {Card} card
  * @returns {Record<string, string>} a change that sets the browser's time zone, if no hours or
  *   time zone are stored yet
  */
@@ -73,9 +87,10 @@ export function shiftControl() {
 /**
  * @param {string} name the day's name
  * @param {string} inherited the hours that apply unless the day overrides them
+ * @param {() => string} suggest returns the hours for a day that is opened for the first time
  * @returns {import("../../shell/forms/controls.js").Control}
  */
-export function dayControl(name, inherited) {
+export function dayControl(name, inherited, suggest) {
   /** @type {ReturnType<typeof shiftControl>[]} */
   const shifts = [];
   const openSwitch = switchControl();
@@ -83,7 +98,8 @@ export function dayControl(name, inherited) {
   const note = liveRegion("form-hint");
   const toggle = setAriaLabel(openSwitch.element, t("hours.open_on", { day: name }));
   const element = make("div", "day-hours", toggle, make("div", "", list, note));
-  addShift().set(DEFAULT_SHIFT);
+  addShift();
+  toggle.addEventListener("input", () => shifts[0].get() || shifts[0].set(suggest()));
   let parsed = parse(); // retained so that its explanation stays visible after saving
   element.addEventListener("input", () => {
     parsed = parse();
@@ -104,8 +120,6 @@ export function dayControl(name, inherited) {
       const texts = hours.split(",");
       for (const extra of shifts.slice(texts.length)) if (extra.get()) removeShift(extra);
       texts.forEach((text, index) => (shifts[index] ?? addShift()).set(text));
-    } else if (!shifts[0].get()) {
-      shifts[0].set(DEFAULT_SHIFT);
     }
     if (hours !== parsed.hours) parsed = { ...parse(), breaks: [], isMerged: false };
     showState();
@@ -131,6 +145,10 @@ export function dayControl(name, inherited) {
         ? setAriaLabel(button(t("hours.break"), add, "quiet"), t("hours.add_shift"))
         : iconButton("remove", t("hours.remove_shift"), remove),
     );
+    // Tab leads from the end time to a button of the same day, which doesn't count as leaving it.
+    shift.inputs[1].addEventListener("keydown", ({ key, shiftKey }) => {
+      if (key === "Tab" && !shiftKey) element.dispatchEvent(new Event("change"));
+    });
     shifts.push(shift);
     list.append(shift.element);
     return shift;

@@ -24,7 +24,7 @@ const COLOURS = Object.freeze([
 ]);
 
 export function makeLabelsCard() {
-  const list = make("div", "form-stack");
+  const list = make("div", "label-list");
   const errorLabel = liveRegion("field-problem", "alert");
   const nameInput = input({ maxLength: MAX_LABEL_CHARS, required: true });
   const form = make(
@@ -71,9 +71,8 @@ function makeRow(label, onDeleted) {
     (number) => t(COLOURS[number - 1]),
   );
   const controls = row(
-    dot,
+    make("span", "label-colour", dot, setAriaLabel(colour.element, t("label_settings.colour"))),
     setAriaLabel(nameInput, t("label_settings.name")),
-    setAriaLabel(colour.element, t("label_settings.colour")),
     iconButton("remove", t("form.delete"), remove),
   );
   const element = setAriaLabel(make("div", "", controls, status, errorLabel), label.name);
