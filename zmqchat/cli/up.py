@@ -92,6 +92,7 @@ def _sign_in_lines(config: Config, url: str) -> list[str]:
     greeting = [
         "",
         "Welcome! Open the link below in your browser to set up your chat and try it.",
+        'The "desk" is the page where you answer your customers.',
         "Keep this window open. Ctrl-C stops the chat; the next start prints a new link.",
         "",
     ]

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import expect
 
+from tests.pages.team.rows import open_menu
 from tests.support.browser.pages import Windows
 from tests.support.browser.staff import Staff
 from tests.support.processes import ROOT, ZMQCHAT, Process
@@ -70,4 +71,4 @@ def test_a_bot_answers_until_a_person_does(windows: Windows, staff: Staff) -> No
     row = desk.page.locator(".colleague", has_text=NAME)
     expect(row.locator(".role")).to_have_text("Bot")
     expect(row.locator(".state")).to_have_text("Available")
-    expect(row.get_by_role("button")).to_have_text(["Edit", "Disable"])
+    expect(open_menu(row)).to_have_text(["Edit", "Disable"])

@@ -19,6 +19,7 @@ from tests.pages.settings.forms import (
     stored,
     unfold,
 )
+from tests.pages.team.rows import choose
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.phones import PHONE
 from tests.support.loop_thread import LoopThread
@@ -95,7 +96,7 @@ def test_auditor_reads_the_log(windows, start):
     ada = shop.hire("Ada")
     page = open_as(windows, shop, "Greta", "/team")
     row = page.locator(".colleague", has_text="Ada")
-    click(row, "Edit")
+    choose(row, "Edit")
     page.get_by_label("Role").select_option(label="Auditor (read-only)")
     click(page, "Save")
     expect(row).to_contain_text("Auditor")

@@ -5,6 +5,7 @@ import time
 import pytest
 from playwright.sync_api import expect
 
+from tests.pages.team.rows import choose, open_menu
 from tests.support.accounts import PASSWORD
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.phones import SMALL_PHONE
@@ -175,7 +176,7 @@ def test_a_required_authenticator_app_is_set_up_recovered_and_reset(windows, sta
     sign_in_by_request(page, staff, link=staff.link(admin))
     page.goto(f"{staff.urls[0]}/team")
     row = page.locator(".colleague", has_text="Anna")
-    click(row, "Reset 2FA")
+    choose(row, "Reset 2FA")
     click(page.get_by_role("dialog"), "Reset 2FA")
     expect(page.get_by_text("was reset for Anna")).to_be_visible()
-    expect(row.get_by_role("button", name="Reset 2FA")).to_be_hidden()
+    expect(open_menu(row)).to_have_text(["Edit", "New link", "Disable"])
