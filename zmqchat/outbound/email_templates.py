@@ -157,7 +157,7 @@ def _render_text(content: MailContent, t: Translator) -> str:
 
 
 def _quote_as_text(quote: MailQuote) -> str:
-    text = directed_text(f"{one_line(quote.title)}:\n{quote.text}")
+    text = directed_text(f"{one_line(quote.title)}\n{quote.text}")
     return f"{text}\n{quote.url}" if quote.url else text
 
 
