@@ -110,7 +110,7 @@ def test_customer_pages_have_no_layout_defects(windows, shop, staff, language):
     open_contact_form(page)
     check_layout(page, "#reach-name")
     page.goto(f"{shop.chat}/mail")
-    check_layout(page, "#unusable")
+    check_layout(page, "#result")
 
 
 @staff_languages
