@@ -4,7 +4,8 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
-from tests.support.browser.phones import PHONE, PHONE_WITH_KEYBOARD, SMALL_PHONE, fits
+from tests.support.browser.phones import LARGE_TEXT, PHONE, PHONE_WITH_KEYBOARD, SMALL_PHONE, fits
+from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -29,11 +30,13 @@ def test_replies_labels_and_assignment_work_by_buttons(staff, windows):
     expect(page.locator("#replies")).to_be_hidden()
     expect(desk.box).to_have_value("")
 
-    desk.act("Mark as urgent")
     desk.act("Label…")
     panel.get_by_role("combobox").fill("Tents")
     panel.get_by_role("option").click()
-    for text in ("Urgent", "Tents", "With Ben"):
+    expect(page.locator("#case-labels", has_text="Tents")).to_be_in_viewport()
+    desk.act("Mark as urgent")
+    expect(page.locator("#case-labels")).to_be_hidden()  # the wait needs their room
+    for text in ("Urgent", "waiting", "With Ben"):
         expect(page.locator(".case-status").get_by_text(text)).to_be_in_viewport()
 
     desk.act("About this customer")
@@ -75,7 +78,34 @@ def test_phone_shows_one_pane_at_a_time(staff, windows):
     expect(desk.page.locator("#outlook")).to_contain_text("Oskar is here")
     assert desk.log.bounding_box()["height"] > 0.8 * PHONE["height"]  # the bars take the rest
     desk.page.set_viewport_size(PHONE_WITH_KEYBOARD)
+    expect(desk.page.locator("html")).to_contain_class("cramped")
+    expect(desk.page.locator("#outlook")).to_be_in_viewport()
     fits(desk.page)
     back.click()
     expect(desk.person("Oskar")).to_be_focused()
     expect(desk.person("Oskar")).to_have_attribute("data-unread", "false")
+
+
+def test_waiting_customers_get_the_room(start_cluster, windows):
+    """One row of tabs, the checklist after the rows, and a list that stays where it was."""
+    staff = start_cluster()
+    for number in range(8):
+        windows.peers.customer(staff.urls[0], f"Customer {number}", "hello")
+    windows.context = {"viewport": SMALL_PHONE}
+    desk = staff.desk(windows, staff.hire("Anna", role=Role.ADMIN))
+    page, rows = desk.page, desk.page.locator("#waiting-panel .person")
+    expect(page.locator("#checklist")).to_be_visible()
+    expect(rows).to_have_count(8)
+    expect(rows.last).to_be_in_viewport(ratio=1)
+    rows.last.click()
+    desk.sees("hello")
+    page.locator("#back").click()
+    expect(rows.last).to_be_focused()
+    expect(rows.first).to_be_in_viewport(ratio=1)
+
+    page.evaluate(f"() => {{ {LARGE_TEXT} }}")
+    assert len({tab.bounding_box()["y"] for tab in page.get_by_role("tab").all()}) == 1
+    rows.first.click()
+    timing = page.locator("#case-timing")
+    expect(timing).to_contain_text("min")
+    assert timing.evaluate("(text) => text.scrollWidth <= text.clientWidth")

@@ -25,16 +25,17 @@ def test_an_agent_stays_available_and_sees_who_waits(windows, staff):
     expect(page.locator("#workload tr", has_text="Anna")).to_contain_text("Available")
     expect(badge).to_be_hidden()
     _, bea = (windows.peers.customer(url, name, "hi") for name in ("Ada", "Bea"))
-    expect(badge).to_have_text("2 waiting")
+    expect(badge).to_have_text("2")
+    expect(page.get_by_role("link", name="Inbox 2 waiting")).to_be_visible()
     expect(page).to_have_title("(2) Statistics")
     colleague.request(f"/api/conversations/{bea.user}/case", {"act": "take"})
-    expect(badge).to_have_text("1 waiting")
+    expect(badge).to_have_text("1")
 
     desk = DeskPage(page.context.new_page())
     desk.page.goto(f"{url}/desk")
     desk.is_connected("n1")
     page.goto(f"{url}/settings/hours")
-    expect(badge).to_have_text("1 waiting")
+    expect(badge).to_have_text("1")
     windows.peers.customer(url, "Cem", "hi")
     expect(desk.page.locator("#waiting-count")).to_have_text("2")  # the desk was not replaced
     assert {head["unread"] for head in colleague.request("/api/conversations")} == {1}

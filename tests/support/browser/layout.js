@@ -47,8 +47,8 @@
       const { overflowY, textOverflow, position } = style(parent);
       if (overflowY !== "visible" || parent.matches("button")) {
         const { left, right, top, bottom } = box(parent);
-        // Only code and tables may scroll sideways, and only what users wrote may be shortened.
-        scrollsX ||= overflowY === "auto" && parent.matches("pre, :has(> table)");
+        // Only code, tables and tabs may scroll sideways, and only what users wrote may be shortened.
+        scrollsX ||= overflowY === "auto" && parent.matches("pre, :has(> table), [role=tablist]");
         scrollsX ||= textOverflow === "ellipsis" && element.closest("bdi, .bell-quote") !== null;
         scrollsY ||= overflowY === "auto";
         const elided = textOverflow === "ellipsis" ? parent.scrollWidth - parent.clientWidth : 0;

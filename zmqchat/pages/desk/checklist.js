@@ -23,7 +23,7 @@ export class Checklist {
     updateTitle();
 
     watchPhoneLayout((isPhone) => {
-      byId(isPhone ? "people" : "empty-pane", HTMLElement).append(this.#element);
+      byId(isPhone ? "waiting-panel" : "empty-pane", HTMLElement).append(this.#element);
     });
 
     byId("checklist-hide", HTMLElement).addEventListener("click", () => {

@@ -42,7 +42,7 @@ function renderNow() {
   const total = isLoaded ? t("desk.total", { count: people.size }) : "";
   setText(byId("online-total", HTMLElement), total);
   const { queue, notified } = lists;
-  const pending = [...new Set([...notified, ...queue])];
+  const pending = [...new Set([...notified, ...queue.filter((name) => !lists.getAnswerTime(name))])];
   buttons.next.disabled = !pending.some((name) => name !== chat.name);
   showEmptyPane(queue.length);
   const title = t("desk.name");

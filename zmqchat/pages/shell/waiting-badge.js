@@ -5,7 +5,7 @@
  * @typedef {{agents: AgentWorkload[], others: AgentWorkload[], unassigned: {waiting: number}}} Workload
  */
 
-import { t, watchLanguage } from "../ui/i18n.js";
+import { formatCount, t, watchLanguage } from "../ui/i18n.js";
 import { requestOwnNode } from "../net/account.js";
 import { CoalescedLoad } from "../net/coalesced-load.js";
 import { Refused } from "../net/rest.js";
@@ -72,9 +72,9 @@ export class WaitingBadge {
 
   #render() {
     const count = this.#count;
-    this.#label.hidden = count === 0;
     this.#label.title = t("desk.waiting_count", { count });
-    setText(this.#label, t("desk.mine_waiting", { count }));
+    setText(this.#label, count > 0 ? formatCount(count) : "");
+    setText(byId("desk-waiting-text", HTMLElement), count > 0 ? t("desk.mine_waiting", { count }) : "");
     document.title = (count > 0 ? `(${count}) ` : "") + document.title.replace(/\(\d+\) /, "");
   }
 }

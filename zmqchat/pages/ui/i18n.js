@@ -71,6 +71,11 @@ export function t(key, values = {}) {
   return form.replace(/\{(\w+)\}/g, (_match, name) => formatValue(values[name]));
 }
 
+/** @param {number} count written in the digits of the current locale */
+export function formatCount(count) {
+  return numberFormat.format(count);
+}
+
 /**
  * Override phrases with a site's custom texts.
  * @param {Partial<Record<Key, string>>} texts

@@ -24,7 +24,7 @@ export class CustomerList {
   constructor(panel, { updateRow, onSelect, onMore, onRelease }) {
     const list = make("ul", "people");
     this.#moreButton.type = "button";
-    panel.append(list, this.#footer, this.#moreButton);
+    panel.prepend(list, this.#footer, this.#moreButton);
     this.#order = new StableOrder(panel, onRelease);
     this.#list = new VirtualList(panel, list, {
       make: makeRow,

@@ -3,8 +3,8 @@
  *
  * The waiting list is sorted in queue.js, and omits cases assigned to available colleagues. The
  * other lists are sorted by latest message. Customers without messages come last, sorted by name.
- * Closed cases are hidden or moved to the end, except in "all". Unopened tasks (see mentions.js)
- * come first in "waiting" and "mine".
+ * Closed cases are hidden or moved to the end, except in "all". Tasks (see mentions.js) come first
+ * in "waiting" and "mine", until they have been opened and no longer wait.
  *
  * @typedef {"waiting" | "mine" | "all" | "online"} ListName
  * @typedef {import("./filter-rules.js").ListFilter} ListFilter
@@ -25,7 +25,7 @@ import { CustomerList } from "./customer-list.js";
 import { matchesFilter, sortForFilter } from "./filter-rules.js";
 import { findOverdue, SkippedCustomers, sortSnoozed, sortWaiting } from "../state/queue.js";
 import { RowRenderer } from "./rows.js";
-import { currentLocale, t } from "../../ui/i18n.js";
+import { currentLocale, formatCount, t } from "../../ui/i18n.js";
 
 /** @type {readonly ListName[]} */
 const LISTS = Object.freeze(["waiting", "mine", "all", "online"]);
@@ -47,6 +47,10 @@ export class Lists {
   #accountsByList = {};
   /** @type {Set<string>} the customers in the current list whose wait time is highlighted */
   #overdue = new Set();
+  /** @type {Set<string>} conversations that keep their place at the top, oldest task first */
+  #pinned = new Set();
+  /** @type {Map<string, string>} when this agent's next scheduled answer to a customer is due */
+  #scheduled = new Map();
   /** @type {import("../state/queue.js").CaseLookup} */
   #getCase = (name) => this.#sources.roster.summary(name).case;
   #skipped = new SkippedCustomers((name) => this.#sources.roster.summary(name));
@@ -107,6 +111,8 @@ export class Lists {
     this.#selected = selected;
     this.#countNames([...roster.names, ...[...people.keys()].filter((name) => !roster.has(name))]);
     const { waiting, others } = this.#findWaiting();
+    const queue = new Set([...this.#tasks, ...waiting]);
+    this.#pinned = new Set([...this.#pinned, ...this.#tasks].filter((name) => queue.has(name)));
     const count = this.#showsReserved ? 0 : others.length;
     const othersText = count > 0 ? t("desk.with_colleagues", { count }) : "";
     const toggleText = t(this.#showsReserved ? "desk.hide_theirs" : "desk.show_theirs");
@@ -130,9 +136,24 @@ export class Lists {
       const toggleLabel = list === "waiting" && others.length > 0 ? toggleText : "";
       const moreLabel = hasMore ? t("people.more") : toggleLabel;
       this.#lists[list].show(shown, { selected, footer, moreLabel });
-      setText(byId(`${list}-count`, HTMLElement), `${shown.length}${hasMore ? "+" : ""}`);
+      const counted = list === "mine" ? shown.filter((name) => !this.#getCase(name)?.snoozed) : shown;
+      setText(byId(`${list}-count`, HTMLElement), formatCount(counted.length) + (hasMore ? "+" : ""));
     }
     this.#sources.mentions?.showCount();
+  }
+
+  /** @param {Map<string, string>} scheduled due times of this agent's answers, by customer */
+  setScheduled(scheduled) {
+    this.#scheduled = scheduled;
+    this.#onChanged();
+  }
+
+  /**
+   * @param {string} name
+   * @returns {string | undefined} when a scheduled answer is due, unless a message is still unread
+   */
+  getAnswerTime(name) {
+    return this.#sources.roster.unreadCount(name) > 0 ? undefined : this.#scheduled.get(name);
   }
 
   #toggleReserved() {
@@ -180,7 +201,7 @@ export class Lists {
     this.#lists[this.#currentList].focus();
   }
 
-  /** @returns {string[]} customers waiting for this agent or any agent, longest wait first */
+  /** @returns {string[]} customers waiting for this agent or any agent, in the order of the list */
   get waiting() {
     return this.#findWaiting().waiting;
   }
@@ -209,7 +230,7 @@ export class Lists {
    *   skipped customers last
    * @returns {string | null} the oldest conversation with a notification, or else the next waiting
    *   one. A conversation that a colleague is viewing is skipped, unless it is assigned to this
-   *   agent. Conversations of other teams come last.
+   *   agent. So is one with a scheduled answer. Conversations of other teams come last.
    */
   nextWaiting(current, fromTop = false) {
     const notified = this.notified.find((name) => name !== current);
@@ -222,7 +243,7 @@ export class Lists {
     const { roster, directory } = this.#sources;
     const isForMyTeam = (/** @type {string} */ name) =>
       this.#isMine(name) || !directory?.isOtherTeam(roster.summary(name).case?.team);
-    const free = rotated.filter(isFree);
+    const free = rotated.filter((name) => isFree(name) && !this.getAnswerTime(name));
     const fresh = free.filter((name) => !(fromTop && this.#skipped.has(name, performance.now())));
     const candidates = fresh.length > 0 ? fresh : free;
     return candidates.find(isForMyTeam) ?? candidates[0] ?? null;
@@ -276,7 +297,9 @@ export class Lists {
     const { roster, team } = this.#sources;
     const all = sortWaiting(roster.names, (name) => this.#getQueuedCase(name));
     const isReserved = (/** @type {string} */ name) => team?.reservedFor(this.#getCase(name));
-    return { waiting: all.filter((name) => !isReserved(name)), others: all.filter(isReserved) };
+    const free = new Set(all.filter((name) => !isReserved(name)));
+    const pinned = [...this.#pinned].filter((name) => free.has(name));
+    return { waiting: [...new Set([...pinned, ...free])], others: all.filter(isReserved) };
   }
 
   /**
@@ -292,7 +315,7 @@ export class Lists {
     withoutMessages.sort((left, right) => compare(names.get(left), names.get(right)));
     const isDone = (/** @type {string} */ name) => roster.summary(name).case?.status === "done";
     const isMine = (/** @type {string} */ name) => this.#isMine(name);
-    const tasks = this.#tasks;
+    const tasks = [...this.#pinned];
     const mine = roster.names.filter((name) => isMine(name) && !isDone(name));
     const online = roster.names.filter((name) => presence.people.has(name));
     return {
@@ -336,6 +359,7 @@ export class Lists {
     this.rows.update(item, name, {
       isSelected: name === this.#selected,
       isOverdue: this.#overdue.has(name),
+      answerTime: this.getAnswerTime(name),
       isInQueue: list === "waiting",
       hasDuplicateName: this.hasDuplicateName(name),
     });

@@ -8,6 +8,7 @@
  * @typedef {object} RowState
  * @property {boolean} [isSelected]
  * @property {boolean} [isOverdue]
+ * @property {string} [answerTime] ISO 8601, when this agent's scheduled answer is due
  * @property {boolean} [isInQueue] whether the row is in the "Waiting" list
  * @property {boolean} [hasDuplicateName] whether another customer has the same display name
  */
@@ -93,9 +94,9 @@ export class RowRenderer {
     setText(find("account"), state.hasDuplicateName ? name : "");
     showText(find("unread"), unread > 0 ? `${unread} ${t("presence.unread")}` : "");
     showText(find("presence"), online ? presenceText(online) : "");
-    showKind(find("symbol"), summary.case);
+    showKind(find("symbol"), summary.case, state);
     showRowTime(/** @type {HTMLTimeElement} */ (find("when")), summary, state);
-    this.#showPreview(find, name);
+    this.#showPreview(find, name, state);
     const origin = task?.kind === "assigned" ? describeOrigin(task) : "";
     showText(find("tag"), origin || this.#getTag(name));
     find("tag").classList.toggle("from", origin !== "");
@@ -103,12 +104,13 @@ export class RowRenderer {
   }
 
   /**
-   * Show who is typing, if anyone. Otherwise show why the last answer failed, or else the latest
-   * message or the snooze reminder, whichever is newer.
+   * Show who is typing, if anyone. Otherwise show why the last answer failed, when the next one
+   * is due, or else the latest message or the snooze reminder, whichever is newer.
    * @param {ElementLookup} find
    * @param {string} name
+   * @param {RowState} state
    */
-  #showPreview(find, name) {
+  #showPreview(find, name, { answerTime }) {
     const { roster, typingTracker } = this.#sources;
     const { newest, case: caseState } = roster.summary(name);
     const typing = typingText(typingTracker.get(name).filter((hint) => hint.typing), name);
@@ -121,10 +123,12 @@ export class RowRenderer {
     const reason = typing ? null : roster.getFailure(name);
     const failure = reason && t("people.not_delivered", { reason: describeFailure(reason) });
     const line = find("line");
-    setText(line, typing || failure || (isWoken(caseState) ? t("people.back", { text }) : text));
+    const due = answerTime && t("people.scheduled", { time: formatDueTime(new Date(answerTime)) });
+    const notice = typing || failure || due;
+    setText(line, notice || (isWoken(caseState) ? t("people.back", { text }) : text));
     line.classList.toggle("doing", typing !== "");
     line.classList.toggle("failed", Boolean(failure));
-    updateFileMarker(find("file-sign"), Boolean(newest?.file) && !typing && !failure && !showsSnooze);
+    updateFileMarker(find("file-sign"), Boolean(newest?.file) && !notice && !showsSnooze);
   }
 
   /** @param {string} name */
@@ -168,12 +172,13 @@ function describeOrigin({ author, authorName }) {
 /**
  * @param {HTMLElement} element an icon, followed by its text for screen readers
  * @param {Case | null} caseState
+ * @param {RowState} state
  */
-function showKind(element, caseState) {
-  const kind = caseState?.snoozed ? "clock" : caseState?.urgent ? "flag" : "chat";
+function showKind(element, caseState, { answerTime }) {
+  const kind = caseState?.snoozed ? "clock" : answerTime ? "calendar" : caseState?.urgent ? "flag" : "chat";
   const [symbol, label] = /** @type {HTMLElement[]} */ ([...element.children]);
   symbol.className = icon(kind).className;
-  element.title = { clock: t("desk.snoozed"), flag: t("case.urgent"), chat: "" }[kind];
+  element.title = { clock: t("desk.snoozed"), flag: t("case.urgent"), calendar: "", chat: "" }[kind];
   setText(label, element.title);
 }
 

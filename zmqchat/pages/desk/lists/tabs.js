@@ -50,5 +50,6 @@ function select(tabs, selected) {
     tab.tabIndex = tab === selected ? 0 : -1;
     if (panel) panel.hidden = tab !== selected;
   }
+  selected.scrollIntoView({ block: "nearest", inline: "nearest" });
   if (hasChanged) selected.closest("[role=tablist]")?.dispatchEvent(new Event("change"));
 }

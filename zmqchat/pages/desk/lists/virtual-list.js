@@ -99,10 +99,11 @@ export class VirtualList {
     return (index + 0.25) * height >= scrollTop && (index + 0.75) * height <= scrollTop + clientHeight;
   }
 
-  /** Focus the row that is in the tab order. */
+  /** Focus the row that is in the tab order. After a tap or a click, the list does not scroll. */
   focus() {
-    this.reveal(this.#activeKey);
+    this.#render();
     this.#focusActiveRow();
+    if (this.#list.querySelector(":focus-visible")) this.reveal(this.#activeKey);
   }
 
   #focusActiveRow() {
@@ -123,7 +124,8 @@ export class VirtualList {
     const page = Math.max(1, Math.floor(this.#panel.clientHeight / rowHeightPx()) - 1);
     const to = Math.max(0, Math.min(this.#keys.length - 1, move(index, page)));
     this.#activeKey = this.#keys[to];
-    this.focus();
+    this.reveal(this.#activeKey);
+    this.#focusActiveRow();
   }
 
   /** @param {EventTarget | null} target */

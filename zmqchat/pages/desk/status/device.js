@@ -59,7 +59,9 @@ export function activateDevice(account) {
 function showOffer(state) {
   const key = OFFER_TEXTS[state];
   offer.hidden = key === undefined;
+  offer.dataset.state = state;
   enableButton.hidden = state === "needs_install";
+  enableButton.title = t("push_offer.text");
   byId("push-offer-text", HTMLElement).textContent = key ? t(key) : "";
 }
 

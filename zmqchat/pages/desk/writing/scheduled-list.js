@@ -13,7 +13,7 @@ import { byId, make, setText } from "../../ui/dom.js";
 import { KeyedList } from "../../ui/keyed-list.js";
 import { showError } from "../../ui/toasts.js";
 import { dateFormatter, t, watchLanguage } from "../../ui/i18n.js";
-import { chat, ownMessages, renderers, reportErrors } from "../components.js";
+import { chat, lists, ownMessages, renderers, reportErrors } from "../components.js";
 import { plainText } from "../../chat/formatting/parse.js";
 
 const PATH = "/api/messages/scheduled";
@@ -33,6 +33,8 @@ export class ScheduledList {
    *   restore
    */
   #finished = new Set();
+  /** @type {Set<string>} ids of messages whose receiver has written again since */
+  #overtaken = new Set();
   #loader = new CoalescedLoad(() => this.#load());
   /** @type {KeyedList<ScheduledMessage>} */
   #rows = new KeyedList(byId("scheduled", HTMLElement), {
@@ -47,7 +49,7 @@ export class ScheduledList {
     observers.push({
       onEvent: ({ key, data }) => {
         if (key === KEY.WELCOME || key === KEY.ERASED) this.reload();
-        else if (key === KEY.MESSAGE) this.#markFinished(data.clientId);
+        else if (key === KEY.MESSAGE) this.#onMessage(data);
       },
     });
     // No event reports messages that were scheduled in another tab or on another device.
@@ -72,19 +74,37 @@ export class ScheduledList {
     this.#messages = messages
       .filter(({ dueAt }) => dueAt) // omit messages that are held until explicitly released
       .sort((left, right) => Date.parse(left.dueAt) - Date.parse(right.dueAt));
-    this.#render();
+    this.#onChanged();
+  }
+
+  /** @param {{clientId: string, sender: string}} message */
+  #onMessage({ clientId, sender }) {
+    this.#markFinished(clientId);
+    const overtaken = this.#pending.filter(({ receiver }) => receiver === sender);
+    for (const message of overtaken) this.#overtaken.add(message.clientId);
+    if (overtaken.length > 0) this.#onChanged();
   }
 
   /** @param {string} clientId */
   #markFinished(clientId) {
     if (!this.#messages.some((message) => message.clientId === clientId)) return;
     this.#finished.add(clientId);
+    this.#onChanged();
+  }
+
+  get #pending() {
+    return this.#messages.filter(({ clientId }) => !this.#finished.has(clientId));
+  }
+
+  #onChanged() {
+    const answers = this.#pending.filter(({ clientId }) => !this.#overtaken.has(clientId));
+    answers.reverse(); // the map keeps each customer's earliest time
+    lists.setScheduled(new Map(answers.map(({ receiver, dueAt }) => [receiver, dueAt])));
     this.#render();
   }
 
   #render() {
-    const pending = this.#messages.filter(({ clientId }) => !this.#finished.has(clientId));
-    this.#rows.show(pending.filter(({ receiver }) => receiver === chat.name));
+    this.#rows.show(this.#pending.filter(({ receiver }) => receiver === chat.name));
   }
 
   /** @param {ScheduledMessage} message */
