@@ -15,7 +15,7 @@ import { deskPath } from "./address.js";
 import { requestOwnNode } from "../net/account.js";
 import { CoalescedLoad } from "../net/coalesced-load.js";
 import { Refused } from "../net/rest.js";
-import { t, watchLanguage } from "../ui/i18n.js";
+import { formatCount, t, watchLanguage } from "../ui/i18n.js";
 import { byId, icon, make, setText } from "../ui/dom.js";
 import { showTime } from "./relative-time.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
@@ -129,7 +129,7 @@ export class Bell {
     const count = this.unread.filter((item) => !this.#callbacks.isShownElsewhere?.(item)).length;
     const badge = byId("bell-count", HTMLElement);
     badge.hidden = count === 0;
-    setText(badge, count < MAX_UNREAD ? String(count) : `${MAX_UNREAD - 1}+`);
+    setText(badge, count < MAX_UNREAD ? formatCount(count) : `${formatCount(MAX_UNREAD - 1)}+`);
     this.#button.setAttribute("aria-label", t(count ? "bell.count" : "bell.title", { count }));
   }
 }
