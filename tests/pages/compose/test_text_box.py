@@ -10,6 +10,7 @@ from playwright.sync_api import Page, expect
 from tests.support.browser.ime import IME_KEY, InputMethod, are_guarded
 from tests.support.browser.pages import CustomerPage, DeskPage, Windows
 from tests.support.browser.phones import PHONE, TOUCH
+from tests.support.browser.staff import Staff
 from tests.support.browser.traffic import Traffic
 from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES, Key
 
@@ -38,7 +39,7 @@ def test_ime_enter_submits_no_form(windows: Windows, urls: list[str]) -> None:
     """In Chrome's event order it submits neither the name nor a message; the next Enter does."""
     customer = windows.customer(urls[0])
     are_guarded(
-        customer.page, "name", "rating-line", "reach-name", "reach-email", "address", "text"
+        customer.page, "name", "address", "rating-line", "reach-name", "reach-email", "text"
     )
     ime = InputMethod(customer.page)
     customer.name.focus()
@@ -179,7 +180,6 @@ def test_an_agent_can_let_enter_make_a_new_line(windows: Windows, urls: list[str
 
 
 def test_enter_makes_a_new_line_on_a_touch_screen(windows: Windows, urls: list[str]) -> None:
-    """The button sends, unless the user chose otherwise."""
     windows.context = {"viewport": PHONE, **TOUCH}
     customer = windows.named_customer(urls[0], "Tine C")
     expect(customer.box).to_have_attribute("enterkeyhint", "enter")
@@ -192,9 +192,17 @@ def test_enter_makes_a_new_line_on_a_touch_screen(windows: Windows, urls: list[s
     customer.sees("one\ntwo")
     expect(customer.box).not_to_be_focused()  # the keyboard would cover the messages
     assert customer.box.evaluate("box => parseFloat(getComputedStyle(box).fontSize)") >= 16
-    choose_enter(customer, "Sends the message")
-    customer.say("three")
-    customer.sees("three")
+
+
+def test_agent_can_make_enter_send_on_a_touch_screen(windows: Windows, staff: Staff) -> None:
+    windows.peers.customer(staff.urls[0], "Tine D", "hello")
+    windows.context = {"viewport": PHONE, **TOUCH}
+    desk = staff.desk(windows, staff.hire("Anna"))
+    choose_enter(desk, "Sends the message")
+    desk.select("Tine D")
+    desk.box.fill("three")
+    desk.box.press("Enter")
+    desk.sees("three")
 
 
 WITHOUT_SIZING = """const supports = CSS.supports;

@@ -90,7 +90,7 @@ def test_agent_manages_alerts_on_the_profile_page(windows, shop):
     page = windows.page(f"{shop.urls[0]}/sign-in?next=/profile#link={shop.link(ben)}")
     page.set_viewport_size(PHONE)
     expect(page.get_by_text("set sessions.agent to many")).to_be_visible()
-    expect(page.get_by_text(f"sign in as {ben} or")).to_be_visible()
+    expect(page.get_by_role("button", name="Add a phone")).to_be_visible()
     page.get_by_label("Pause alerts").select_option(label="For 3 days")
     page.get_by_label("Pause at the same time every day").check()
     page.get_by_label("From", exact=True).fill("07:00")

@@ -56,4 +56,5 @@ def is_accessible(page: Page) -> None:
         "matchMedia('(pointer: fine) and (min-width: 641px)').matches"
         " && document.querySelector('.desk') !== null"
     )
-    assert page.evaluate(SMALL_TARGETS, MOUSE_TARGET_PX if has_mouse else TARGET_PX) == []
+    small = page.evaluate(SMALL_TARGETS, MOUSE_TARGET_PX if has_mouse else TARGET_PX)
+    assert not small, small

@@ -28,7 +28,7 @@ OWN_ACCOUNT |= {"/api/me/device", "/api/me/devices/{id}/remove"}
 OWN_ACCOUNT |= {"/api/sso/link", "/api/me/factors", "/api/me/factors/{id}/remove"}
 OWN_ACCOUNT |= {"/api/me/factors/setup", "/api/me/factors/recovery-codes"}
 RANDOM_RESPONSES = {"postPasskeyChallenge"}
-NO_SEARCH_TEXT = {"getSearch None", "getSearch?limit=1 None"}
+MISSING_ARGUMENT = {"getSearch None", "getSearch?limit=1 None", "getPhoneLink None"}
 
 
 def bodies_for(operation, user):
@@ -151,7 +151,7 @@ async def test_auditor_reads_everything_and_changes_nothing(tmp_path):
                 continue
             is_read = operation.method == "GET" and operation.right in readable
             expected = 200 if is_read and operation.only is not Only.OWNER else 403
-            assert response.code == (400 if label in NO_SEARCH_TEXT else expected), label
+            assert response.code == (400 if label in MISSING_ARGUMENT else expected), label
         assert await asyncio.to_thread(rows_of, here) == before
         await call(here, "audrey", "/api/profile", {"displayName": "Audrey"})
         await call(here, "audrey", "/api/sign-out", {})
