@@ -40,6 +40,8 @@ TECHNICAL = {
     "strong, button",
     "not all",
     "state-line health",
+    "quiet more",
+    "STARTTLS extension not supported",  # an error of aiosmtplib
     "?${new URLSearchParams(named)}",
     "noopener noreferrer nofollow",
     "<script async ${attributeText}></script>",
