@@ -37,3 +37,7 @@ def test_handover_stays_first_and_a_scheduled_answer_is_skipped(windows, start_c
     expect(page.locator("#mine-count")).to_have_text("1")
     anna.request(case, {"act": "snooze", "seen": account, "seq": 1})
     expect(page.locator("#mine-count")).to_have_text("0")
+
+    greta.say("I was faster", to=ada.user)
+    desk.open_tab("All")
+    expect(desk.person("Ada")).to_contain_text("I was faster")

@@ -23,7 +23,7 @@ import { serverNow } from "../../ui/browser/clock.js";
 import { byId, setText } from "../../ui/dom.js";
 import { CustomerList } from "./customer-list.js";
 import { matchesFilter, sortForFilter } from "./filter-rules.js";
-import { findOverdue, SkippedCustomers, sortSnoozed, sortWaiting } from "../state/queue.js";
+import { findOverdue, isUnanswered, SkippedCustomers, sortSnoozed, sortWaiting } from "../state/queue.js";
 import { RowRenderer } from "./rows.js";
 import { currentLocale, formatCount, t } from "../../ui/i18n.js";
 
@@ -150,10 +150,13 @@ export class Lists {
 
   /**
    * @param {string} name
-   * @returns {string | undefined} when a scheduled answer is due, unless a message is still unread
+   * @returns {string | undefined} when a scheduled answer is due. Undefined if the row must show a
+   *   message instead: an unread one, or a colleague's answer that was faster.
    */
   getAnswerTime(name) {
-    return this.#sources.roster.unreadCount(name) > 0 ? undefined : this.#scheduled.get(name);
+    const { roster } = this.#sources;
+    const isCurrent = roster.unreadCount(name) === 0 && isUnanswered(roster.summary(name));
+    return isCurrent ? this.#scheduled.get(name) : undefined;
   }
 
   #toggleReserved() {
