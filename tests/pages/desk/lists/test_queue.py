@@ -9,7 +9,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 def test_handover_stays_first_and_a_scheduled_answer_is_skipped(windows, start_cluster):
     staff = start_cluster()
     account, greta = staff.hire("Anna"), staff.peer(windows, staff.hire("Greta"))
-    ada, _, cem = (windows.peers.customer(staff.urls[0], n, "hi") for n in ("Ada", "Bea", "Cem"))
+    ada, bea, cem = (windows.peers.customer(staff.urls[0], n, "hi") for n in ("Ada", "Bea", "Cem"))
     anna = staff.peer(windows, account)
     anna.request("/api/messages", {"msg": "later", "receiver": ada.user, "delayMs": 3600_000})
     desk = staff.desk(windows, account)
@@ -38,6 +38,10 @@ def test_handover_stays_first_and_a_scheduled_answer_is_skipped(windows, start_c
     anna.request(case, {"act": "snooze", "seen": account, "seq": 1})
     expect(page.locator("#mine-count")).to_have_text("0")
 
-    greta.say("I was faster", to=ada.user)
+    anna.request("/api/messages", {"msg": "later", "receiver": bea.user, "delayMs": 3600_000})
+    page.reload()
     desk.open_tab("All")
-    expect(desk.person("Ada")).to_contain_text("I was faster")
+    desk.select("Bea")
+    expect(desk.person("Bea")).to_contain_text("Answer goes out")
+    greta.say("I was faster", to=bea.user)
+    expect(desk.person("Bea")).to_contain_text("I was faster")
