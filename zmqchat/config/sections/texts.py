@@ -56,7 +56,6 @@ RETIRED_KEYS = frozenset(
         "email.sender_hint",
         "email.sender_title",
         "email.server_title",
-        "entry.note",
         "factor.needs_extra",
         "first_password.save",
         "labels.current",

@@ -32,7 +32,7 @@ const LABELS = Object.freeze({
   unblock: (names) => t("entry.unblock", names),
   urgent: (names) => t("entry.urgent", names),
   not_urgent: (names) => t("entry.not_urgent", names),
-  note: () => t("entry.note_title"),
+  note: () => t("note.for_colleagues"),
   good: (names) => t("entry.good", names),
   bad: (names) => t("entry.bad", names),
 });
