@@ -1,0 +1,1 @@
+"""E-mail as a channel: reads mailboxes, and answers by e-mail."""
