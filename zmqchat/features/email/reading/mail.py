@@ -1,0 +1,102 @@
+"""The record of an incoming e-mail. Importing it does not load the parser.
+
+No field contains a sign-in link or token, a lone surrogate or NUL. Addresses are in lower case.
+Message ids have no angle brackets.
+"""
+
+from __future__ import annotations
+
+import enum
+
+import msgspec
+
+
+class MailKind(enum.StrEnum):
+    MESSAGE = "message"
+    REPLY = "reply"
+    FORWARD = "forward"
+    AUTO_REPLY = "auto-reply"  # absence notes, receipts, and other mail that a program wrote
+    BOUNCE = "bounce"
+    DELAYED = "delayed"  # the server is still trying; not a failure
+    COMPLAINT = "complaint"  # a recipient reported a mail as spam
+    LIST = "list"  # mailing lists and newsletters
+
+    @property
+    def is_automatic(self) -> bool:
+        return self not in (MailKind.MESSAGE, MailKind.REPLY, MailKind.FORWARD)
+
+
+class MailProblem(enum.StrEnum):
+    """Why a mail was not read."""
+
+    TOO_LARGE = "too_large"
+    TOO_MANY_PARTS = "too_many_parts"
+    TOO_DEEP = "too_deep"
+    HEADERS_TOO_LONG = "headers_too_long"
+    TOO_COMPLEX = "too_complex"  # exceeded the time or memory limit
+    UNREADABLE = "unreadable"
+
+
+class MailAddress(msgspec.Struct, frozen=True):
+    address: str
+    name: str = ""
+
+
+class MailFile(msgspec.Struct, frozen=True):
+    """A part that is not the body. It has not passed the checks of uploads yet."""
+
+    name: str  # never empty
+    mime: str  # as declared by the sender
+    content: bytes
+    is_inline: bool = False  # shown within the text, such as a logo or a pasted screenshot
+
+
+class SenderCheck(msgspec.Struct, frozen=True):
+    """The top Authentication-Results header. It counts only if ``server`` is trusted."""
+
+    server: str  # in lower case; empty in Microsoft's form, which names none
+    dmarc: str  # the result for the From domain, such as "pass"; empty if there is none
+
+
+class FailedRecipient(msgspec.Struct, frozen=True):
+    address: str
+    status: str = ""  # such as "5.1.1"; empty if the report has none
+    diagnostic: str = ""  # the remote server's reply
+
+
+class MailReport(msgspec.Struct, frozen=True):
+    """What a bounce, delay notice or complaint says about the mail that caused it."""
+
+    recipients: tuple[FailedRecipient, ...] = ()  # empty if the report names none
+    status: str = ""  # the first status in the report
+    message_id: str = ""  # this and the following are headers of the returned mail
+    references: tuple[str, ...] = ()  # including In-Reply-To
+    reply_to: tuple[str, ...] = ()  # including Return-Path
+    sender: str = ""
+
+
+class Mail(msgspec.Struct, frozen=True, kw_only=True):
+    """An incoming e-mail. With a ``problem``, it has at most the fields from its headers."""
+
+    identity: str  # SHA-256 in hex; equal for copies of one mail that arrived by different routes
+    kind: MailKind = MailKind.MESSAGE
+    problem: MailProblem | None = None
+
+    sender: MailAddress | None = None  # None if From has no valid address
+    reply_to: tuple[MailAddress, ...] = ()
+    to: tuple[MailAddress, ...] = ()
+    cc: tuple[MailAddress, ...] = ()
+    delivered_to: tuple[str, ...] = ()  # including X-Original-To and Envelope-To; top first
+    subject: str = ""
+    date_ms: int | None = None  # the sender's time
+    message_id: str = ""
+    in_reply_to: tuple[str, ...] = ()
+    references: tuple[str, ...] = ()  # oldest first
+    sender_check: SenderCheck | None = None
+    report: MailReport | None = None  # for the kinds bounce, delayed and complaint
+
+    text: str = ""  # what agents see unfolded; it can exceed the size of one message
+    folded: str = ""
+    attachments: tuple[MailFile, ...] = ()
+    original: bytes = b""  # rebuilt from the cleaned parts
+    had_token: bool = False  # a sign-in link or token was removed
