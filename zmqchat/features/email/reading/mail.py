@@ -12,6 +12,8 @@ import msgspec
 
 
 class MailKind(enum.StrEnum):
+    """What a mail is. People write the first three kinds."""
+
     MESSAGE = "message"
     REPLY = "reply"
     FORWARD = "forward"
@@ -38,6 +40,8 @@ class MailProblem(enum.StrEnum):
 
 
 class MailAddress(msgspec.Struct, frozen=True):
+    """An address with its display name."""
+
     address: str
     name: str = ""
 
@@ -59,6 +63,8 @@ class SenderCheck(msgspec.Struct, frozen=True):
 
 
 class FailedRecipient(msgspec.Struct, frozen=True):
+    """An address that a mail did not reach."""
+
     address: str
     status: str = ""  # such as "5.1.1"; empty if the report has none
     diagnostic: str = ""  # the remote server's reply
@@ -95,6 +101,7 @@ class Mail(msgspec.Struct, frozen=True, kw_only=True):
     sender_check: SenderCheck | None = None
     report: MailReport | None = None  # for the kinds bounce, delayed and complaint
 
+    body: str = ""  # the complete text, for folding it again with the texts that we sent
     text: str = ""  # what agents see unfolded; it can exceed the size of one message
     folded: str = ""
     attachments: tuple[MailFile, ...] = ()
