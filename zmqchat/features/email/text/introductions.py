@@ -1,0 +1,224 @@
+"""Recognises the lines with which a mail program introduces an earlier message.
+
+A false match can hide new text. A rule therefore needs more evidence if no quote marks follow.
+"""
+
+from __future__ import annotations
+
+import enum
+import re
+from typing import NamedTuple
+
+from zmqchat.features.email.text import vocabulary
+from zmqchat.features.email.text.lines import MAX_CHARS, Line, next_text
+
+_ADDRESS = re.compile(r"[\w\"]@[\w-]+\.\w")
+_BRACKETED_ADDRESS = re.compile(r"[<(\[] ?[^\s<(\[@]{1,80}@[\w-]")
+_TIME = re.compile(r"(?<!\d)\d\d?(?:[:h\uff1a]\d\d|\.\d\d(?![./]\d))(?!\d)")
+_DATE = re.compile(r"(?<!\d)(?:(?:19|20|25)\d\d|\d\d?[./-]\d\d?[./-]\d\d)(?!\d)")
+_EARLY_DIGIT = re.compile(r"(?:[^\s\d]+ ){0,4}[^\s\d]{0,3}\d")
+_LABEL = re.compile(r"\*?([^\W\d][^:\uff1a|*@<\d]{0,24}?)\*? ?[:\uff1a]\*? ?(.*)")
+_TABLE_ROW = re.compile(r"\| ?([^|]{1,24}?) ?\|(.*)")  # as NetEase writes a header
+_SPACED_LABEL = re.compile(r"(发件人|收件人|发送日期|日期|抄送人|主题) (.*)")  # the same, from HTML
+_RULE = re.compile(r"[-_=*\u2014\u2500 ]{3,}")
+_TITLE = re.compile(r"[-_=\u2014]{2,}+ ?([^-_=\u2014].*?) ?[-_=\u2014]{2,}+(.*)")
+_COLONS = (":", "\uff1a")
+_SENTENCE_ENDS = (".", "!", "?", "\u3002", "\uff01", "\uff1f")
+_MAX_HEADER_LINES = 14
+_MAX_ATTRIBUTION_LINES = 4
+
+
+class Kind(enum.Enum):
+    """What an introduction is followed by."""
+
+    MARKED_QUOTE = enum.auto()  # lines that start with ``>``
+    HISTORY = enum.auto()  # earlier messages without marks, up to the end
+    FORWARD = enum.auto()
+
+
+class Introduction(NamedTuple):
+    """The lines from ``start`` up to, but without, ``end``."""
+
+    kind: Kind
+    start: int
+    end: int
+    is_header: bool = False
+
+
+def find_introduction(lines: list[Line], index: int) -> Introduction | None:
+    """Return the introduction that starts at this line."""
+    line = lines[index]
+    if not line.text or line.is_code:
+        return None
+    if _starts_forward(lines, index):
+        return Introduction(Kind.FORWARD, index, index + 1)
+    end = _titled_header_end(lines, index)
+    is_header = end is not None
+    if end is None:
+        end = _attribution_end(lines, index)
+    if end is None:
+        return None
+    is_marked = line.is_quoted or _is_quote_next(lines, end)
+    return Introduction(Kind.MARKED_QUOTE if is_marked else Kind.HISTORY, index, end, is_header)
+
+
+def _is_quote_next(lines: list[Line], start: int) -> bool:
+    first = next((line for line in lines[start : start + 6] if line.source.strip()), None)
+    return first is not None and first.is_quoted
+
+
+def _starts_forward(lines: list[Line], index: int) -> bool:
+    text = lines[index].text
+    if title := _TITLE.match(text):
+        return bool(vocabulary.FORWARDED.search(title[1]))
+    if len(text) > 60 or not vocabulary.FORWARDED.search(text):
+        return False
+    if text.endswith(_SENTENCE_ENDS) or (after := next_text(lines, index + 1)) is None:
+        return False
+    # "Begin forwarded message:", but not "Looking forward to it" above the header of a reply.
+    if text.endswith(_COLONS):
+        return _read_label(lines[after].text) is not None
+    return text.lower() == "forwarded message"
+
+
+def _titled_header_end(lines: list[Line], index: int) -> int | None:
+    """Match a copied header, with the rule or ``--- title ---`` above it."""
+    text = lines[index].text
+    title = _TITLE.match(text)
+    if not title and not _RULE.fullmatch(text):
+        return _header_end(lines, index)
+    after = next_text(lines, index + 1)
+    end = None if after is None else _header_end(lines, after)
+    if end is None and title and vocabulary.ORIGINAL_MESSAGE.fullmatch(title[1]):
+        return index + 1
+    return end
+
+
+def _read_label(text: str) -> tuple[str, str] | None:
+    match = _TABLE_ROW.match(text) or _SPACED_LABEL.match(text) or _LABEL.match(text)
+    return (match[1].strip(), match[2]) if match and not match[2].startswith("//") else None
+
+
+def _header_end(lines: list[Line], start: int) -> int | None:
+    """Match lines such as ``From:``, ``Sent:`` and ``To:``, but not the fields of a form."""
+    first = _read_label(lines[start].text)
+    if first is None or not _may_start_header(*first):
+        return None
+    fields, end = [first], start + 1
+    for index in range(start + 1, min(start + _MAX_HEADER_LINES, len(lines))):
+        if index - end > 2 or lines[index].is_quoted != lines[start].is_quoted:
+            break
+        if field := _read_label(lines[index].text):
+            fields.append(field)
+            end = index + 1
+    senders = [n for n, (label, _) in enumerate(fields) if vocabulary.FROM.fullmatch(label)]
+    has_to = any(vocabulary.TO.fullmatch(label) for label, _ in fields)
+    has_subject = any(vocabulary.SUBJECT.fullmatch(label) for label, _ in fields)
+    addresses = sum(bool(_ADDRESS.search(value)) for _, value in fields)
+    has_time = any(_DATE.search(value) and _TIME.search(value) for _, value in fields)
+    has_date = has_time or any(_DATE.search(value) for _, value in fields)
+    if not senders:  # another language
+        is_header = len(fields) >= 4 and addresses >= 2 and has_time
+        return end if is_header and _BRACKETED_ADDRESS.search(first[1]) else None
+    if senders[0] > 0 and not _precedes_sender(fields[: senders[0]]):
+        return None
+    has_address = bool(_ADDRESS.search(fields[senders[0]][1]))
+    if has_to and has_subject:
+        return end if has_date or has_address else None
+    return end if (has_to or has_subject) and has_address and has_time else None
+
+
+def _may_start_header(label: str, value: str) -> bool:
+    return bool(
+        vocabulary.FROM.fullmatch(label)
+        or _BRACKETED_ADDRESS.search(value)
+        or _precedes_sender([(label, value)])
+    )
+
+
+def _precedes_sender(fields: list[tuple[str, str]]) -> bool:
+    """Whether these can be the first fields of a header, rather than new text above one."""
+    return all(
+        vocabulary.SUBJECT.fullmatch(label)
+        or vocabulary.TO.fullmatch(label)
+        or (_DATE.search(value) and _TIME.search(value))
+        for label, value in fields
+    )
+
+
+def _attribution_end(lines: list[Line], start: int) -> int | None:
+    """Match "On 3 May 2025, Anna wrote:" in any language, also if it is wrapped."""
+    first = lines[start]
+    if title := _TITLE.fullmatch(first.text):
+        return start + 1 if not title[2] and _is_certain(f"{title[1]}:") else None
+    may_wrap = _EARLY_DIGIT.match(first.text) and (
+        vocabulary.ON.match(first.text) or (_DATE.search(first.text) and _TIME.search(first.text))
+    )
+    text = ""
+    for index in range(start, min(start + _MAX_ATTRIBUTION_LINES, len(lines))):
+        line = lines[index]
+        if line.is_quoted != first.is_quoted or (text and _starts_anew(lines, index)):
+            break
+        text = f"{text} {line.text}".strip()
+        if len(text) >= MAX_CHARS:
+            break
+        after = next_text(lines, index + 1)
+        is_marked = (
+            first.is_quoted
+            or _is_quote_next(lines, index + 1)
+            or (after is not None and lines[after].text.startswith("| "))
+        )
+        is_unfinished = after == index + 1 and vocabulary.WROTE.fullmatch(
+            lines[index + 1].text.rstrip(": ")
+        )
+        if not is_unfinished and (_is_certain(text) or (is_marked and _is_likely(text))):
+            return index + 1
+        if not (may_wrap or is_unfinished) or text.endswith((*_COLONS, "!", "?")):
+            break
+    return None
+
+
+def _starts_anew(lines: list[Line], index: int) -> bool:
+    """Whether this line cannot be the rest of the attribution above it."""
+    text = lines[index].text
+    if not text:
+        return not (index + 1 < len(lines) and lines[index + 1].text.startswith("<"))
+    return bool(_DATE.search(text) or _TITLE.match(text) or _header_end(lines, index))
+
+
+def _is_certain(text: str) -> bool:
+    """Whether a person is unlikely to have typed this line."""
+    has_colon = text.endswith(_COLONS)
+    if not (has_colon or "@" in text) or text.endswith(_SENTENCE_ENDS):
+        return False
+    has_address = _BRACKETED_ADDRESS.search(text)
+    has_date, has_time = _DATE.search(text), _TIME.search(text)
+    has_verb = vocabulary.WROTE.search(text)
+    ends_with_address = text.rstrip(":\uff1a ").endswith((">", ")", "]"))
+    if has_address and _ends_with_verb(text):
+        return bool(has_date or has_time or (has_colon and len(text.split()) <= 8))
+    if not has_colon:
+        return False
+    if has_address and ends_with_address:
+        return bool((has_date and has_time) or (has_verb and (has_date or has_time)))
+    return bool(has_verb and has_date and has_time and _EARLY_DIGIT.match(text))
+
+
+def _is_likely(text: str) -> bool:
+    """Whether this line is an attribution, given that quote marks follow."""
+    has_address, has_date = _ADDRESS.search(text), _DATE.search(text)
+    is_dated = _EARLY_DIGIT.match(text) and (has_date or _TIME.search(text))
+    has_verb = vocabulary.WROTE.search(text)
+    if not text.endswith(_COLONS):
+        return bool(is_dated and ((has_address and text.endswith(">")) or _ends_with_verb(text)))
+    if has_verb:
+        is_name = len(text.split()) <= 4 and _ends_with_verb(text)
+        return bool(has_address or is_dated or vocabulary.ON.match(text) or is_name)
+    is_timed = is_dated and has_date and _TIME.search(text)
+    return bool(_BRACKETED_ADDRESS.search(text) and (has_date or len(text.split()) <= 6)) or bool(
+        is_timed and (has_address or text[0].isdigit())
+    )
+
+
+def _ends_with_verb(text: str) -> bool:
+    return any(len(text) - verb.end() <= 2 for verb in vocabulary.WROTE.finditer(text))

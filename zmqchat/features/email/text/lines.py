@@ -1,0 +1,65 @@
+"""Splits a text into lines, and reads their quote marks."""
+
+from __future__ import annotations
+
+import re
+from typing import NamedTuple
+
+MAX_CHARS = 400  # that rules read of a line, which bounds the time of each pattern
+
+_MARKS = re.compile(r" {0,3}>[> \t]*")
+_OPEN_ADDRESS = re.compile(r"<(?:[^<>\s@]*+@[^<>\s]*+)?\Z")
+_ADDRESS_REST = re.compile(r"[^<>@]*+@|>")
+_DIRECTION_MARKS = re.compile("[\u200b\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]")
+_ENTITIES = {"&nbsp;": " ", "&lt;": "<", "&gt;": ">"}  # QQ and Zoho leave them in plain text
+
+
+class Line(NamedTuple):
+    """A line, or several if they were wrapped inside ``<an address>``."""
+
+    source: str
+    text: str  # without quote marks and repeated spaces; shortened
+    is_quoted: bool
+    is_code: bool = False
+
+
+def read_lines(text: str) -> list[Line]:
+    sources = text.replace("\r\n", "\n").split("\n")
+    fences = sum(source.startswith("```") for source in sources) // 2 * 2
+    lines: list[Line] = []
+    in_code, joined = False, 0
+    for source in sources:
+        is_fence = fences > 0 and source.startswith("```")
+        fences -= is_fence
+        in_code ^= is_fence
+        if in_code or is_fence:
+            lines.append(Line(source, _clean(source), is_quoted=False, is_code=True))
+        elif lines and joined < 2 and _continues_address(lines[-1], source):
+            last = lines[-1]
+            whole = _clean(last.text + source)
+            lines[-1] = Line(f"{last.source}\n{source}", whole, is_quoted=False)
+            joined += 1
+        else:
+            marks = _MARKS.match(source)
+            lines.append(Line(source, _clean(source[marks.end() if marks else 0 :]), bool(marks)))
+            joined = 0
+    return lines
+
+
+def next_text(lines: list[Line], start: int, reach: int = 6) -> int | None:
+    """Return the index of the first line from ``start`` that is not blank, if it is near."""
+    return next((i for i in range(start, min(start + reach, len(lines))) if lines[i].text), None)
+
+
+def _continues_address(last: Line, source: str) -> bool:
+    if last.is_quoted or last.is_code or "<" not in last.text:
+        return False
+    is_open = _OPEN_ADDRESS.search(last.text) or last.text.count("<") > last.text.count(">") > 0
+    return bool(is_open and "@" in last.text + source and _ADDRESS_REST.match(source))
+
+
+def _clean(text: str) -> str:
+    if "&" in text:
+        for entity, character in _ENTITIES.items():
+            text = text.replace(entity, character)
+    return " ".join(_DIRECTION_MARKS.sub("", text).split())[:MAX_CHARS]

@@ -1,0 +1,86 @@
+"""The words that mail programs put around a quote or a forward, as case-insensitive patterns."""
+
+from __future__ import annotations
+
+import re
+
+
+def _any_of(words: str, before: str = "", after: str = "") -> re.Pattern[str]:
+    """Compile alternatives that are separated by white space; ``_`` stands for a space."""
+    choices = "|".join(words.split()).replace("_", " ")
+    return re.compile(f"{before}(?:{choices}){after}", re.IGNORECASE)
+
+
+# The labels of a copied header.
+FROM = _any_of(
+    """from von de da van fra från frá od от від від_кого от_кого lähettäjä saatja feladó kimden
+    gönderen de_la expeditor expéditeur mittente remitente nadawca odesílatel šalje nuo no από dari
+    daripada từ จาก من از מאת प्रेषक 发件人 寄件者 寄件人 發件人 差出人 送信元 送信者 보낸_?사람"""
+)
+TO = _any_of(
+    """to an à a para per_a aan til till do komu pre za кому до vastaanottaja adressaat címzett
+    kime alıcı către pour destinataire adresat prima kam προς kepada đến tới ถึง إلى به אל प्रति
+    收件人 收件者 宛先 送信先 받는_?사람"""
+)
+SUBJECT = _any_of(
+    """subject betreff objet sujet asunto assunto assumpte oggetto onderwerp emne ämne efni aihe
+    teema temat předmět predmet zadeva tárgy konu subiect(?:ul)? tema tēma тема относно θέμα
+    subjek perihal chủ_đề tiêu_đề เรื่อง الموضوع موضوع נושא विषय 主题 主旨 主題 件名 제목"""
+)
+
+# The verb of "On 3 May, Anna wrote:". People, not programs, put a pronoun before it.
+WROTE = _any_of(
+    r"""wrote writes schrieb a_écrit escribió escreveu ha_scritto ha_escrit va_escriure schreef
+    geschreven skrev skrifaði kirjoitti kirjutas napisał\S* pisze napsal\S* napísal\S* napisao
+    napisal\S* írta yazdı a_scris rašė rakstīja написа\S* пишет пише έγραψε menulis đã_viết
+    เขียนว่า كتب نوشت כתב\S* מאת ने_लिखा 写道 寫道 のメール のメッセージ 書きました 작성""",
+    before=r"(?<!\bI )(?<!\bwe )(?<!\byou )(?<!\bich )(?<![a-z])",
+    after=r"(?![a-z])",
+)
+# The first word of such a line.
+ON = _any_of("on am le el em il op den dne dňa dnia w_dniu pada vào în στις на 在 於", after=r"\b")
+
+ORIGINAL_MESSAGE = _any_of(
+    """original_?(?:message|mail|nachricht|meddelande) reply_message replied_message
+    ursprüngliche_nachricht original-nachricht message_d.origine message_original mail_original
+    mensaje_original mensagem_original messaggio_originale missatge_original
+    oorspronkelijk_bericht origineel_bericht oprindelig_(?:meddelelse|besked) opprinnelig_melding
+    ursprungligt_meddelande alkuperäinen_viesti oryginalna_wiadomość wiadomość_oryginalna
+    původní_(?:zpráva|e-mail) pôvodná_správa eredeti_üzenet mesaj_original orijinal_mesaj
+    özgün_ileti исходное_сообщение вихідне_повідомлення αρχικό_μήνυμα pesan_asli
+    原始邮件 原始郵件 回复的原邮件 原邮件 元のメッセージ 원본_메(?:시지|일)"""
+)
+# Parts of the line above a forward.
+FORWARDED = _any_of(
+    """forward weitergeleitet transféré réexpédié reenvia encaminhad inoltrat doorgestuurd
+    videresend vidarebefordr välitet edelleenlähet edastatud przekazan přeposl přesměr preposl
+    proslijeđ posredovan továbbít iletilen yönlendirilen redirecţion redirecțion persiųst pārsūt
+    пересыла переслан переадресов перенаправ препрате προωθ diteruskan chuyển_tiếp ส่งต่อ
+    توجيه הועבר 转发 轉寄 轉發 転送 전달"""
+)
+# Prefixes of a subject. "VS" is missing: it marks a forward in Danish, and a reply in Finnish.
+FORWARD_PREFIX = _any_of(
+    """fwd? wg tr rv enc i doorst vb vl pd továbbítás ilt İlt πρθ пересл trs 转发 轉寄 轉發 転送
+    전달""",
+    before=r"\s*+(?:\[[^\]]{1,40}\]\s*+)?\[?",
+    after=r"\s*+[:\uff1a]",
+)
+
+# A sender's hint that there are answers inside the quote.
+ANSWERS_INSIDE = _any_of(
+    r"""(?:answers?|comments|repl(?:y|ies)|responses?|notes)\b.{0,20}\b(?:below|in-?line)
+    see_in-?line (?:answers|comments|replies|responses|below)\b.{0,20}\bin_(?:red|blue|green|bold)
+    (?:antworten|kommentare|anmerkungen)\b.{0,25}\b(?:unten|im_text|in_rot)
+    (?:réponses|commentaires)\b.{0,25}\b(?:ci-dessous|en_rouge|dans_le_texte)
+    (?:respuestas|respostas)\b.{0,25}\b(?:abajo|abaixo|en_rojo|em_vermelho)
+    (?:回复|答复)(?:如下|见下) 见下[文方]"""
+)
+# The complete line that a phone adds.
+DEVICE_LINE = _any_of(
+    """sent_from_my_{0} get_outlook_for_{0} von_meinem_{0}_gesendet envoyé_(?:de|depuis)_mon_{0}
+    enviado_(?:desde_mi|do_meu)_{0} inviato_da_{0} verstuurd_vanaf_mijn_{0} sendt_fra_min_{0}
+    skickat_från_min_{0} отправлено_с_{0} 发自我的{0} 從我的{0}傳送 {0}から送信""".format(
+        "(?:iphone|ipad|ios|android|galaxy|blackberry)"
+    ),
+    after=r"(?: ?[<(]https?://\S+)?",
+)
