@@ -85,7 +85,7 @@ def _titled_header_end(lines: list[Line], index: int) -> int | None:
     """Match a copied header, with the rule or ``--- title ---`` above it."""
     text = lines[index].text
     title = _TITLE.match(text)
-    if not title and not _RULE.fullmatch(text):
+    if not (title or _RULE.fullmatch(text) or vocabulary.ORIGINAL_MESSAGE.fullmatch(text)):
         return _header_end(lines, index)
     after = next_text(lines, index + 1)
     end = None if after is None else _header_end(lines, after)
@@ -151,13 +151,11 @@ def _attribution_end(lines: list[Line], start: int) -> int | None:
     first = lines[start]
     if title := _TITLE.fullmatch(first.text):
         return start + 1 if not title[2] and _is_certain(f"{title[1]}:") else None
-    may_wrap = _EARLY_DIGIT.match(first.text) and (
-        vocabulary.ON.match(first.text) or (_DATE.search(first.text) and _TIME.search(first.text))
-    )
+    may_wrap = _may_wrap(first.text)
     text = ""
     for index in range(start, min(start + _MAX_ATTRIBUTION_LINES, len(lines))):
         line = lines[index]
-        if line.is_quoted != first.is_quoted or (text and _starts_anew(lines, index)):
+        if line.is_quoted != first.is_quoted or (text and _starts_another(lines, index)):
             break
         text = f"{text} {line.text}".strip()
         if len(text) >= MAX_CHARS:
@@ -178,7 +176,15 @@ def _attribution_end(lines: list[Line], start: int) -> int | None:
     return None
 
 
-def _starts_anew(lines: list[Line], index: int) -> bool:
+def _may_wrap(text: str) -> bool:
+    """Whether this line looks like the first part of an attribution."""
+    if _EARLY_DIGIT.match(text) and vocabulary.ON.match(text):
+        return True
+    is_timed = _EARLY_DIGIT.match(text) and _TIME.search(text)
+    return bool(_DATE.search(text) and (is_timed or _BRACKETED_ADDRESS.search(text)))
+
+
+def _starts_another(lines: list[Line], index: int) -> bool:
     """Whether this line cannot be the rest of the attribution above it."""
     text = lines[index].text
     if not text:
