@@ -28,6 +28,9 @@ TEXT = {
     "Gmail, Hungarian": (
         "Shop <help@shop.example> ezt írta (időpont: 2025. márc. 3., H,\n9:14):\n\n> Mekkora?"
     ),
+    "Gmail, name first": (
+        "Shop <help@shop.example> schrieb am Mo., 3.\nMärz 2025, 09:14:\n\n> Größe?"
+    ),
     "Gmail, Swahili": "Jumatatu, 3 Mac 2025, 09:14 Shop <help@shop.example> aliandika:\n\n> Ipi?",
     "Apple Mail, English": "> On 3 Mar 2025, at 09:14, Shop <help@shop.example> wrote:\n>\n> Size?",
     "Apple Mail, Spanish": (

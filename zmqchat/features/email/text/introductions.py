@@ -21,7 +21,7 @@ _LABEL = re.compile(r"\*?([^\W\d][^:\uff1a|*@<\d]{0,24}?)\*? ?[:\uff1a]\*? ?(.*)
 _TABLE_ROW = re.compile(r"\| ?([^|]{1,24}?) ?\|(.*)")  # as NetEase writes a header
 _SPACED_LABEL = re.compile(r"(发件人|收件人|发送日期|日期|抄送人|主题) (.*)")  # the same, from HTML
 _RULE = re.compile(r"[-_=*\u2014\u2500 ]{3,}")
-_TITLE = re.compile(r"[-_=\u2014]{2,}+ ?([^-_=\u2014].*?) ?[-_=\u2014]{2,}+(.*)")
+_TITLE = re.compile(r"\*?[-_=\u2014]{2,}+ ?([^-_=\u2014].*?) ?[-_=\u2014]{2,}+\*?(.*)")
 _COLONS = (":", "\uff1a")
 _SENTENCE_ENDS = (".", "!", "?", "\u3002", "\uff01", "\uff1f")
 _MAX_HEADER_LINES = 14
@@ -155,7 +155,7 @@ def _attribution_end(lines: list[Line], start: int) -> int | None:
     text = ""
     for index in range(start, min(start + _MAX_ATTRIBUTION_LINES, len(lines))):
         line = lines[index]
-        if line.is_quoted != first.is_quoted or (text and _starts_another(lines, index)):
+        if line.is_quoted != first.is_quoted or (text and _starts_another(lines, index, text)):
             break
         text = f"{text} {line.text}".strip()
         if len(text) >= MAX_CHARS:
@@ -180,16 +180,19 @@ def _may_wrap(text: str) -> bool:
     """Whether this line looks like the first part of an attribution."""
     if _EARLY_DIGIT.match(text) and vocabulary.ON.match(text):
         return True
-    is_timed = _EARLY_DIGIT.match(text) and _TIME.search(text)
-    return bool(_DATE.search(text) and (is_timed or _BRACKETED_ADDRESS.search(text)))
+    if _BRACKETED_ADDRESS.search(text):
+        return bool(_DATE.search(text) or vocabulary.WROTE.search(text))
+    return bool(_EARLY_DIGIT.match(text) and _DATE.search(text) and _TIME.search(text))
 
 
-def _starts_another(lines: list[Line], index: int) -> bool:
+def _starts_another(lines: list[Line], index: int, above: str) -> bool:
     """Whether this line cannot be the rest of the attribution above it."""
     text = lines[index].text
     if not text:
         return not (index + 1 < len(lines) and lines[index + 1].text.startswith("<"))
-    return bool(_DATE.search(text) or _TITLE.match(text) or _header_end(lines, index))
+    lacks_date = "@" in above and "@" not in text and not _DATE.search(above)
+    is_dated = _DATE.search(text) and not lacks_date
+    return bool(is_dated or _TITLE.match(text) or _header_end(lines, index))
 
 
 def _is_certain(text: str) -> bool:

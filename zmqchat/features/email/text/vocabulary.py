@@ -28,13 +28,13 @@ SUBJECT = _any_of(
     subjek perihal chủ_đề tiêu_đề เรื่อง الموضوع موضوع נושא विषय 主题 主旨 主題 件名 제목"""
 )
 
-# The verb of "On 3 May, Anna wrote:". People, not programs, put a pronoun before it.
+# The verb of "On 3 May, Anna wrote:". Only people write "I wrote:".
 WROTE = _any_of(
     r"""wrote writes schrieb a_écrit escribió escreveu ha_scritto ha_escrit va_escriure schreef
     geschreven skrev skrifaði kirjoitti kirjutas napisał\S* pisze napsal\S* napísal\S* napisao
     napisal\S* írta yazdı a_scris rašė rakstīja написа\S* пишет пише έγραψε menulis đã_viết
     เขียนว่า كتب نوشت כתב\S* מאת ने_लिखा 写道 寫道 のメール のメッセージ 書きました 작성""",
-    before=r"(?<!\bI )(?<!\bwe )(?<!\byou )(?<!\bich )(?<![a-z])",
+    before=r"(?<!\bI )(?<!\bwe )(?<!\bich )(?<![a-z])",
     after=r"(?![a-z])",
 )
 # The first word of such a line.
