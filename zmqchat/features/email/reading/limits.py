@@ -1,10 +1,12 @@
 """The limits on one incoming e-mail."""
 
+from zmqchat.features.email.reading.mail import MailProblem
+
 MAX_MAIL_BYTES = 36 * 2**20  # 25 MiB of files, in base64
 MAX_PARTS = 200  # including those of attached mails
 MAX_NESTING = 20  # levels of parts and attached mails
 MAX_HEADER_BYTES = 256 * 2**10  # all headers of the mail, or of one part
-MAX_PARSE_S = 30
+MAX_PARSE_S = 30  # of CPU time
 MAX_WORKER_BYTES = 512 * 2**20  # address space of the worker process
 
 # Input above these limits is shortened; the original has all of it.
@@ -13,3 +15,16 @@ MAX_SUBJECT_CHARS = 300
 MAX_ADDRESSES = 100  # per header
 MAX_REFERENCES = 100  # the first and the newest are retained
 MAX_ID_CHARS = 998  # a longer Message-ID is ignored
+
+
+def describe_problem(problem: MailProblem) -> str:
+    """Explain a problem to an operator."""
+    return {
+        MailProblem.TOO_LARGE: f"the mail is larger than {MAX_MAIL_BYTES // 2**20} MiB",
+        MailProblem.TOO_MANY_PARTS: f"the mail has more than {MAX_PARTS} parts",
+        MailProblem.TOO_DEEP: f"the parts are nested more than {MAX_NESTING} levels deep",
+        MailProblem.HEADERS_TOO_LONG: f"the headers exceed {MAX_HEADER_BYTES // 2**10} KiB",
+        MailProblem.TOO_COMPLEX: f"parsing needs more than {MAX_PARSE_S} seconds"
+        f" or {MAX_WORKER_BYTES // 2**20} MiB of memory",
+        MailProblem.UNREADABLE: "the data is damaged, or is not a mail with headers such as From",
+    }[problem]

@@ -98,6 +98,7 @@ class Mail(msgspec.Struct, frozen=True, kw_only=True):
     message_id: str = ""
     in_reply_to: tuple[str, ...] = ()
     references: tuple[str, ...] = ()  # oldest first
+    thread_index: str = ""  # base64, by which Outlook threads
     sender_check: SenderCheck | None = None
     report: MailReport | None = None  # for the kinds bounce, delayed and complaint
 

@@ -1,0 +1,113 @@
+"""Cleans every part of a mail, before anything is read from it or rebuilt."""
+
+from __future__ import annotations
+
+import html
+import re
+from collections.abc import Sequence
+
+from zmqchat.features.email.reading import limits
+from zmqchat.features.email.reading.charsets import decode_text, find_utf_16
+from zmqchat.features.email.reading.headers import decode_words
+from zmqchat.features.email.reading.mime import Part
+from zmqchat.features.email.reading.sign_in_links import overwrite_tokens, remove_links
+from zmqchat.features.email.reading.transfer import unflow
+from zmqchat.features.email.text.html import html_to_text
+from zmqchat.protocol.card_numbers import mask_card_numbers
+from zmqchat.protocol.file_types import HEADER_BYTES, FileFormat, detect_format
+from zmqchat.protocol.names import one_line
+
+EMBEDDED_PICTURE = re.compile(r"data:(image/[\w.+-]{1,40});base64,([A-Za-z0-9+/=\r\n]+)", re.ASCII)
+
+_META_CHARSET = re.compile(rb"<meta[^<>]{0,200}charset=[\"']?([\w-]+)", re.IGNORECASE)
+_MASKED_HEADERS = ("subject", "thread-topic")  # the digits in ids are no card numbers
+
+
+class Cleaner:
+    """Removes sign-in links from parts, and masks card numbers in their subjects and texts."""
+
+    def __init__(self, *, mask_cards: bool, hosts: Sequence[str]) -> None:
+        self._mask_cards = mask_cards
+        self._hosts = hosts
+        self.had_token = False
+        self.texts: dict[Part, str] = {}  # of the body parts, as plain text
+
+    def clean(self, mail: Part) -> None:
+        for part in mail.walk():
+            self.clean_headers(part)
+            if part.is_body:
+                self._clean_body(part)
+            elif part.content:
+                self._clean_file(part)
+
+    def clean_headers(self, part: Part) -> None:
+        for index, (name, value) in enumerate(part.headers):
+            text = decode_words(part.decode(value))
+            cleaned = self._remove_links(text)
+            if name.lower() in _MASKED_HEADERS:
+                cleaned = self._mask(cleaned)
+            if cleaned != text:
+                part.headers[index] = name, f" {one_line(cleaned)}".encode()
+
+    def clean_text(self, text: str) -> str:
+        return self._mask(self._remove_links(text))
+
+    def _clean_body(self, part: Part) -> None:
+        source = _read_source(part)
+        if part.mime == "text/html":
+            cleaned, text = self._clean_html(source)
+        else:
+            cleaned = text = self.clean_text(source)
+        self.texts[part] = _shorten(text)
+        if cleaned != source:
+            part.content = cleaned.encode()
+            part.replace("Content-Type", f"{part.mime}; charset=utf-8")
+        else:  # the sender's bytes stay, in case they were decoded with the wrong charset
+            part.content = overwrite_tokens(part.content)
+
+    def _clean_html(self, source: str) -> tuple[str, str]:
+        """Return the cleaned HTML and its text."""
+        pieces = re.split(r"(?<=;base64,)([A-Za-z0-9+/=\r\n]+)", self._remove_links(source))
+        pieces[::2] = map(self._mask, pieces[::2])  # masking would damage embedded pictures
+        cleaned = "".join(pieces)
+        shown = html_to_text(_shorten(EMBEDDED_PICTURE.sub("", cleaned)))
+        text = self.clean_text(shown)
+        if text != shown:  # markup hid a link or a number from the first search
+            cleaned = f'<pre style="white-space: pre-wrap">{html.escape(text)}</pre>'
+        return cleaned, text
+
+    def _clean_file(self, part: Part) -> None:
+        content = part.content
+        is_declared_text = part.mime.startswith(("text/", "message/"))
+        file_format = detect_format(content[:HEADER_BYTES])
+        if file_format is FileFormat.TEXT or (is_declared_text and file_format is FileFormat.OTHER):
+            codec = find_utf_16(content, part.charset) or "latin-1"  # retains every byte
+            text = content.decode(codec, "replace")
+            if (cleaned := self._remove_links(text)) != text:
+                content = cleaned.encode(codec)
+        content = overwrite_tokens(content)
+        self.had_token |= content != part.content
+        part.content = content
+
+    def _remove_links(self, text: str) -> str:
+        cleaned = remove_links(text, self._hosts)
+        self.had_token |= cleaned != text
+        return cleaned
+
+    def _mask(self, text: str) -> str:
+        return mask_card_numbers(text) if self._mask_cards else text
+
+
+def _read_source(part: Part) -> str:
+    charset = part.charset
+    if not charset and part.mime == "text/html" and (meta := _META_CHARSET.search(part.content)):
+        charset = meta[1].decode()
+    text = decode_text(part.content, charset).replace("\r\n", "\n").replace("\r", "\n")
+    is_flowed = part.mime == "text/plain" and part.parameters.get("format", "").lower() == "flowed"
+    if is_flowed and len(text) <= limits.MAX_BODY_CHARS:
+        return unflow(text, delete_space=part.parameters.get("delsp", "").lower() == "yes")
+    return text
+
+
+def _shorten(text: str) -> str:
+    return text if len(text) <= limits.MAX_BODY_CHARS else f"{text[: limits.MAX_BODY_CHARS]}\n[…]"

@@ -1,0 +1,79 @@
+"""Decides which parts of a mail are its text. Every other part is a file."""
+
+from __future__ import annotations
+
+import itertools
+import mimetypes
+import re
+from collections.abc import Iterator, Mapping
+
+from zmqchat.features.email.reading import limits
+from zmqchat.features.email.reading.cleaning import EMBEDDED_PICTURE
+from zmqchat.features.email.reading.headers import decode_words
+from zmqchat.features.email.reading.mail import MailFile
+from zmqchat.features.email.reading.mime import MAIL_TYPE, Part, write_mail
+from zmqchat.features.email.reading.transfer import decode_base64
+from zmqchat.protocol.file_types import FILE_TYPES, MAX_FILE_NAME_CHARS
+from zmqchat.protocol.names import one_line
+
+# Further forms of the text, and signatures that are invalid for the rebuilt mail.
+_NO_FILES = frozenset(
+    {
+        "text/x-amp-html",
+        "text/watch-html",
+        "application/pgp-signature",
+        "application/pkcs7-signature",
+        "application/x-pkcs7-signature",
+    }
+)
+_MAX_HINT_CHARS = 200  # of a text such as "Please open this mail in a program that shows HTML"
+_EMBEDDED_BYTES = re.compile(EMBEDDED_PICTURE.pattern.encode())
+
+
+def read_body(part: Part, texts: Mapping[Part, str]) -> str:
+    """Return the text of a part, given the ``texts`` of all body parts."""
+    if not part.is_multipart:
+        return texts.get(part, "").strip("\n").rstrip()
+    children = part.children
+    if part.mime == "multipart/alternative":
+        children = sorted(children, key=lambda child: child.mime != "text/plain")
+    found = [text for child in children if (text := read_body(child, texts))]
+    if part.mime != "multipart/alternative" or not found:
+        return "\n\n".join(found)
+    first, longest = found[0], max(found, key=len)
+    return longest if len(first) < _MAX_HINT_CHARS and "html" in first.lower() else first
+
+
+def list_files(mail: Part) -> Iterator[MailFile]:
+    for part in mail.walk(attached_mails=False):
+        if part.is_multipart or part.mime in _NO_FILES:
+            continue
+        if part.children:
+            subject = one_line(decode_words(part.children[0].get("subject"))).replace("/", " ")
+            name = part.file_name or f"{subject or 'mail'}.eml"
+            yield MailFile(_shorten_name(name), MAIL_TYPE, write_mail(part.children[0]))
+        elif not part.is_body and (part.content or part.file_name):
+            is_inline = part.mime.startswith("image/") and part.disposition != "attachment"
+            name = _shorten_name(part.file_name) or _make_name(part.mime)
+            yield MailFile(name, part.mime, part.content, is_inline)
+        elif part.mime == "text/html":
+            pictures = _EMBEDDED_BYTES.finditer(part.content)
+            for picture in itertools.islice(pictures, limits.MAX_PARTS):
+                mime = picture[1].decode().lower()
+                yield MailFile(_make_name(mime), mime, decode_base64(picture[2]), is_inline=True)
+
+
+def _shorten_name(name: str) -> str:
+    """Remove folders, and the middle of a long name."""
+    name = re.split(r"[/\\]", name)[-1].strip()
+    if len(name) <= MAX_FILE_NAME_CHARS:
+        return name
+    return f"{name[: MAX_FILE_NAME_CHARS - 21]}…{name[-20:]}"
+
+
+def _make_name(mime: str) -> str:
+    stem = "picture" if mime.startswith("image/") else "attachment"
+    if mime in FILE_TYPES:
+        return stem + FILE_TYPES[mime].extensions[0]
+    is_text = mime.startswith(("text/", "message/"))
+    return stem + (mimetypes.guess_extension(mime) or (".txt" if is_text else ""))

@@ -1,0 +1,140 @@
+"""Turns the bytes of a mail into its record. A node runs this in a worker process."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from collections.abc import Sequence
+
+import msgspec
+from msgspec.structs import replace
+
+from zmqchat.features.email.reading import headers, limits
+from zmqchat.features.email.reading.automatic import REPLY_SUBJECT, classify_automatic
+from zmqchat.features.email.reading.cleaning import Cleaner
+from zmqchat.features.email.reading.contents import list_files, read_body
+from zmqchat.features.email.reading.mail import Mail, MailKind, MailProblem
+from zmqchat.features.email.reading.mime import (
+    MailError,
+    Part,
+    is_mail,
+    read_head,
+    split_mail,
+    write_mail,
+)
+from zmqchat.features.email.reading.reports import read_report
+from zmqchat.features.email.text.folding import fold
+from zmqchat.features.email.text.forwards import is_forward_subject
+from zmqchat.protocol.names import one_line
+
+_DELIVERY_HEADERS = ("delivered-to", "x-original-to", "envelope-to", "x-envelope-to")
+_REPORTS = (MailKind.BOUNCE, MailKind.DELAYED, MailKind.COMPLAINT)
+_THREAD_INDEX = re.compile(rf"[A-Za-z0-9+/=]{{1,{limits.MAX_ID_CHARS}}}")
+_SIGNATURE_ONLY = re.compile(r"\s*--[ \t]*\n(?!.*\n>)", re.DOTALL)
+
+
+def parse_mail(raw: bytes, *, mask_cards: bool = False, hosts: Sequence[str] = ()) -> Mail:
+    """Read a mail. One that exceeds a limit, or is no mail, gets a record with a problem.
+
+    ``hosts`` are the host names in our own links; see `remove_links`.
+    """
+    try:
+        if len(raw) > limits.MAX_MAIL_BYTES:
+            return describe_unread(raw, MailProblem.TOO_LARGE, mask_cards=mask_cards)
+        root = split_mail(raw)
+    except MailError as error:
+        return describe_unread(raw, error.problem, mask_cards=mask_cards)
+    if not is_mail(root):
+        return describe_unread(raw, MailProblem.UNREADABLE, mask_cards=mask_cards)
+    del raw  # frees its memory in the worker
+
+    identity = _make_identity(root, [_hash_content(part) for part in root.walk() if part.content])
+    cleaner = Cleaner(mask_cards=mask_cards, hosts=hosts)
+    cleaner.clean(root)
+    mail = _read_headers(root, identity)
+    # A link can continue in the next part.
+    body = cleaner.clean_text(read_body(root, cleaner.texts)[: limits.MAX_BODY_CHARS + 10])
+    folded = fold(body, forward=is_forward_subject(mail.subject))
+    kind = classify_automatic(root, mail.subject, body) or (
+        MailKind.FORWARD if folded.forward else _classify_personal(mail, folded.folded)
+    )
+    return replace(
+        mail,
+        kind=kind,
+        report=read_report(root, kind, body) if kind in _REPORTS else None,
+        body=body,
+        text=folded.text,
+        folded=folded.folded,
+        attachments=tuple(list_files(root)),
+        original=write_mail(root),
+        had_token=cleaner.had_token,
+    )
+
+
+def describe_unread(raw: bytes, problem: MailProblem, *, mask_cards: bool = False) -> Mail:
+    """Return the record of a mail of which only the headers are read."""
+    head = read_head(raw)
+    if problem is MailProblem.TOO_LARGE:  # only its headers may have been fetched
+        content = [] if head.has("message-id", "date") else head.get_all("received")
+    else:
+        blank_line = re.search(rb"\n\r?\n", raw) if is_mail(head) else None
+        content = [_hash(raw[blank_line.end() if blank_line else 0 :].replace(b"\r\n", b"\n"))]
+    identity = _make_identity(head, content)
+    cleaner = Cleaner(mask_cards=mask_cards, hosts=())
+    cleaner.clean_headers(head)
+    mail = _read_headers(head, identity)
+    kind = classify_automatic(head, mail.subject, "") or _classify_personal(mail, "")
+    report = read_report(head, kind, "") if kind in _REPORTS else None
+    return replace(mail, problem=problem, kind=kind, report=report, had_token=cleaner.had_token)
+
+
+def _read_headers(root: Part, identity: str) -> Mail:
+    senders = headers.read_addresses(",".join(root.get_all("from")))
+    delivered = (
+        root.decode(value) for key, value in root.headers if key.lower() in _DELIVERY_HEADERS
+    )
+    # With several senders, the server may have checked another one than the first.
+    checked = senders[0].address if len(senders) == 1 else ""
+    thread_index = "".join(root.get("thread-index").split())
+    results = root.get("authentication-results")
+    return Mail(
+        identity=identity,
+        sender=senders[0] if senders else None,
+        reply_to=headers.read_addresses(root.get("reply-to")),
+        to=headers.read_addresses(",".join(root.get_all("to"))),
+        cc=headers.read_addresses(",".join(root.get_all("cc"))),
+        delivered_to=tuple(one.address for one in headers.read_addresses(",".join(delivered))),
+        subject=_read_subject(root)[: limits.MAX_SUBJECT_CHARS],
+        date_ms=headers.read_date_ms(root.get("date")),
+        message_id=next(iter(headers.read_ids(root.get("message-id"))), ""),
+        in_reply_to=headers.read_ids(root.get("in-reply-to")),
+        references=headers.read_ids(" ".join(root.get_all("references"))),
+        thread_index=thread_index if _THREAD_INDEX.fullmatch(thread_index) else "",
+        sender_check=headers.read_sender_check(results, checked) if results else None,
+    )
+
+
+def _read_subject(root: Part) -> str:
+    return one_line(headers.decode_words(root.get("subject")))
+
+
+def _classify_personal(mail: Mail, folded: str) -> MailKind:
+    has_quote = folded and not _SIGNATURE_ONLY.match(folded)
+    is_reply = mail.in_reply_to or mail.references or REPLY_SUBJECT.match(mail.subject)
+    return MailKind.REPLY if is_reply or has_quote else MailKind.MESSAGE
+
+
+def _make_identity(root: Part, content: Sequence[str]) -> str:
+    """Hash what no server on the way changes. Stored keys depend on this: do not change it."""
+    senders = [one.address for one in headers.read_addresses(root.get("from"))]
+    ids, date_ms = headers.read_ids(root.get("message-id")), headers.read_date_ms(root.get("date"))
+    return _hash(msgspec.json.encode([ids, senders, date_ms, _read_subject(root), content]))
+
+
+def _hash_content(part: Part) -> str:
+    is_text = part.mime.startswith(("text/", "message/"))
+    return _hash(part.content.replace(b"\r\n", b"\n").rstrip() if is_text else part.content)
+
+
+def _hash(data: bytes) -> str:
+    return hashlib.sha256(data).hexdigest()

@@ -1,0 +1,181 @@
+"""Parses mail in a separate process, so that no mail can stall or exhaust a node.
+
+The process starts with the first mail and ends when it is idle. Both directions of its pipes carry
+frames: a length of four bytes, then the data. Files have separate frames, so that the node reads
+each of them without a copy, and without holding the GIL.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import hashlib
+import logging
+import os
+import signal
+import subprocess  # nosec B404 - starts only this package's worker
+import sys
+from collections.abc import Sequence
+from typing import IO, cast
+
+import msgspec
+from msgspec.structs import replace
+
+from zmqchat.features.email.reading import limits
+from zmqchat.features.email.reading.mail import Mail, MailProblem
+
+log = logging.getLogger(__name__)
+
+IDLE_S = 120.0
+EXIT_NO_MEMORY = 70
+_STALLED_S = 300.0  # the worker limits its own CPU time; this is for one that is not running
+_INHERITED = ("PYTHON", "LD_", "DYLD_")  # environment variables that Python may need to start
+_MODULE = "zmqchat.features.email.reading.worker_process"
+
+
+class ParseRequest(msgspec.Struct, frozen=True):
+    """Precedes the bytes of a mail."""
+
+    mask_cards: bool
+    hosts: Sequence[str]
+    cpu_s: float
+    memory_bytes: int
+    problem: MailProblem | None = None  # if set, only the headers are read
+
+
+class MailParser:
+    """Parses one mail at a time in the worker process."""
+
+    def __init__(self) -> None:
+        self._process: subprocess.Popen[bytes] | None = None
+        self._lock = asyncio.Lock()
+        self._idle_task: asyncio.Task[None] | None = None
+
+    @property
+    def pid(self) -> int | None:
+        """The worker's process id, while there is one."""
+        return self._process.pid if self._process else None
+
+    async def parse(
+        self, raw: bytes, *, mask_cards: bool = False, hosts: Sequence[str] = (), size: int = 0
+    ) -> Mail:
+        """Read a mail; a bad one gets a record with a problem.
+
+        For a mail that is too large to fetch, pass its headers and its ``size``. ``hosts`` are the
+        host names in our own links. Raises `OSError` if the worker cannot run: try again later.
+        """
+        request = ParseRequest(mask_cards, hosts, limits.MAX_PARSE_S, limits.MAX_WORKER_BYTES)
+        if max(size, len(raw)) > limits.MAX_MAIL_BYTES:
+            request = replace(request, problem=MailProblem.TOO_LARGE)
+            raw = raw[: limits.MAX_HEADER_BYTES]
+        async with self._lock:
+            if self._idle_task is not None:
+                self._idle_task.cancel()
+            try:
+                return await self._parse(request, raw)
+            finally:
+                self._idle_task = asyncio.create_task(self._stop_when_idle())
+
+    async def close(self) -> None:
+        async with self._lock:
+            if self._idle_task is not None:
+                self._idle_task.cancel()
+            await self._stop()
+
+    async def _parse(self, request: ParseRequest, raw: bytes) -> Mail:
+        result = await self._ask(request, raw)
+        if result is MailProblem.UNREADABLE:  # the worker may have been killed from outside
+            result = await self._ask(request, raw)
+        if isinstance(result, Mail):
+            return result
+        problem = request.problem or result
+        log.warning("cannot parse an e-mail of %d bytes, reading its headers: %s", len(raw), result)
+        result = await self._ask(replace(request, problem=problem), raw)
+        if isinstance(result, Mail):
+            return result
+        identity = await asyncio.to_thread(hashlib.sha256, raw)
+        return Mail(identity=identity.hexdigest(), problem=problem)
+
+    async def _ask(self, request: ParseRequest, raw: bytes) -> Mail | MailProblem:
+        """Return the worker's response, or the reason for which it ended."""
+        try:
+            async with asyncio.timeout(_STALLED_S):
+                process = self._process or await self._start()
+                with contextlib.suppress(EOFError, BrokenPipeError):
+                    return await asyncio.to_thread(_exchange, process, request, raw)
+                code = await asyncio.to_thread(process.wait)
+        except BaseException:  # also if cancelled: the next mail must not get this one's response
+            await self._stop()
+            raise
+        await self._stop()
+        is_over_limit = code in (EXIT_NO_MEMORY, -signal.SIGPROF)
+        return MailProblem.TOO_COMPLEX if is_over_limit else MailProblem.UNREADABLE
+
+    async def _start(self) -> subprocess.Popen[bytes]:
+        # A separate session keeps Ctrl-C from it. It gets none of the secrets in the environment.
+        self._process = process = subprocess.Popen(  # noqa: ASYNC220, S603 # nosec B603
+            [sys.executable, "-P", "-m", _MODULE],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            env=_make_environment(),
+            start_new_session=True,
+        )
+        try:
+            await asyncio.to_thread(read_frame, _pipes(process)[1])
+        except EOFError:
+            raise OSError("the process that parses e-mail did not start; see the log") from None
+        return process
+
+    async def _stop_when_idle(self) -> None:
+        await asyncio.sleep(IDLE_S)
+        await self._stop()
+
+    async def _stop(self) -> None:
+        process, self._process = self._process, None
+        if process is not None:
+            process.kill()
+            await asyncio.shield(asyncio.to_thread(_release, process))
+
+
+def _make_environment() -> dict[str, str]:
+    inherited = {name: value for name, value in os.environ.items() if name.startswith(_INHERITED)}
+    return inherited | {"PYTHONPATH": os.pathsep.join(sys.path)}
+
+
+def _pipes(process: subprocess.Popen[bytes]) -> tuple[IO[bytes], IO[bytes]]:
+    return cast("IO[bytes]", process.stdin), cast("IO[bytes]", process.stdout)
+
+
+def _release(process: subprocess.Popen[bytes]) -> None:
+    process.wait()
+    for pipe in _pipes(process):
+        with contextlib.suppress(BrokenPipeError):
+            pipe.close()
+
+
+def _exchange(process: subprocess.Popen[bytes], request: ParseRequest, raw: bytes) -> Mail:
+    requests, responses = _pipes(process)
+    write_frame(requests, msgspec.msgpack.encode(request))
+    write_frame(requests, raw)
+    mail = msgspec.msgpack.decode(read_frame(responses), type=Mail)
+    original = read_frame(responses)
+    files = tuple(replace(file, content=read_frame(responses)) for file in mail.attachments)
+    return replace(mail, original=original, attachments=files)
+
+
+def write_frame(pipe: IO[bytes], data: bytes) -> None:
+    pipe.write(len(data).to_bytes(4))
+    pipe.write(data)
+    pipe.flush()
+
+
+def read_frame(pipe: IO[bytes]) -> bytes:
+    """Read one frame; raise `EOFError` if the other process has ended."""
+    return _read_exactly(pipe, int.from_bytes(_read_exactly(pipe, 4)))
+
+
+def _read_exactly(pipe: IO[bytes], count: int) -> bytes:
+    data = pipe.read(count)
+    if len(data) < count:
+        raise EOFError
+    return data
