@@ -34,6 +34,7 @@ from zmqchat.cli.common import (
 from zmqchat.cli.config import config_commands
 from zmqchat.cli.db import db_commands
 from zmqchat.cli.doctor import doctor
+from zmqchat.cli.mail import mail_commands
 from zmqchat.cli.ops import ops_commands
 from zmqchat.cli.privacy import privacy_commands
 from zmqchat.cli.settings import settings_commands
@@ -121,6 +122,7 @@ for command in (
     db_commands,
     user_commands,
     token_commands,
+    mail_commands,
     *ops_commands,
     *backup_commands,
     *privacy_commands,
