@@ -73,7 +73,10 @@ class Cleaner:
         shown = html_to_text(_shorten(EMBEDDED_PICTURE.sub("", cleaned)))
         text = self.clean_text(shown)
         if text != shown:  # markup hid a link or a number from the first search
-            cleaned = f'<pre style="white-space: pre-wrap">{html.escape(text)}</pre>'
+            pictures = "".join(
+                f'<img src="{one[0]}">' for one in EMBEDDED_PICTURE.finditer(cleaned)
+            )
+            cleaned = f'<pre style="white-space: pre-wrap">{html.escape(text)}</pre>{pictures}'
         return cleaned, text
 
     def _clean_file(self, part: Part) -> None:

@@ -147,7 +147,8 @@ def _split_mailbox(tokens: list[str]) -> tuple[str, str]:
         words = _after_last(":", words)  # the name of a group
         return "".join(map(_unquote, words)), comments
     inside = _after_last("<", words)
-    name = "".join(map(_unquote, words[: -len(inside) - 1])).strip()
+    phrase = words[: -len(inside) - 1]
+    name = "".join(map(_unquote, _after_last(":", phrase))).strip()
     address = _after_last(":", list(itertools.takewhile(lambda word: word != ">", inside)))
     return "".join(map(_unquote, address)), name or comments
 

@@ -66,7 +66,7 @@ _OVERLAP_CHARS = 2**15
 _URL_CHARS = r"[\w%&=;:.,+/*!$#?@~-]"
 _URL_BEFORE = re.compile(rf"https?(?::|%3A){_URL_CHARS}*\Z", re.ASCII | re.IGNORECASE)
 _MAX_URL_START_CHARS = 500
-_URL_REST = re.compile(rf"(?:{_URL_CHARS}*[\w=/$-])?", re.ASCII)
+_URL_REST = re.compile(rf"(?:{_URL_CHARS}*[\w=/$;-])?", re.ASCII)
 # Further lines of a link or of base64, if the length is not known.
 _NEXT_LINE = re.compile(
     r"[ \t]*\r?\n[> \t]*(?!https?:|[_=*-]{4})"

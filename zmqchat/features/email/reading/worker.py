@@ -104,8 +104,10 @@ class MailParser:
                 with contextlib.suppress(EOFError, BrokenPipeError):
                     return await asyncio.to_thread(_exchange, process, request, raw)
                 code = await asyncio.to_thread(process.wait)
-        except BaseException:  # also if cancelled: the next mail must not get this one's response
+        except BaseException as error:  # the next mail must not get this one's response
             await self._stop()
+            if isinstance(error, TimeoutError):
+                raise OSError("the process that parses e-mail does not respond") from None
             raise
         await self._stop()
         is_over_limit = code in (EXIT_NO_MEMORY, -signal.SIGPROF)
