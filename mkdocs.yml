@@ -68,6 +68,7 @@ nav:
       - docs/operators/databases.md
       - docs/operators/operating.md
       - docs/operators/commands.md
+      - docs/operators/incoming-mail.md
       - docs/operators/monitoring.md
       - docs/operators/troubleshooting.md
       - docs/operators/backup.md

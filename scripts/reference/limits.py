@@ -6,6 +6,7 @@ from pathlib import Path
 
 from zmqchat.config import Limits, days_off, formats, text_file, yaml_file
 from zmqchat.features.announcements import queries as announcements
+from zmqchat.features.email.reading import limits as mail
 from zmqchat.features.labels import queries as labels
 from zmqchat.features.replies import queries as replies
 from zmqchat.features.replies.api import MAX_LANGUAGES
@@ -89,6 +90,21 @@ SECTIONS = {
         "message in an e-mail": f"{_chars(letter.MAX_CHARS)}; a longer one is shortened",
         "comment of a rating": _size(client_events.MAX_RATING_BYTES),
         "announcement": _size(announcements.MAX_BYTES),
+    },
+    "Incoming e-mail": {
+        "size of a mail": f"{_size(mail.MAX_MAIL_BYTES)}; a mail above this or one of the next four"
+        " limits becomes a placeholder",
+        "parts, including those of attached mails": f"{mail.MAX_PARTS}",
+        "nesting of parts": f"{mail.MAX_NESTING} levels",
+        "headers of a mail or a part": _size(mail.MAX_HEADER_BYTES),
+        "parsing one mail": f"{mail.MAX_PARSE_S} seconds of CPU time and"
+        f" {_size(mail.MAX_WORKER_BYTES)} of memory",
+        "text or HTML": f"{_chars(mail.MAX_BODY_CHARS)}; the rest is only in the original",
+        "subject, or a sender's name": f"{_chars(mail.MAX_SUBJECT_CHARS)}; a longer one is"
+        " shortened",
+        "addresses in a header": f"{mail.MAX_ADDRESSES}; further ones are ignored",
+        "ids in `References`": f"{mail.MAX_REFERENCES}; the first and the newest count",
+        "Message-ID or Thread-Index": f"{_chars(mail.MAX_ID_CHARS)}; a longer one is ignored",
     },
     "The desk": {
         "note, also with a handover": _chars(desk.MAX_TEXT_CHARS),
