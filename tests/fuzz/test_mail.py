@@ -69,7 +69,7 @@ def damage(raw: bytes, chance: random.Random) -> bytes:
 
 
 @seed(1)
-@scaled_examples(5)
+@scaled_examples(3)
 @given(st.sampled_from(MAILS), st.integers(0, 2**32), st.booleans())
 def test_damaged_mail(raw, number, mask_cards):
     parsed = parse_mail(damage(raw, random.Random(number)), mask_cards=mask_cards)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from typing import IO, TYPE_CHECKING
 
@@ -12,6 +13,8 @@ from zmqchat.protocol.client_events import iso_time
 
 if TYPE_CHECKING:
     from zmqchat.features.email.reading.mail import Mail, MailAddress
+
+_CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")  # a mail must not control the terminal
 
 
 @click.group("mail")
@@ -37,8 +40,7 @@ def inspect(file: IO[bytes], json: bool) -> int:
         write_json(_to_json(mail))
     else:
         for line in _describe(mail):
-            # A mail must not send control sequences to the terminal.
-            click.echo("".join(char for char in line if char.isprintable() or char in "\n\t\xa0"))
+            click.echo(_CONTROL.sub("", line))
     return SUCCESS if mail.problem is None else ERROR
 
 

@@ -78,7 +78,8 @@ def test_a_link_is_replaced_and_the_text_around_it_stays(wrapper, link):
 
 
 @pytest.mark.parametrize(
-    "gap", ["\n", "\r\n> > ", "=\r\n", " ", "!\n ", "<wbr>", "<br>&gt; ", "\u200b"]
+    "gap",
+    ["\n", "\r\n> > ", "\nAL> ", "\n: ", "=\r\n", " ", "!\n ", "<wbr>", "<br>&gt; ", "\u200b"],
 )
 @pytest.mark.parametrize("wrap", [str, safe_link, proofpoint_2, proofpoint_3])
 def test_a_link_may_be_broken_anywhere(gap, wrap):

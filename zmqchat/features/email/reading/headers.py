@@ -106,7 +106,7 @@ def _split(value: str, separators: str) -> Iterator[list[str]]:
     depth = 0
     for match in _TOKEN.finditer(value):
         token = match[0]
-        if depth or token == "(":  # noqa: S105 - not a password
+        if depth or token.startswith("("):
             depth += {"(": 1, ")": -1}.get(token, 0)
             comment.append(token)
             if not depth:

@@ -51,6 +51,7 @@ _GAP = re.compile(
     r"|\?=\s*=\?[\w-]{1,40}\?[BbQq]\?"  # between encoded words
     r'|"?;\s*(?:file)?name\*\d+\*?="?'  # between the sections of a file name
     r"|</?[A-Za-z:]{1,10} ?/?>|<(?:span|div|p|br|wbr|font)\s(?:(?!eyJ)[^<>%]){0,200}>"
+    r"|\r?\n[ >]{0,8}(?:[A-Z]{1,3}>|[:#]) "  # rare quote marks
     r"|[\s>|\x80-\U0010ffff]+"
 )
 _ESCAPE = re.compile(

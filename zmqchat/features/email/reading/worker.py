@@ -13,7 +13,7 @@ import hashlib
 import logging
 import os
 import signal
-import subprocess  # nosec B404 - starts only this package's worker
+import subprocess  # starts only this package's worker  # nosec B404
 import sys
 from collections.abc import Sequence
 from typing import IO, cast
