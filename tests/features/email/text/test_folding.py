@@ -10,6 +10,7 @@ from tests.features.email.text import quote_styles
 from zmqchat.features.email.text.folding import Folded, fold
 from zmqchat.features.email.text.forwards import is_forward_subject
 from zmqchat.features.email.text.html import html_to_text
+from zmqchat.features.email.text.lines import MAX_LINES
 
 NEW = "Size M, please.\n\nLooking forward to it\nAnna"
 WROTE = "On 3 Mar 2025, at 09:14, Shop <help@shop.example> wrote:"
@@ -122,10 +123,16 @@ def test_answers_between_our_lines_stay_without_quote_marks():
     assert fold(f"{answered}\n\n{older}", [SENT]) == Folded(answered, older)
 
 
-@pytest.mark.parametrize("piece", ["-", "<", "a@", "> a\nb\n", "To: a\n", "On 1 <\n", "-- \n"])
+def test_an_answer_beyond_the_limit_of_lines_stays():
+    result = fold(f"Hi\n{WROTE}\n" + "> a\n" * MAX_LINES + "M")
+    assert result.folded.startswith(WROTE)
+    assert result.text.endswith("M")
+
+
+@pytest.mark.parametrize("piece", ["-", "<", "a@", "<a", " ", "1", "> ", "On 1 "])
 def test_repeated_patterns_are_scanned_once(piece):
     """With quadratic time, this would exceed the time limit of the test."""
-    assert fold("Hello\n" + piece * (40_000 // len(piece)), [SENT]).text.startswith("Hello")
+    assert fold("Hello\n" + piece * (1_000_000 // len(piece)), [SENT]).text.startswith("Hello")
 
 
 _LINES = sorted({line for text in quote_styles.TEXT.values() for line in text.split("\n")})

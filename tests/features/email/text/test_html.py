@@ -86,6 +86,10 @@ def test_unclosed_markup_is_scanned_once(piece):
     assert html_to_text("A" + piece * 200_000).startswith("A")
 
 
+def test_a_long_style_is_scanned_once():
+    assert html_to_text(f"<i style=opacity:{'0' * 1_000_000}1>A") == "A"
+
+
 _PIECES = ["<", ">", "</", "<a href=http://a>", "</a>", "<li>", "<ol>", "<pre>", "<td>", "<p>"]
 _PIECES += ["<blockquote>", "</p>", "<br>", "<!", "&#", "x", "=", '"', "\n", "<i hidden>"]
 

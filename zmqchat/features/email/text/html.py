@@ -28,7 +28,7 @@ _ATTRIBUTE = re.compile(r"""([^\s=/]++)(?:\s*+=\s*+(?:"([^"]*+)"?|'([^']*+)'?|(\
 _HUGE_REFERENCE = re.compile(r"&#[0-9]{20,};?")  # `html.unescape` raises an error for some
 _SPACES = re.compile(r"[ \t\r\n\f]+")
 _INVISIBLE = re.compile("[\x00\u00ad\u034f\u200b\ufeff]")
-_ZERO = re.compile(r"(?:0+\.?0*|\.0+)(?:[a-z]{2,3}|%)?")
+_ZERO = re.compile(r"(?:0++(?:\.0*+)?|\.0++)(?:[a-z]{2,3}|%)?")
 _RELATIVE_SIZE = ("em", "%", "inherit")
 _LINK = re.compile(r"(https?://|mailto:|tel:)(.+)", re.IGNORECASE)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from typing import NamedTuple
 
+MAX_LINES = 10_000  # the rest of a text is treated as one line, which no rule matches
 MAX_CHARS = 400  # that rules read of a line, which bounds the time of each pattern
 
 _MARKS = re.compile(r" {0,3}>[> \t]*")
@@ -24,7 +25,8 @@ class Line(NamedTuple):
 
 
 def read_lines(text: str) -> list[Line]:
-    sources = text.replace("\r\n", "\n").split("\n")
+    sources = text.replace("\r\n", "\n").split("\n", MAX_LINES)
+    rest = [Line(sources.pop(), "", False, is_code=True)] if len(sources) > MAX_LINES else []
     fences = sum(source.startswith("```") for source in sources) // 2 * 2
     lines: list[Line] = []
     in_code, joined = False, 0
@@ -43,7 +45,7 @@ def read_lines(text: str) -> list[Line]:
             marks = _MARKS.match(source)
             lines.append(Line(source, _clean(source[marks.end() if marks else 0 :]), bool(marks)))
             joined = 0
-    return lines
+    return lines + rest
 
 
 def next_text(lines: list[Line], start: int, reach: int = 6) -> int | None:
