@@ -1,1 +1,1 @@
-"""E-mail as a channel: reads mailboxes, and answers by e-mail."""
+"""Incoming e-mail."""
