@@ -285,14 +285,17 @@ def test_failed_downloads_are_reported_in_place(windows: Windows, urls: list[str
     expect(picture).to_contain_text("Not loaded: this is not allowed here")
     customer.page.get_by_role("button", name="Save notes.txt").click()
     expect(customer.log.locator(".file")).to_contain_text("this is not allowed here")
-    place = picture.bounding_box()
+    # Measured from the next message, since an automatic one may arrive and move both.
+    measure = """picture => {
+        const { y, height } = picture.getBoundingClientRect();
+        const next = document.querySelector("#log .file").getBoundingClientRect();
+        return [next.y - y, height].map(Math.round);
+    }"""
+    place = picture.evaluate(measure)
     customer.page.unroute(FILES)
     picture.click()
     is_shown(picture)
-    now = picture.bounding_box()
-    assert place is not None
-    assert now is not None
-    assert (now["y"], now["height"]) == (place["y"], place["height"])
+    assert picture.evaluate(measure) == place
 
 
 def with_pictures(page: Page, count: int) -> None:

@@ -80,7 +80,8 @@ def starts_over(customer: CustomerPage, former: str) -> None:
 def test_an_identity_is_kept_and_renewed(visit: Visit) -> None:
     """A visitor uses one identity for all requests, and renews it after thirty days."""
     customer = visit.open()
-    expect(customer.page.get_by_text("You are Visitor")).to_be_visible()
+    expect(customer.page.locator("#who")).to_contain_text("Visitor")
+    expect(customer.page.locator("#who")).to_be_hidden()  # a generated name is not shown
     customer.enter("Ann")
     customer.say("it is me")
     customer.sees("it is me")
@@ -125,7 +126,8 @@ def test_cookie_restores_the_visitor_after_storage_is_cleared(visit: Visit) -> N
     expect(customer.page.locator(".message")).to_have_count(0)
     customer.page.evaluate("localStorage.clear()")
     customer.page.reload()
-    expect(customer.page.get_by_text("You are Visitor")).to_be_visible()
+    expect(customer.page.locator("#who")).to_contain_text("Visitor")
+    expect(customer.page.locator("#who")).to_be_hidden()  # a generated name is not shown
     expect(customer.page.locator(".message")).to_have_count(0)
 
 
