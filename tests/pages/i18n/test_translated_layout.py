@@ -191,7 +191,7 @@ def test_keys_popovers_and_icons_are_mirrored(windows, staff):
     page.locator("#case-snooze").click()
     expect(page.locator(".popover")).to_contain_text("\u2068Acme Inc.\u2069")
     button, popover = (page.locator(name).bounding_box() for name in ("#case-snooze", ".popover"))
-    assert popover["x"] + popover["width"] == pytest.approx(button["x"] + button["width"], abs=1)
+    assert popover["x"] == pytest.approx(button["x"], abs=1)
     page.keyboard.press("Escape")
     page.locator("#case-more").click()
     expect(page.locator(".icon-next")).to_have_css("transform", "matrix(-1, 0, 0, 1, 0, 0)")

@@ -83,7 +83,8 @@
   /** Every box must be the mirror image of its left-to-right layout. */
   function checkMirroring() {
     const isInText = (element) => style(element).display.startsWith("inline");
-    const hasOwnDirection = (element) => element.parentElement.closest("body [dir], bdi");
+    // Key combinations read from left to right in every language.
+    const hasOwnDirection = (element) => element.parentElement.closest("body [dir], bdi, .keys");
     const boxes = elements.filter((element) => !lineage(element).some(isInText) && !hasOwnDirection(element));
     const starts = boxes.map((element) => innerWidth - box(element).right);
     document.dir = "ltr";

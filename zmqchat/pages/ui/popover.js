@@ -22,16 +22,18 @@ export class Popover {
    * @param {HTMLElement} options.anchor the element to open next to. If that element is hidden, the
    *   popover opens at the top of the page.
    * @param {Node[]} options.content
+   * @param {string} [options.className] added before the popover is measured
    * @param {Node[]} [options.actions] shown next to the title
    * @param {HTMLElement} [options.focus]
    * @param {() => void} [options.onClose]
    */
-  constructor({ id, title, anchor, content, actions = [], focus, onClose }) {
+  constructor({ id, title, anchor, content, className, actions = [], focus, onClose }) {
     const { element } = this;
     this.#anchor = anchor;
     this.#onClose = onClose;
     document.getElementById(id)?.dispatchEvent(new Event("close")); // close any earlier copy
     element.id = id;
+    if (className) element.classList.add(className);
     element.setAttribute("aria-label", title);
     const header = make("div", "popover-head", make("h2", "", title), ...actions);
     header.append(this.#makeCloseButton());

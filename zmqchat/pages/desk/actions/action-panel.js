@@ -46,11 +46,11 @@ export class ActionPanel {
     const footer = make("div", "popover-foot", this.hint, this.button);
     this.#popover = new Popover({
       ...options,
+      className: "action-panel",
       content: [...content, this.#errorLabel, footer],
       focus: hasTouchKeyboard() ? undefined : options.focus, // a keyboard would cover the options
     });
     const { element } = this.#popover;
-    element.classList.add("action-panel");
     element.setAttribute("aria-describedby", this.hint.id);
     this.button.addEventListener("click", () => this.send());
     const isComposing = watchComposition(element);
