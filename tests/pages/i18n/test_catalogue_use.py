@@ -83,7 +83,7 @@ def test_every_phrase_is_used() -> None:
     assert sorted(keys) == sorted(keys_in(PAGE_CATALOGUES))  # no duplicates
     assert set(re.findall(r'data-i18n[\w-]*="(.*?)"', html)) <= keys
     composed = {key for key in keys if key.startswith(("refused.", "closed.", "invalid."))}
-    assert keys - asked - composed == set()
+    assert keys - asked - composed == {"entry.note"}  # transcripts share the desk's entry texts
 
 
 @pytest.mark.parametrize("page", HTML)
