@@ -8,7 +8,7 @@ import re
 
 _BASE64_START = re.compile(rb"\s*[A-Za-z0-9+/=]*[ \t]*(?:[\r\n]|\Z)")
 _NOT_BASE64 = re.compile(rb"[^A-Za-z0-9+/=\s]")
-_INNER_PADDING = re.compile(rb"=\s*[A-Za-z0-9+/]")
+_INNER_PADDING = re.compile(rb"=[^A-Za-z0-9+/=]*[A-Za-z0-9+/]")
 
 
 def decode_transfer(data: memoryview, encoding: str) -> bytes:
@@ -26,7 +26,7 @@ def decode_base64(data: bytes | memoryview) -> bytes:
     b'ab'
     """
     padding = _INNER_PADDING.search(data)
-    if padding and _NOT_BASE64.search(data, padding.end()):  # a footer that a server appended
+    if padding and _NOT_BASE64.search(data, padding.start()):  # a footer that a server appended
         data, padding = data[: padding.start()], None
     if padding is None:
         with contextlib.suppress(binascii.Error):
