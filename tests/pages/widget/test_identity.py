@@ -27,6 +27,10 @@ RELOAD_SLOWLY = """(root) => {
     });
 }"""
 
+NOTE_IDENTIFY = """(root) => addEventListener("message", ({ data }) => {
+    if (data.type === "identify") root.dataset.told = "";
+})"""
+
 
 def test_site_users_are_identified_and_kept_apart(
     windows: Windows, shop: Shop, nodes: list[str]
@@ -58,6 +62,22 @@ def test_site_users_are_identified_and_kept_apart(
     widget.call("boot")
     widget.launcher.click()
     widget.is_new()  # anonymous
+
+
+def test_a_user_is_identified_while_the_chat_is_loading(windows: Windows, shop: Shop) -> None:
+    widget = open_page(windows, shop.origin + shop.page())
+    held: list[Route] = []
+    widget.page.route("**/i18n/en.js", held.append)
+    widget.launcher.click()
+    expect(widget.frame.locator("html.hosted")).to_be_attached()
+    wait_for(widget.page, 1, held)
+    widget.frame.locator("html").evaluate(NOTE_IDENTIFY)
+    widget.page.evaluate(f'zmqchat("identify", {who("11", "Uma")})')
+    expect(widget.frame.locator("html[data-told]")).to_be_attached()
+    for route in held:
+        route.continue_()
+    widget.page.unroute("**/i18n/en.js")
+    expect(widget.frame.locator("#who")).to_have_text("Uma")
 
 
 def test_page_without_identify_hides_the_previous_users_conversation(

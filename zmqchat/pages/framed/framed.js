@@ -38,6 +38,8 @@ async function runHosted(host) {
   const { lang, isOpen, hasFocus = true, kept: stored, who: hostUser, look: appearance } = start;
   if (!new URLSearchParams(location.search).has("lang")) languageSettings.requested.push(lang);
   useHostStorage(host, stored);
+  hostPage.user = hostUser;
+  host.on("identify", ({ who: user }) => (hostPage.user = user)); // until the modules have loaded
   const closeButton = addCloseButton(host);
   const { classList } = document.documentElement;
   classList.add("hosted");
@@ -58,7 +60,6 @@ async function runHosted(host) {
   const { usesAccounts, api, desk, observers } = await import("../chat/session.js");
   const { HostEvents } = await import("../customer/host-events.js");
   const { hasSiteIdentity, identifyWithSite } = await import("../customer/site-identity.js");
-  hostPage.user = hostUser;
   hostPage.reportError = ({ code, message }) => {
     if (code === "unauthenticated") hostPage.onExpired();
     else host.post("error", { code, message });
@@ -90,8 +91,9 @@ async function runHosted(host) {
     hostPage.user = user;
     hostPage.onChanged();
   });
-  if (hostUser && !hasSiteIdentity()) await identify(hostUser);
-  classList.toggle("vouched", Boolean(hostUser?.token)); // CSS class for a site-verified user
+  const { user: knownUser } = hostPage;
+  if (knownUser && !hasSiteIdentity()) await identify(knownUser);
+  classList.toggle("vouched", Boolean(knownUser?.token)); // CSS class for a site-verified user
   observers.push(new HostEvents(host, api, desk));
   document.body.inert = isOpen && !shouldFocus; // do not steal the focus from the host page
   await import("../customer/customer.js");
