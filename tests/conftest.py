@@ -30,6 +30,7 @@ from xdist.scheduler import LoadFileScheduling
 
 from tests.cli.runner import run
 from tests.store.fixtures import db, make_db, reused_mysql, unmigrated_db
+from tests.support import mail_servers as mail
 from tests.support import mysql
 from tests.support.cluster_processes import shared_pids
 from tests.support.databases import MISSING, MariaServer, MysqlServer, Server, is_installed
@@ -94,7 +95,10 @@ def _check_leaks(
     if in_this_process and has_threads:
         monkeypatch.setenv("PYTHONASYNCIODEBUG", "1")
     threads, children = set(threading.enumerate()), _children()
+    has_mail = "shared_mail_servers" in request.fixturenames
+    servers = request.getfixturevalue("shared_mail_servers") if has_mail else None
     yield
+    children |= servers.pids if servers else set()  # the test may have restarted them
     logging.root.handlers[:] = handlers
     assert not _left(lambda: set(threading.enumerate()) - threads), "threads were left"
     left = _left(lambda: _children() - children - shared_pids())
@@ -269,6 +273,22 @@ def server(server_type: type[Server], tmp_path_factory: pytest.TempPathFactory) 
     """Start a database server for all tests that do not stop or break it."""
     with server_type(tmp_path_factory.mktemp("server")) as running:
         yield running
+
+
+@pytest.fixture(scope="session")
+def shared_mail_servers() -> Iterator[mail.MailServers]:
+    """Start Dovecot and Postfix. Nodes that start later trust their certificate."""
+    if not mail.is_installed():
+        pytest.skip(mail.MISSING)
+    with mail.MailServers() as running:
+        yield running
+
+
+@pytest.fixture
+def mail_servers(shared_mail_servers: mail.MailServers) -> Iterator[mail.MailServers]:
+    """Dovecot and Postfix, which the test may leave killed or frozen."""
+    yield shared_mail_servers
+    shared_mail_servers.repair()
 
 
 _skipped: set[str] = set()
