@@ -42,7 +42,8 @@ RESERVED_FILES = 256  # file descriptors reserved for the database, the mesh and
 def _add_features(services: Services) -> list[TimedJob]:
     """Create the components of the features, and return their timed jobs."""
     for feature in FEATURES:
-        services.components.update({type(one): one for one in feature.components(services)})
+        for component in feature.components(services):
+            services.components[type(component)] = component
     return [job for feature in FEATURES for job in feature.timed_jobs(services)]
 
 
@@ -167,6 +168,9 @@ class RunningNode:
         await self._essential_tasks.cancel()
         await self._maintenance_tasks.cancel()
         await services.outbound.stop()
+        for feature in reversed(FEATURES):
+            if feature.stop:
+                await feature.stop(services)
         services.sso.close()
         await services.tasks.finish()
         await services.chat.stop()

@@ -28,3 +28,31 @@ class Feature:
     timed_jobs: Callable[[Services], Iterable[TimedJob]] = lambda _: ()  # run on one node
     tasks: Callable[[Services], Iterable[PeriodicTask]] = lambda _: ()  # run on every node
     start: Callable[[Services], Awaitable[None]] | None = None  # before its tasks and requests
+    stop: Callable[[Services], Awaitable[None]] | None = None  # after its tasks; in reverse order
+
+
+def join(*parts: Feature) -> Feature:
+    """Combine the parts of a large feature, as if they were listed one after another."""
+
+    async def start(services: Services) -> None:
+        for part in parts:
+            if part.start:
+                await part.start(services)
+
+    async def stop(services: Services) -> None:
+        for part in reversed(parts):
+            if part.stop:
+                await part.stop(services)
+
+    headings = [heading for part in parts for heading in part.routes]
+    return Feature(
+        routes={
+            key: [one for part in parts for one in part.routes.get(key, ())] for key in headings
+        },
+        data=FeatureData.join([part.data for part in parts]),
+        components=lambda services: (one for part in parts for one in part.components(services)),
+        timed_jobs=lambda services: (job for part in parts for job in part.timed_jobs(services)),
+        tasks=lambda services: (task for part in parts for task in part.tasks(services)),
+        start=start,
+        stop=stop,
+    )
