@@ -58,7 +58,8 @@ RANKS = {package: rank for rank, packages in enumerate(LAYERS) for package in pa
 ORDERS = {
     "store": (
         *("models", "migrations", "db", "accounts", "notifications", "cases", "writer"),
-        *("messages", "person", "declarations", "database", "jobs", "settings", "outbound"),
+        *("messages", "channels", "person", "declarations", "database", "jobs", "settings"),
+        "outbound",
     ),
     "chat": ("sessions", "presence", "polls", "cases", "bell", "messages", "revocation", "chat"),
     "web": (

@@ -16,6 +16,7 @@ from zmqchat.errors import ErrorCode, Refused
 MAX_NAME_CHARS = 64
 DESK = "super_admin"  # the account that customers write to, by default
 VISITOR_PREFIX = "v-"  # name prefix for anonymous visitors
+_CHANNEL_CUSTOMER = re.compile(rf"{VISITOR_PREFIX}([a-z]+)-[0-9a-f]{{16}}(?:@[^:]+)?")
 # Embeddings, overrides and isolates. Unlike direction marks, they affect the text that follows.
 _BIDI_CONTROL = re.compile("[\u202a-\u202e\u2066-\u2069]")
 # Control characters that are not white space, and halves of surrogate pairs.
@@ -73,6 +74,16 @@ def get_customer_site(customer: str) -> str:
     if colon:
         return site
     return customer.partition("@")[2] if customer.startswith(VISITOR_PREFIX) else ""
+
+
+def get_customer_channel(customer: str) -> str:
+    """Return the kind of channel that a customer belongs to, or "" for the chat.
+
+    >>> get_customer_channel("v-email-0123456789abcdef@shop"), get_customer_channel("shop:42")
+    ('email', '')
+    """
+    match = _CHANNEL_CUSTOMER.fullmatch(customer)
+    return match[1] if match else ""
 
 
 def one_line(text: str) -> str:

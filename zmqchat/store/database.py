@@ -10,7 +10,7 @@ import functools
 import sys
 import time
 from collections.abc import Callable, Sequence
-from typing import Any, Concatenate, ParamSpec, TypeVar
+from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 
 import msgspec
 
@@ -33,6 +33,7 @@ from zmqchat.store.db.records import (
     NodeRecord,
     Outcome,
     Side,
+    Stored,
     Upload,
 )
 from zmqchat.store.db.threads import DatabaseThreadPool
@@ -78,7 +79,7 @@ class Store:
         self._threads = DatabaseThreadPool(dialect)
         self._database = self._threads.database
         self._chunk_lock = asyncio.Lock()
-        self._file_limits = files.FileLimits(file_quota, reserved_bytes, dialect.free_bytes)
+        self.file_limits = files.FileLimits(file_quota, reserved_bytes, dialect.free_bytes)
         self._statements = dialect.statements
         self.search_statements = dialect.search
         events = Events(dialect.statements, receivers)
@@ -229,6 +230,19 @@ class Store:
             draft = msgspec.structs.replace(draft, msg=msg)
         return self._writer.put(MessageJob(draft, on_done, sys.getsizeof(draft.msg)))
 
+    def append_in_transaction(self, now_ms: int, drafts: Sequence[Draft]) -> list[Stored]:
+        """Store messages together with other rows, in a transaction of `write`. Blocking.
+
+        This raises the refusals of `append`. After the commit, call `Delivery.publish`.
+        """
+        masked = (msgspec.structs.replace(draft, msg=self.mask(draft.msg)) for draft in drafts)
+        jobs = [MessageJob(draft, lambda _: None, 0) for draft in masked]
+        results = self._writer.write_in_transaction(now_ms, jobs)
+        for result in results:
+            if isinstance(result, Refused):
+                raise result
+        return cast("list[Stored]", results)
+
     def mark_read(
         self, conversation: str, side: Side, seq: int, on_done: Callable[[int | None], None]
     ) -> bool:
@@ -278,13 +292,21 @@ class Store:
         return await self.read(scheduled.seconds_until_due, node, self.clock)
 
     async def add_chunk(self, upload: Upload, number: int, data: bytes) -> None:
-        """Store one upload chunk at a time.
+        await self.write_chunk(files.add_chunk, upload, number, data, self.file_limits)
+
+    async def write_chunk(
+        self,
+        function: Callable[Concatenate[Transactions, _Args], None],
+        *args: _Args.args,
+        **kwargs: _Args.kwargs,
+    ) -> None:
+        """Run the writes of large data one at a time.
 
         After each write, pause for as long as it took, so that other writers get a turn.
         """
         async with self._chunk_lock:
             started = time.monotonic()
-            await self.write(files.add_chunk, upload, number, data, self._file_limits)
+            await self.write(function, *args, **kwargs)
             await asyncio.sleep(time.monotonic() - started)
 
     async def abort_upload(self, upload: Upload) -> None:

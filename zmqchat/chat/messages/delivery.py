@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import functools
 import math
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
 from prometheus_client import Histogram
@@ -123,6 +123,12 @@ class Delivery:
         if isinstance(outcome, Refused):
             raise outcome
         return outcome
+
+    def publish(self, messages: Sequence[Stored]) -> None:
+        """Deliver the messages of `Store.append_in_transaction`, after their commit."""
+        for stored in messages:
+            self._store.counts.stored += not stored.duplicate
+            self._on_outcome(self._now(), stored)
 
     def mark_read(self, session: Session, mark: MarkRead) -> None:
         """Store a read mark, then send it to both sides of the conversation.

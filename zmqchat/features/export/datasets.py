@@ -14,6 +14,7 @@ from zmqchat.store.db.ids import format_id
 from zmqchat.store.db.visibility import IS_LISTED
 from zmqchat.store.declarations import ColumnSpec, Dataset, Record, same_names
 from zmqchat.store.models import ConversationTable, Table, fetch_rows
+from zmqchat.store.models.channels import ChannelAddressTable, ReplyRouteTable
 
 FILES = Dataset(
     "files",
@@ -48,6 +49,21 @@ DATASETS = (
             **same_names("conversation", "channel", "state", "reason", "attempts"),
             "time": ("at", iso_time),
         },
+    ),
+    Dataset(
+        "reply-routes",
+        ReplyRouteTable,
+        {
+            "conversation": "customer",
+            "afterSeq": "seq",
+            "route": ("route", decode),
+            "createTime": ("at", iso_time),
+        },
+    ),
+    Dataset(
+        "channel-addresses",
+        ChannelAddressTable,
+        {**same_names("customer", "channel", "address"), "verified": ("is_verified", bool)},
     ),
     Dataset(
         "messages",

@@ -6,7 +6,7 @@ tests/features/privacy/test_copies.py searches the whole database for them.
 
 from __future__ import annotations
 
-from zmqchat.features.privacy import account_data, case_data, log_data, message_data
+from zmqchat.features.privacy import account_data, case_data, channel_data, log_data, message_data
 from zmqchat.store.models import DeliveryStateTable, MessageEditTable, MessageTable
 
 PERSONAL_DATA = (
@@ -30,7 +30,9 @@ PERSONAL_DATA = (
     case_data.WAIT,
     case_data.TOPIC,
     case_data.CASE_ENTRY,
+    channel_data.ROUTE,
     case_data.CONVERSATION,
+    channel_data.ADDRESS,
     account_data.DETAILS,
     account_data.ACCOUNT,
 )
@@ -49,6 +51,8 @@ PURGE_RULES = (
     account_data.OLD_ACCOUNTS,
     account_data.OLD_BLOCKED_NAMES,
     case_data.OLD_CONVERSATIONS,
+    channel_data.OLD_ROUTES,
+    channel_data.OLD_ADDRESSES,
     log_data.OLD_READ_LOG_TEXTS,
 )
 

@@ -40,6 +40,7 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
     reply_to: int | None = None  # seq of the quoted message
     after_seq: int | None = None  # for a scheduled answer, the last seq when it was written
     formatted: bool = False
+    team: str | None = None  # if set, it overrides the routing rules for a new conversation
 
 
 class Stored(msgspec.Struct, frozen=True, gc=False):

@@ -43,10 +43,13 @@ class FileLimits(NamedTuple):
     reserved_bytes: int  # bytes of disk space that uploads must leave free
     free_bytes: Callable[[Database], int | None]
 
-    def check(self, database: Database, conversation: str, size: int) -> None:
+    def has_disk_space(self, database: Database, size: int) -> bool:
         free = self.free_bytes(database)
-        if free is not None and free - size < self.reserved_bytes:
-            reserved = self.reserved_bytes
+        return free is None or free - size >= self.reserved_bytes
+
+    def check(self, database: Database, conversation: str, size: int) -> None:
+        if not self.has_disk_space(database, size):
+            free, reserved = self.free_bytes(database), self.reserved_bytes
             text = f"{free} bytes are free on the disk; {reserved} are reserved for messages"
             raise Refused(ErrorCode.DISK_FULL, text)
         if _used_bytes(database, conversation) + size > self.per_conversation:

@@ -71,7 +71,9 @@ class Heads:
         last_seq = head.last_seq
         if last_seq == 0:
             self._change_case(head)
-            if self._router is not None:
+            if draft.team is not None:
+                head.team = draft.team
+            elif self._router is not None:
                 head.team = self._router.select_team(head.customer, draft.route)
         if draft.by_desk:
             if head.desk_read_seq == last_seq:

@@ -101,6 +101,7 @@ class Writer:
         self.router: Router | None = None
         self.find_thanks: ThanksFinder | None = None
         self._now_ms = 0
+        self._ids_lock = threading.Lock()
         self._queue = JobQueue(max_jobs, max_bytes)
         self._is_wake_scheduled = False
         self.counts = StoreCounts(self._queue)
@@ -121,6 +122,13 @@ class Writer:
             self._is_wake_scheduled = True
             self._loop.call_soon(self._wake)
         return True
+
+    def write_in_transaction(self, now_ms: int, jobs: Sequence[Job]) -> list[JobResult]:
+        """Run jobs in the calling thread, inside its open transaction."""
+        self._assign_ids(jobs)
+        batch = self._make_batch(jobs)
+        batch.write(self.database.cursor(), self._dialect.statements, now_ms, is_retry=False)
+        return batch.results
 
     def _wake(self) -> None:
         self._is_wake_scheduled = False
@@ -160,7 +168,8 @@ class Writer:
         if message_jobs and self.ids is not None:
             # This machine's clock is good enough, and needs no query: ids must be unique and
             # ascending, but are never used as timestamps.
-            ids = self.ids.take(time.time_ns() // 1_000_000, len(message_jobs))
+            with self._ids_lock:
+                ids = self.ids.take(time.time_ns() // 1_000_000, len(message_jobs))
             for job, message_id in zip(message_jobs, ids, strict=True):
                 job.id = message_id
 
@@ -216,10 +225,13 @@ class Writer:
             time.sleep(next(delays))
         return _error_results(jobs, ErrorCode.BUSY, "the node is shutting down")
 
-    def _attempt(self, jobs: Sequence[Job], *, is_retry: bool) -> list[JobResult]:
-        batch = Batch(
+    def _make_batch(self, jobs: Sequence[Job]) -> Batch:
+        return Batch(
             jobs, self._name_hash, self.events, self._assign_ids, self.router, self.find_thanks
         )
+
+    def _attempt(self, jobs: Sequence[Job], *, is_retry: bool) -> list[JobResult]:
+        batch = self._make_batch(jobs)
         database, in_transaction = self.database, False
         try:
             database.connect(reuse_if_open=True)

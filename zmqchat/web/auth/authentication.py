@@ -15,6 +15,7 @@ from tornado.httputil import HTTPServerRequest
 from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.accounts.devices import SHORT_TTL_MS
 from zmqchat.store.db.records import NodeRecord
 
@@ -76,6 +77,10 @@ class CustomerPolicy:
 
     def check(self, name: str) -> None:
         """Raise `Refused` if a customer has no access. Site users are named ``site:id``."""
+        if get_customer_channel(name):
+            raise Refused(
+                ErrorCode.UNAUTHENTICATED, "this conversation is not available in the chat"
+            )
         site, colon, _ = name.partition(":")
         if not colon:
             self.check_visitors()

@@ -1,0 +1,63 @@
+"""The records of channels: the ways in which customers write, other than the website's chat."""
+
+from __future__ import annotations
+
+import enum
+
+import msgspec
+
+MAX_COPIES = 10
+
+
+class ReplyRoute(msgspec.Struct, frozen=True, omit_defaults=True):
+    """Where the answers of a conversation go. A channel uses only the fields that it needs."""
+
+    channel: str = ""  # its id; "" for the chat
+    to: str = ""
+    copies: tuple[str, ...] = ()
+    offered_copies: tuple[str, ...] = ()  # these get a copy only if an agent adds them
+    subject: str = ""
+    references: tuple[str, ...] = ()  # outside ids in the thread; the last one is answered
+    thread: str = ""  # the outside service's own name for the thread
+
+
+class Capabilities(msgspec.Struct, frozen=True, rename="camel"):
+    """What a channel can do with answers."""
+
+    edits: bool = False  # whether a sent answer can be edited or withdrawn
+    formatting: bool = False
+    copies: bool = False
+    max_file_bytes: int = 0
+
+
+class ChannelStatus(enum.StrEnum):
+    """Whether a channel sends answers."""
+
+    READY = "ready"
+    FAILING = "failing"  # answers stay queued
+    OFF = "off"  # answers fail
+
+
+class ChannelOutlook(msgspec.Struct, frozen=True, rename="camel"):
+    """Where the next answer of a conversation goes."""
+
+    kind: str
+    name: str  # such as the address of a mailbox; "" if the channel is removed or disabled
+    active: bool  # false if answers currently stay in the chat
+    can_use_chat: bool
+    status: ChannelStatus
+    to: str
+    copies: tuple[str, ...]
+    offered_copies: tuple[str, ...]
+    subject: str
+    capabilities: Capabilities
+
+
+class SentAnswers(msgspec.Struct, frozen=True, rename="camel"):
+    """Answers that were sent together, and their recipients."""
+
+    seqs: list[int]
+    to: str
+    copies: tuple[str, ...]
+    failed_copies: dict[str, str]  # each with a `FailureReason`
+    is_reply: bool  # false for a letter

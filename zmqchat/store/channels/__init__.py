@@ -1,0 +1,1 @@
+"""The data that all channels share: addresses, received keys, and where answers go."""

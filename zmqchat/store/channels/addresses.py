@@ -1,0 +1,86 @@
+"""Maps the outside addresses of a channel to customers.
+
+A customer's name is random. It reveals no address, and an erased person can write again.
+"""
+
+from __future__ import annotations
+
+import secrets
+from typing import Any, NamedTuple
+
+from msgspec.structs import replace
+
+from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.names import VISITOR_PREFIX, clean_name
+from zmqchat.store.accounts import accounts
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.messages import customer_profile
+from zmqchat.store.models import fetch_rows
+from zmqchat.store.models.channels import ChannelAddressTable
+
+
+class ChannelAddress(NamedTuple):
+    """An outside address with its customer."""
+
+    channel: str
+    address: str
+    customer: str
+    is_verified: bool
+
+
+class Contact(NamedTuple):
+    """An outside address, with the values for its customer if that is new."""
+
+    kind: str  # of the channel, such as "email"
+    channel: str
+    address: str
+    display_name: str = ""
+    site: str | None = None
+    email: str = ""
+
+
+def _select(database: Database, *where: Any) -> list[ChannelAddress]:
+    columns = (getattr(ChannelAddressTable, name) for name in ChannelAddress._fields)
+    query = ChannelAddressTable.select(*columns).where(*where)
+    return [ChannelAddress(*row) for row in fetch_rows(database, query)]
+
+
+def find(database: Database, channel: str, address: str) -> ChannelAddress | None:
+    return next((one for one in find_all(database, address) if one.channel == channel), None)
+
+
+def find_all(database: Database, address: str) -> list[ChannelAddress]:
+    """Return the customers that an address has, one per channel."""
+    return _select(database, ChannelAddressTable.address == address)
+
+
+def find_by_customer(database: Database, customer: str) -> ChannelAddress | None:
+    return next(iter(_select(database, ChannelAddressTable.customer == customer)), None)
+
+
+def get_or_create(transactions: Transactions, now_ms: int, contact: Contact) -> str:
+    """Return the customer of an address, with an account and details, in an open transaction."""
+    database = transactions.database
+    while (found := find(database, contact.channel, contact.address)) is None:
+        name = f"{VISITOR_PREFIX}{contact.kind}-{secrets.token_hex(8)}"
+        ChannelAddressTable.insert(
+            channel=contact.channel,
+            address=contact.address,
+            customer=f"{name}@{contact.site}" if contact.site else name,
+            is_verified=False,
+            created_at=now_ms,
+        ).on_conflict_ignore().execute(database)
+    # Retention may have deleted the account or the details of a known address.
+    customer = found.customer
+    display_name = clean_name(contact.display_name) or clean_name(contact.address)
+    accounts.get_or_create(transactions, now_ms, customer, Role.CUSTOMER, display_name)
+    if contact.email and not customer_profile.find(database, customer).email:
+        details, edits = customer_profile.lock(transactions, now_ms, customer)
+        customer_profile.save(database, customer, replace(details, email=contact.email), edits)
+    return customer
+
+
+def mark_verified(database: Database, customer: str) -> None:
+    table = ChannelAddressTable
+    table.update(is_verified=True).where(table.customer == customer).execute(database)

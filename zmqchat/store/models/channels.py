@@ -1,0 +1,49 @@
+"""Tables that all channels share; see `zmqchat.store.channels`."""
+
+from __future__ import annotations
+
+import peewee
+
+from zmqchat.store.models.base import Table, free_text, no_names
+
+
+class ChannelAddressTable(Table):
+    """An outside address, and the customer whose conversation belongs to it."""
+
+    id = peewee.BigAutoField()
+    channel = no_names(peewee.CharField(32))
+    address = no_names(peewee.CharField(255))
+    customer = peewee.CharField(64, unique=True)
+    is_verified = peewee.BooleanField()  # a message has provably come from it
+    created_at = peewee.BigIntegerField()
+
+    class Meta:
+        indexes = ((("address", "channel"), True),)
+
+
+class ChannelKeyTable(Table):
+    """The hash of something received. It is never deleted, so nothing is received twice."""
+
+    id = peewee.BigAutoField()
+    key_hash = no_names(peewee.CharField(64, unique=True))
+
+
+class ChannelPositionTable(Table):
+    """How far a channel has been read, in the channel's own format."""
+
+    id = peewee.BigAutoField()
+    channel = no_names(peewee.CharField(32, unique=True))
+    position = no_names(peewee.TextField())
+
+
+class ReplyRouteTable(Table):
+    """Where the answers go that are written after message ``seq``."""
+
+    id = peewee.BigAutoField()
+    customer = peewee.CharField(64)  # by name, since an agent may write first
+    seq = peewee.BigIntegerField()
+    route = free_text(peewee.TextField())  # a `ReplyRoute` in JSON
+    at = peewee.BigIntegerField(index=True)
+
+    class Meta:
+        indexes = ((("customer", "seq"), False),)
