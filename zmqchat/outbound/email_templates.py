@@ -121,6 +121,7 @@ def render_email(
 ) -> EmailMessage:
     """Render an e-mail; ``sender`` and ``to`` must already be encoded with `smtp_address`."""
     mail = new_mail(branding.display_name(t), sender, to, content.subject, message_id)
+    mail["X-Zmqchat-Mail"] = "team"  # a mailbox that receives it stores nothing
     offer_unsubscribe(mail, content.links.one_click_unsubscribe)
     mail.set_content(_render_text(content, t))
     mail.add_alternative(_render_html(content, t, branding), subtype="html")

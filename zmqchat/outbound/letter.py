@@ -2,6 +2,8 @@
 
 A visitor can type another person's address, and must not be able to write to that person in the
 name of the desk. A letter therefore has the customer's own words only for a verified address.
+
+A *reply* to an e-mail has the same answers and signature, but no links and no quote.
 """
 
 from __future__ import annotations
@@ -73,6 +75,7 @@ class Letter(NamedTuple):
     is_verified: bool = False  # whether the address is known to be the customer's
     questions: Sequence[Message] = ()  # the customer's messages before the answers
     asks_for_rating: bool = False
+    reads_replies: bool = False
 
 
 class _Block(NamedTuple):
@@ -89,17 +92,22 @@ def build_answer_email(
     to: str,
     t: Translator,
     branding: Branding,
-    links: LetterLinks,
+    links: LetterLinks | None,
     message_id: str,
+    subject: str = "",
 ) -> EmailMessage:
-    """Build the e-mail; ``sender`` and ``to`` must already be encoded with `smtp_address`."""
+    """Build a letter, or without ``links`` a reply.
+
+    ``sender`` and ``to`` must already be encoded with `smtp_address`.
+    """
     shop = name = branding.display_name(t)
     agent, *others = {answer.agent for answer in letter.answers}
     if agent and agent != shop and not others:
         name = one_line(t("answer_mail.from", agent=agent, name=shop))
-    subject = t("answer_mail.subject", name=inline(shop, t.direction))
+    subject = subject or t("answer_mail.subject", name=inline(shop, t.direction))
     mail = new_mail(name, sender, to, subject, message_id)
-    offer_unsubscribe(mail, links.one_click_unsubscribe)
+    if links:
+        offer_unsubscribe(mail, links.one_click_unsubscribe)
     blocks = list(_Writer(letter, t, branding, links).write())
     mail.set_content("\n\n".join(block.text for block in blocks) + "\n")
     markup = "\n".join(block.html for block in blocks)
@@ -128,29 +136,33 @@ def _attach(mail: EmailMessage, file: File, content: bytes) -> None:
 class _Writer:
     """Produces the paragraphs of a letter."""
 
-    def __init__(self, letter: Letter, t: Translator, branding: Branding, links: LetterLinks):
+    def __init__(
+        self, letter: Letter, t: Translator, branding: Branding, links: LetterLinks | None
+    ):
         self._letter, self._t, self._branding, self._links = letter, t, branding, links
         colour = branding.colour or DEFAULT_COLOUR
         self._link_style = f"color:{html.escape(colour) if is_dark(colour) else 'inherit'}"
 
     def write(self) -> Iterator[_Block]:
         letter, t = self._letter, self._t
-        if t.is_replaced("answer_mail.intro") or not any(map(_caption, letter.answers)):
+        if t.is_replaced("answer_mail.intro") or not any(map(self._caption, letter.answers)):
             yield _paragraph([self._line(t("answer_mail.intro"))])
         groups = [list(group) for _, group in itertools.groupby(letter.answers, _signer)]
         for group in groups:
             for answer in group:
                 yield from self._answer(answer)
             yield from self._signature(group[0], is_last=group is groups[-1])
+        if self._links is None:
+            return
         yield _Block("--", _RULE)
         if letter.asks_for_rating:
-            yield self._thumbs()
-        yield from self._footer()
+            yield self._thumbs(self._links)
+        yield from self._footer(self._links)
         if letter.is_verified and letter.questions:
             yield self._questions()
 
     def _answer(self, answer: Message) -> Iterator[_Block]:
-        t, text = self._t, _caption(answer)
+        t, text = self._t, self._caption(answer)
         if text and answer.formatted:
             plain = directed_text(formatted_text.to_text(text))
             yield _paragraph([_Block(plain, formatted_text.to_html(text))])
@@ -162,36 +174,43 @@ class _Writer:
         if (file := answer.file) is None:
             return
         name = inline(file.name, t.direction)
-        if file.id not in self._letter.attachments:
+        if self._links and file.id not in self._letter.attachments:
             yield _paragraph([self._link(t("answer_mail.file", name=name), self._links.open)])
         else:
             yield _paragraph([self._line(name)])
+
+    def _caption(self, answer: Message) -> str:
+        """Return an answer's text. That of a file without a caption is the file's name."""
+        if answer.file and answer.msg == answer.file.name:
+            return ""
+        return _truncate(answer.msg) if self._links else answer.msg
 
     def _signature(self, answer: Message, *, is_last: bool) -> Iterator[_Block]:
         t, website = self._t, self._branding.website
         shop = inline(self._branding.display_name(t), t.direction)
         author = inline(answer.agent or "", t.direction) or shop
-        if answer.version:
+        if answer.version and self._links:
             author = t("answer_mail.edited", author=author)
         lines = [] if is_last and author == shop else [self._line(author)]
         if is_last:
             lines.append(self._link(shop, website) if website else self._line(shop))
         yield _paragraph(lines)
 
-    def _thumbs(self) -> _Block:
+    def _thumbs(self, links: LetterLinks) -> _Block:
         thumbs = [
-            self._link(f"{sign} {self._t(key)}", self._rating_url(rating), _THUMB_STYLE)
+            self._link(f"{sign} {self._t(key)}", self._rating_url(links, rating), _THUMB_STYLE)
             for rating, (sign, key) in _THUMBS.items()
         ]
         row = _Block("\n".join(one.text for one in thumbs), " ".join(one.html for one in thumbs))
         return _paragraph([self._line(self._t("answer_mail.rate")), row])
 
-    def _rating_url(self, rating: Rating) -> str:
-        return f"{self._links.open}&rating={rating}&seq={self._letter.answers[-1].seq}"
+    def _rating_url(self, links: LetterLinks, rating: Rating) -> str:
+        return f"{links.open}&rating={rating}&seq={self._letter.answers[-1].seq}"
 
-    def _footer(self) -> Iterator[_Block]:
-        t, links = self._t, self._links
-        chat = [self._line(t("answer_mail.note")), self._link(t("answer_mail.open"), links.open)]
+    def _footer(self, links: LetterLinks) -> Iterator[_Block]:
+        t = self._t
+        note = t("answer_mail.reply" if self._letter.reads_replies else "answer_mail.note")
+        chat = [self._line(note), self._link(t("answer_mail.open"), links.open)]
         stop = [self._link(t("mail.stop"), links.unsubscribe, "color:inherit")]
         if not self._letter.is_verified:
             stop.insert(0, self._line(t("answer_mail.why")))
@@ -230,11 +249,6 @@ def _paragraph(lines: Sequence[_Block], style: str = "") -> _Block:
 
 def _signer(answer: Message) -> tuple[str | None, bool]:
     return answer.agent, bool(answer.version)
-
-
-def _caption(answer: Message) -> str:
-    """Return an answer's text. That of a file without a caption is the file's name."""
-    return "" if answer.file and answer.msg == answer.file.name else _truncate(answer.msg)
 
 
 def _truncate(text: str) -> str:

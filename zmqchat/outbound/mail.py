@@ -10,7 +10,7 @@ import asyncio
 import contextlib
 import itertools
 import logging
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from urllib.parse import urlencode, urljoin
 
 from msgspec.structs import replace
@@ -21,9 +21,10 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.i18n.translator import Translator
 from zmqchat.outbound.email_templates import Branding
 from zmqchat.outbound.event_sender import Backlog, Outcome
-from zmqchat.outbound.gate import Priority
+from zmqchat.outbound.gate import Gate
 from zmqchat.outbound.letter import MAX_ATTACHED_BYTES, Letter, LetterLinks, build_answer_email
 from zmqchat.outbound.mail_gateway import MailGateway
+from zmqchat.outbound.mail_origin import MailOrigin
 from zmqchat.outbound.results import ObsoleteError, Verdict
 from zmqchat.outbound.smtp import MailServer, OutgoingMail, Step
 from zmqchat.protocol import webhooks
@@ -94,11 +95,19 @@ class Mailer:
         self._cluster = cluster
         self._now_ms = now_ms
         self.gateway = MailGateway(settings, store)
-        self.gate = self.gateway.gate
+        # Receives a customer's name. The feature for mailboxes replaces it.
+        self.find_origin: Callable[[str], Awaitable[MailOrigin]] = self._default_origin
         self.on_recorded: Callable[[str, Recorded], None] = lambda _customer, _recorded: None
         # Results survive a database outage here, so that a sent e-mail is not sent again.
         self._results: list[tuple[str, list[DeliveryResult]]] = []
         self._results_lock = asyncio.Lock()
+
+    async def _default_origin(self, _customer: str) -> MailOrigin:
+        return MailOrigin(self.gateway)
+
+    @property
+    def gate(self) -> Gate:
+        return self.gateway.gate
 
     @property
     def server(self) -> MailServer:
@@ -148,7 +157,7 @@ class Mailer:
         if await self._store.read(answer_mails.has_bad_address, customer):
             return MailStatus.BAD_ADDRESS
         is_held = self.paused or await self._store.read(restore_hold.is_held)
-        is_failing = is_held or await self.gateway.is_failing()
+        is_failing = is_held or await (await self.find_origin(customer)).gateway.is_failing()
         return MailStatus.FAILING if is_failing else MailStatus.READY
 
     async def is_unsubscribed(self, address: str) -> bool:
@@ -171,7 +180,9 @@ class Mailer:
             )
             self.on_recorded(customer, recorded)
 
-    async def send_now(self, customer: str, *, again: bool) -> None:
+    async def send_now(
+        self, customer: str, *, again: bool, seqs: Sequence[int] | None = None
+    ) -> None:
         """Make a customer's queued answers due; raise `Refused` if no e-mail can be sent.
 
         With ``again``, the answers that failed or were not confirmed get a new attempt.
@@ -182,7 +193,7 @@ class Mailer:
         if receiver is None or status not in _SENDING:
             raise Refused(ErrorCode.FORBIDDEN, f"cannot e-mail {customer!r}: {status}")
         recorded = await self._store.write(
-            answer_mails.queue_now, customer, receiver.delay_ms, again=again
+            answer_mails.queue_now, customer, receiver.delay_ms, again=again, seqs=seqs
         )
         self.on_recorded(customer, recorded)
 
@@ -225,30 +236,42 @@ class Mailer:
         except ValueError:  # stored by a version with weaker checks
             await self._record(unread, DeliveryState.FAILED, FailureReason.NO_SUCH_ADDRESS)
             return await self._drop(customer, "the e-mail address is not valid")
+        origin = await self.find_origin(customer)
+        if origin.refuses(details.preferred_email):
+            await self._record(unread, DeliveryState.FAILED, FailureReason.REFUSED)
+            return await self._drop(customer, "the e-mail address is the shop's own")
+        return await self._submit(backlog, origin, unread)
 
+    async def _submit(
+        self, backlog: Backlog, origin: MailOrigin, unread: list[webhooks.Event]
+    ) -> Verdict:
+        customer = unread[0].conversation
         may_attach, has_attached = backlog.events[0].tries < MAX_TRIES_WITH_FILES, False
 
         async def build() -> OutgoingMail:
             nonlocal unread, has_attached
-            attachments = await self._read_attachments(unread) if may_attach else {}
+            answers = _answers_of(unread) if may_attach else []
+            attachments = await self.read_attachments(answers, MAX_ATTACHED_BYTES)
             details, edits = await self._store.read(customer_profile.find_with_edits, customer)
             to = await self._check_address(details.preferred_email)
             unread = await self._find_unread(await backlog.reload(len(backlog.events)))
-            if to is None or not unread:
+            if to is None or origin.refuses(to) or not unread:
                 raise ObsoleteError
             has_attached = bool(attachments)
             is_verified = list_addresses(details, edits)[0].verified
             letter = await self._read_letter(unread, attachments, is_verified=is_verified)
-            return await asyncio.to_thread(self._build, unread[0], letter, to, details.visit)
+            return await asyncio.to_thread(
+                self._build, origin, unread[0], letter, to, details.visit
+            )
 
         at_ms = backlog.events[0].at_ms
-        result = await self.gateway.send(build, Priority.NORMAL, at_ms)
+        result = await origin.send(build, at_ms)
         if has_attached and result.step is Step.DATA and result.is_permanent:
             may_attach = False  # the server may have a lower limit, or block the type of a file
-            result = await self.gateway.send(build, Priority.NORMAL, at_ms)
+            result = await origin.send(build, at_ms)
         verdict, reply = result.verdict, result.reply
         if result.is_unconfirmed:  # another attempt would probably send a duplicate
-            await self._record(unread, DeliveryState.UNKNOWN, None)
+            await self._record(unread, DeliveryState.UNKNOWN, None, origin.attempts)
             return await self._drop(customer, f"it may have been sent: {reply.summary}")
         is_expired = self._now_ms() - at_ms > MAX_AGE_MS and result.is_permanent
         is_final = result.rejects_recipient or (verdict is Verdict.REFUSED and is_expired)
@@ -256,14 +279,21 @@ class Mailer:
             await self._record(unread, DeliveryState.FAILED, result.reason)
             return await self._drop(customer, reply.summary)
         state = DeliveryState.SENT if verdict is Verdict.SENT else DeliveryState.QUEUED
-        await self._record(unread, state, result.reason)
+        await self._record(unread, state, result.reason, origin.attempts)
         return verdict
 
     async def _record(
-        self, events: Sequence[webhooks.Event], state: DeliveryState, reason: FailureReason | None
+        self,
+        events: Sequence[webhooks.Event],
+        state: DeliveryState,
+        reason: FailureReason | None,
+        attempts: Mapping[int, int] = {},
     ) -> None:
         versions = {event.message.seq: event.message.version for event in events if event.message}
-        results = [DeliveryResult(seq, state, reason, version) for seq, version in versions.items()]
+        results = [
+            DeliveryResult(seq, state, reason, version, attempts.get(seq))
+            for seq, version in versions.items()
+        ]
         self._results.append((events[0].conversation, results))
         await self._store_results()
 
@@ -297,10 +327,10 @@ class Mailer:
             return None
         return smtp_address(clean_email(address))
 
-    async def _read_attachments(self, unread: Sequence[webhooks.Event]) -> dict[str, bytes]:
-        """Return, by id, the files that fit into one e-mail."""
-        attachments, room = {}, MAX_ATTACHED_BYTES
-        for answer in _answers_of(unread):
+    async def read_attachments(self, answers: Iterable[Message], room: int) -> dict[str, bytes]:
+        """Return, by id, the files that together have at most ``room`` bytes."""
+        attachments = {}
+        for answer in answers:
             if (file := answer.file) is not None and file.bytes <= room:
                 content = await self._store.read(files.read_whole, answer.conversation, file.id)
                 if content is not None:
@@ -311,7 +341,7 @@ class Mailer:
         self, unread: Sequence[webhooks.Event], attachments: dict[str, bytes], *, is_verified: bool
     ) -> Letter:
         customer = unread[0].conversation
-        answers = [replace(one, agent=self._public_name(one.agent)) for one in _answers_of(unread)]
+        answers = self.with_public_names(_answers_of(unread))
         earlier = await self._store.read(
             conversations.read_page, customer, before=answers[0].seq, limit=MAX_QUESTIONS
         )
@@ -320,6 +350,14 @@ class Mailer:
         is_closing = await self._store.read(cases.awaits_rating, customer, answers[-1].seq)
         return Letter(answers, attachments, is_verified, questions, is_closing)
 
+    def with_public_names(self, answers: Iterable[Message]) -> list[Message]:
+        return [replace(one, agent=self._public_name(one.agent)) for one in answers]
+
+    def translator(self, customer: str, visit: Visit) -> Translator:
+        config = self._settings.config
+        fallbacks = config.site_languages(get_customer_site(customer) or visit.site)
+        return Translator(visit.used_language, *fallbacks, custom=config.phrases)
+
     def _public_name(self, agent: str | None) -> str | None:
         """Return the name that the chat shows to customers; the desk's own names no person."""
         if agent is None or agent == self._settings.config.support.account:
@@ -327,7 +365,9 @@ class Mailer:
         profile = self._settings.teams.public_profiles.get(agent)
         return profile.first_name if profile else agent
 
-    def _build(self, first: webhooks.Event, letter: Letter, to: str, visit: Visit) -> OutgoingMail:
+    def _build(
+        self, origin: MailOrigin, first: webhooks.Event, letter: Letter, to: str, visit: Visit
+    ) -> OutgoingMail:
         customer = first.conversation
         address_key = customer_profile.address_key(self._store.name_hash, to)
         open_token = self._make_token(
@@ -338,16 +378,14 @@ class Mailer:
         )
         config = self._settings.config
         site = get_customer_site(customer) or visit.site
-        fallbacks = config.site_languages(site)
-        language = visit.used_language
-        t = Translator(language, *fallbacks, custom=config.phrases)
+        language, t = visit.used_language, self.translator(customer, visit)
         # If the customer's language is unknown, the page falls back to the browser's language.
         values = {"site": config.find_site(site) and site, "lang": language and t.language}
         query = urlencode({name: value for name, value in values.items() if value})
         page = f"{self.base_url}/mail" + (f"?{query}" if query else "")
         mail = build_answer_email(
-            letter,
-            sender=self.server.sender,
+            letter._replace(reads_replies=origin.reads_replies),
+            sender=origin.gateway.server.sender,
             to=to,
             t=t,
             branding=self.branding(get_customer_site(customer)),
@@ -358,6 +396,7 @@ class Mailer:
             ),
             message_id=first.id,
         )
+        origin.mark(mail, first.id, to, letter.answers)
         return OutgoingMail(to, mail.as_bytes())
 
     def _make_token(

@@ -10,9 +10,11 @@ from zmqchat.cluster.cluster import Cluster
 from zmqchat.config.cards import CardId
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.outbound import mail, webhooks
+from zmqchat.outbound.channels import Channels
 from zmqchat.outbound.event_sender import EventSender, EventTransport
 from zmqchat.outbound.http import CheckedHttpClient
 from zmqchat.outbound.mail import Mailer
+from zmqchat.outbound.oauth import AccessTokens
 from zmqchat.outbound.probes import probe
 from zmqchat.outbound.results import NotSent, SendResult
 from zmqchat.outbound.sender import Sender, SenderContext
@@ -24,16 +26,18 @@ from zmqchat.settings.merging import SecretState
 from zmqchat.store.database import Store
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.jobs import restore_hold
+from zmqchat.store.messages.delivery_states import Recorded
 from zmqchat.store.outbound import deliveries, event_queue
 from zmqchat.tasks import PeriodicTask
 
-__all__ = ["CheckedHttpClient", "Outbound", "SendResult", "probe"]
+__all__ = ["AccessTokens", "CheckedHttpClient", "Outbound", "SendResult", "probe"]
 
 # Other nodes may still queue events for a deleted webhook, so the cleanup runs periodically.
 CLEANUP_INTERVAL_S = 300.0
 DELIVERY_LOG_INTERVAL_S = 1.0
 UNUSED_QUEUES_INTERVAL_S = 3600.0
 ABANDONED_MAILS_INTERVAL_S = 60.0
+STRANDED_ANSWERS_INTERVAL_S = 5.0
 
 RESTORE_HOLD_RESULT = SendResult.not_sent(
     NotSent.RESTORE_HOLD, "nothing is sent until the restore is confirmed"
@@ -56,6 +60,7 @@ class Outbound:
         self.sender_context = SenderContext(store, cluster.peers.own.session_name(0), now_ms)
         self._now_ms = now_ms
         self.mailer = Mailer(settings, store, cluster, tokens, now_ms)
+        self.channels = Channels(self.sender_context, self._on_recorded, self._on_settings)
         self._mail_server = self.mailer.server
         self._staff_mailer = StaffMailer(settings, self.mailer, store, now_ms)
         self._added_senders: list[Sender[Any, Any]] = []
@@ -79,6 +84,11 @@ class Outbound:
                 "record expired e-mails",
                 self._fail_abandoned_mails,
                 lambda: ABANDONED_MAILS_INTERVAL_S,
+            ),
+            PeriodicTask(
+                "record undeliverable answers",
+                self.channels.fail_stranded,
+                lambda: STRANDED_ANSWERS_INTERVAL_S,
             ),
         )
         settings.on_change(self._on_settings)
@@ -106,6 +116,9 @@ class Outbound:
         await asyncio.gather(self._staff_mailer.stop(), *(sender.stop() for sender in self.senders))
         for client in self._webhook_clients.values():
             client.close()
+
+    def _on_recorded(self, customer: str, recorded: Recorded) -> None:
+        self.mailer.on_recorded(customer, recorded)
 
     # Settings changes.
 
@@ -137,7 +150,10 @@ class Outbound:
         if self._mail_server != self.mailer.server:
             self._mail_server = self.mailer.server
             self._retry(mail.RECEIVER)
-        self._store.set_receivers(receivers)
+        self.channels.update()
+        for channel in self.channels.transports:
+            self._retry(channel)
+        self._store.set_receivers([*receivers, self.channels.receiver])
         self._update_task.run_soon()
 
     def _retry(self, receiver: str) -> None:
@@ -145,7 +161,10 @@ class Outbound:
             self._event_senders[receiver].retry_soon()
 
     async def _update_senders(self) -> None:
-        transports: dict[str, EventTransport] = {**self._webhook_clients}
+        transports: dict[str, EventTransport] = {
+            **self._webhook_clients,
+            **self.channels.transports,
+        }
         if mail.make_receiver(self._settings.merged) is not None:
             transports[mail.RECEIVER] = self.mailer
         for name, existing in list(self._event_senders.items()):
@@ -156,6 +175,7 @@ class Outbound:
             self._event_senders[name] = EventSender(self.sender_context, name, transports[name])
         for sender in self.senders:
             sender.start()
+        await self.channels.find_former_channels()
         await self._store.write(deliveries.delete_orphans)
 
     async def _expire_unused_queues(self) -> None:

@@ -51,6 +51,7 @@ class ChannelOutlook(msgspec.Struct, frozen=True, rename="camel"):
     offered_copies: tuple[str, ...]
     subject: str
     capabilities: Capabilities
+    seqs: list[int]  # the recent answers that went to a channel, whatever their state
 
 
 class SentAnswers(msgspec.Struct, frozen=True, rename="camel"):

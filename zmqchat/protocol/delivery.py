@@ -27,6 +27,9 @@ class FailureReason(enum.StrEnum):
     MAILBOX_FULL = "mailbox_full"
     REFUSED = "refused"  # the recipient or the content, for another reason
     UNAVAILABLE = "unavailable"  # the service does not work
+    CHANNEL_OFF = "channel_off"  # the channel was removed or disabled, or cannot send
+    TOO_MANY = "too_many"  # the limit for this recipient is reached
+    TOO_LARGE = "too_large"
 
 
 class DeliveryReport(msgspec.Struct, frozen=True, rename="camel"):

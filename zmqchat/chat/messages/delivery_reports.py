@@ -45,7 +45,10 @@ class DeliveryReporter:
 
     async def _poll(self) -> None:
         started = time.monotonic()
-        if self._hub.agents and self._settings.config.mail.server:  # else no answer leaves the chat
+        can_leave = (
+            self._settings.config.mail.server or self._store.transactions.events.has_channels
+        )
+        if self._hub.agents and can_leave:
             now_ms = await self._store.time_ms()
             since_ms = now_ms - round((time.monotonic() - self._checked_at) * 1000) - LOOK_BACK_MS
             reports = await self._store.read(delivery_states.changed_since, since_ms)

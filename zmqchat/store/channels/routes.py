@@ -1,15 +1,40 @@
-"""Reply routes. Rows are only added, so an answer keeps the recipients that its author saw."""
+"""Reply routes. Rows are only added, so an answer keeps the recipients that its author saw.
+
+In a chat conversation, a route ends with the customer's next message. A message that comes through
+a channel therefore adds a route for its own seq.
+"""
 
 from __future__ import annotations
 
-import msgspec
+from collections.abc import Collection
+from typing import Any, NamedTuple
 
-from zmqchat.protocol.channels import ReplyRoute
+import msgspec
+from peewee import fn
+
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.channels import MAX_COPIES, ReplyRoute
+from zmqchat.protocol.names import get_customer_channel
+from zmqchat.store.cases import cases
+from zmqchat.store.channels import addresses
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.models import fetch_rows
+from zmqchat.store.db.paging import batched
+from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.db.visibility import Viewer
+from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
 from zmqchat.store.models.channels import ReplyRouteTable
 
+NO_CHANNEL = "no-channel"  # no channel has this id, so the answers fail
+_AFTER_ALL = 2**62  # a seq
 _decode = msgspec.json.Decoder(ReplyRoute).decode
+
+
+class CurrentRoute(NamedTuple):
+    """A conversation's last route to a channel."""
+
+    route: ReplyRoute
+    is_active: bool  # otherwise the next answer stays in the chat
 
 
 def add(database: Database, now_ms: int, customer: str, seq: int, route: ReplyRoute) -> None:
@@ -24,3 +49,115 @@ def list_recent(database: Database, customer: str, limit: int) -> list[ReplyRout
     query = table.select(table.route).where(table.customer == customer)
     rows = fetch_rows(database, query.order_by(table.seq.desc(), table.id.desc()).limit(limit))
     return [_decode(route) for (route,) in rows]
+
+
+def has_any(database: Database) -> bool:
+    return bool(ReplyRouteTable.select().exists(database))
+
+
+def filter_customers(database: Database, customers: Collection[str]) -> set[str]:
+    """Return the customers whose answers may go to a channel."""
+    found = {customer for customer in customers if get_customer_channel(customer)}
+    for batch in batched(set(customers) - found):
+        found.update(customer for (customer,) in _select_customers(database, list(batch)))
+    return found
+
+
+@PreparedQuery
+def _select_customers(customers: list[str]) -> Any:
+    column = ReplyRouteTable.customer
+    return ReplyRouteTable.select(column).where(column.in_(customers)).distinct()
+
+
+def find_for_answers(
+    database: Database, customer: str, seqs: Collection[int]
+) -> dict[int, ReplyRoute]:
+    """Return, by seq, the routes of those answers that go to a channel."""
+    written_after = dict(_select_written_after(database, customer, list(seqs)))
+    found = _find_after(database, customer, set(written_after.values()))
+    return {seq: found[after] for seq, after in written_after.items() if after in found}
+
+
+@PreparedQuery
+def _select_written_after(customer: str, seqs: list[int]) -> Any:
+    seq = MessageTable.seq
+    query = MessageTable.select(seq, fn.COALESCE(MessageTable.after_seq, seq - 1))
+    return query.join(ConversationTable).where(
+        ConversationTable.customer == customer, seq.in_(seqs), MessageTable.author != customer
+    )
+
+
+def _find_after(database: Database, customer: str, seqs: Collection[int]) -> dict[int, ReplyRoute]:
+    """Return the channel route that applies after each of these messages, if there is one."""
+    rows = _select_routes(database, customer, min(seqs), max(seqs)) if seqs else []
+    has_chat, found = not get_customer_channel(customer), {}
+    for seq in seqs:
+        _, encoded, ended_by = next((row for row in rows if row[0] <= seq), (0, "{}", None))
+        route = _decode(encoded)
+        if not has_chat:
+            found[seq] = route if route.channel else _default_route(database, customer)
+        elif route.channel and (ended_by is None or seq < ended_by):
+            found[seq] = route
+    return found
+
+
+@PreparedQuery
+def _select_routes(customer: str, first_seq: int, last_seq: int) -> Any:
+    """Select the routes for a range, newest first, each with the customer's next message."""
+    table, other, message = ReplyRouteTable, ReplyRouteTable.alias(), MessageTable
+    start = other.select(fn.MAX(other.seq)).where(
+        other.customer == customer, other.seq <= first_seq
+    )
+    later = message.select(message.seq).join(ConversationTable)
+    later = later.where(
+        ConversationTable.customer == customer, message.seq > table.seq, message.author == customer
+    )
+    query = table.select(table.seq, table.route, later.order_by(message.seq).limit(1))
+    in_range = (table.seq >= fn.COALESCE(start, 0)) & (table.seq <= last_seq)
+    query = query.where(table.customer == customer, in_range)
+    return query.order_by(table.seq.desc(), table.id.desc())
+
+
+def _default_route(database: Database, customer: str) -> ReplyRoute:
+    """Return the route of a channel's customer after retention has deleted the stored ones."""
+    known = addresses.find_by_customer(database, customer)
+    return ReplyRoute(known.channel, known.address) if known else ReplyRoute(NO_CHANNEL)
+
+
+def find_current(database: Database, customer: str) -> CurrentRoute | None:
+    """Return a conversation's last route to a channel, if it has ever had one."""
+    if route := _find_after(database, customer, [_AFTER_ALL]).get(_AFTER_ALL):
+        return CurrentRoute(route, is_active=True)
+    recent = list_recent(database, customer, 2)  # `change` never adds two rows for the chat
+    return next((CurrentRoute(one, is_active=False) for one in recent if one.channel), None)
+
+
+def change(
+    transactions: Transactions,
+    customer: str,
+    viewer: Viewer,
+    *,
+    active: bool | None,
+    copies: tuple[str, ...] | None,
+) -> None:
+    """Apply an agent's choice between the channel and the chat, or of the copies."""
+    database = transactions.database
+    with transactions.write() as now_ms:
+        last_seq = cases.lock(database, customer, viewer).last_seq
+        if (current := find_current(database, customer)) is None:
+            raise Refused(ErrorCode.BAD_ARGUMENT, "this conversation has only the chat")
+        is_active = current.is_active if active is None else active
+        if not is_active and get_customer_channel(customer):
+            raise Refused(ErrorCode.BAD_ARGUMENT, "active: this customer has no chat")
+        route = current.route if copies is None else _with_copies(current.route, copies)
+        if CurrentRoute(route, is_active) != current:
+            add(database, now_ms, customer, last_seq, route)
+            if not is_active:
+                add(database, now_ms, customer, last_seq, ReplyRoute())
+
+
+def _with_copies(route: ReplyRoute, copies: tuple[str, ...]) -> ReplyRoute:
+    """Replace the copies. Removed ones are offered, so that the change can be undone."""
+    chosen = tuple(one for one in dict.fromkeys(copies) if one != route.to)
+    offered = tuple(one for one in (*route.copies, *route.offered_copies) if one not in chosen)
+    return msgspec.structs.replace(route, copies=chosen, offered_copies=offered[: 2 * MAX_COPIES])

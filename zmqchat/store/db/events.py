@@ -6,8 +6,8 @@ until it is delivered (see `event_queue`). If there are no receivers, no SQL is 
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
-from typing import NamedTuple
+from collections.abc import Collection, Iterator, Sequence
+from typing import NamedTuple, Protocol
 
 from zmqchat.protocol.cases import Case, Status
 from zmqchat.protocol.webhooks import EventKind
@@ -19,6 +19,18 @@ _MESSAGE, _ANSWER = EventKind.MESSAGE, EventKind.ANSWER  # cached, since enum lo
 _CASE_CHANGE_KINDS = {EventKind.OPENED, EventKind.WAITING, EventKind.DONE}
 
 
+class AnswerRouter(Protocol):
+    """Queues the answers that go to a channel. It runs in the caller's transaction."""
+
+    is_used: bool  # whether there are channels, or there were any
+
+    def take(self, answers: Sequence[MessageJob], now_ms: int) -> Collection[int]:
+        """Queue those of the new answers that go to a channel, and return their ids."""
+
+    def has_taken(self, message: MessageRow) -> bool:
+        """Whether a message is an answer that went to a channel."""
+
+
 class Receiver(NamedTuple):
     """A webhook or the mailer; it receives the selected event kinds after ``delay_ms``."""
 
@@ -26,6 +38,7 @@ class Receiver(NamedTuple):
     kinds: frozenset[EventKind]
     delay_ms: int = 0
     teams: frozenset[str] = frozenset()  # if empty, it receives events for all conversations
+    router: AnswerRouter | None = None  # the answers that it takes get no letter
 
     def covers(self, team: str | None) -> bool:
         return not self.teams or team in self.teams
@@ -49,6 +62,15 @@ class Events:
         self._change_receivers = [
             receiver for receiver in receivers if receiver.kinds & _CASE_CHANGE_KINDS
         ]
+        routers = [receiver.router for receiver in receivers if receiver.router is not None]
+        self._router = routers[0] if routers else None
+
+    @property
+    def has_channels(self) -> bool:
+        return self._router is not None and self._router.is_used
+
+    def is_channel_answer(self, message: MessageRow) -> bool:
+        return self._router is not None and self._router.has_taken(message)
 
     def lock_heads(self, cursor: Cursor, customers: Sequence[str]) -> dict[str, HeadRow]:
         """Lock conversations that are about to change, and return their current rows (heads).
@@ -62,7 +84,7 @@ class Events:
     def add_messages(
         self,
         cursor: Cursor,
-        jobs: Iterable[MessageJob],
+        jobs: Sequence[MessageJob],
         heads: dict[str, HeadRow],
         previous_cases: dict[str, HeadRow | None],
         now_ms: int,
@@ -76,14 +98,17 @@ class Events:
             for customer, previous in previous_cases.items():
                 head, before = heads[customer], None if previous is None else previous.to_case()
                 rows += self._case_change_rows(head.id, before, head.to_case(), now_ms)
-        reports_messages = bool(self._receivers[_MESSAGE])
-        for job in jobs:
-            draft = job.draft
-            if reports_messages:
-                rows += self._event_rows(_MESSAGE, heads[draft.conversation], now_ms, job.id)
-            if draft.by_desk:
-                rows += self._event_rows(_ANSWER, heads[draft.conversation], now_ms, job.id)
-        self._statements.add_events(cursor, rows)
+        if self._receivers[_MESSAGE]:
+            for job in jobs:
+                rows += self._event_rows(_MESSAGE, heads[job.draft.conversation], now_ms, job.id)
+        answers = [job for job in jobs if job.draft.by_desk]
+        if answers and self._router is not None and (taken := self._router.take(answers, now_ms)):
+            answers = [job for job in answers if job.id not in taken]
+        if self._receivers[_ANSWER]:
+            for job in answers:
+                rows += self._event_rows(_ANSWER, heads[job.draft.conversation], now_ms, job.id)
+        if rows:
+            self._statements.add_events(cursor, rows)
 
     def add_change(
         self, cursor: Cursor, before: dict[str, HeadRow], customer: str, case: Case, now_ms: int
@@ -106,9 +131,10 @@ class Events:
         self._add(cursor, EventKind.CUSTOMER, customer, None, now_ms)
 
     def add_edit(self, cursor: Cursor, message: MessageRow, now_ms: int) -> None:
-        """Queue an edit event. If an agent's reply was edited, queue its e-mail again too."""
+        """Queue an edit event. If an agent's reply was edited, queue its letter again too."""
         is_answer = message.author != message.conversation and not message.is_withdrawn
-        for kind in (EventKind.EDITED, EventKind.ANSWER) if is_answer else (EventKind.EDITED,):
+        has_letter = is_answer and not self.is_channel_answer(message)
+        for kind in (EventKind.EDITED, EventKind.ANSWER) if has_letter else (EventKind.EDITED,):
             self._add(cursor, kind, message.conversation, message.id, now_ms)
 
     def _add(

@@ -14,6 +14,7 @@ from peewee import fn
 from zmqchat.protocol.cases import NOTE, RequeueReason
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.delivery import DeliveryReport, DeliveryState
+from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.cases import case_history, cases, topics
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.case_events import AnswerFailed, AnswerResent
@@ -135,6 +136,8 @@ def _failure_event(database: Database, row: ConversationTable, seq: int) -> Answ
     answer = case_history.find_any_answer(database, row, message.seq == seq)
     if answer is None or (answer.by_bot and _has_failed_before(database, row, seq, answer.author)):
         return None
+    if get_customer_channel(row.customer):  # a later answer links to no chat that shows this one
+        return AnswerFailed(answer, None)
     return AnswerFailed(answer, case_history.find_answer(database, row, message.seq > seq))
 
 
@@ -179,6 +182,32 @@ def _has_failed_before(database: Database, row: ConversationTable, seq: int, aut
         case_history.has_failed(),
     )
     return bool(failed.exists(database))
+
+
+def find_next_attempts(
+    database: Database, conversation: str, channel: str, seqs: Collection[int]
+) -> dict[int, int]:
+    """Return, by seq, the number of an attempt that begins now. Later reports must name it."""
+    reports = read_by_seq(database, conversation, channel, seqs).values()
+    current = {one.seq: Progress(one.state, one.reason, one.attempts) for one in reports}
+    return {seq: next_attempt(current.get(seq)) for seq in seqs}
+
+
+def read_by_seq(
+    database: Database, conversation: str, channel: str, seqs: Collection[int]
+) -> dict[int, DeliveryReport]:
+    """Return the states of these answers, by their row ids."""
+    query = _select(ConversationTable.customer == conversation)
+    is_wanted = (DeliveryStateTable.channel == channel) & MessageTable.seq.in_(list(seqs))
+    return _read(database, query.where(is_wanted))
+
+
+def touch(
+    database: Database, now_ms: int, conversation: str, channel: str, seqs: Collection[int]
+) -> Recorded:
+    """Report unchanged states to the desks again, so that they reload the details."""
+    table, ids = DeliveryStateTable, list(read_by_seq(database, conversation, channel, seqs))
+    return Recorded(bool(table.update(at=now_ms).where(table.id.in_(ids)).execute(database)))
 
 
 def list_reports(database: Database, conversation: str) -> list[DeliveryReport]:

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import EDIT_WINDOW_MS, WITHDRAWN_TEXT, Message
+from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import is_blank
 from zmqchat.protocol.ngrams import tokenize
 from zmqchat.store.accounts import accounts
@@ -64,6 +65,7 @@ def change(
         if new.to_message() == old.to_message():
             return EditResult(old.to_message())
         _check_editable(old, new, now_ms)
+        _check_channel(transactions, old)
         new = new._replace(version=old.version + 1, edit_time=now_ms)
         _replace(database, old, new)
         event = _to_event(database, row, new, auto_assign=auto_assign)
@@ -90,6 +92,17 @@ def _check_editable(old: MessageRow, new: MessageRow, now_ms: int) -> None:
         raise Refused(ErrorCode.NOT_EDITABLE, f"the message is older than {minutes} minutes")
     if old.version >= MAX_EDITS and not new.is_withdrawn:
         raise Refused(ErrorCode.NOT_EDITABLE, f"the message was already edited {MAX_EDITS} times")
+
+
+def _check_channel(transactions: Transactions, row: MessageRow) -> None:
+    """Refuse to change what the other side has as an e-mail. A failed answer has not arrived."""
+    events = transactions.events
+    is_received = (row.client_id or "").startswith(f"{EMAIL_CHANNEL}:")
+    if events.has_channels and is_received and row.author == row.conversation:
+        raise Refused(ErrorCode.NOT_EDITABLE, "the message came by e-mail")
+    failed = MessageTable.select().where(MessageTable.id == row.id, case_history.has_failed())
+    if events.is_channel_answer(row) and not failed.exists(transactions.database):
+        raise Refused(ErrorCode.NOT_EDITABLE, "the answer went to a channel that cannot change it")
 
 
 def _with_text(row: MessageRow, text: str | None, formatted: bool | None) -> MessageRow:

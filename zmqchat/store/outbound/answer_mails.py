@@ -13,6 +13,7 @@ from peewee import JOIN, fn
 from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryState, FailureReason
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.cases.case_entries import lock_case
+from zmqchat.store.channels import routes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import customer_profile, delivery_states
@@ -24,9 +25,9 @@ from zmqchat.store.models import (
     MessageTable,
     fetch_rows,
 )
-from zmqchat.store.outbound.event_queue import BATCH_EVENTS, MAX_AGE_MS
+from zmqchat.store.outbound.event_queue import BATCH_EVENTS, IS_ANSWER, LETTER_RECEIVER, MAX_AGE_MS
 
-RECEIVER = "mail"
+RECEIVER = LETTER_RECEIVER
 MAX_ABANDONED = 100  # conversations per run
 
 _IS_MAIL = (DeliveryStateTable.message == MessageTable.id) & (
@@ -35,11 +36,10 @@ _IS_MAIL = (DeliveryStateTable.message == MessageTable.id) & (
 _IS_QUEUED = DeliveryStateTable.state == str(DeliveryState.QUEUED)
 _HAS_FAILED = DeliveryStateTable.state == str(DeliveryState.FAILED)
 _IS_UNREAD = (MessageTable.seq > ConversationTable.customer_read_seq) & ~MessageTable.is_withdrawn
-_IS_EVENT = (
-    (EventTable.conversation == MessageTable.conversation)
-    & (EventTable.receiver == RECEIVER)
-    & (EventTable.about == MessageTable.id)
+_IS_ABOUT = (EventTable.conversation == MessageTable.conversation) & (
+    EventTable.about == MessageTable.id
 )
+_IS_EVENT = _IS_ABOUT & (EventTable.receiver == RECEIVER)
 
 
 def _select(*columns: Any) -> Any:
@@ -95,11 +95,19 @@ def queue_again(
         return _queue(transactions, now_ms, customer, where, delay_ms)
 
 
-def queue_now(transactions: Transactions, customer: str, delay_ms: int, *, again: bool) -> Recorded:
+def queue_now(
+    transactions: Transactions,
+    customer: str,
+    delay_ms: int,
+    *,
+    again: bool,
+    seqs: Collection[int] | None = None,
+) -> Recorded:
     """Make the queued answers due; with ``again``, also those that failed or may have failed."""
     where = _is_pending() & _has_event()
     if again:
-        where |= _HAS_FAILED | (DeliveryStateTable.state == str(DeliveryState.UNKNOWN))
+        has_ended = _HAS_FAILED | (DeliveryStateTable.state == str(DeliveryState.UNKNOWN))
+        where |= has_ended if seqs is None else has_ended & MessageTable.seq.in_(list(seqs))
     with transactions.write() as now_ms:
         return _queue(transactions, now_ms, customer, where, delay_ms, at_once=True)
 
@@ -121,8 +129,10 @@ def _queue(
         ConversationTable.customer == customer, message.author != customer, _IS_UNREAD, where
     )
     rows = fetch_rows(database, query.order_by(message.seq.desc()).limit(BATCH_EVENTS))
-    results = []
+    results, for_channels = [], routes.find_for_answers(database, customer, [r[2] for r in rows])
     for conversation, message_id, seq, sent_at, state_id in reversed(rows):
+        if seq in for_channels:
+            continue
         # Replace its event: the sender may be about to delete it.
         key = {"conversation": conversation, "receiver": RECEIVER, "about": message_id}
         same = [getattr(EventTable, name) == value for name, value in key.items()]
@@ -141,7 +151,8 @@ def _has_event() -> Any:
 
 def _select_abandoned(*columns: Any) -> Any:
     query = DeliveryStateTable.select(*columns).join(MessageTable).join(ConversationTable)
-    return query.where(_IS_QUEUED, _IS_MAIL, ~_has_event())
+    events = EventTable.select(EventTable.id).where(_IS_ABOUT, IS_ANSWER)  # also those of channels
+    return query.where(_IS_QUEUED, _IS_MAIL, ~fn.EXISTS(events))
 
 
 def list_abandoned(database: Database) -> list[str]:

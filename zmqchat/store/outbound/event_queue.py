@@ -39,6 +39,9 @@ from zmqchat.store.models import (
 MAX_AGE_MS = 24 * 3600 * 1000
 MAX_BACKOFF_MS = 10 * 60 * 1000
 BATCH_EVENTS = 20  # events read per conversation; kept small, since messages may be long
+LETTER_RECEIVER = "mail"
+IS_ANSWER = EventTable.kind == str(EventKind.ANSWER)
+IS_CHANNEL_ANSWER = IS_ANSWER & (EventTable.receiver != LETTER_RECEIVER)
 _PAUSE_PREFIX = "paused_"
 _CONVERSATION_COLUMNS = (ConversationTable.customer, *CASE_ROW)
 _MESSAGE_KINDS = (EventKind.MESSAGE, EventKind.EDITED, EventKind.ANSWER)
@@ -231,6 +234,7 @@ def discard_expired(transactions: Transactions, receiver: str, display_name: str
     # Every event gets at least one attempt, unless it is older than twice `MAX_AGE_MS`.
     may_discard = (EventTable.tries > 0) | (EventTable.at < cutoff_ms - MAX_AGE_MS)
     where = (EventTable.receiver == receiver) & (EventTable.at < cutoff_ms) & may_discard
+    where &= ~IS_CHANNEL_ANSWER  # `channel_answers.give_up` ends these, with a delivery state
     if not (rows := int(EventTable.select().where(where).bind(transactions.reader).count())):
         return 0
     with transactions.write() as now_ms:  # first, so that a crash cannot hide the loss

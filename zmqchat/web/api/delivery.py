@@ -2,13 +2,22 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 import msgspec
 
+from zmqchat.errors import Refused
+from zmqchat.protocol.channels import MAX_COPIES, ChannelOutlook, SentAnswers
+from zmqchat.protocol.client_events import Seq
 from zmqchat.protocol.delivery import DeliveryReport, MailOutlook
+from zmqchat.protocol.names import get_customer_channel
+from zmqchat.store.accounts import accounts
 from zmqchat.store.messages import delivery_states
+from zmqchat.store.outbound.event_queue import BATCH_EVENTS
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
+from zmqchat.web.rest.services import Services
 
 
 class DeliveryOverview(msgspec.Struct):
@@ -16,12 +25,31 @@ class DeliveryOverview(msgspec.Struct):
 
     mail: MailOutlook
     states: list[DeliveryReport]
+    channel: ChannelOutlook | None
+    sent: list[SentAnswers]
 
 
 class SendNow(msgspec.Struct):
     """Whether answers that failed, or were not confirmed, are included."""
 
     again: bool = False
+    seqs: Annotated[list[Seq], msgspec.Meta(max_length=BATCH_EVENTS)] | None = None
+
+
+class ChannelChange(msgspec.Struct):
+    """Changes to where the next answers go; fields that are None are left unchanged."""
+
+    active: bool | None = None
+    copies: Annotated[list[str], msgspec.Meta(max_length=MAX_COPIES)] | None = None
+
+
+async def _read_overview(services: Services, name: str) -> DeliveryOverview:
+    channels = services.outbound.channels
+    # In this order, an answer that is sent in between is in both parts, not in neither.
+    mail = await services.outbound.mailer.read_outlook(name)
+    states = await services.store.read(delivery_states.list_reports, name)
+    channel = await channels.read_outlook(name, [state.seq for state in states])
+    return DeliveryOverview(mail, states, channel, await channels.read_sent(name))
 
 
 class DeliveryHandler(ApiHandler):
@@ -38,8 +66,11 @@ class DeliveryHandler(ApiHandler):
 
         `mail.status` is `ready` if unread answers are e-mailed, and otherwise `no_address`,
         `bad_address`, `unsubscribed`, `off` or `failing`.
+
+        `channel` says [where the next answer goes](protocol.md#channels), and is null if there is
+        only the chat. `sent` has the recipients of the newest 200 e-mails from mailboxes.
         """
-        await self._respond_with_overview(await self.checked_conversation(user))
+        self.respond(await _read_overview(self.services, await self.checked_conversation(user)))
 
     @operation(
         "/api/conversations/{user}/delivery",
@@ -52,15 +83,44 @@ class DeliveryHandler(ApiHandler):
         """The queued answers become due. They are still held back while the customer is online.
 
         With `again`, unread answers that are `failed` or `unknown` get a new attempt, at most the
-        newest 20. It is `forbidden` if `mail.status` is `no_address`, `unsubscribed` or `off`.
+        newest 20, or only those in `seqs`. Answers that went to a channel go to the same recipients
+        again. For the others, it is `forbidden` if `mail.status` is `no_address`, `unsubscribed`
+        or `off`.
         """
-        name = await self.checked_conversation(user)
-        await self.services.outbound.mailer.send_now(name, again=self.parse_body(SendNow).again)
-        await self._respond_with_overview(name)
+        name, outbound = await self.checked_conversation(user), self.services.outbound
+        body = self.parse_body(SendNow)
+        is_retried = body.again and await outbound.channels.send_again(name, self.viewer, body.seqs)
+        try:
+            await outbound.mailer.send_now(name, again=body.again, seqs=body.seqs)
+        except Refused:
+            if not (is_retried or get_customer_channel(name)):
+                raise
+        self.respond(await _read_overview(self.services, name))
 
-    async def _respond_with_overview(self, name: str) -> None:
-        services = self.services
-        # In this order, an answer that is sent in between is in both parts, not in neither.
-        mail = await services.outbound.mailer.read_outlook(name)
-        states = await services.store.read(delivery_states.list_reports, name)
-        self.respond(DeliveryOverview(mail, states))
+
+class ConversationChannelHandler(ApiHandler):
+    """Where a conversation's next answers go."""
+
+    @operation(
+        "/api/conversations/{user}/channel",
+        Right.AGENT,
+        "Choose the channel or the copies of a conversation's next answers",
+        request=ChannelChange,
+        response=DeliveryOverview,
+    )
+    async def post(self, user: str) -> None:
+        """With `active: false`, answers stay in the chat; this needs `channel.canUseChat`.
+
+        `copies` replaces the addresses that get a copy, at most 10. Agents get a CUSTOMER event.
+        """
+        name, services = await self.checked_conversation(user), self.services
+        body = self.parse_body(ChannelChange)
+        services.limiter.events.check(self.caller.user, len(self.request.body), agent=True)
+        await services.outbound.channels.change_route(
+            name, self.viewer, active=body.active, copies=body.copies
+        )
+        account = await services.store.read(accounts.find, name)
+        services.chat.typing.notify_customer_changed(
+            name, account.display_name if account else name
+        )
+        self.respond(await _read_overview(services, name))

@@ -1,0 +1,1 @@
+"""Sends answers as e-mail replies, and records what became of them."""

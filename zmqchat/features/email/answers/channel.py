@@ -1,0 +1,172 @@
+"""A mailbox as a `Channel`: it sends answers as replies, without links to the chat."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Sequence
+
+from zmqchat.config import MailboxConfig
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.email.answers import sent_mails, threads
+from zmqchat.features.email.answers.origin import MailboxOrigin
+from zmqchat.features.email.answers.own_addresses import can_send_to, is_own_address, to_stored
+from zmqchat.outbound.channel import Handover, HandoverResult
+from zmqchat.outbound.letter import MAX_ATTACHED_BYTES, Letter, build_answer_email
+from zmqchat.outbound.mail_gateway import MailResult
+from zmqchat.outbound.results import Verdict
+from zmqchat.outbound.smtp import OutgoingMail
+from zmqchat.protocol.channels import Capabilities, ChannelStatus
+from zmqchat.protocol.customer_profile import (
+    Visit,
+    check_email,
+    clean_email,
+    smtp_address,
+)
+from zmqchat.protocol.delivery import DeliveryState, FailureReason
+from zmqchat.protocol.names import get_customer_site
+from zmqchat.store.db.health import clean_cause
+from zmqchat.store.messages import customer_profile
+from zmqchat.store.outbound.channel_answers import QueuedAnswer
+from zmqchat.web.rest.services import Services
+
+log = logging.getLogger(__name__)
+
+GATHER_MS = 1000
+MAX_FILE_BYTES = 18_000_000  # encoded, it stays below the 25 MB of large providers
+# Per recipient. They end a loop with a program that does not mark its mail as automatic.
+MAX_AUTOMATIC_PER_DAY = 10
+MAX_PER_HOUR = 100
+_HOUR_MS = 3_600_000
+
+
+class MailboxChannel:
+    """Sends the replies of one mailbox."""
+
+    capabilities = Capabilities(formatting=True, copies=True, max_file_bytes=MAX_FILE_BYTES)
+
+    def __init__(self, services: Services, mailbox: MailboxConfig) -> None:
+        self._services = services
+        self._store = services.store
+        self._mailer = services.outbound.mailer
+        self._mailbox = mailbox
+        self._gateway = self._mailer.gateway.for_mailbox(mailbox.id)
+        self.name = mailbox.address
+        self.gate = self._gateway.gate
+        self.gather_ms = GATHER_MS
+
+    @property
+    def has_server(self) -> bool:
+        return bool(self._gateway.server.settings.server)
+
+    async def read_status(self) -> ChannelStatus:
+        if not self.has_server:
+            return ChannelStatus.OFF
+        is_failing = not self._gateway.server.is_complete or await self._gateway.is_failing()
+        return ChannelStatus.FAILING if is_failing else ChannelStatus.READY
+
+    def check_address(self, text: str) -> str:
+        if not (address := to_stored(check_email(text))):
+            raise Refused(ErrorCode.BAD_ARGUMENT, "email: expected an address, got none")
+        if is_own_address(self._services.config, address):
+            raise Refused(ErrorCode.BAD_ARGUMENT, f"email: {address!r} is one of the mailboxes")
+        return address
+
+    def count_together(self, answers: Sequence[QueuedAnswer]) -> int:
+        """Files are spread over several mails, since no link can replace one that is left out."""
+        total = 0
+        for count, size in enumerate(map(_file_bytes, answers)):
+            if size > MAX_FILE_BYTES or (size and total and total + size > MAX_ATTACHED_BYTES):
+                return max(count, 1)
+            total += size
+        return len(answers)
+
+    async def send(self, handover: Handover) -> HandoverResult:
+        first = handover.answers[0]
+        if reason := await self._find_obstacle(first):
+            outcome, cause = HandoverResult(DeliveryState.FAILED, reason), str(reason)
+        else:
+            result = await self._submit(handover)
+            outcome, cause = _interpret(result), clean_cause(result.reply.summary)
+        if outcome.state in (DeliveryState.FAILED, DeliveryState.UNKNOWN):
+            customer = first.message.conversation
+            log.warning("cannot send a reply to %s, giving up: %s", customer, cause)
+        return outcome
+
+    async def _find_obstacle(self, first: QueuedAnswer) -> FailureReason | None:
+        if not self.has_server:
+            return FailureReason.CHANNEL_OFF
+        if not can_send_to(first.route.to):
+            return FailureReason.NO_SUCH_ADDRESS
+        if is_own_address(self._services.config, first.route.to):
+            return FailureReason.REFUSED
+        if _file_bytes(first) > MAX_FILE_BYTES:
+            return FailureReason.TOO_LARGE
+        return FailureReason.TOO_MANY if await self._is_at_limit(first) else None
+
+    async def _is_at_limit(self, first: QueuedAnswer) -> bool:
+        is_automatic = first.is_automatic
+        limit, hours = (MAX_AUTOMATIC_PER_DAY, 24) if is_automatic else (MAX_PER_HOUR, 1)
+        since_ms = self._services.clock.now_ms() - hours * _HOUR_MS
+        return limit <= await self._store.read(
+            sent_mails.count_since, first.route.to, since_ms, only_automatic=is_automatic
+        )
+
+    async def _submit(self, handover: Handover) -> MailResult:
+        origin, first = MailboxOrigin(self._services, self._mailbox, handover), handover.answers[0]
+        built: OutgoingMail | None = None
+
+        async def build() -> OutgoingMail:
+            nonlocal built
+            if built is None:  # queued answers cannot be edited
+                answers = self._mailer.with_public_names(one.message for one in handover.answers)
+                files = await self._mailer.read_attachments(answers, MAX_FILE_BYTES)
+                details = await self._store.read(customer_profile.find, first.message.conversation)
+                letter = Letter(answers, files)
+                built = await asyncio.to_thread(self._build, origin, first, letter, details.visit)
+            return built
+
+        return await origin.send(build, handover.queued_at_ms)
+
+    def _build(
+        self, origin: MailboxOrigin, first: QueuedAnswer, letter: Letter, visit: Visit
+    ) -> OutgoingMail:
+        customer, route = first.message.conversation, first.route
+        copies = (one for one in route.copies if can_send_to(one) and not origin.refuses(one))
+        to, *cc = (smtp_address(clean_email(one)) for one in (route.to, *copies))
+        mail = build_answer_email(
+            letter,
+            sender=self._gateway.server.sender,
+            to=to,
+            t=self._mailer.translator(customer, visit),
+            branding=self._mailer.branding(get_customer_site(customer)),
+            links=None,
+            message_id="",  # `mark` sets it
+            subject=threads.to_subject(route),
+        )
+        if cc:
+            mail.set_raw("Cc", ",\r\n ".join(cc))
+        del mail["Auto-Submitted"]  # other help desks would set a person's answer aside
+        if first.is_automatic:
+            mail["Auto-Submitted"] = "auto-replied"
+            mail["X-Auto-Response-Suppress"] = "OOF, AutoReply"
+        threads.set_parent(mail, route, self._services.clock.now_ms())
+        origin.mark(mail, str(first.row), to, letter.answers)
+        return OutgoingMail(to, mail.as_bytes(), tuple(cc))
+
+
+def _file_bytes(answer: QueuedAnswer) -> int:
+    return answer.message.file.bytes if answer.message.file else 0
+
+
+def _interpret(result: MailResult) -> HandoverResult:
+    """A permanent refusal fails at once, unless it is the server's: the agent can try again."""
+    if result.verdict is Verdict.SENT:
+        return HandoverResult(DeliveryState.SENT)
+    if result.is_unconfirmed:
+        return HandoverResult(DeliveryState.UNKNOWN)
+    if result.is_permanent and result.reason is not FailureReason.UNAVAILABLE:
+        is_large = result.reply.response.startswith("5.3.4")
+        reason = FailureReason.TOO_LARGE if is_large else result.reason
+        return HandoverResult(DeliveryState.FAILED, reason)
+    return HandoverResult(DeliveryState.QUEUED, result.reason, result.verdict is Verdict.FAILED)

@@ -1,0 +1,123 @@
+"""Sends an e-mail from a mailbox with a reply key, and chooses the mailbox for a letter."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Awaitable, Callable, Sequence
+from email.message import EmailMessage
+
+from zmqchat.config import MailboxConfig
+from zmqchat.errors import StoreUnavailable
+from zmqchat.features.email.answers import reply_keys, sent_mails, threads
+from zmqchat.features.email.answers.own_addresses import can_send_to, is_own_address, to_stored
+from zmqchat.features.email.answers.sent_mails import SentMail
+from zmqchat.outbound.channel import Handover
+from zmqchat.outbound.gate import Priority
+from zmqchat.outbound.mail_gateway import MailResult
+from zmqchat.outbound.mail_origin import MailOrigin
+from zmqchat.outbound.smtp import OutgoingMail
+from zmqchat.protocol.channels import ReplyRoute
+from zmqchat.protocol.client_events import Message
+from zmqchat.protocol.delivery import EMAIL_CHANNEL, FailureReason
+from zmqchat.protocol.names import get_customer_site
+from zmqchat.store.cases import topics
+from zmqchat.store.messages import customer_profile, delivery_states
+from zmqchat.web.rest.services import Services
+
+log = logging.getLogger(__name__)
+
+
+class MailboxOrigin(MailOrigin):
+    """A mailbox, for one letter, or for the reply in ``handover``."""
+
+    reads_replies = True
+
+    def __init__(
+        self, services: Services, mailbox: MailboxConfig, handover: Handover | None = None
+    ) -> None:
+        super().__init__(services.outbound.mailer.gateway.for_mailbox(mailbox.id))
+        self._services = services
+        self._store = services.store
+        self._mailbox = mailbox
+        self._handover = handover
+        self._route = handover.answers[0].route if handover else ReplyRoute()
+        self._marked = SentMail("", "", mailbox.id, "")
+
+    def refuses(self, to: str, /) -> bool:
+        return is_own_address(self._services.config, to)
+
+    def mark(self, mail: EmailMessage, event: str, to: str, answers: Sequence[Message]) -> None:
+        customer, sender = answers[0].conversation, self.gateway.server.sender
+        domain, texts = sender.rpartition("@")[2], [(one.id, one.version) for one in answers]
+        key = reply_keys.make_key(self._store.name_hash, f"{event} {to} {texts}")
+        del mail["Message-ID"]
+        mail.set_raw("Message-ID", f"<{reply_keys.to_message_id(key)}@{domain}>")
+        # Mails that answer none share an invented parent, and so form one thread.
+        parent = reply_keys.make_key(self._store.name_hash, f"{customer}\n{self._route.subject}")
+        thread = threads.list_references(self._route) or [f"thread.{parent}@{domain}"]
+        threads.set_references(mail, thread, reply_keys.to_reference(key, sender))
+        if self._mailbox.plus_addressing and (address := reply_keys.to_address(key, sender)):
+            mail.set_raw("Reply-To", address)
+        self._marked = SentMail(
+            key=key,
+            customer=customer,
+            mailbox=self._mailbox.id,
+            to=to_stored(to),
+            copies=tuple(one for one in self._route.copies if not self.refuses(one)),
+            sender=to_stored(sender),
+            attempts={answer.seq: 0 for answer in answers},
+            is_reply=self._handover is not None,
+            is_automatic=self._handover is not None and self._handover.answers[0].is_automatic,
+        )
+
+    async def send(self, build: Callable[[], Awaitable[OutgoingMail]], at_ms: int) -> MailResult:
+        result = await self.gateway.send(build, Priority.NORMAL, at_ms, before_data=self._record)
+        sent = self._marked
+        refused = {to_stored(address): why for address, why in result.refused_copies.items()}
+        invalid = (one for one in sent.copies if not can_send_to(one))
+        refused |= dict.fromkeys(invalid, FailureReason.NO_SUCH_ADDRESS)
+        try:
+            if self.attempts and not (result.reply.ok or result.is_unconfirmed):
+                await self._store.write(sent_mails.remove, sent.key)
+            elif refused:
+                await self._store.write(sent_mails.fail_copies, sent, refused)
+        except StoreUnavailable as error:  # the caller must still store the result
+            log.warning("cannot record the recipients of an e-mail to %s: %s", sent.customer, error)
+        return result
+
+    async def _record(self) -> None:
+        sent = self._marked
+        if self._handover is not None:
+            self.attempts = {one.message.seq: one.attempt for one in self._handover.answers}
+        else:
+            find, seqs = delivery_states.find_next_attempts, list(sent.attempts)
+            self.attempts = await self._store.read(find, sent.customer, EMAIL_CHANNEL, seqs)
+        await self._store.write(sent_mails.add, sent._replace(attempts=self.attempts))
+        if self._handover is not None:
+            await self._handover.begin()
+
+
+async def find_for_letter(services: Services, customer: str) -> MailOrigin:
+    config, store, gateway = services.config, services.store, services.outbound.mailer.gateway
+    usable = [one for one in config.mailboxes if gateway.for_mailbox(one.id).server.is_complete]
+    if not usable:
+        return MailOrigin(gateway)
+    visit = (await store.read(customer_profile.find, customer)).visit
+    row = await store.read(topics.find_conversation, customer)
+    site, team = get_customer_site(customer) or visit.site, row.team if row else None
+    mailbox = choose_mailbox(usable, site, team, to_stored(gateway.server.sender))
+    return MailboxOrigin(services, mailbox) if mailbox else MailOrigin(gateway)
+
+
+def choose_mailbox(
+    mailboxes: Sequence[MailboxConfig], site: str, team: str | None, sender: str
+) -> MailboxConfig | None:
+    """Return the best mailbox that is not another site's or team's, or else that of ``sender``."""
+    fitting = [
+        one
+        for one in mailboxes
+        if one.site in (None, site) and (team is None or one.team in (None, team))
+    ]
+    # Replies to the mail server's sender arrive in its mailbox anyway.
+    fallback = next((one for one in mailboxes if to_stored(one.address) == sender), None)
+    return max(fitting, key=lambda one: (one.site == site, one.team == team), default=fallback)

@@ -1,0 +1,177 @@
+"""The e-mails that were sent from mailboxes, and the replies and bounces that refer to them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Any, NamedTuple
+
+import msgspec
+
+from zmqchat.features.email.answers.reply_keys import find_keys
+from zmqchat.features.email.reading.mail import Mail, MailKind, MailReport
+from zmqchat.protocol import formatted_text
+from zmqchat.protocol.channels import SentAnswers
+from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryState, FailureReason
+from zmqchat.store.cases import topics
+from zmqchat.store.cases.case_entries import lock_case
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.messages import conversations, delivery_states
+from zmqchat.store.messages.delivery_states import DeliveryResult, Recorded
+from zmqchat.store.models import ConversationTable, MessageTable
+from zmqchat.store.models.sent_mail import SentMailTable
+
+_REASONS = {  # by the subject and detail of a status code (RFC 3463)
+    **dict.fromkeys(("1.1", "1.2", "1.3", "1.6", "1.10"), FailureReason.NO_SUCH_ADDRESS),
+    "2.2": FailureReason.MAILBOX_FULL,
+    **dict.fromkeys(("2.3", "3.4"), FailureReason.TOO_LARGE),
+}
+
+
+class SentMail(NamedTuple):
+    """An e-mail with answers. Its addresses are spelled as in a parsed `Mail`."""
+
+    key: str
+    customer: str
+    mailbox: str  # its id
+    to: str
+    copies: tuple[str, ...] = ()
+    sender: str = ""
+    attempts: Mapping[int, int] = {}  # by the seq of each answer
+    is_reply: bool = False  # otherwise a letter, which has a sign-in link
+    is_automatic: bool = False
+    failed_copies: Mapping[str, str] = {}
+    at_ms: int = 0
+
+    def describe(self) -> SentAnswers:
+        failed = dict(self.failed_copies)
+        return SentAnswers(sorted(self.attempts), self.to, self.copies, failed, self.is_reply)
+
+
+def add(transactions: Transactions, sent: SentMail) -> None:
+    """Store an e-mail before it is sent, since a bounce can be faster than the server's reply."""
+    database = transactions.database
+    with transactions.write() as now_ms:
+        lock_case(database, sent.customer)
+        if (conversation := topics.find_conversation(database, sent.customer)) is None:
+            return
+        SentMailTable.replace(
+            reply_key=sent.key,
+            conversation=conversation.id,
+            mailbox=sent.mailbox,
+            sender=sent.sender,
+            recipient=sent.to,
+            copies=_to_json(dict.fromkeys(sent.copies)),
+            attempts=_to_json(sent.attempts),
+            is_reply=sent.is_reply,
+            is_automatic=sent.is_automatic,
+            at=now_ms,
+        ).execute(database)
+
+
+def remove(transactions: Transactions, key: str) -> None:
+    """Delete an e-mail that the server has refused."""
+    with transactions.write():
+        SentMailTable.delete().where(SentMailTable.reply_key == key).execute(transactions.database)
+
+
+def fail_copies(transactions: Transactions, sent: SentMail, reasons: Mapping[str, str]) -> None:
+    with transactions.write():
+        _fail_copies(transactions.database, sent, reasons)
+
+
+def _fail_copies(database: Database, sent: SentMail, reasons: Mapping[str, str]) -> None:
+    lock_case(database, sent.customer)
+    is_row = SentMailTable.reply_key == sent.key
+    for current in _read(database, is_row):
+        copies = {one: reasons.get(one, current.failed_copies.get(one)) for one in current.copies}
+        SentMailTable.update(copies=_to_json(copies)).where(is_row).execute(database)
+
+
+def list_for(database: Database, customer: str, limit: int | None = None) -> list[SentMail]:
+    """Return a conversation's newest e-mails, oldest first."""
+    return list(_read(database, ConversationTable.customer == customer, limit))[::-1]
+
+
+def count_since(database: Database, to: str, since_ms: int, *, only_automatic: bool) -> int:
+    table = SentMailTable
+    query = table.select().where(table.recipient == to, table.at > since_ms)
+    return int((query.where(table.is_automatic) if only_automatic else query).count(database))
+
+
+def find_for(database: Database, mail: Mail) -> SentMail | None:
+    """Return our e-mail that an incoming one answers, reports on, or is a copy of."""
+    report = mail.report or MailReport()
+    returned = (report.message_id, *report.reply_to, *reversed(report.references))
+    recipients = (*(one.address for one in (*mail.to, *mail.cc)), *mail.delivered_to)
+    thread = (*mail.in_reply_to, *reversed(mail.references))
+    if not (keys := find_keys((*returned, mail.message_id, *recipients, *thread))):
+        return None
+    found = _read(database, SentMailTable.reply_key.in_(keys))
+    return min(found, key=lambda sent: keys.index(sent.key), default=None)
+
+
+def is_own(sent: SentMail, mail: Mail) -> bool:
+    """Whether a mail is our own, which has come back, perhaps with a new Message-ID."""
+    is_from_us = mail.sender is not None and mail.sender.address == sent.sender
+    return mail.report is None and (is_from_us or sent.key in find_keys([mail.message_id]))
+
+
+def read_texts(database: Database, sent: SentMail) -> list[str]:
+    """Return the answers in an e-mail, as a reply would quote them."""
+    seq = MessageTable.seq
+    where = (ConversationTable.customer == sent.customer) & seq.in_(list(sent.attempts))
+    return [
+        formatted_text.to_text(row.msg) if row.is_formatted else row.msg
+        for row in conversations.message_rows(database, where, seq)
+        if not row.is_withdrawn
+    ]
+
+
+def apply_report(transactions: Transactions, now_ms: int, sent: SentMail, mail: Mail) -> Recorded:
+    """Record a bounce in an open transaction. The answers fail unless it names only copies."""
+    if mail.kind is not MailKind.BOUNCE:
+        return Recorded()
+    database, report = transactions.database, mail.report or MailReport()
+    reasons = {one.address: _to_reason(one.status) for one in report.recipients}
+    if not reasons.keys().isdisjoint(sent.copies):
+        _fail_copies(database, sent, reasons)
+        # An unknown address may be where the customer's mail is forwarded to.
+        if reasons.keys() <= {*sent.copies, sent.sender}:
+            seqs = list(sent.attempts)
+            return delivery_states.touch(database, now_ms, sent.customer, EMAIL_CHANNEL, seqs)
+    reason = reasons.get(sent.to) or _to_reason(report.status)
+    results = [
+        DeliveryResult(seq, DeliveryState.FAILED, reason, attempt=attempt)
+        for seq, attempt in sent.attempts.items()
+    ]
+    return delivery_states.apply(transactions, now_ms, sent.customer, EMAIL_CHANNEL, results)
+
+
+def _to_reason(status: str) -> FailureReason:
+    return _REASONS.get(status.partition(".")[2], FailureReason.REFUSED)
+
+
+def _to_json(value: object) -> str:
+    return msgspec.json.encode(value).decode()
+
+
+def _read(database: Database, where: Any, limit: int | None = None) -> Iterator[SentMail]:
+    """Yield the matching e-mails, newest first."""
+    query = SentMailTable.select(SentMailTable, ConversationTable.customer).join(ConversationTable)
+    newest = query.where(where).order_by(SentMailTable.id.desc()).limit(limit)
+    for row in list(newest.namedtuples().execute(database)):
+        copies = msgspec.json.decode(row.copies)
+        yield SentMail(
+            key=row.reply_key,
+            customer=row.customer,
+            mailbox=row.mailbox,
+            to=row.recipient,
+            copies=tuple(copies),
+            sender=row.sender,
+            attempts=msgspec.json.decode(row.attempts, type=dict[int, int]),
+            is_reply=row.is_reply,
+            is_automatic=row.is_automatic,
+            failed_copies={address: reason for address, reason in copies.items() if reason},
+            at_ms=row.at,
+        )

@@ -1,0 +1,127 @@
+"""Hands queued answers to a channel, each at most once; see `channel_answers`."""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import logging
+import secrets
+from collections.abc import Callable, Sequence
+
+from zmqchat.errors import StoreUnavailable
+from zmqchat.outbound.channel import Channel, Handover, HandoverResult
+from zmqchat.outbound.event_sender import Backlog, Outcome
+from zmqchat.outbound.gate import Gate
+from zmqchat.outbound.results import ObsoleteError, Verdict
+from zmqchat.outbound.sender import POLL_INTERVAL_S, SenderContext
+from zmqchat.protocol.delivery import DeliveryState
+from zmqchat.store.messages.delivery_states import Recorded
+from zmqchat.store.outbound import channel_answers
+from zmqchat.store.outbound.channel_answers import QueuedAnswer
+
+log = logging.getLogger(__name__)
+
+MAX_GATHER_MS = 20_000  # the longest wait for further answers and for uploads
+
+
+class ChannelTransport:
+    """An `EventTransport` for one channel."""
+
+    paused = False
+
+    def __init__(
+        self,
+        context: SenderContext,
+        channel_id: str,
+        channel: Channel,
+        on_recorded: Callable[[str, Recorded], None],
+    ) -> None:
+        self.label = channel_id.replace("-", " ", 1)  # such as "mailbox support"
+        self._channel_id = channel_id
+        self.channel = channel  # replaced when the settings change
+        self._store = context.store
+        self._now_ms = context.now_ms
+        self._on_recorded = on_recorded
+
+    @property
+    def gate(self) -> Gate:
+        return self.channel.gate
+
+    async def send(self, backlog: Backlog) -> Outcome:
+        events = backlog.events
+        messages = {one.row: one.event.message for one in events if one.event and one.event.message}
+        if events[0].row not in messages:  # its message was deleted
+            return Outcome(Verdict.SKIPPED)
+        customer = messages[events[0].row].conversation
+        queued = await self._store.read(channel_answers.read, customer, messages)
+        if not queued or (first := queued[0]).row != events[0].row:
+            return Outcome(Verdict.SKIPPED)
+        if first.is_claimed or first.route.channel != self._channel_id:
+            backlog.check()
+            log.warning("%s: an answer to %s was not confirmed, giving up", self.label, customer)
+            recorded = await self._store.write(channel_answers.give_up, customer, [first.row], None)
+            self._on_recorded(customer, recorded)
+            return Outcome(Verdict.DROPPED)
+        if await self._expects_more(backlog, customer):
+            return Outcome(Verdict.DEFERRED)
+        alike = list(itertools.takewhile(lambda one: _is_alike(first, one), queued))
+        answers = alike[: self.channel.count_together(alike)]
+        return Outcome(_to_verdict(await self._attempt(backlog, answers)), len(answers))
+
+    async def _expects_more(self, backlog: Backlog, customer: str) -> bool:
+        now_ms, gather_ms = self._now_ms(), self.channel.gather_ms
+        since_ms, (first, *later) = now_ms - MAX_GATHER_MS, backlog.events
+        if not gather_ms or first.at_ms < since_ms:
+            return False
+        is_writing = any(now_ms - event.at_ms < gather_ms for event in later)
+        return is_writing or await self._store.read(channel_answers.has_upload, customer, since_ms)
+
+    async def _attempt(self, backlog: Backlog, answers: Sequence[QueuedAnswer]) -> HandoverResult:
+        token, has_claimed = secrets.token_hex(8), False
+
+        async def begin() -> None:
+            nonlocal has_claimed
+            backlog.check()
+            has_claimed = await self._store.write(channel_answers.claim, answers, token)
+            if not has_claimed:
+                raise ObsoleteError
+
+        try:
+            result = await self.channel.send(Handover(answers, backlog.events[0].at_ms, begin))
+        except StoreUnavailable:  # without a claim nothing has left, even if the claim was stored
+            result = HandoverResult(DeliveryState.UNKNOWN if has_claimed else DeliveryState.QUEUED)
+        await self._finish(answers, result, token, has_claimed=has_claimed)
+        return result
+
+    async def _finish(
+        self,
+        answers: Sequence[QueuedAnswer],
+        result: HandoverResult,
+        token: str,
+        *,
+        has_claimed: bool,
+    ) -> None:
+        """Store a result, however long the database is unavailable."""
+        state, reason, _ = result
+        while True:
+            try:
+                recorded = await self._store.write(
+                    channel_answers.finish, answers, state, reason, token, has_claimed=has_claimed
+                )
+            except StoreUnavailable:
+                await asyncio.sleep(POLL_INTERVAL_S)
+            else:
+                self._on_recorded(answers[0].message.conversation, recorded)
+                return
+
+
+def _is_alike(first: QueuedAnswer, other: QueuedAnswer) -> bool:
+    is_same = (first.route, first.is_automatic) == (other.route, other.is_automatic)
+    return is_same and not other.is_claimed
+
+
+def _to_verdict(result: HandoverResult) -> Verdict:
+    if result.state is DeliveryState.QUEUED:
+        return Verdict.FAILED if result.is_outage else Verdict.REFUSED
+    has_failed = result.state in (DeliveryState.FAILED, DeliveryState.UNKNOWN)
+    return Verdict.DROPPED if has_failed else Verdict.SENT

@@ -1,0 +1,128 @@
+"""The channels of a node, and what agents can see and change of a conversation's channel."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Callable, Sequence
+
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.outbound.channel import Channel, ChannelKind
+from zmqchat.outbound.channel_transport import ChannelTransport
+from zmqchat.outbound.sender import SenderContext
+from zmqchat.protocol.channels import Capabilities, ChannelOutlook, ChannelStatus, SentAnswers
+from zmqchat.protocol.names import get_customer_channel
+from zmqchat.store.channels import routes
+from zmqchat.store.db.events import Receiver
+from zmqchat.store.db.visibility import Viewer
+from zmqchat.store.jobs import restore_hold
+from zmqchat.store.messages.delivery_states import Recorded
+from zmqchat.store.outbound import channel_answers
+
+log = logging.getLogger(__name__)
+
+
+class Channels:
+    """The registry of channels. ``on_added`` must call `update`, and start the senders."""
+
+    def __init__(
+        self,
+        context: SenderContext,
+        on_recorded: Callable[[str, Recorded], None],
+        on_added: Callable[[], None],
+    ) -> None:
+        self.transports: dict[str, ChannelTransport] = {}  # by channel id
+        self._context = context
+        self._store = context.store
+        self._on_recorded = on_recorded
+        self._on_added = on_added
+        self._kinds: dict[str, ChannelKind] = {}
+        self._router = channel_answers.ChannelRouter(self._store.transactions.database)
+        self.receiver = Receiver("channels", frozenset(), router=self._router)
+
+    def add_kind(self, kind: ChannelKind) -> None:
+        self._kinds[kind.name] = kind
+        self._on_added()
+
+    def update(self) -> None:
+        """Apply the current settings."""
+        previous, self.transports = self.transports, {}
+        for kind in self._kinds.values():
+            for key, channel in kind.list_channels().items():
+                new = ChannelTransport(self._context, key, channel, self._on_recorded)
+                self.transports[key] = previous.get(key, new)
+                self.transports[key].channel = channel
+        self._router.delays_ms = {key: t.channel.gather_ms for key, t in self.transports.items()}
+        if self.transports:
+            self._router.is_used = True
+
+    async def find_former_channels(self) -> None:
+        """Follow the routes of removed channels too."""
+        if not self._router.is_used and await self._store.read(routes.has_any):
+            self._router.is_used = True
+
+    async def fail_stranded(self) -> None:
+        """Give up the answers that have expired, or whose channel no longer exists."""
+        if not self._router.is_used:
+            return
+        store, now_ms = self._store, self._context.now_ms()
+        stranded = await store.read(channel_answers.list_stranded, now_ms, set(self.transports))
+        if not stranded or await store.read(restore_hold.is_held):
+            return
+        for (customer, reason), rows in stranded.items():
+            log.warning("cannot send answers to %s, giving up: %s", customer, reason or "expired")
+            recorded = await store.write(channel_answers.give_up, customer, rows, reason)
+            self._on_recorded(customer, recorded)
+
+    async def read_outlook(self, customer: str, seqs: Sequence[int]) -> ChannelOutlook | None:
+        """Describe a conversation's channel; ``seqs`` are the answers with a delivery state."""
+        if (current := await self._find_route(customer)) is None:
+            return None
+        route, channel = current.route, self._find_channel(current)
+        status = await channel.read_status() if channel else ChannelStatus.OFF
+        if status is ChannelStatus.READY and await self._store.read(restore_hold.is_held):
+            status = ChannelStatus.FAILING
+        return ChannelOutlook(
+            kind=channel_answers.get_kind(customer),
+            name=channel.name if channel else "",
+            active=current.is_active,
+            can_use_chat=not get_customer_channel(customer),
+            status=status,
+            to=route.to,
+            copies=route.copies,
+            offered_copies=route.offered_copies,
+            subject=route.subject,
+            capabilities=channel.capabilities if channel else Capabilities(),
+            seqs=sorted(await self._store.read(routes.find_for_answers, customer, seqs)),
+        )
+
+    async def read_sent(self, customer: str) -> list[SentAnswers]:
+        kind = self._kinds.get(channel_answers.get_kind(customer))
+        return await kind.read_sent(customer) if kind and self._router.is_used else []
+
+    async def change_route(
+        self, customer: str, viewer: Viewer, *, active: bool | None, copies: Sequence[str] | None
+    ) -> None:
+        checked = None
+        if copies is not None:
+            channel = self._find_channel(await self._find_route(customer))
+            if channel is None or not channel.capabilities.copies:
+                raise Refused(ErrorCode.BAD_ARGUMENT, "copies: this conversation cannot have any")
+            checked = tuple(map(channel.check_address, copies))
+        await self._store.write(routes.change, customer, viewer, active=active, copies=checked)
+
+    async def send_again(self, customer: str, viewer: Viewer, seqs: Sequence[int] | None) -> bool:
+        """Retry answers that failed or were not confirmed; return whether there were any."""
+        if await self._find_route(customer) is None:
+            return False
+        self._router.is_used = True
+        recorded = await self._store.write(channel_answers.queue_again, customer, viewer, seqs)
+        self._on_recorded(customer, recorded)
+        return recorded.has_changed
+
+    async def _find_route(self, customer: str) -> routes.CurrentRoute | None:
+        may_have_one = self._router.is_used or get_customer_channel(customer)
+        return await self._store.read(routes.find_current, customer) if may_have_one else None
+
+    def _find_channel(self, current: routes.CurrentRoute | None) -> Channel | None:
+        transport = self.transports.get(current.route.channel) if current else None
+        return transport.channel if transport else None

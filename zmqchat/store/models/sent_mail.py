@@ -1,0 +1,27 @@
+"""The table of e-mails to customers that can be replied to."""
+
+from __future__ import annotations
+
+import peewee
+
+from zmqchat.store.models.base import Table, free_text, no_names
+from zmqchat.store.models.conversations import ConversationTable
+
+
+class SentMailTable(Table):
+    """An e-mail that was sent from a mailbox. Replies and bounces find it by its key."""
+
+    id = peewee.BigAutoField()
+    reply_key = no_names(peewee.CharField(32, unique=True))
+    conversation = peewee.ForeignKeyField(ConversationTable, on_delete="CASCADE")
+    mailbox = no_names(peewee.CharField(32))  # its id
+    sender = no_names(peewee.CharField(255))
+    recipient = free_text(peewee.CharField(255))
+    copies = free_text(peewee.TextField())  # JSON: address -> why it failed, or null
+    attempts = no_names(peewee.TextField())  # JSON: seq of an answer -> number of its attempt
+    is_reply = peewee.BooleanField()  # otherwise a letter
+    is_automatic = peewee.BooleanField()  # a reply that no person wrote
+    at = peewee.BigIntegerField(index=True)
+
+    class Meta:
+        indexes = ((("recipient", "at"), False),)

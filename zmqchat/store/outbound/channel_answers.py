@@ -1,0 +1,286 @@
+"""The queue of answers that go to a channel. Each ends as sent, unknown or failed.
+
+An answer's event and its state ``queued`` are stored with the message. The event is deleted only
+together with a final state. Right before a node hands an answer over, it writes a *claim* into the
+event's ``target``. A claimed event is never sent again: without a result, it becomes ``unknown``.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from peewee import JOIN, fn
+
+from zmqchat.protocol.channels import ReplyRoute
+from zmqchat.protocol.client_events import Message, Role
+from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryState, FailureReason
+from zmqchat.protocol.names import get_customer_channel
+from zmqchat.protocol.webhooks import EventKind
+from zmqchat.store.cases import cases
+from zmqchat.store.cases.case_entries import lock_case
+from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
+from zmqchat.store.channels import routes
+from zmqchat.store.db import key_values
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.paging import batched
+from zmqchat.store.db.queue import MessageJob
+from zmqchat.store.db.rows import MessageRow
+from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.db.visibility import Viewer
+from zmqchat.store.jobs import leases
+from zmqchat.store.messages import delivery_states
+from zmqchat.store.messages.delivery_states import DeliveryResult, Recorded
+from zmqchat.store.models import (
+    ConversationTable,
+    DeliveryStateTable,
+    EventTable,
+    FileTable,
+    MessageTable,
+    UserTable,
+    fetch_rows,
+)
+from zmqchat.store.outbound.event_queue import BATCH_EVENTS, IS_CHANNEL_ANSWER, MAX_AGE_MS
+
+MAX_STRANDED = 100  # answers per run
+NEW_CHANNEL_MS = 5000  # by then, a node that has a new channel also holds its lease
+
+
+class QueuedAnswer(NamedTuple):
+    """An answer that awaits its next attempt."""
+
+    row: int  # the id of its event; an agent's retry gets a new one
+    message: Message
+    route: ReplyRoute
+    attempt: int
+    is_automatic: bool  # by a bot, or a reminder
+    is_claimed: bool
+
+
+def get_kind(customer: str) -> str:
+    """Return the kind of a customer's channel. Only e-mail can continue a chat."""
+    return get_customer_channel(customer) or EMAIL_CHANNEL
+
+
+class ChannelRouter:
+    """The `AnswerRouter`. It also queues for removed channels, so that answers fail visibly."""
+
+    def __init__(self, database: Database) -> None:
+        self.is_used = False
+        self.delays_ms: Mapping[str, int] = {}  # by channel id
+        self._database = database
+
+    def take(self, answers: Sequence[MessageJob], now_ms: int) -> Collection[int]:
+        customers = {job.draft.conversation for job in answers}
+        if not (self.is_used or any(map(get_customer_channel, customers))):
+            return ()
+        self.is_used = True
+        taken = set()
+        for customer in routes.filter_customers(self._database, customers):
+            for ids in batched(job.id for job in answers if job.draft.conversation == customer):
+                taken.update(self._queue(customer, ids, now_ms))
+        return taken
+
+    def _queue(self, customer: str, ids: Sequence[int], now_ms: int) -> list[int]:
+        database, taken = self._database, []
+        for answer in _find_routed(database, customer, MessageTable.id.in_(ids)):
+            _add_event(database, answer, now_ms, self.delays_ms.get(answer.channel, 0))
+            DeliveryStateTable.insert(
+                conversation=answer.conversation,
+                message=answer.id,
+                channel=get_kind(customer),
+                version=0,
+                state=str(DeliveryState.QUEUED),
+                attempts=1,
+                at=now_ms,
+            ).execute(database)
+            taken.append(answer.id)
+        return taken
+
+    def has_taken(self, message: MessageRow) -> bool:
+        customer = message.conversation
+        if not (self.is_used or get_customer_channel(customer)):
+            return False
+        return bool(routes.find_for_answers(self._database, customer, [message.seq]))
+
+
+class _RoutedAnswer(NamedTuple):
+    """A message with its channel. The first two fields are row ids."""
+
+    id: int
+    conversation: int
+    seq: int
+    channel: str
+
+
+def _find_routed(database: Database, customer: str, where: Any) -> list[_RoutedAnswer]:
+    query = MessageTable.select(MessageTable.seq, MessageTable.id, MessageTable.conversation)
+    rows = sorted(fetch_rows(database, query.where(where)))
+    found = routes.find_for_answers(database, customer, [seq for seq, _, _ in rows])
+    return [
+        _RoutedAnswer(row, conversation, seq, found[seq].channel)
+        for seq, row, conversation in rows
+        if seq in found
+    ]
+
+
+def _add_event(database: Database, answer: _RoutedAnswer, now_ms: int, delay_ms: int) -> None:
+    EventTable.insert(
+        receiver=answer.channel,
+        conversation=answer.conversation,
+        kind=str(EventKind.ANSWER),
+        about=answer.id,
+        at=now_ms,
+        due_at=now_ms + delay_ms,
+        tries=0,
+    ).execute(database)
+
+
+def read(database: Database, customer: str, messages: Mapping[int, Message]) -> list[QueuedAnswer]:
+    """Return the answers that are still queued; ``messages`` has them by the id of their event."""
+    seqs, author = [message.seq for message in messages.values()], MessageTable.author
+    found = routes.find_for_answers(database, customer, seqs)
+    attempts = delivery_states.find_next_attempts(database, customer, get_kind(customer), seqs)
+    is_automatic = (author == SYSTEM_AUTHOR[0]) | UserTable.is_bot | (UserTable.role == Role.BOT)
+    query = (
+        EventTable.select(EventTable.id, MessageTable.seq, is_automatic, EventTable.target)
+        .join(MessageTable, on=EventTable.about == MessageTable.id)
+        .join(UserTable, JOIN.LEFT_OUTER, on=UserTable.name == author)
+        .where(EventTable.id.in_(list(messages)))
+    )
+    return [
+        QueuedAnswer(
+            row, messages[row], found.get(seq, ReplyRoute()), attempts[seq], bool(auto), bool(claim)
+        )
+        for row, seq, auto, claim in fetch_rows(database, query.order_by(EventTable.id))
+    ]
+
+
+def has_upload(database: Database, customer: str, since_ms: int) -> bool:
+    """Whether the desk has recently begun to upload a file that it has not sent yet."""
+    table = FileTable
+    query = table.select().where(table.conversation == customer, table.uploader != customer)
+    return bool(query.where(table.message.is_null(), table.created_at > since_ms).exists(database))
+
+
+def claim(transactions: Transactions, answers: Sequence[QueuedAnswer], token: str) -> bool:
+    """Claim all answers, or return False if one is claimed by another node or no longer queued."""
+    database = transactions.database
+    with transactions.write():
+        lock_case(database, answers[0].message.conversation)
+        if len(rows := _list_own(database, answers, token)) < len(answers):
+            return False
+        EventTable.update(target=token).where(EventTable.id.in_(rows)).execute(database)
+        return True
+
+
+def _list_own(database: Database, answers: Sequence[QueuedAnswer], token: str) -> list[int]:
+    """List the events that are still queued, and have no other claim."""
+    query = EventTable.select(EventTable.id).where(EventTable.id.in_([one.row for one in answers]))
+    is_own = fn.COALESCE(EventTable.target, token) == token
+    return [row for (row,) in fetch_rows(database, query.where(is_own))]
+
+
+def finish(
+    transactions: Transactions,
+    answers: Sequence[QueuedAnswer],
+    state: DeliveryState,
+    reason: str | None,
+    token: str,
+    *,
+    has_claimed: bool,
+) -> Recorded:
+    """Store the result of an attempt; with ``queued``, another attempt follows."""
+    database, customer = transactions.database, answers[0].message.conversation
+    with transactions.write() as now_ms:
+        lock_case(database, customer)
+        rows = _list_own(database, answers, token)
+        is_final = state is not DeliveryState.QUEUED
+        change: Any = EventTable.delete() if is_final else EventTable.update(target=None)
+        change.where(EventTable.id.in_(rows)).execute(database)
+        # If another node has given up on this claim, the result still resolves its ``unknown``.
+        late_state = state if is_final else DeliveryState.FAILED
+        results = [
+            DeliveryResult(
+                message.seq, state if row in rows else late_state, reason, message.version, attempt
+            )
+            for row, message, _, attempt, _, _ in answers
+            if has_claimed or row in rows
+        ]
+        return delivery_states.apply(transactions, now_ms, customer, get_kind(customer), results)
+
+
+def _select_queued(*columns: Any) -> Any:
+    state = DeliveryStateTable
+    is_event = (EventTable.conversation == state.conversation) & (EventTable.about == state.message)
+    query = state.select(*columns).join(MessageTable).join(ConversationTable)
+    return query.join(EventTable, on=is_event & IS_CHANNEL_ANSWER)
+
+
+def list_stranded(
+    database: Database, now_ms: int, channels: Collection[str]
+) -> dict[tuple[str, FailureReason | None], list[int]]:
+    """List the events that have expired, or whose channel is neither here nor on another node.
+
+    They are grouped by customer, and by the reason for `give_up`.
+    """
+    table, stranded = EventTable, dict[tuple[str, FailureReason | None], list[int]]()
+    is_expired = table.at < now_ms - MAX_AGE_MS
+    is_foreign = table.receiver.not_in(list(channels)) & (table.at < now_ms - NEW_CHANNEL_MS)
+    query = _select_queued(ConversationTable.customer, table.id, table.receiver).where(
+        DeliveryStateTable.state == str(DeliveryState.QUEUED), is_expired | is_foreign
+    )
+    for customer, row, channel in fetch_rows(database, query.limit(MAX_STRANDED)):
+        if channel in channels:
+            stranded.setdefault((customer, None), []).append(row)
+        elif not _has_sender(database, now_ms, channel):
+            stranded.setdefault((customer, FailureReason.CHANNEL_OFF), []).append(row)
+    return stranded
+
+
+def _has_sender(database: Database, now_ms: int, channel: str) -> bool:
+    lease = key_values.get(database, leases.RECEIVER_PREFIX + channel) or leases.FREE
+    return now_ms < int(lease.partition(" ")[2])
+
+
+def give_up(
+    transactions: Transactions, customer: str, rows: Sequence[int], reason: FailureReason | None
+) -> Recorded:
+    """End events: claimed ones as unknown, others as failed, by default for their last reason."""
+    database, state = transactions.database, DeliveryStateTable
+    with transactions.write() as now_ms:
+        lock_case(database, customer)
+        query = _select_queued(MessageTable.seq, EventTable.target, state.reason, state.attempts)
+        query = query.where(EventTable.id.in_(rows), state.state == str(DeliveryState.QUEUED))
+        results = [
+            DeliveryResult(seq, DeliveryState.UNKNOWN)
+            if is_claimed
+            else DeliveryResult(
+                seq, DeliveryState.FAILED, reason or last or FailureReason.UNAVAILABLE, None, number
+            )
+            for seq, is_claimed, last, number in fetch_rows(database, query)
+        ]
+        EventTable.delete().where(EventTable.id.in_(rows)).execute(database)
+        return delivery_states.apply(transactions, now_ms, customer, get_kind(customer), results)
+
+
+def queue_again(
+    transactions: Transactions, customer: str, viewer: Viewer, seqs: Sequence[int] | None
+) -> Recorded:
+    """Queue answers that failed or were not confirmed: these, or else the recent ones."""
+    database, message, state = transactions.database, MessageTable, DeliveryStateTable
+    with transactions.write() as now_ms:
+        row = cases.lock(database, customer, viewer)
+        is_recent = (message.seq > row.last_seq - BATCH_EVENTS) & message.agent.is_null(False)
+        ended = [str(DeliveryState.FAILED), str(DeliveryState.UNKNOWN)]
+        states = state.select(state.id).where(state.message == message.id, state.state.in_(ended))
+        where = (message.conversation == row.id) & ~message.is_withdrawn & fn.EXISTS(states)
+        where &= is_recent if seqs is None else message.seq.in_(seqs)
+        answers = _find_routed(database, customer, where)
+        for answer in answers:
+            # After a fast bounce, the event of the last attempt may still exist.
+            is_same = (EventTable.conversation == row.id) & (EventTable.about == answer.id)
+            EventTable.delete().where(is_same, IS_CHANNEL_ANSWER).execute(database)
+            _add_event(database, answer, now_ms, 0)
+        results = [DeliveryResult(answer.seq, DeliveryState.QUEUED) for answer in answers]
+        return delivery_states.apply(transactions, now_ms, customer, get_kind(customer), results)
