@@ -17,6 +17,7 @@ NAMES = (
     "assignment",
     "alerts",
     "auto_close",
+    "persons",
     "email",
     "statistics",
     "privacy",

@@ -60,7 +60,8 @@ CORE_SECTIONS: Sections = {
 PREFIX = r"(?:/test/mq)?"  # the URL prefix that clients of the legacy server use
 PARAMETER = re.compile(r"\{(\w+)\}")
 # Patterns for path parameters. A parameter that is not listed matches any path segment.
-_PATTERNS = {"id": "([0-9a-f]{32})", "seq": "([0-9]+)", "label": "([0-9]{1,18})"}
+_ROW_ID = "([0-9]{1,18})"
+_PATTERNS = {"id": "([0-9a-f]{32})", "seq": "([0-9]+)", "label": _ROW_ID, "mail": _ROW_ID}
 
 
 class RestRoute(NamedTuple):

@@ -13,6 +13,7 @@ from typing import Any
 import msgspec
 import pytest
 
+from tests.features.privacy.copies import DESK, TEXT, erase, places, run_retention
 from tests.features.search.searching import search_of
 from tests.store.stores import TempDatabase, draft, opened, store_draft
 from zmqchat.config import Retention
@@ -20,13 +21,11 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.export import datasets
 from zmqchat.features.installed import DATA
 from zmqchat.features.labels import queries as labels
-from zmqchat.features.privacy import privacy, purge, retention
+from zmqchat.features.privacy import privacy, purge
 from zmqchat.features.search import customers as customer_search
 from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.client_events import File, Role
 from zmqchat.protocol.customer_profile import CustomerAttributes
-from zmqchat.protocol.ngrams import tokenize
-from zmqchat.protocol.search_text import fold
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.accounts import accounts, profiles, read_log
 from zmqchat.store.accounts.read_log import ReadAccess, ReadKind
@@ -38,30 +37,13 @@ from zmqchat.store.db.events import Receiver
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.transactions import Transactions, open_database
 from zmqchat.store.messages import conversations, customer_profile, edits, files, scheduled
-from zmqchat.store.models import tables
 from zmqchat.store.person import Identifiers
 
-DESK = "super_admin"
 CUSTOMER, NAME, EMAIL = "v-0a1b2c", "Özlem Çelik", "oc@home.example"
 AGENT, AGENT_NAME, AGENT_EMAIL = "jnovak", "Jiří Novák", "jn@shop.example"
-TEXT = "quokka"
 CUSTOMER_TERMS = (TEXT, "özlem", "çelik", EMAIL, "+41 44 123 45 67")
 HOOK = Receiver("hook", frozenset(EventKind))
 OLD_MS = 1000 * purge.DAY_MS
-
-
-def places(db: TempDatabase, *terms: str) -> set[str]:
-    """Return the columns that contain any of the terms, however they are spelled or indexed."""
-    found = set()
-    for model in tables():
-        table, columns = model._meta.table_name, list(model._meta.columns)
-        for row in db.run(f"SELECT `{'`, `'.join(columns)}` FROM `{table}`"):
-            for column, value in zip(columns, row, strict=True):
-                text = value.decode(errors="replace") if isinstance(value, bytes) else str(value)
-                is_indexed = column == "tokens" and set(tokenize(TEXT).split()) <= set(text.split())
-                if (is_indexed and TEXT in terms) or any(fold(one) in fold(text) for one in terms):
-                    found.add(f"{table}.{column}")
-    return found
 
 
 async def search(store: Store, *texts: str) -> None:
@@ -117,21 +99,6 @@ async def converse(store: Store) -> None:
     await store.write(read_log.record, download)
     await search(store, "özlem çelik", "CELIK", "çeli öz", f'refund "{NAME}"', "+41441234567")
     await index(store)
-
-
-def erase(db: TempDatabase, name: str) -> dict[str, int]:
-    """Erase a person, verify it, and return the mentions by others."""
-    with open_database(db.url) as transactions:
-        person = privacy.identify(transactions, name)
-        privacy.erase(transactions, DATA, name, desk=DESK)
-        assert not any(privacy.count_remaining(transactions, name, person).values())
-        assert not any(privacy.count_orphans(transactions, DATA).values())
-        return {k: n for k, n in privacy.count_mentions(transactions, person).items() if n}
-
-
-async def run_retention(store: Store, periods: Retention) -> None:
-    while await store.read(retention.is_due, periods, await store.time_ms()):
-        await store.write(retention.step, DATA, periods)
 
 
 # -- withdrawal ---------------------------------------------------------------------------------

@@ -1,5 +1,9 @@
-"""What e-mail adds to a node."""
+"""What e-mail adds to a node. Each part imports only those before it."""
 
-from zmqchat.features.record import Feature
+from zmqchat.features.email.accounts import part as accounts
+from zmqchat.features.email.answers import part as answers
+from zmqchat.features.email.intake import part as intake
+from zmqchat.features.email.mailboxes import part as mailboxes
+from zmqchat.features.record import join
 
-FEATURE = Feature()
+FEATURE = join(accounts.PART, answers.PART, intake.PART, mailboxes.PART)

@@ -1,0 +1,96 @@
+"""A node with two mailboxes, whose incoming mail the test hands over."""
+
+import contextlib
+import itertools
+
+from tests.features.email.reading.mails import mail
+from tests.web.teams import call, two_teams
+from zmqchat.config.sections.mailboxes import MailboxConfig
+from zmqchat.config.sections.teams import TeamConfig
+from zmqchat.features.email.answers import sent_mails
+from zmqchat.features.email.answers.reply_keys import make_key
+from zmqchat.features.email.intake.intake import Intake
+from zmqchat.store.channels import addresses, routes
+from zmqchat.store.messages import conversations, customer_profile
+
+ANN, TOM, EVE = "ann@home.example", "tom@work.example", "eve@else.example"
+SUPPORT = MailboxConfig("support", "support@shop.example", site="shop", trusted_server="mx")
+SALES = MailboxConfig("sales", "sales@shop.example", team="billing")
+
+_numbers = itertools.count()
+
+
+def verified(address=ANN):
+    """Return the headers of a mail whose sender the receiving server has checked."""
+    result = f"mx; dmarc=pass header.from={address.partition('@')[2]}"
+    return {"From": address, "Authentication_Results": result}
+
+
+class Shop:
+    """Hands mail to a node, and reads what it has stored."""
+
+    def __init__(self, here):
+        self.here, self.store = here, here.node.services.store
+        self.intake = here.node.services.component(Intake)
+
+    async def receive(self, content="Where is my tent?", mailbox=SUPPORT, **headers):
+        raw = mail(content, **{"Message_ID": f"<{next(_numbers)}@home.example>"} | headers)
+        return await self.intake.receive(mailbox, raw)
+
+    async def get(self, path, body=None, who="root"):
+        return await call(self.here, who, path, body)
+
+    async def customer(self, address=ANN, mailbox=SUPPORT):
+        found = await self.store.read(addresses.find, mailbox.channel, address)
+        return found and found.customer
+
+    async def messages(self, customer=None):
+        customer = customer or await self.customer()
+        page = await self.store.read(conversations.read_page, customer, before=None, limit=99)
+        return page.messages
+
+    async def texts(self, customer=None):
+        return [message.msg for message in await self.messages(customer)]
+
+    async def mails(self, customer=None):
+        return await self.get(f"/api/conversations/{customer or await self.customer()}/mails")
+
+    async def route(self, customer=None):
+        return (await self.store.read(routes.list_recent, customer or await self.customer(), 1))[0]
+
+    async def set_aside(self, who="root"):
+        return (await self.get("/api/set-aside", who=who))["mails"]
+
+    async def linked(self, customer, part="linked"):
+        person = await self.get(f"/api/conversations/{customer}/person")
+        return [one["conversation"] for one in person[part]]
+
+    async def chat(self, address=ANN, *, is_verified=False, team=""):
+        """Let a visitor ask and enter an address; return the visitor's name."""
+        name = self.here["ann"].user
+        await self.get("/api/messages", {"msg": "Hello", "route": {"team": team}}, "ann")
+        await self.store.write(customer_profile.update, name, {"email": address})
+        if is_verified:
+            key = customer_profile.entered_address_key(self.store.name_hash, address)
+            assert await self.store.write(customer_profile.verify_email, name, key)
+        return name
+
+    async def sent_key(self, customer, to=ANN, copies=()):
+        """Record a mail of ours, and return its reply key."""
+        key = make_key(self.store.name_hash, str(next(_numbers)))
+        sent = sent_mails.SentMail(key, customer, SUPPORT.id, to, copies, SUPPORT.address)
+        await self.store.write(sent_mails.add, sent)
+        return sent.key
+
+    async def reply(self, key, text, **headers):
+        defaults = {"Subject": "Re: My order", "To": f"support+{key}@shop.example"}
+        return await self.receive(text, **defaults | headers)
+
+
+@contextlib.asynccontextmanager
+async def open_shop(folder, **settings):
+    """Only Sam is in the team of the mailbox `SALES`."""
+    teams = [TeamConfig("billing", "Billing")]
+    async with two_teams(folder, mailboxes=[SUPPORT, SALES], teams=teams, **settings) as here:
+        await call(here, "root", "/api/teams/billing/members", {"user": "sam", "member": True})
+        yield Shop(here)

@@ -1,0 +1,84 @@
+"""Typing or forging an address never reveals another person's mail."""
+
+from tests.features.email.intake.shop import ANN, EVE, SALES, TOM, open_shop, verified
+from tests.support.accounts import ask, bearer, error_of
+from tests.web.teams import request
+from tests.web.world import signed
+from zmqchat.store.messages import customer_profile
+
+
+async def test_reply_to_an_unverified_visitor_is_linked_but_not_in_the_chat(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        visitor = await shop.chat(team="sales")
+        await shop.reply(await shop.sent_key(visitor), "My secret")
+        sender = await shop.customer()
+        assert (await shop.texts(visitor), await shop.texts(sender)) == (["Hello"], ["My secret"])
+        assert await shop.linked(visitor) == [sender]
+        assert (await shop.get(f"/api/conversations/{visitor}/person"))["unproven"]
+        path = f"/api/conversations/{sender}/mails"
+        codes = [(await request(shop.here, who, path)).code for who in ("ann", "sam", "anna")]
+        assert codes == [403, 404, 200]  # it has the team of the chat
+        as_sender = bearer(sender, signed(shop.here.tokens, sub=sender))
+        response = await ask(f"{shop.here.url}/api/messages", as_sender, {"msg": "Hi"})
+        assert error_of(response) == (401, "unauthenticated")
+
+
+async def test_only_replies_enter_the_chat_and_only_while_the_address_is_verified(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        visitor = await shop.chat(is_verified=True)
+        key = await shop.sent_key(visitor)
+        await shop.reply(key, "By address")
+        ids = f"<zr.{key}@shop.example> <replaced@relay.example>"
+        await shop.reply(key, "By references", To="support@shop.example", References=ids)
+        await shop.receive("A new mail")
+        assert await shop.linked(visitor) == []
+        assert await shop.linked(visitor, "offers") == [await shop.customer()]
+        await shop.receive("A verified mail", **verified())
+        assert await shop.linked(visitor) == [await shop.customer()]
+        await shop.store.write(customer_profile.update, visitor, {"email": EVE})
+        await shop.reply(key, "To an old mail")
+        assert await shop.texts(visitor) == ["Hello", "By address", "By references"]
+        assert (await shop.texts())[-1] == "To an old mail"
+
+
+async def test_own_key_with_a_forged_sender_links_nothing(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        visitor = await shop.chat(EVE, is_verified=True)
+        key = await shop.sent_key(visitor, EVE)
+        await shop.reply(key, "Send me my data", From=ANN, Cc=EVE, Reply_To=EVE)
+        assert (await shop.texts(visitor), await shop.linked(visitor)) == (["Hello"], [])
+        route = await shop.route()
+        assert (route.to, route.copies) == (ANN, ())
+        assert (await shop.mails())[0]["verified"] is False
+        await shop.reply(key, "From my office", **verified(TOM))
+        assert await shop.linked(visitor) == [await shop.customer(TOM)]
+
+
+async def test_reply_of_a_copy_has_its_real_sender(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await shop.receive(Cc=TOM, **verified())
+        key = await shop.sent_key(await shop.customer(), copies=(TOM,))
+        await shop.reply(key, "I will bring it", From=f"Tom <{TOM}>")
+        last, route = (await shop.mails())[-1], await shop.route()
+        assert (last["sender"], last["fromCustomer"]) == ({"address": TOM, "name": "Tom"}, False)
+        assert (route.to, route.copies, await shop.customer(TOM)) == (ANN, (TOM,), None)
+
+        visitor = await shop.chat(is_verified=True)
+        key = await shop.sent_key(visitor, copies=(TOM,))
+        await shop.reply(key, "To all", From=TOM, Cc=ANN)
+        await shop.reply(key, "Not for Ann", From=TOM)
+        assert await shop.texts(visitor) == ["Hello", "To all"]
+        assert await shop.texts(await shop.customer(TOM)) == ["Not for Ann"]
+
+
+async def test_mailbox_sets_site_and_team_and_a_new_thread_has_no_copies(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await shop.receive(Cc=TOM, **verified())
+        await shop.receive(Subject="A gift for Tom")
+        assert (await shop.route()).copies == ()
+        assert (await shop.customer()).endswith("@shop")
+        await shop.receive(mailbox=SALES)
+        head, _ = await shop.get("/api/conversations")
+        assert head["conversation"] == await shop.customer(ANN, SALES)
+        assert head["case"]["team"] == "billing"
+        assert head["case"]["waitingSince"]

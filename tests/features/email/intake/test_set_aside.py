@@ -1,0 +1,101 @@
+"""Automatic mail opens nothing, and received mail follows teams, erasure and retention."""
+
+import asyncio
+
+from tests.features.email.intake.shop import ANN, SALES, SUPPORT, TOM, open_shop
+from tests.features.email.reading.mails import file, multipart, part
+from tests.features.privacy.copies import erase, places, run_retention
+from tests.store.stores import TempSqlite, opened
+from tests.web.teams import request
+from zmqchat.config import Retention
+from zmqchat.features.email.intake import set_aside
+from zmqchat.features.installed import DATA
+from zmqchat.features.privacy import privacy
+
+AWAY = {"Auto_Submitted": "auto-replied"}
+
+
+async def test_automatic_mail_is_listed_until_it_is_taken_or_old(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await shop.receive(From=SUPPORT.address)
+        assert await shop.receive(From=SUPPORT.address, X_Zmqchat_Mail="team") == "ignored"
+        with_file = multipart("mixed", part("Away"), file(b"42", "text/plain", "a.txt"))
+        await shop.receive(with_file, **AWAY)
+        assert await shop.get("/api/conversations") == []
+        away, own = await shop.set_aside("anna")
+        assert (away["reason"], away["preview"], away["canTake"]) == ("auto-reply", "Away", True)
+        assert (own["reason"], own["canTake"]) == ("own", False)
+
+        path = f"/api/set-aside/{away['id']}/take"
+        both = await asyncio.gather(*(request(shop.here, who, path, {}) for who in ("anna", "sam")))
+        assert sorted(response.code for response in both) == [200, 404]
+        assert await shop.texts() == ["My order\n\nAway", "a.txt"]
+        assert await shop.set_aside() == [own]
+
+        now_ms = await shop.store.time_ms()
+        assert await shop.store.read(set_aside.find_expired, now_ms) == []
+        later_ms = now_ms + set_aside.KEPT_MS + 1
+        ids = await shop.store.read(set_aside.find_expired, later_ms)
+        await shop.store.write(set_aside.delete_expired, ids, later_ms)
+        assert (await shop.set_aside(), len(await shop.mails())) == ([], 1)
+
+
+async def test_list_follows_the_teams_of_mailbox_and_conversation(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await shop.receive("For Sam", SALES, **AWAY)
+        await shop.reply(await shop.sent_key(await shop.chat(team="sales")), "For Anna", **AWAY)
+        (sams,), (annas,) = await shop.set_aside("sam"), await shop.set_aside("anna")
+        assert (sams["preview"], annas["preview"]) == ("For Sam", "For Anna")
+        path = f"/api/set-aside/{sams['id']}"
+        assert (await request(shop.here, "anna", f"{path}/take", {})).code == 404
+        assert (await request(shop.here, "anna", f"{path}/original")).code == 404
+        assert b"For Sam" in (await request(shop.here, "sam", f"{path}/original")).body
+
+
+async def test_blocked_sender_reaches_no_mailbox(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await shop.receive("one")
+        case = f"/api/conversations/{await shop.customer()}/case"
+        await shop.get(case, {"act": "block"})
+        await shop.receive("two", SALES)
+        await shop.receive("three")
+        listed = await shop.set_aside()
+        assert [one["reason"] for one in listed] == ["blocked", "blocked"]
+        take = f"/api/set-aside/{listed[0]['id']}/take"
+        assert (await request(shop.here, "root", take, {})).code == 403
+        await shop.get(case, {"act": "unblock"})
+        await shop.get(take, {})
+        assert await shop.texts() == ["My order\n\none", "My order\n\nthree"]
+
+
+async def test_erased_mail_is_nowhere_and_does_not_return(tmp_path):
+    def export(transactions, name):
+        return str(list(privacy.export(transactions, DATA, name)))
+
+    database = TempSqlite(tmp_path)
+    async with open_shop(tmp_path) as shop:
+        await shop.receive("quokka", Message_ID="<1@x>", Cc=TOM)
+        await shop.receive("wombat", **AWAY)
+        customer, visitor = await shop.customer(), await shop.chat(ANN)
+        assert "wombat" in await shop.store.write(export, customer)
+        assert "wombat" not in await shop.store.write(export, visitor)
+        for name in (visitor, customer):
+            await asyncio.to_thread(erase, database, name)
+        assert await shop.receive("quokka", Message_ID="<1@x>", Cc=TOM) == "duplicate"
+        assert places(database, "quokka", "wombat", "My order", ANN, TOM, customer) == set()
+        assert await shop.receive("Hello again") == "stored"
+
+
+async def test_retention_deletes_originals_with_files_and_the_rest_with_texts(tmp_path):
+    database = TempSqlite(tmp_path)
+    async with open_shop(tmp_path) as shop:
+        await shop.receive("quokka", Cc=TOM)
+        await shop.receive("quokka", **AWAY)
+        await shop.get(f"/api/conversations/{await shop.customer()}/case", {"act": "done"})
+        later_ms = await shop.store.time_ms() + set_aside.KEPT_MS // 2
+    async with opened(database, clock=lambda: later_ms) as store:
+        before = places(database, "quokka")
+        await run_retention(store, Retention(files_days=7))
+        assert before - places(database, "quokka") == {"mail_chunk.data"}
+        await run_retention(store, Retention(conversations_days=7))
+    assert places(database, "quokka", "My order", ANN, TOM) == set()

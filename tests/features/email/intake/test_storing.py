@@ -1,0 +1,121 @@
+"""Each mail is stored once and completely, whatever it contains."""
+
+import asyncio
+
+import pytest
+
+from tests.features.email.intake.shop import ANN, SALES, SUPPORT, open_shop
+from tests.features.email.reading.mails import LINK, file, has_signature, mail, multipart, part
+from tests.store.stores import TempSqlite
+from tests.support.accounts import connected
+from tests.web.teams import configure, request
+from zmqchat.errors import StoreUnavailable
+from zmqchat.features.email.intake import intake, storing
+from zmqchat.features.email.reading.limits import MAX_MAIL_BYTES, MAX_PARTS
+from zmqchat.store.channels import receipts
+from zmqchat.store.messages import files
+from zmqchat.store.models import table_name, tables
+
+GIF = b"GIF89a\x01\x00\x01\x00\x00\x00\x00;"
+
+
+async def test_identity_is_neither_the_message_id_nor_the_route(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        desk = await connected(shop.here.url, shop.here["root"])
+        receipts = [
+            await shop.receive("one", Message_ID=None),
+            await shop.receive("one", Message_ID=None),
+            await shop.receive("two", Message_ID="<same@x>"),
+            await shop.receive("three", Message_ID="<same@x>"),
+            await shop.receive("three", SALES, Message_ID="<same@x>", Delivered_To=SALES.address),
+        ]
+        assert receipts == ["stored", "duplicate", "stored", "stored", "duplicate"]
+        await desk.wait_for(3, 3)
+        await desk.close()
+        assert await shop.texts() == [f"My order\n\n{text}" for text in ("one", "two", "three")]
+
+
+async def test_key_messages_and_position_commit_together_and_once(tmp_path, monkeypatch):
+    def fail(*_):
+        raise StoreUnavailable("lost the connection")
+
+    raw = mail(multipart("mixed", part("See"), file(b"42", "text/plain", "a.txt")))
+    async with open_shop(tmp_path) as shop:
+        with monkeypatch.context() as patch:
+            patch.setattr(storing.routes, "add", fail)
+            with pytest.raises(StoreUnavailable):
+                await shop.intake.receive(SUPPORT, raw, position="7")
+        assert await shop.texts() == []
+        assert await shop.store.read(receipts.read_position, SUPPORT.channel) is None
+        monkeypatch.setattr(receipts, "has_key", lambda *_: False)  # as for overlapping readers
+        both = [shop.intake.receive(SUPPORT, raw, position="7") for _ in range(2)]
+        assert await asyncio.gather(*both) == ["stored", "duplicate"]
+        assert await shop.texts() == ["My order\n\nSee", "a.txt"]
+        assert await shop.store.read(receipts.read_position, SUPPORT.channel) == "7"
+
+
+async def test_files_pass_the_checks_of_uploads_and_logos_are_not_repeated(tmp_path):
+    large, logo = b"line\n" * 120_000, file(GIF, "image/gif")
+    program = file(b"MZ\x90\x00" * 9, "application/pdf", "bill.pdf")
+    async with open_shop(tmp_path) as shop:
+        text_file = file(large, "text/plain", "log.txt")
+        await shop.receive(multipart("mixed", part("See"), text_file, program, logo))
+        await shop.receive(multipart("mixed", part("And?"), logo))
+        _, log, placeholder, picture, _ = await shop.messages()
+        assert await shop.store.read(files.read_whole, log.conversation, log.file.id) == large
+        assert placeholder.msg.startswith("[bill.pdf, 36 bytes: ")
+        first, _ = await shop.mails()
+        assert (first["seq"], first["lastSeq"], first["foldedSeqs"]) == (1, 4, [picture.seq])
+        refused = {"seq": 3, "name": "bill.pdf", "bytes": 36, "reason": "file_type"}
+        assert first["refusedFiles"] == [refused]
+        path = f"/api/conversations/{log.conversation}/mails/{first['id']}/original"
+        assert len((await request(shop.here, "anna", path)).body) == first["originalBytes"]
+
+
+async def test_long_and_empty_texts(tmp_path):
+    words = [f"wörd{number}" for number in range(12_000)]
+    async with open_shop(tmp_path) as shop:
+        await shop.receive("")
+        await shop.receive("", Subject=None)
+        await shop.receive(" ".join(words), Subject=None)
+        subject, empty, *pieces = await shop.texts()
+        assert (subject, empty, len(pieces)) == ("My order", "[no text]", 2)
+        assert " ".join(pieces).split() == words
+
+
+async def test_no_table_has_a_sign_in_link_or_a_card_number(tmp_path):
+    text = f"Use 4111 1111 1111 1111\n\nOn 3 May 2027, a@shop.example wrote:\n> Open it: {LINK}\n"
+    async with open_shop(tmp_path) as shop:
+        await configure(shop.here, "masking/-", card_numbers=True)
+        await shop.receive(text)
+        await shop.receive(text, Auto_Submitted="auto-replied")
+        (stored,) = await shop.mails()
+        path = f"/api/conversations/{await shop.customer()}/mails/{stored['id']}"
+        assert "Open it" in (await shop.get(path))["folded"]
+        assert "Open it" not in (await shop.texts())[0]
+    database = TempSqlite(tmp_path)
+    everything = str([database.run(f"SELECT * FROM `{table_name(one)}`") for one in tables()])
+    assert "Open it" in everything
+    assert "4111 1111" not in everything
+    assert not has_signature(everything)
+
+
+async def test_bad_mail_becomes_a_placeholder_that_only_admins_download(tmp_path, monkeypatch):
+    raw = mail(multipart("mixed", *[part("x")] * (MAX_PARTS + 1)))
+    async with open_shop(tmp_path) as shop:
+        await shop.intake.receive(SUPPORT, raw)
+        await shop.intake.receive(SUPPORT, mail(""), size=MAX_MAIL_BYTES + 1)
+        monkeypatch.setattr(intake, "add_files", None)  # stands for a bug
+        await shop.receive(file(GIF, "image/gif"))
+        await shop.intake.receive(SUPPORT, b"\x00\xff no mail")
+        mails = await shop.mails()
+        assert [(one["problem"], one["hasOriginal"]) for one in mails] == [
+            ("too_many_parts", True),
+            ("too_large", False),
+            ("unreadable", True),
+        ]
+        assert "more than 200 parts" in (await shop.texts())[0]
+        assert [one["reason"] for one in await shop.set_aside()] == ["no_sender"]
+        path = f"/api/conversations/{await shop.customer(ANN)}/mails/{mails[0]['id']}/original"
+        assert (await request(shop.here, "anna", path)).code == 403
+        assert (await request(shop.here, "root", path)).body == raw

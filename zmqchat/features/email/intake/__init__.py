@@ -1,0 +1,1 @@
+"""Decides where an incoming mail belongs, and stores it."""

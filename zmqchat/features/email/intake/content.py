@@ -1,0 +1,74 @@
+"""Turns the text and the attachments of a mail into the parts of messages."""
+
+from __future__ import annotations
+
+import dataclasses
+import hashlib
+import itertools
+from collections.abc import Collection
+
+from zmqchat.config import Config
+from zmqchat.errors import Refused
+from zmqchat.features.email.intake.records import RefusedFile
+from zmqchat.features.email.reading.automatic import REPLY_SUBJECT
+from zmqchat.features.email.reading.limits import describe_problem
+from zmqchat.features.email.reading.mail import Mail
+from zmqchat.protocol.client_events import File
+from zmqchat.protocol.names import is_blank, one_line
+from zmqchat.store.channels.incoming import split_text
+from zmqchat.store.database import Store
+from zmqchat.web.uploads.received_file import store_received_file
+
+MAX_TEXT_MESSAGES = 4  # per mail; the original has the rest
+MAX_LOGO_BYTES = 10_000
+
+
+@dataclasses.dataclass
+class Content:
+    """The parts of one mail. Until they are stored, a seq here is an index in ``parts``."""
+
+    parts: list[str | File]
+    logos: dict[int, str] = dataclasses.field(default_factory=dict)  # hashes, by seq
+    refused: list[RefusedFile] = dataclasses.field(default_factory=list)
+
+
+def make_content(mail: Mail, *, continues_thread: bool) -> Content:
+    """Start with the text. A new subject is part of it, for search, lists and programs."""
+    text = f"[not read: {describe_problem(mail.problem)}]" if mail.problem else mail.text
+    if is_blank(text[:1000]) and len(text) <= 1000:
+        text = mail.subject or "[no text]"
+    elif not (continues_thread and REPLY_SUBJECT.match(mail.subject)):
+        text = f"{mail.subject}\n\n{text}"
+    pieces = split_text(text)
+    content = Content([*itertools.islice(pieces, MAX_TEXT_MESSAGES)] or ["[no text]"])
+    if next(pieces, None):
+        content.parts.append("[the text continues in the original]")
+    return content
+
+
+async def add_files(
+    content: Content,
+    mail: Mail,
+    store: Store,
+    config: Config,
+    customer: str,
+    known_logos: Collection[str],
+) -> None:
+    """Upload the attachments. A logo that the conversation already has is left out."""
+    for file in mail.attachments:
+        seq, size = len(content.parts), len(file.content)
+        if file.is_inline and size <= MAX_LOGO_BYTES and mail.text:
+            digest = hashlib.sha256(file.content).hexdigest()[:16]
+            if digest in known_logos or digest in content.logos.values():
+                continue
+            content.logos[seq] = digest
+        try:
+            content.parts.append(
+                await store_received_file(
+                    store, config, customer, file.name, file.mime, file.content
+                )
+            )
+        except Refused as refused:
+            name = one_line(store.mask(file.name))
+            content.parts.append(f"[{name}, {size:,} bytes: {refused.code.text}]")
+            content.refused.append(RefusedFile(seq, name, size, refused.code))

@@ -1,0 +1,134 @@
+"""Receives a mail: parses it, uploads its files, stores it once, and notifies the cluster."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import secrets
+from urllib.parse import urlsplit
+
+from msgspec.structs import replace
+
+from zmqchat.config.sections.mailboxes import MailboxConfig
+from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
+from zmqchat.features.email.answers import sent_mails
+from zmqchat.features.email.intake import originals, queries, rules, storing
+from zmqchat.features.email.intake.content import add_files, make_content
+from zmqchat.features.email.intake.placement import Arrival, Aside, Placement, place
+from zmqchat.features.email.intake.storing import Committed, Prepared, Receipt
+from zmqchat.features.email.reading.headers import normalize_address
+from zmqchat.features.email.reading.mail import MailProblem
+from zmqchat.features.email.reading.worker import MailParser
+from zmqchat.store.channels import receipts
+from zmqchat.web.rest.services import Services
+
+__all__ = ["Intake", "Receipt"]
+
+log = logging.getLogger(__name__)
+
+
+def list_mailboxes(services: Services) -> list[MailboxConfig]:
+    """List all mailboxes, including paused ones."""
+    cards = services.settings.merged.cards.values()
+    return [card.config for card in cards if isinstance(card.config, MailboxConfig)]
+
+
+class Intake:
+    """Stores mails from any source, one at a time, which bounds the node's memory."""
+
+    def __init__(self, services: Services) -> None:
+        self.parser = MailParser()
+        self._services = services
+        self._store = services.store
+        self._lock = asyncio.Lock()
+
+    async def receive(
+        self, mailbox: MailboxConfig, raw: bytes, size: int = 0, position: str | None = None
+    ) -> Receipt:
+        """Store a mail and the read ``position``. Retry after `OSError` or `StoreUnavailable`.
+
+        For a mail that is too large to fetch, pass its headers and its ``size``.
+        """
+        async with self._lock:
+            arrival = (await self._parse(mailbox, raw, size))._replace(position=position)
+            if rules.is_for_team(arrival.mail, arrival.own):
+                receipt = Receipt.IGNORED
+            elif await self._store.read(receipts.has_key, arrival.mail.identity):
+                receipt = Receipt.DUPLICATE
+            else:
+                return (await self._store_or_replace(arrival)).receipt
+            if position is not None:
+                await self._store.write(receipts.store_position, mailbox.channel, position)
+            return receipt
+
+    async def take(self, mailbox: MailboxConfig, aside: queries.StoredMail) -> str:
+        """Store a mail that was set aside as messages, and return their conversation."""
+        async with self._lock:
+            chunks = originals.read(self._store, aside.row, aside.envelope.original_bytes)
+            raw = b"".join([chunk async for chunk in chunks])
+            arrival = await self._parse(mailbox, raw)
+            # Its row prevents a duplicate, since its key is already stored.
+            mail = replace(arrival.mail, original=raw, identity=secrets.token_hex(32))
+            arrival = arrival._replace(mail=mail, is_taken=True)
+            placement = await self._store.read(place, arrival)
+            if isinstance(placement, Placement):
+                prepared = await self._prepare(arrival, placement, aside.row)
+                return (await self._commit(prepared)).customer
+        if placement.reason is rules.AsideReason.BLOCKED:
+            raise Refused(ErrorCode.FORBIDDEN, "the sender is blocked; unblock them first")
+        raise Refused(ErrorCode.FORBIDDEN, "the e-mail has no sender who could be answered")
+
+    async def _parse(self, mailbox: MailboxConfig, raw: bytes, size: int = 0) -> Arrival:
+        services, config = self._services, self._services.config
+        urls = (services.outbound.mailer.base_url, *(node.url for node in config.nodes))
+        hosts = sorted({host for url in urls if (host := urlsplit(url or "").hostname)})
+        mask_cards = self._store.transactions.masks_card_numbers
+        mail = await self.parser.parse(raw, mask_cards=mask_cards, hosts=hosts, size=size)
+        if mail.problem not in (None, MailProblem.TOO_LARGE):
+            mail = replace(mail, original=raw)  # it is not cleaned, so only admins get it
+        senders = (config.mail.sender, *(one.address for one in list_mailboxes(services)))
+        own = rules.OwnAddresses({normalize_address(one) for one in senders if one})
+        return Arrival(mail, mailbox, own)
+
+    async def _store_or_replace(self, arrival: Arrival) -> Committed:
+        """Store a mail, or its placeholder if a bug prevents that: it must not block the rest."""
+        try:
+            return await self._store_new(arrival)
+        except (OSError, StoreUnavailable):
+            raise
+        except Exception:
+            log.exception("cannot store an e-mail, storing a placeholder instead")
+        mail = replace(arrival.mail, problem=MailProblem.UNREADABLE, attachments=(), report=None)
+        return await self._store_new(arrival._replace(mail=replace(mail, body="", folded="")))
+
+    async def _store_new(self, arrival: Arrival) -> Committed:
+        store, address = self._store, storing.get_address(arrival)
+        try:
+            original = await originals.prepare(store, address, arrival.mail.original)
+            placement = await store.read(place, arrival)
+            if isinstance(placement, Aside):
+                return await self._commit(Prepared(arrival, original, None))
+            return await self._commit(await self._prepare(arrival, placement, original))
+        except Refused as refused:  # its sender has just been blocked or erased
+            raise OSError(f"cannot store an e-mail yet: {refused.code.text}") from None
+
+    async def _prepare(
+        self, arrival: Arrival, placement: Placement, original: originals.MailRow | bytes
+    ) -> Prepared:
+        store, mail = self._store, arrival.mail
+        if placement.sent is not None and mail.body:
+            texts = await store.read(sent_mails.read_texts, placement.sent)
+            mail = await self.parser.fold_again(mail, texts)
+        content = make_content(mail, continues_thread=placement.continues_thread)
+        if mail.attachments:
+            customer = placement.customer or await store.write(storing.create_customer, placement)
+            logos = await store.read(queries.list_logo_hashes, customer)
+            await add_files(content, mail, store, self._services.config, customer, logos)
+        return Prepared(arrival._replace(mail=mail), original, content)
+
+    async def _commit(self, prepared: Prepared) -> Committed:
+        chat, desk = self._services.chat, self._services.config.support.account
+        committed = await self._store.write(storing.commit, self._store, desk, prepared)
+        chat.delivery.publish(committed.messages)
+        chat.delivery_reporter.publish(committed.customer, committed.bounced)
+        return committed

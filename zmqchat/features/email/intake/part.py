@@ -1,0 +1,30 @@
+"""What this part of the feature adds to a node."""
+
+from __future__ import annotations
+
+from zmqchat.features.email.intake import api, set_aside
+from zmqchat.features.email.intake.data import DATA
+from zmqchat.features.email.intake.intake import Intake
+from zmqchat.features.record import Feature
+from zmqchat.tasks import PeriodicTask
+from zmqchat.web.rest.services import Services
+
+EXPIRY_INTERVAL_S = 600.0
+
+
+def _tasks(services: Services) -> list[PeriodicTask]:
+    async def delete_expired() -> None:
+        store, now_ms = services.store, services.clock.now_ms()
+        while ids := await store.read(set_aside.find_expired, now_ms):
+            await store.write(set_aside.delete_expired, ids, now_ms)
+
+    return [PeriodicTask("delete old set-aside e-mails", delete_expired, lambda: EXPIRY_INTERVAL_S)]
+
+
+PART = Feature(
+    routes={"E-mail": [api]},
+    data=DATA,
+    components=lambda services: [Intake(services)],
+    tasks=_tasks,
+    stop=lambda services: services.component(Intake).parser.close(),
+)

@@ -1,0 +1,129 @@
+"""Reads what the `rules` need to know about a mail, and applies them."""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+from zmqchat.config.sections.mailboxes import MailboxConfig
+from zmqchat.features.email.answers import sent_mails
+from zmqchat.features.email.answers.sent_mails import SentMail
+from zmqchat.features.email.intake import rules
+from zmqchat.features.email.intake.rules import AsideReason, Origin, OwnAddresses, Relation
+from zmqchat.features.email.reading.headers import normalize_address
+from zmqchat.features.email.reading.mail import Mail, MailAddress
+from zmqchat.protocol.channels import ReplyRoute
+from zmqchat.protocol.customer_profile import list_addresses
+from zmqchat.protocol.delivery import EMAIL_CHANNEL
+from zmqchat.store.accounts import accounts
+from zmqchat.store.channels import addresses, routes
+from zmqchat.store.channels.addresses import Contact
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.messages import customer_profile
+from zmqchat.store.models import ConversationTable
+
+RECENT_ROUTES = 50  # searched for the thread of a reply
+
+
+class Arrival(NamedTuple):
+    """A parsed mail, with the settings under which it arrived."""
+
+    mail: Mail
+    mailbox: MailboxConfig
+    own: OwnAddresses
+    position: str | None = None  # the mailbox's read position after it
+    is_taken: bool = False  # an agent has taken it from the set-aside list
+
+    @property
+    def writer(self) -> MailAddress | None:
+        return rules.find_writer(self.mail, self.own)
+
+    @property
+    def is_verified(self) -> bool | None:
+        return rules.check_sender(self.mail, self.writer, self.mailbox.trusted_server)
+
+
+class Aside(NamedTuple):
+    """The decision to set a mail aside. ``sent`` is the mail of ours that it responds to."""
+
+    reason: AsideReason
+    sent: SentMail | None
+
+
+class Placement(NamedTuple):
+    """The decision to store a mail as messages."""
+
+    contact: Contact  # its writer
+    sent: SentMail | None
+    relation: Relation | None  # to the conversation of ``sent``
+    customer: str | None  # None if the writer needs a new conversation
+    team: str | None  # of a new conversation
+    route: ReplyRoute
+    continues_thread: bool
+
+
+def place(database: Database, arrival: Arrival) -> Aside | Placement:
+    mail, writer = arrival.mail, arrival.writer
+    sent = sent_mails.find_for(database, mail)
+    reason = rules.find_aside_reason(mail, writer)
+    if sent is not None and sent_mails.is_own(sent, mail):
+        reason = AsideReason.OWN
+    if writer is None or (reason and not arrival.is_taken):
+        return Aside(reason or AsideReason.NO_SENDER, sent)
+    placement = _find_conversation(database, arrival, writer, sent)
+    names = {placement.customer, sent.customer if sent and sent.to == writer.address else None}
+    names |= {one.customer for one in addresses.find_all(database, writer.address)}
+    found = (accounts.find(database, name) for name in names if name)
+    is_blocked = any(account and account.disabled for account in found)
+    return Aside(AsideReason.BLOCKED, sent) if is_blocked else placement
+
+
+def _find_conversation(
+    database: Database, arrival: Arrival, writer: MailAddress, sent: SentMail | None
+) -> Placement:
+    mail, mailbox, address = arrival.mail, arrival.mailbox, writer.address
+    is_verified = bool(arrival.is_verified)
+    known = addresses.find(database, mailbox.channel, address)
+    customer, team, relation = known.customer if known else None, mailbox.team, None
+    previous = ReplyRoute(mailbox.channel, address)
+    if sent is not None:
+        origin = _read_origin(database, sent)
+        is_new = customer is None or not _select_team(customer).exists(database)
+        relation = rules.relate(mail, address, origin, is_verified=is_verified, is_new=is_new)
+        team = _select_team(sent.customer).scalar(database) or team
+        if relation is Relation.JOIN:
+            customer, owner = sent.customer, addresses.find_by_customer(database, sent.customer)
+            previous = ReplyRoute((owner or mailbox).channel, sent.to, tuple(sent.copies))
+    recent = routes.list_recent(database, customer, RECENT_ROUTES) if customer else []
+    thread = rules.find_thread(mail, [route for route in recent if route.to == previous.to])
+    if thread is not None:
+        previous = ReplyRoute(previous.channel, previous.to, thread.copies, thread.offered_copies)
+    return Placement(
+        Contact(EMAIL_CHANNEL, mailbox.channel, address, writer.name, mailbox.site, address),
+        sent,
+        relation,
+        customer,
+        team,
+        rules.make_route(mail, address, previous, arrival.own, is_verified=is_verified),
+        continues_thread=sent is not None or thread is not None,
+    )
+
+
+def _read_origin(database: Database, sent: SentMail) -> Origin:
+    copies = set(sent.copies)
+    for route in routes.list_recent(database, sent.customer, RECENT_ROUTES):
+        copies.update(route.copies, route.offered_copies)
+    return Origin(sent.customer, sent.to, sent.to in list_owned(database, sent.customer), copies)
+
+
+def list_owned(database: Database, customer: str) -> list[str]:
+    """List the addresses whose mail belongs to a customer."""
+    if (own := addresses.find_by_customer(database, customer)) is not None:
+        return [own.address]
+    entered = list_addresses(*customer_profile.find_with_edits(database, customer))
+    return [normalize_address(one.address) for one in entered if one.verified]
+
+
+def _select_team(customer: str) -> Any:
+    return ConversationTable.select(ConversationTable.team).where(
+        ConversationTable.customer == customer
+    )

@@ -1,0 +1,67 @@
+"""Reads received mails."""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+import msgspec
+
+from zmqchat.features.email.intake.originals import HAS_ORIGINAL, MailRow, deleted_error
+from zmqchat.features.email.intake.records import Envelope, MailText, ReceivedMail
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.models import fetch_rows
+from zmqchat.store.models.incoming_mail import IncomingMailTable
+
+PAGE_MAILS = 100
+
+decode_envelope = msgspec.json.Decoder(Envelope).decode
+
+
+class StoredMail(NamedTuple):
+    """One mail, without its original."""
+
+    row: MailRow
+    mailbox: str
+    envelope: Envelope
+    text: MailText
+    has_original: bool
+
+
+def in_conversation(customer: str) -> Any:
+    return (IncomingMailTable.customer == customer) & IncomingMailTable.seq.is_null(False)
+
+
+def list_page(database: Database, customer: str, before: int | None = None) -> list[ReceivedMail]:
+    """Return the newest mails that start before a seq, oldest first."""
+    table = IncomingMailTable
+    columns = (table.id, table.seq, table.last_seq, table.folded != "", HAS_ORIGINAL)
+    query = table.select(table.envelope, *columns).where(in_conversation(customer))
+    if before is not None:
+        query = query.where(table.seq < before)
+    rows = fetch_rows(database, query.order_by(table.seq.desc()).limit(PAGE_MAILS))
+    return [
+        ReceivedMail(
+            **msgspec.structs.asdict(decode_envelope(envelope)),
+            id=row_id,
+            seq=seq,
+            last_seq=last_seq,
+            has_folded=bool(has_folded),
+            has_original=bool(has_original),
+        )
+        for envelope, row_id, seq, last_seq, has_folded, has_original in reversed(rows)
+    ]
+
+
+def list_logo_hashes(database: Database, customer: str) -> set[str]:
+    return {digest for mail in list_page(database, customer) for digest in mail.logo_hashes}
+
+
+def get(database: Database, row_id: int, where: Any) -> StoredMail:
+    """Return a mail if it matches a condition, or raise `Refused`."""
+    table = IncomingMailTable
+    columns = (table.key, table.mailbox, table.envelope, HAS_ORIGINAL, table.body, table.folded)
+    query = table.select(*columns).where(table.id == row_id, where)
+    for key, mailbox, envelope, has_original, *texts in fetch_rows(database, query):
+        row, text = MailRow(row_id, key), MailText(*texts)
+        return StoredMail(row, mailbox, decode_envelope(envelope), text, bool(has_original))
+    raise deleted_error()

@@ -1,0 +1,67 @@
+"""What is stored about a received mail beside its messages, and what the desk gets of it."""
+
+from __future__ import annotations
+
+import msgspec
+
+from zmqchat.features.email.intake.rules import AsideReason
+from zmqchat.features.email.reading.mail import MailAddress, MailKind, MailProblem
+
+
+class RefusedFile(msgspec.Struct, frozen=True):
+    """An attachment that did not pass the checks of uploads. Message `seq` is its placeholder."""
+
+    seq: int
+    name: str
+    bytes: int
+    reason: str  # an error code
+
+
+class Envelope(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
+    """The headers of a mail, and how it was read."""
+
+    sender: MailAddress | None
+    from_customer: bool = True  # false for a reply from an address in copy
+    to: list[str]
+    cc: list[str]
+    subject: str
+    kind: MailKind
+    verified: bool | None  # null if the mailbox trusts no server's check
+    sent_time: str | None  # by the sender's clock
+    problem: MailProblem | None
+    original_bytes: int
+    folded_seqs: list[int] = []  # of small pictures within the text, such as logos
+    logo_hashes: list[str] = []  # of those pictures, by which repeated ones are recognised
+    refused_files: list[RefusedFile] = []
+
+
+class ReceivedMail(Envelope, frozen=True, kw_only=True):
+    """A mail that became the messages from `seq` to `lastSeq`."""
+
+    id: int
+    seq: int
+    last_seq: int
+    has_folded: bool
+    has_original: bool
+
+
+class MailText(msgspec.Struct, frozen=True):
+    """The complete text of a mail, and the part of it that its messages leave out."""
+
+    text: str
+    folded: str
+
+
+class SetAsideMail(msgspec.Struct, frozen=True, rename="camel"):
+    """A mail that opened no conversation."""
+
+    id: int
+    mailbox: str
+    sender: MailAddress | None
+    subject: str
+    preview: str
+    reason: AsideReason
+    problem: MailProblem | None
+    time: str
+    can_take: bool
+    has_original: bool

@@ -1,0 +1,157 @@
+"""Decides where a mail belongs, and where its answers go; see docs/owners/mail-rules.md.
+
+Anyone can type another person's address into the chat, or into ``From``. Neither may give them
+that person's mail, or a copy of the answers.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Collection, Sequence
+from typing import NamedTuple
+
+from zmqchat.features.email.reading.mail import Mail, MailAddress, MailKind
+from zmqchat.protocol.channels import MAX_COPIES, ReplyRoute
+from zmqchat.protocol.customer_profile import is_email
+from zmqchat.protocol.names import get_customer_channel
+
+NAMELESS_SERVER = "microsoft"  # the ``trusted_server`` for results that name no server
+MAX_REFERENCES = 20
+
+
+class AsideReason(enum.StrEnum):
+    """Why a mail opened no conversation. The first five are also values of `MailKind`."""
+
+    AUTO_REPLY = "auto-reply"
+    BOUNCE = "bounce"
+    DELAYED = "delayed"
+    COMPLAINT = "complaint"
+    LIST = "list"
+    OWN = "own"
+    BLOCKED = "blocked"
+    NO_SENDER = "no_sender"
+
+
+class OwnAddresses:
+    """The addresses that we send from, also with a ``+`` and any text before the ``@``."""
+
+    def __init__(self, addresses: Collection[str]) -> None:
+        self._addresses = addresses
+
+    def __contains__(self, address: str) -> bool:
+        local, _, domain = address.rpartition("@")
+        tags = local.split("+")
+        bases = ("+".join(tags[: count + 1]) for count in range(len(tags)))
+        return any(f"{base}@{domain}" in self._addresses for base in bases)
+
+
+class Origin(NamedTuple):
+    """The conversation of the mail of ours whose reply key a mail contains."""
+
+    customer: str
+    to: str  # the recipient of our mail
+    is_verified: bool  # whether ``to`` is known to be the customer's address
+    copies: Collection[str]  # all addresses that have been in copy
+
+
+class Relation(enum.Enum):
+    """How a reply relates to its `Origin`."""
+
+    JOIN = enum.auto()  # it is stored there
+    LINK = enum.auto()  # it goes to its sender's conversation, which is linked with the origin
+    OFFER = enum.auto()  # the same, but the desk only offers the link
+
+
+def find_writer(mail: Mail, own: OwnAddresses) -> MailAddress | None:
+    """Return the person who wrote a mail. A contact form names them in ``Reply-To``."""
+    sender = mail.sender if mail.sender and mail.sender.address not in own else None
+    if sender is not None and not mail.is_form:
+        return sender
+    return next((one for one in mail.reply_to if one.address not in own), sender)
+
+
+def is_for_team(mail: Mail, own: OwnAddresses) -> bool:
+    """Whether this is a mail of ours to the team, such as a password reset, or its bounce."""
+    if mail.report is not None:
+        return mail.is_team_mail
+    is_ours = mail.sender is not None and mail.sender.address in own
+    # Upgrade from 0.3: its mails have no mark.
+    return is_ours and (mail.is_team_mail or (mail.had_token and mail.kind is MailKind.AUTO_REPLY))
+
+
+def find_aside_reason(mail: Mail, writer: MailAddress | None) -> AsideReason | None:
+    if mail.report is None and writer is None:
+        return AsideReason.OWN if mail.sender else AsideReason.NO_SENDER
+    return AsideReason(mail.kind.value) if mail.kind.is_automatic else None
+
+
+def check_sender(mail: Mail, writer: MailAddress | None, trusted_server: str | None) -> bool | None:
+    """Whether the receiving server has verified the writer; None if no server is trusted."""
+    if writer != mail.sender:
+        return False
+    if trusted_server is None:
+        return None
+    check = mail.sender_check
+    return (
+        check is not None
+        and (check.server or NAMELESS_SERVER) == trusted_server.lower()
+        and check.dmarc == "pass"
+    )
+
+
+def relate(mail: Mail, writer: str, origin: Origin, *, is_verified: bool, is_new: bool) -> Relation:
+    """Place a reply. ``is_new`` says that its writer has no conversation yet."""
+    is_chat = not get_customer_channel(origin.customer)
+    if writer == origin.to:
+        return Relation.LINK if is_chat and not origin.is_verified else Relation.JOIN
+    if writer in origin.copies:
+        # A browser reads the chat, so only a mail that its owner has received may go there.
+        may_read = origin.is_verified and origin.to in list_recipients(mail)
+        return Relation.OFFER if is_chat and not may_read else Relation.JOIN
+    # Probably the customer's other address. A key alone must not link a forged one.
+    return Relation.LINK if is_verified and is_new else Relation.OFFER
+
+
+def list_recipients(mail: Mail) -> list[str]:
+    return [one.address for one in (*mail.to, *mail.cc)]
+
+
+def find_thread(mail: Mail, routes: Sequence[ReplyRoute]) -> ReplyRoute | None:
+    """Return the first of the ``routes`` whose thread a mail continues."""
+    ids = {*mail.references, *mail.in_reply_to}
+    return next((route for route in routes if not ids.isdisjoint(route.references)), None)
+
+
+def make_route(
+    mail: Mail, writer: str, previous: ReplyRoute, own: OwnAddresses, *, is_verified: bool
+) -> ReplyRoute:
+    """Return the route for answers to a mail, given the recipients of its thread so far.
+
+    Only the customer's verified mail adds a copy, and never one that an agent has left out.
+    """
+    received_as = set(mail.delivered_to)  # an alias that forwards to the mailbox
+    recipients = list_recipients(mail)
+    if not any(address in own for address in recipients):
+        is_verified = False  # one of them is an unknown alias of ours, or we got a blind copy
+    present = (writer, *recipients)
+    others = [
+        address
+        for address in dict.fromkeys((*present, *(one.address for one in mail.reply_to)))
+        if address != previous.to and address not in own and address not in received_as
+        if is_email(address)
+    ]
+    allowed = set(previous.copies)
+    if is_verified and writer == previous.to:
+        allowed |= set(recipients) - set(previous.offered_copies)
+    copies = [address for address in others if address in allowed and address in present]
+    copies = copies[:MAX_COPIES]
+    ids = list(dict.fromkeys(filter(None, (*mail.references, *mail.in_reply_to, mail.message_id))))
+    return ReplyRoute(
+        previous.channel,
+        previous.to,
+        tuple(copies),
+        tuple(address for address in others if address not in copies)[:MAX_COPIES],
+        mail.subject,
+        (*ids[:1], *ids[1:][1 - MAX_REFERENCES :]),
+        mail.thread_index,
+    )

@@ -1,0 +1,182 @@
+"""The one transaction that stores a mail's key, its messages and the mailbox's read position."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Sequence
+from typing import Any, NamedTuple
+
+import msgspec
+from msgspec.structs import replace
+
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.email.answers import sent_mails
+from zmqchat.features.email.intake import originals
+from zmqchat.features.email.intake.content import Content
+from zmqchat.features.email.intake.originals import MailRow
+from zmqchat.features.email.intake.placement import Arrival, Aside, Placement, place
+from zmqchat.features.email.intake.records import Envelope
+from zmqchat.features.email.intake.rules import Relation
+from zmqchat.features.email.intake.set_aside import KEPT_MS
+from zmqchat.features.persons import links
+from zmqchat.protocol.client_events import iso_time
+from zmqchat.protocol.delivery import EMAIL_CHANNEL
+from zmqchat.store.cases.case_entries import lock_case
+from zmqchat.store.channels import addresses, receipts, routes
+from zmqchat.store.channels.incoming import Incoming
+from zmqchat.store.database import Store
+from zmqchat.store.db.records import Stored
+from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.messages.delivery_states import Recorded
+from zmqchat.store.models.incoming_mail import IncomingMailTable
+
+MAX_STORED_CHARS = 100_000  # of the complete text, and of the folded text
+_MAX_DATE_MS = 2**42
+
+
+class Receipt(enum.StrEnum):
+    """What became of a mail."""
+
+    STORED = "stored"
+    DUPLICATE = "duplicate"
+    SET_ASIDE = "set_aside"
+    IGNORED = "ignored"  # our own mail to the team
+
+
+class Committed(NamedTuple):
+    """The effects of a mail that the cluster must be notified of."""
+
+    receipt: Receipt
+    customer: str = ""
+    messages: Sequence[Stored] = ()
+    bounced: Recorded = Recorded()
+
+
+class Prepared(NamedTuple):
+    """A mail whose files are uploaded."""
+
+    arrival: Arrival
+    original: MailRow | bytes
+    content: Content | None  # None if it is to be set aside
+
+
+def get_address(arrival: Arrival) -> str:
+    """Return the address of the person whom a mail is from or, for a bounce, about."""
+    report, writer = arrival.mail.report, arrival.writer
+    person = report.recipients[0] if report and report.recipients else writer
+    return person.address if person else ""
+
+
+def create_customer(transactions: Transactions, placement: Placement) -> str:
+    with transactions.write() as now_ms:
+        return addresses.get_or_create(transactions, now_ms, placement.contact)
+
+
+def commit(transactions: Transactions, store: Store, desk: str, prepared: Prepared) -> Committed:
+    """Store a mail; raise `Refused` if its place has changed since it was prepared."""
+    database, (arrival, _, content) = transactions.database, prepared
+    with transactions.write() as now_ms:
+        if arrival.position is not None:
+            receipts.set_position(database, arrival.mailbox.channel, arrival.position)
+        if not arrival.is_taken and not receipts.add_key(database, arrival.mail.identity):
+            return Committed(Receipt.DUPLICATE)
+        placement = place(database, arrival)
+        if isinstance(placement, Aside) and content is None:
+            return _set_aside(transactions, now_ms, prepared, placement)
+        if isinstance(placement, Aside) or content is None:
+            raise Refused(ErrorCode.BUSY, "the sender has just been blocked or unblocked")
+        customer = _lock_customer(transactions, now_ms, placement)
+        key = arrival.mail.identity
+        incoming = Incoming(EMAIL_CHANNEL, key, customer, content.parts, placement.team)
+        stored = store.append_in_transaction(now_ms, incoming.to_drafts(desk))
+        first, last = stored[0].message, stored[-1].message
+        envelope = replace(
+            _make_envelope(arrival),
+            from_customer=placement.contact.address == placement.route.to,
+            folded_seqs=[first.seq + index for index in content.logos],
+            logo_hashes=list(content.logos.values()),
+            refused_files=[replace(one, seq=first.seq + one.seq) for one in content.refused],
+        )
+        messages = {"message": int(first.id, 16), "seq": first.seq, "last_seq": last.seq}
+        _complete_row(transactions, now_ms, prepared, envelope, customer=customer, **messages)
+        routes.add(database, now_ms, customer, last.seq, placement.route)
+        if placement.relation is not Relation.JOIN:
+            _link(transactions, now_ms, arrival, placement, customer)
+        return Committed(Receipt.STORED, customer, stored)
+
+
+def _lock_customer(transactions: Transactions, now_ms: int, placement: Placement) -> str:
+    if placement.customer is not None:
+        lock_case(transactions.database, placement.customer)
+        if placement.relation is Relation.JOIN:
+            return placement.customer
+    return addresses.get_or_create(transactions, now_ms, placement.contact)
+
+
+def _link(
+    transactions: Transactions, now_ms: int, arrival: Arrival, placement: Placement, customer: str
+) -> None:
+    if placement.sent is not None:
+        relate = links.link if placement.relation is Relation.LINK else links.offer
+        relate(transactions, now_ms, customer, placement.sent.customer)
+    if arrival.is_verified:
+        addresses.mark_verified(transactions.database, customer)
+        links.link_verified(transactions, now_ms, customer, placement.contact.address)
+
+
+def _set_aside(
+    transactions: Transactions, now_ms: int, prepared: Prepared, aside: Aside
+) -> Committed:
+    mail, sent = prepared.arrival.mail, aside.sent
+    _complete_row(
+        transactions,
+        now_ms,
+        prepared,
+        _make_envelope(prepared.arrival),
+        customer=sent and sent.customer,
+        aside_reason=str(aside.reason),
+        expires_at=now_ms + KEPT_MS,
+    )
+    if sent is None or mail.report is None:
+        return Committed(Receipt.SET_ASIDE)
+    bounced = sent_mails.apply_report(transactions, now_ms, sent, mail)
+    return Committed(Receipt.SET_ASIDE, sent.customer, bounced=bounced)
+
+
+def _make_envelope(arrival: Arrival) -> Envelope:
+    mail, date_ms = arrival.mail, arrival.mail.date_ms or 0
+    return Envelope(
+        sender=arrival.writer or mail.sender,
+        to=[one.address for one in mail.to if one.address not in arrival.own],
+        cc=[one.address for one in mail.cc if one.address not in arrival.own],
+        subject=mail.subject,
+        kind=mail.kind,
+        verified=arrival.is_verified,
+        sent_time=iso_time(date_ms) if 0 < date_ms < _MAX_DATE_MS else None,
+        problem=mail.problem,
+        original_bytes=len(mail.original),
+    )
+
+
+def _complete_row(
+    transactions: Transactions, now_ms: int, prepared: Prepared, envelope: Envelope, **place: Any
+) -> None:
+    database, table, (arrival, row, _) = transactions.database, IncomingMailTable, prepared
+    if isinstance(row, bytes):
+        row = originals.add_row(database, now_ms, get_address(arrival), row)
+    values = {
+        "mailbox": arrival.mailbox.id,
+        "at": now_ms,
+        "expires_at": None,
+        "aside_reason": None,
+        "envelope": msgspec.json.encode(envelope).decode(),
+        "body": _shorten(arrival.mail.body),
+        "folded": _shorten(arrival.mail.folded),
+    }
+    update = table.update(values | place).where(row.where, table.expires_at > now_ms)
+    if not update.execute(database):  # it has expired, or a colleague has taken it
+        raise originals.deleted_error()
+
+
+def _shorten(text: str) -> str:
+    return text if len(text) <= MAX_STORED_CHARS else f"{text[:MAX_STORED_CHARS]}…"

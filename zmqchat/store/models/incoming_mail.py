@@ -1,0 +1,44 @@
+"""Tables for received e-mail; see `zmqchat.features.email.intake`."""
+
+from __future__ import annotations
+
+import peewee
+
+from zmqchat.store.models.base import Table, free_text, no_names
+from zmqchat.store.models.conversations import MessageTable
+
+
+class IncomingMailTable(Table):
+    """A mail that became messages, was set aside, or, with neither, is still being stored."""
+
+    id = peewee.BigAutoField()
+    key = no_names(peewee.CharField(32))  # random, because SQLite reuses the ids of deleted rows
+    mailbox = no_names(peewee.CharField(32))
+    # Its conversation. For a mail that was set aside, the conversation that it responds to.
+    customer = peewee.CharField(64, null=True)
+    message = peewee.ForeignKeyField(MessageTable, null=True, on_delete="CASCADE")  # the first one
+    seq = peewee.BigIntegerField(null=True)
+    last_seq = peewee.BigIntegerField(null=True)
+    aside_reason = no_names(peewee.CharField(16, null=True))
+    # The sender; for a bounce, the failed recipient.
+    address = no_names(peewee.CharField(255, index=True))
+    at = peewee.BigIntegerField()
+    expires_at = peewee.BigIntegerField(null=True, index=True)  # null if it has messages
+    envelope = free_text(peewee.TextField())  # an `Envelope` in JSON
+    body = free_text(peewee.TextField())
+    folded = free_text(peewee.TextField())
+
+    class Meta:
+        indexes = ((("customer", "seq"), False),)
+
+
+class MailChunkTable(Table):
+    """A chunk of a mail's original."""
+
+    id = peewee.BigAutoField()
+    mail = peewee.ForeignKeyField(IncomingMailTable, index=False, on_delete="CASCADE")
+    number = peewee.BigIntegerField()  # zero-based
+    data = peewee.BlobField()
+
+    class Meta:
+        indexes = ((("mail", "number"), True),)
