@@ -39,6 +39,8 @@ def is_installed() -> bool:
 
 
 class Ports(NamedTuple):
+    """The ports on 127.0.0.1."""
+
     imap: int  # with or without STARTTLS
     imaps: int
     submission: int  # with or without STARTTLS; needs a sign-in

@@ -8,20 +8,24 @@ import random
 import tempfile
 from collections.abc import Callable, Sequence
 from pathlib import Path
+from typing import Any
 
 import click
 from rich.console import Console
 
-from tests.support import mysql
+from tests.support import mail_servers, mysql
 from tests.support.database_clusters import Galera, GroupReplication
 from tests.support.databases import MariaServer, MysqlServer
 from tests.tools.faults.databases import ClusterDatabase, Database, ServerDatabase, SqliteFile
 from tests.tools.faults.faults import FAULTS, possible
+from tests.tools.faults.mail.faults import MAIL_FAULTS
+from tests.tools.faults.mail.run import MailPlan, run_mail
 from tests.tools.faults.report import as_data, show
-from tests.tools.faults.run import Outcome, Plan, Run
+from tests.tools.faults.run import Plan, Run
 from tests.tools.faults.site import Site
 
 SEEDS = 1_000_000
+SHOWN_VIOLATIONS = 30
 DATABASES: dict[str, Callable[[Path], Database]] = {
     "sqlite": SqliteFile,
     "mariadb": lambda folder: ServerDatabase(folder, MariaServer),
@@ -33,32 +37,55 @@ MYSQL = ("mysql", "group-replication")  # MySQL is downloaded on first use
 
 
 def parse_faults(
-    _context: click.Context, _option: click.Parameter, text: str | None
+    context: click.Context, _option: click.Parameter, text: str | None
 ) -> Sequence[str]:
     """Parse a comma-separated list of faults; the default is all of them."""
-    names = list(FAULTS) if text is None else [name.strip() for name in text.split(",")]
+    known = MAIL_FAULTS if context.params["mails"] else FAULTS
+    names = list(known) if text is None else [name.strip() for name in text.split(",")]
     for name in names:
-        if name not in FAULTS:
-            raise click.BadParameter(f"{name!r}; expected any of {', '.join(FAULTS)}")
+        if name not in known:
+            raise click.BadParameter(f"{name!r}; expected any of {', '.join(known)}")
     return names
 
 
 def run(
     database: Database, folder: Path, plan: Plan, nodes: int, forwarders: int, console: Console
-) -> Outcome:
+) -> dict[str, Any]:
     with Site(folder, database, nodes=nodes, forwarders=forwarders, wires=True) as site:
         for name, reason in site.missing.items():
             console.print(f"skipped: {name}, {reason}")
         faults = possible(site, plan.faults)
         if not faults:
             raise click.UsageError(f"none of {', '.join(plan.faults)} is supported here")
-        return asyncio.run(Run(site, plan._replace(faults=faults)).outcome())
+        outcome = asyncio.run(Run(site, plan._replace(faults=faults)).outcome())
+    show(outcome, console)
+    return as_data(outcome)
+
+
+def run_with_mail(
+    database: Database, folder: Path, plan: MailPlan, console: Console
+) -> dict[str, Any]:
+    if not mail_servers.is_installed():
+        raise click.ClickException(f"{mail_servers.MISSING}; scripts/test installs them")
+    with mail_servers.MailServers() as servers:
+        figures, violations = asyncio.run(run_mail(plan, servers, database, folder))
+    console.print(figures)
+    for kind, description in violations[:SHOWN_VIOLATIONS]:
+        console.print(f"{kind}: {description}", markup=False)
+    return figures
 
 
 @click.command()
 @click.option("--minutes", default=1.0, show_default=True, type=click.FloatRange(min=0.0))
 @click.option("--seed", type=int, help="Seed for the faults; random by default.")
 @click.option("--database", default="sqlite", show_default=True, type=click.Choice(list(DATABASES)))
+@click.option(
+    "--mails",
+    default=0,
+    type=click.IntRange(0, 5000),
+    is_eager=True,
+    help=f"Test e-mail instead, with this many mails. Its faults: {', '.join(MAIL_FAULTS)}.",
+)
 @click.option("--only", callback=parse_faults, help=f"Comma-separated faults: {', '.join(FAULTS)}.")
 @click.option(
     "--every", default=5.0, show_default=True, type=click.FloatRange(0.1), help="Seconds."
@@ -80,6 +107,7 @@ def main(
     minutes: float,
     seed: int | None,
     database: str,
+    mails: int,
     only: Sequence[str],
     every: float,
     nodes: int,
@@ -100,14 +128,17 @@ def main(
             raise click.ClickException(str(error)) from None
     seed = random.randrange(SEEDS) if seed is None else seed
     console.print(f"seed {seed}")
-    plan = Plan(seed, minutes * 60, every, clients, burst, only)
     with tempfile.TemporaryDirectory(prefix="faults-") as folder:
         place = DATABASES[database](Path(folder))
-        outcome = run(place, Path(folder), plan, nodes, forwarders, console)
-    show(outcome, console)
+        if mails:
+            mail_plan = MailPlan(seed, mails, minutes * 60, every, only, nodes, forwarders)
+            figures = run_with_mail(place, Path(folder), mail_plan, console)
+        else:
+            plan = Plan(seed, minutes * 60, every, clients, burst, only)
+            figures = run(place, Path(folder), plan, nodes, forwarders, console)
     if file is not None:
-        file.write_text(json.dumps(as_data(outcome), indent=2) + "\n")
-    if not outcome.good:
+        file.write_text(json.dumps(figures, indent=2) + "\n")
+    if not figures["good"]:
         console.print(f"FAILED; repeat with --seed {seed}", style="red")
         raise SystemExit(1)
 

@@ -103,14 +103,14 @@ class Database(Resource):
 
     def rows(self) -> list[Entry]:
         """All stored messages, ordered by seq."""
-        return [entry_of(row) for row in self._run(SELECT_ROWS)]
+        return [entry_of(row) for row in self.query(SELECT_ROWS)]
 
     def heads(self) -> dict[str, int]:
         """The highest seq of each conversation."""
-        return dict(self._run(SELECT_HEADS))
+        return dict(self.query(SELECT_HEADS))
 
     @abc.abstractmethod
-    def _run(self, query: str) -> list[tuple[Any, ...]]: ...
+    def query(self, sql: str) -> list[tuple[Any, ...]]: ...
 
 
 class SqliteFile(Database):
@@ -136,12 +136,12 @@ class SqliteFile(Database):
     def fill_disk(self) -> None:
         # Free space within the write-ahead log would let writes continue for a while.
         with contextlib.suppress(sqlite3.OperationalError):
-            self._run("PRAGMA wal_checkpoint(TRUNCATE)")
+            self.query("PRAGMA wal_checkpoint(TRUNCATE)")
         super().fill_disk()
 
-    def _run(self, query: str) -> list[tuple[Any, ...]]:
+    def query(self, sql: str) -> list[tuple[Any, ...]]:
         with contextlib.closing(_connect(self.path)) as database:
-            return database.execute(query).fetchall()
+            return database.execute(sql).fetchall()
 
 
 class ServerDatabase(Database):
@@ -164,8 +164,8 @@ class ServerDatabase(Database):
     def lock(self, seconds: float) -> None:
         _lock(self._server, seconds)
 
-    def _run(self, query: str) -> list[tuple[Any, ...]]:
-        return self._server.run(query, self.url.rpartition("/")[2])
+    def query(self, sql: str) -> list[tuple[Any, ...]]:
+        return self._server.run(sql, self.url.rpartition("/")[2])
 
 
 class ClusterDatabase(Database):
@@ -184,8 +184,8 @@ class ClusterDatabase(Database):
     def lock(self, seconds: float) -> None:
         _lock(self._cluster.writer(), seconds)
 
-    def _run(self, query: str) -> list[tuple[Any, ...]]:
-        return self._cluster.run(query, self.url.rpartition("/")[2])
+    def query(self, sql: str) -> list[tuple[Any, ...]]:
+        return self._cluster.run(sql, self.url.rpartition("/")[2])
 
 
 def _lock(server: Server, seconds: float) -> None:

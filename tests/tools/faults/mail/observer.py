@@ -1,0 +1,93 @@
+"""Finds the marks in the conversations and in the inboxes."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import sqlite3
+from collections import defaultdict
+from collections.abc import Iterator
+from contextlib import suppress
+from email.message import EmailMessage
+from typing import Any
+
+import pymysql
+
+from tests.support.mail_servers.accounts import Account, text_of
+from tests.support.mail_servers.shop import MailShop
+from tests.tools.faults.databases import SELECT_ROWS, Database
+from tests.tools.faults.mail.checker import MARK, Copy, Found, file_mark
+from zmqchat.protocol.names import get_customer_channel
+
+POLL_S = 0.25
+
+
+async def try_query(database: Database, sql: str) -> list[tuple[Any, ...]]:
+    """Return no rows while the database is down."""
+    with suppress(sqlite3.OperationalError, pymysql.OperationalError):
+        return await asyncio.to_thread(database.query, sql)
+    return []
+
+
+class Observer:
+    """Follows the database during a run, and reads the result as an agent does."""
+
+    def __init__(self, shop: MailShop, database: Database, mailbox: Account) -> None:
+        self.inboxes: list[Account] = []
+        self._shop = shop
+        self._database = database
+        self._mailbox = mailbox
+        self._conversations: dict[str, str] = {}  # by mark
+
+    async def follow(self) -> None:
+        while True:
+            for conversation, _, _, text in await try_query(self._database, SELECT_ROWS):
+                self._conversations |= dict.fromkeys(MARK.findall(text), conversation)
+            await asyncio.sleep(POLL_S)
+
+    async def await_stored(self, mark: str) -> str:
+        """Return the name of the conversation that a mark appears in."""
+        while mark not in self._conversations:  # noqa: ASYNC110
+            await asyncio.sleep(POLL_S)
+        return self._conversations[mark]
+
+    async def read_all(self) -> Found:
+        conversations, states = [], {}
+        for name in self._database.heads():
+            by_seq, marks = await self._shop.states(name), []
+            for message in await self._shop.history(name):
+                marks += await self._marks_of(message)
+                states[marks[-1]] = by_seq.get(message["seq"])
+            conversations.append((await self._place_of(name), marks))
+        return Found(conversations, list(self._read_mailbox()), self._read_inboxes(), states)
+
+    async def _marks_of(self, message: dict[str, Any]) -> list[str]:
+        if file := message.get("file"):
+            path = f"/api/files/{message['conversation']}/{file['id']}"
+            return [file_mark(await self._shop.fetch(path))]
+        return MARK.findall(message["msg"]) or [repr(message["msg"])]
+
+    async def _place_of(self, name: str) -> str:
+        if not get_customer_channel(name):
+            return name
+        return (await self._shop.call(f"/api/customers/{name}"))["email"]
+
+    def _read_mailbox(self) -> Iterator[str]:
+        for mail in self._mailbox.mails():
+            if mail.get_content_type() != "multipart/report":
+                yield from MARK.findall(text_of(mail))[:1]  # further ones are quoted
+                for part in mail.iter_attachments():
+                    yield file_mark(part.get_payload(decode=True))
+
+    def _read_inboxes(self) -> dict[str, set[Copy]]:
+        copies = defaultdict(set)
+        for inbox in self.inboxes:
+            for mail in inbox.mails():
+                (queue_id,) = re.findall(r"\sid (\w+)", mail.get_all("Received")[-1])
+                for mark in MARK.findall(text_of(mail)):
+                    copies[mark].add(Copy(inbox.address, mail["Message-ID"].strip(), queue_id))
+        return dict(copies)
+
+
+def find_mail(inbox: Account, mark: str) -> EmailMessage | None:
+    return next((mail for mail in inbox.mails() if mark in MARK.findall(text_of(mail))), None)
