@@ -59,6 +59,7 @@ def _to_json(mail: Mail) -> dict[str, object]:
     return {
         "kind": mail.kind,
         "problem": mail.problem,
+        "contactForm": mail.is_form,
         "from": mail.sender,
         "replyTo": mail.reply_to,
         "to": mail.to,
@@ -103,6 +104,7 @@ def _list_facts(mail: Mail) -> Iterator[tuple[str, str]]:
     yield "Kind", mail.kind + (" (automatic mail)" if mail.kind.is_automatic else "")
     yield "From", _join(mail.sender) if mail.sender else "no valid address"
     yield "Reply-To", _join(*mail.reply_to)
+    yield "Contact form", "the customer is the address in Reply-To" if mail.is_form else ""
     yield "To", _join(*mail.to)
     yield "Cc", _join(*mail.cc)
     yield "Delivered to", ", ".join(mail.delivered_to)

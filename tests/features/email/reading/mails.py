@@ -7,6 +7,7 @@ import email
 import email.header
 import email.policy
 import re
+from urllib.parse import quote
 
 import msgspec
 
@@ -57,6 +58,24 @@ def mail(content: str | bytes = "Where is my tent?", **headers: str | None) -> b
         if value is not None
     )
     return head.encode() + (part(content) if isinstance(content, str) else content)
+
+
+def broken(text, width, gap):
+    return gap.join(text[start : start + width] for start in range(0, len(text), width))
+
+
+def safe_link(link):
+    return f"https://eur01.safelinks.protection.outlook.com/?url={quote(link, safe='')}&reserved=0"
+
+
+def proofpoint_2(link):
+    encoded = quote(link, safe="/").replace("-", "%2D").replace("_", "%5F")
+    target = encoded.replace("%", "-").replace("/", "_")
+    return f"https://urldefense.proofpoint.com/v2/url?u={target}&d=DwMFaQ&e="
+
+
+def proofpoint_3(link):
+    return f"https://urldefense.com/v3/__{link.replace('#', '*')}__;Iw!!AbC!dEf$"
 
 
 def read_everything(parsed: Mail) -> str:

@@ -59,6 +59,14 @@ def report(kind, *parts):
         (mail(List_Id="<tents.example>"), "list"),
         (mail(List_Unsubscribe="<mailto:a@b.example>"), "list"),
         (mail(Precedence="bulk"), "list"),
+        (mail(From="MAILER-DAEMON <>"), "bounce"),
+        (mail("550 no such user", From="postmaster@mx.example", Subject="Re: A"), "bounce"),
+        (mail("Your message could not be delivered.", Subject="Delivery failure"), "bounce"),
+        (mail(part(mail(X_HmXmrOriginalRecipient="a@b.example"), "message/rfc822")), "complaint"),
+        (mail(Subject="Out of office Re: My order"), "auto-reply"),
+        (mail(From="no-reply@bank.example", Reply_To="help@bank.example"), "auto-reply"),
+        (mail(List_Unsubscribe="<mailto:a@b.c>", In_Reply_To="<a@b>", Subject="Re: A"), "reply"),
+        (mail("Your email says my tent could not be delivered", Subject="Undelivered"), "message"),
         (mail(Auto_Submitted="no"), "message"),
         (mail(X_Auto_Response_Suppress="DR, OOF, AutoReply"), "message"),
         (mail(From="noreply@shop.example", Reply_To="ann@home.example"), "message"),
@@ -100,3 +108,18 @@ def test_a_bounce_that_is_only_text():
     found = parse_mail(mail(text + RETURNED.decode(), From=DAEMON)).report
     assert found.recipients == (FailedRecipient("ann@home.example", "5.2.2"),)
     assert (found.message_id, found.references[0]) == ("answer@shop.example", "key@shop.example")
+
+
+def test_our_mail_to_the_team_is_recognized_also_when_it_is_returned():
+    ours = mail(X_Zmqchat_Mail="team")
+    returned = [
+        report("delivery-status", status("failed"), part(ours, "message/rfc822")),
+        report("delivery-status", status("delayed"), part(ours, "text/rfc822-headers")),
+        report("feedback-report", part(ours, "message/rfc822")),
+        report("delivery-status", *[part(ours)] * 201),
+        "Sorry.\n\n> " + ours.decode().replace("\n", "\n> "),
+    ]
+    for raw in (ours, *(mail(content, From=DAEMON) for content in returned)):
+        assert parse_mail(raw).is_team_mail
+    for raw in (mail(part(ours, "message/rfc822")), mail(RETURNED.decode(), From=DAEMON)):
+        assert not parse_mail(raw).is_team_mail

@@ -274,3 +274,8 @@ def test_long_lists_and_texts_are_shortened():
     assert parsed.references == ("0@a", *(f"{number}@a" for number in range(201, 300)))
     assert (len(parsed.to), len(parsed.subject)) == (limits.MAX_ADDRESSES, limits.MAX_SUBJECT_CHARS)
     assert parsed.text.endswith("x\n[…]")
+
+
+def test_a_saved_mail_with_leading_spaces_or_only_carriage_returns():
+    for raw in (b" " * 200 + b"\r\n" + mail(), mail().replace(b"\n", b"")):
+        assert parse_mail(raw) == parse_mail(mail())

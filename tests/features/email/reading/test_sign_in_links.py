@@ -5,7 +5,6 @@ from __future__ import annotations
 import base64
 import html
 import quopri
-from urllib.parse import quote
 
 import jwt
 import pytest
@@ -14,12 +13,16 @@ from tests.features.email.reading.mails import (
     LINK,
     PNG,
     TOKEN,
+    broken,
     file,
     has_signature,
     mail,
     multipart,
     part,
+    proofpoint_2,
+    proofpoint_3,
     read_everything,
+    safe_link,
 )
 from zmqchat.features.email.reading import sign_in_links
 from zmqchat.features.email.reading.parsing import parse_mail
@@ -27,24 +30,6 @@ from zmqchat.features.email.reading.sign_in_links import REMOVED, remove_links
 
 ONE_TIME = "https://chat.shop.example/sign-in?invited#link=AB3dEf6hIj9lMn2pQr5tUv8xYz1-_c4e"
 MIMECAST = "https://url.uk.m.mimecastprotect.com/s/Ab3dC9xYzQf5kLm2?domain=chat.shop.example"
-
-
-def broken(text, width, gap):
-    return gap.join(text[start : start + width] for start in range(0, len(text), width))
-
-
-def safe_link(link):
-    return f"https://eur01.safelinks.protection.outlook.com/?url={quote(link, safe='')}&reserved=0"
-
-
-def proofpoint_2(link):
-    encoded = quote(link, safe="/").replace("-", "%2D").replace("_", "%5F")
-    target = encoded.replace("%", "-").replace("/", "_")
-    return f"https://urldefense.proofpoint.com/v2/url?u={target}&d=DwMFaQ&e="
-
-
-def proofpoint_3(link):
-    return f"https://urldefense.com/v3/__{link.replace('#', '*')}__;Iw!!AbC!dEf$"
 
 
 def in_base64(link):
@@ -127,7 +112,7 @@ def test_other_links_stay(text):
 
 
 def test_a_link_that_hides_its_target_stays_only_if_it_names_another_domain():
-    assert remove_links(MIMECAST) == REMOVED
+    assert remove_links(f"{MIMECAST}\nAB1234") == f"{REMOVED}\nAB1234"
     assert remove_links(MIMECAST, ["chat.shop.example"]) == REMOVED
     assert remove_links(MIMECAST.partition("?")[0], ["other.example"]) == REMOVED
     assert remove_links(MIMECAST, ["other.example"]) == MIMECAST

@@ -11,6 +11,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from tests.features.email.reading.mails import LINK, PNG, file, mail, multipart, part
 from tests.support.client import until
@@ -87,6 +88,18 @@ async def test_a_worker_that_cannot_start_is_not_the_fault_of_the_mail(monkeypat
         monkeypatch.setattr(worker, "_MODULE", "no_such_module")
         with pytest.raises(OSError, match="did not start"):
             await parser.parse(mail())
+
+
+async def test_a_reply_is_folded_again_with_the_texts_that_we_sent(monkeypatch):
+    sent = "Your tent left our warehouse this morning."
+    reply = parse_mail(mail(f"Thanks!\n\n{sent}"))
+    forward = parse_mail(mail(reply.body, Subject="Fwd: My order"))
+    async with open_parser() as parser:
+        with monkeypatch.context() as patch:
+            patch.setattr(worker, "_MODULE", "no_such_module")
+            assert await parser.fold_again(reply, [sent]) == reply
+        assert await parser.fold_again(reply, [sent]) == replace(reply, text="Thanks!", folded=sent)
+        assert await parser.fold_again(forward, [sent]) == forward
 
 
 @pytest.mark.long

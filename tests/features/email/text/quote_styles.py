@@ -4,6 +4,12 @@ Each is what follows the new text of a reply.
 """
 
 TEXT = {
+    "one line": "From: help@shop.exampleSent: 3/3/25 9:14 AMTo: AnnaSubject: Tent\nWhich size?",
+    "Notes": "Mia Berg\n03/03/2025 09:14 AM\n\nTo: Anna\ncc:\nSubject: Tent\n\nWhich size?",
+    "GMX app": "Am 03.03.25 um 09:14 schrieb Shop\nVon: Shop\nAn: Anna\nWhich size?",
+    "verb in a title": "---- Shop wrote ----\n\nWhich size?",
+    "only an address": "help@shop.example wrote:\n\nWhich size?",
+    "Markdown": "**From:** help@shop.example\n**To:** Anna\n**Subject:** Tent\n\nWhich size?",
     "Gmail, English": (
         "On Mon, Mar 3, 2025 at 9:14\u202fAM Mia at Tent Shop <\nhelp+k3y@shop.example> wrote:\n\n"
         "> Which size?\n>"

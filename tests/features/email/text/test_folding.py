@@ -38,6 +38,8 @@ ALL_NEW = {
     "answer below a quote without marks": f"{WROTE}\nWhich size?\n\nM",
     "nothing but a signature": "-- \nAnna",
     "announced answers": f"My answers are below.\n\n{HEADER}\nWhich size? M",
+    "typed attribution": "That is not right. On 3 March 2025 at 09:14 Mia wrote:\nFree\nRefund it",
+    "sentence below a signature": "Hello\n-- \nAnna\n\nPlease send it to my office.",
     "empty": "",
 }
 
@@ -70,6 +72,22 @@ def test_the_line_directly_above_an_introduction_stays(last, quote):
 def test_a_forward_is_not_folded(forward):
     text = f"{NEW}\n\n{forward}"
     assert fold(text) == Folded(text, forward=True)
+
+
+@pytest.mark.parametrize("quote", [f"{WROTE}\n> Size?", f"---- Original message ----{HEADER}Size?"])
+def test_new_text_in_the_line_of_an_introduction_stays(quote):
+    assert fold(f"Hello\nSize M. {quote}") == Folded("Hello\nSize M.", quote)
+
+
+@pytest.mark.parametrize("title", ["The post office sent this:", "------ Forwarded by Anna on"])
+def test_an_announced_header_is_a_forward(title):
+    assert fold(f"Hello\n{title}\n\n{HEADER}\nLost").forward
+
+
+def test_answers_that_were_typed_into_a_marked_quote_stay():
+    first, second = SENT.split("\n")
+    assert fold(f"Hi\n{WROTE}\n> {first}\n> {second}\n> Mia", [SENT]).text == "Hi"
+    assert "> XL" in fold(f"Hi\n{WROTE}\n> {first}\n> XL\n> {second}", [SENT]).text
 
 
 def test_a_forward_that_looks_like_a_reply_needs_its_subject():

@@ -9,11 +9,12 @@ from __future__ import annotations
 
 import re
 
+from zmqchat.features.email.reading import relays
 from zmqchat.features.email.reading.headers import read_keyword
 from zmqchat.features.email.reading.mail import MailKind
 from zmqchat.features.email.reading.mime import Part
 from zmqchat.features.email.reading.reports import STATUS_TYPES, read_actions, read_notice
-from zmqchat.features.email.text.forwards import is_forward_subject
+from zmqchat.features.email.text.forwards import is_forward_subject, split_at_introduction
 
 REPLY_SUBJECT = re.compile(
     r"\s*(?:\[[^\]]{1,40}\]\s*)?"
@@ -23,13 +24,15 @@ REPLY_SUBJECT = re.compile(
 )
 
 _DAEMON = re.compile(
-    r"(?:^|[<\s\"])(?:mail(?:er)?[-_.]?daemon|double-bounce)(?:[@>\"]|$)", re.IGNORECASE
+    r"(?:^|[<\s\"])(?:mail(?:er)?[-_. ]?daemon|double-bounce)(?:[@>\"]|\s?[<(]|$)"
+    r"|mail delivery (?:(?:sub)?system|service)\"?\s?<|<>$",
+    re.IGNORECASE,
 )
-_POSTMASTER = re.compile(r"(?:^|<)post_?master(?:[@>]|$)", re.IGNORECASE)
-_NO_REPLY = re.compile(r"(?:^|[<._-])(?:no|do[-_.]?not)[-_.]?reply[\w.+-]{0,64}@", re.IGNORECASE)
+_POSTMASTER = re.compile(r"(?:^|<)post_?master(?:[@>\\]|$)", re.IGNORECASE)
 _BOUNCE_HEADERS = ("x-failed-recipients", "x-ms-exchange-message-is-ndr")
 _COMPLAINT_HEADERS = ("x-hmxmroriginalrecipient",)  # Outlook.com
-_LIST_HEADERS = ("list-id", "list-post", "list-unsubscribe", "list-help", "mailing-list")
+_LIST_HEADERS = ("list-id", "list-post", "list-help", "mailing-list", "x-mlserver", "x-ml-name")
+_CAMPAIGN_HEADERS = ("x-campaign", "x-campaignid", "x-campaign-id", "x-mailin-campaign")
 _AUTO_REPLY_HEADERS = (
     *("x-autoreply", "x-auto-reply", "x-autorespond", "x-autoresponder", "x-autoreply-from"),
     *("x-mail-autoreply", "x-qq-auto-reply", "x-fc-machinegenerated", "x-vacation"),
@@ -43,7 +46,8 @@ _AUTO_REPLY_VALUES = {
     "delivered-to": ("autoresponder",),
 }
 _AUTO_REPLY_SUBJECT = re.compile(
-    r"[\s\[]*(?:auto(?:matic|mated)?[ -]?(?:reply|response?)|out of (?:the )?office auto ?reply"
+    r"[\s\[]*(?:auto(?:matic|mated)?[ -]?(?:reply|response?)"
+    r"|out of (?:the )?office(?: (?:auto ?)?reply|:? re|$)"
     r"|automatische antwort|abwesenheitsnotiz|réponse automatique|respuesta automática"
     r"|risposta automatica|resposta automática|automatisch antwoord|automatiskt? svar|autosvar"
     r"|automaattinen vastaus|odpowiedź automatyczna|automatická odpověď|otomatik yanıt"
@@ -52,7 +56,11 @@ _AUTO_REPLY_SUBJECT = re.compile(
     r"\s*(?:[:：\]]|$)",
     re.IGNORECASE,
 )
-_ABSENCE_SUBJECT = re.compile(r"\s*(?:auto|out of (?:the )?office)\s*:", re.IGNORECASE)
+_ABSENCE_SUBJECT = re.compile(
+    r"\s*(?:auto|out of (?:the )?office|ooo|vacation reply|abwesend|absente?|afwezig"
+    r"|fuera de la oficina|fuori (?:sede|ufficio))\s*+(?:(?:- )?re:|:|$)",
+    re.IGNORECASE,
+)
 _SERVER_SUBJECT = re.compile(
     r"\s*(?:undelivered mail returned to sender|delivery status notification|failure notice$"
     r"|mail delivery failed: returning|returned mail: (?:see transcript|user unknown)"
@@ -66,11 +74,21 @@ _FAILURE_SUBJECT = re.compile(
     re.IGNORECASE,
 )
 _FAILURE_TEXT = re.compile(
-    r"\b[45]\d\d[ -]#?[45]\.\d{1,3}\.\d{1,3}\b|\b55[0-4] [<A-Za-z]|user unknown|unknown user"
+    r"\b[45]\d\d[ -]#?[45]\.\d{1,3}\.\d{1,3}\b|\b55[0-4] [<A-Za-z]"
+    r"|user unknown|(?:unknown|no such) user"
     r"|(?:message|e-?mail)[^.]{0,80}(?:could ?n[o']t be|was ?n[o']t|cannot be) delivered"
     r"|unable to deliver (?:your|the) (?:message|e-?mail)|delivery has failed",
     re.IGNORECASE,
 )
+# A server addresses the sender; a customer would write "my message".
+_SERVER_TEXT = re.compile(
+    r"^[-* \t]{0,20}(?:(?:your|the following) (?:message|e-?mail|mail)"
+    r"(?: to \S{1,99}| with (?:the )?subject.{1,200})?\s{1,3}\w{1,5} ?"
+    r"(?:n[o']t (?:(?:be |been )?delivered|reach)|undeliverable)|failed recipients?\b"
+    r"|(?:could not|unable to) deliver (?:your |the )?message|delivery to the following recip)",
+    re.IGNORECASE | re.MULTILINE,
+)
+_OPENING_CHARS = 400
 _DELAY = re.compile(
     r"\(delay(?:ed)?\)|(?:delivery|message|mail)[^.\n]{0,40}\bdelayed|delayed (?:mail|message)"
     r"|warning (?:message )?only|(?:only|just) a (?:warning|temporary)|not yet been delivered"
@@ -85,18 +103,62 @@ _GIVEN_UP = re.compile(
 
 def classify_automatic(mail: Part, subject: str, body: str) -> MailKind | None:
     """Return the kind of an automatic mail, or None if a person wrote it."""
-    sender = mail.get("from")
-    has_no_return_path = mail.has("return-path") and not mail.get("return-path").strip("<> ")
-    is_daemon = bool(_DAEMON.search(sender))
-    is_marked = (
-        has_no_return_path
+    if kind := _classify_response(mail, subject, body):
+        return kind
+    if _is_from_list(mail, subject):
+        return MailKind.LIST
+    if is_form(mail, subject, body):
+        return None
+    if _is_bulk(mail):
+        return MailKind.AUTO_REPLY if mail.has("in-reply-to") else MailKind.LIST
+    return MailKind.AUTO_REPLY if _is_marked(mail) else None
+
+
+def is_form(mail: Part, subject: str, body: str) -> bool:
+    """Whether a mail that is neither a response nor from a list comes from a contact form."""
+    return not _has_no_return_path(mail) and relays.looks_like_form(
+        mail, subject, body, is_marked=_is_marked(mail) or _is_bulk(mail)
+    )
+
+
+def _is_from_list(mail: Part, subject: str) -> bool:
+    if relays.find_own_group(mail):  # it has replaced the list headers of a newsletter
+        return mail.has(*_CAMPAIGN_HEADERS)
+    # Some providers add List-Unsubscribe to all mail that they send.
+    is_reply = mail.has("in-reply-to") and REPLY_SUBJECT.match(subject)
+    return mail.has(*_LIST_HEADERS) or (mail.has("list-unsubscribe") and not is_reply)
+
+
+def _is_bulk(mail: Part) -> bool:
+    precedence = read_keyword(mail.get("precedence"))
+    return precedence in ("bulk", "junk") or (
+        precedence == "list" and not relays.find_own_group(mail)
+    )
+
+
+def _has_no_return_path(mail: Part) -> bool:
+    return mail.has("return-path") and not mail.get("return-path").strip("<> ")
+
+
+def _is_marked(mail: Part) -> bool:
+    """Whether the headers show that a program sent the mail, for whatever purpose."""
+    sender = relays.read_address(relays.read_author(mail))
+    is_submitted = read_keyword(mail.get("auto-submitted")) not in ("", "no")
+    return (
+        _has_no_return_path(mail)
         or bool(_DAEMON.search(mail.get("return-path")))
-        or read_keyword(mail.get("auto-submitted")) not in ("", "no")
+        or (is_submitted and not relays.is_redirected(mail))
         # Exchange also sets other values on people's mail that passed a distribution list.
         or read_keyword(mail.get("x-auto-response-suppress")) == "all"
-        # A contact form that sends from such an address names the customer in Reply-To.
-        or (bool(_NO_REPLY.search(sender)) and not mail.has("reply-to"))
+        or (relays.is_no_reply(sender) and not relays.names_person(mail))
     )
+
+
+def _classify_response(mail: Part, subject: str, body: str) -> MailKind | None:
+    """Recognize reports and absence notes."""
+    sender = relays.read_author(mail)
+    has_no_return_path = _has_no_return_path(mail)
+    is_daemon, is_marked = bool(_DAEMON.search(sender)), _is_marked(mail)
     # A person who passes a report on can include its parts.
     is_passed_on = not (is_marked or is_daemon or mail.mime == "multipart/report") and bool(
         is_forward_subject(subject) or REPLY_SUBJECT.match(subject)
@@ -106,21 +168,22 @@ def classify_automatic(mail: Part, subject: str, body: str) -> MailKind | None:
         return kind
     if _AUTO_REPLY_SUBJECT.match(subject):
         return MailKind.AUTO_REPLY
+    opening = "" if is_forward_subject(subject) else _read_opening(body)
     if (
         is_daemon
         or mail.has(*_BOUNCE_HEADERS)
         or _SERVER_SUBJECT.match(subject)
-        or (_POSTMASTER.search(sender) and not is_passed_on)
+        or (_POSTMASTER.search(sender) and (not is_passed_on or _FAILURE_TEXT.search(opening)))
+        or (_FAILURE_SUBJECT.search(subject) and _SERVER_TEXT.search(opening))
         or (is_marked and _reports_failure(subject, notice, has_no_return_path=has_no_return_path))
     ):
         return _classify_notice(notice)
-    if _is_auto_reply(mail, subject):
-        return MailKind.AUTO_REPLY
-    if mail.has(*_LIST_HEADERS):
-        return MailKind.LIST
-    if read_keyword(mail.get("precedence")) in ("bulk", "junk", "list"):
-        return MailKind.AUTO_REPLY if mail.has("in-reply-to") else MailKind.LIST
-    return MailKind.AUTO_REPLY if is_marked else None
+    return MailKind.AUTO_REPLY if _is_auto_reply(mail, subject) else None
+
+
+def _read_opening(body: str) -> str:
+    """Return the start of the sender's own text."""
+    return split_at_introduction(body[:_OPENING_CHARS])[0]
 
 
 def _classify_report(mail: Part, notice: str) -> MailKind | None:
@@ -130,7 +193,9 @@ def _classify_report(mail: Part, notice: str) -> MailKind | None:
         for part in parts
         if part.mime == "multipart/report"
     }
-    if "message/feedback-report" in types or mail.has(*_COMPLAINT_HEADERS):
+    if "message/feedback-report" in types or any(
+        one.has(*_COMPLAINT_HEADERS) for one in mail.walk()
+    ):
         return MailKind.COMPLAINT
     if types & {"message/disposition-notification", "message/global-disposition-notification"}:
         return MailKind.AUTO_REPLY

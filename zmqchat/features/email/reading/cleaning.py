@@ -10,7 +10,11 @@ from zmqchat.features.email.reading import limits
 from zmqchat.features.email.reading.charsets import decode_text, find_utf_16
 from zmqchat.features.email.reading.headers import decode_words
 from zmqchat.features.email.reading.mime import Part
-from zmqchat.features.email.reading.sign_in_links import overwrite_tokens, remove_links
+from zmqchat.features.email.reading.sign_in_links import (
+    destroy_compressed_text,
+    overwrite_tokens,
+    remove_links,
+)
 from zmqchat.features.email.reading.transfer import unflow
 from zmqchat.features.email.text.html import html_to_text
 from zmqchat.protocol.card_numbers import mask_card_numbers
@@ -39,6 +43,9 @@ class Cleaner:
                 self._clean_body(part)
             elif part.content:
                 self._clean_file(part)
+        if self.had_token:
+            for part in mail.walk():
+                part.content = destroy_compressed_text(part.content)
 
     def clean_headers(self, part: Part) -> None:
         for index, (name, value) in enumerate(part.headers):

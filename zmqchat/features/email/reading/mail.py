@@ -101,6 +101,8 @@ class Mail(msgspec.Struct, frozen=True, kw_only=True):
     thread_index: str = ""  # base64, by which Outlook threads
     sender_check: SenderCheck | None = None
     report: MailReport | None = None  # for the kinds bounce, delayed and complaint
+    is_team_mail: bool = False  # one of our mails to the team, or a report that returns one
+    is_form: bool = False  # from a contact form: the customer is ``reply_to[0]``, unproven
 
     body: str = ""  # the complete text, for folding it again with the texts that we sent
     text: str = ""  # what agents see unfolded; it can exceed the size of one message

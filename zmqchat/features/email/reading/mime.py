@@ -23,7 +23,7 @@ from zmqchat.protocol.names import one_line
 
 MAIL_TYPE = "message/rfc822"
 
-_MAIL_START = re.compile(rb"(?:\xef\xbb\xbf)?[\r\n]{0,8}(?:From [^\n:][^\n]{0,998}\n)?")  # mbox
+_MAIL_START = re.compile(rb"(?:\xef\xbb\xbf)?\s{0,998}(?:From [^\n:][^\n]{0,998}\n)?")  # mbox
 _FIELD = re.compile(rb"([!-9;-~]{1,200})[ \t]{0,8}:")
 _FIELD_END = re.compile(rb"\n(?![ \t])|\Z")
 # The rest of a header that was folded without indentation.

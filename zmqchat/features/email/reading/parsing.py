@@ -10,7 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from zmqchat.features.email.reading import headers, limits
-from zmqchat.features.email.reading.automatic import REPLY_SUBJECT, classify_automatic
+from zmqchat.features.email.reading.automatic import REPLY_SUBJECT, classify_automatic, is_form
 from zmqchat.features.email.reading.cleaning import Cleaner
 from zmqchat.features.email.reading.contents import list_files, read_body
 from zmqchat.features.email.reading.mail import Mail, MailKind, MailProblem
@@ -22,9 +22,10 @@ from zmqchat.features.email.reading.mime import (
     split_mail,
     write_mail,
 )
-from zmqchat.features.email.reading.reports import read_report
-from zmqchat.features.email.text.folding import fold
-from zmqchat.features.email.text.forwards import is_forward_subject
+from zmqchat.features.email.reading.relays import read_author
+from zmqchat.features.email.reading.reports import is_team_mail, read_report
+from zmqchat.features.email.text.folding import Folded, fold
+from zmqchat.features.email.text.forwards import is_forward_subject, quotes_third_party
 from zmqchat.protocol.names import one_line
 
 _DELIVERY_HEADERS = ("delivered-to", "x-original-to", "envelope-to", "x-envelope-to")
@@ -41,7 +42,7 @@ def parse_mail(raw: bytes, *, mask_cards: bool = False, hosts: Sequence[str] = (
     try:
         if len(raw) > limits.MAX_MAIL_BYTES:
             return describe_unread(raw, MailProblem.TOO_LARGE, mask_cards=mask_cards)
-        root = split_mail(raw)
+        root = split_mail(raw if b"\n" in raw else raw.replace(b"\r", b"\n"))
     except MailError as error:
         return describe_unread(raw, error.problem, mask_cards=mask_cards)
     if not is_mail(root):
@@ -54,14 +55,19 @@ def parse_mail(raw: bytes, *, mask_cards: bool = False, hosts: Sequence[str] = (
     mail = _read_headers(root, identity)
     # A link can continue in the next part.
     body = cleaner.clean_text(read_body(root, cleaner.texts)[: limits.MAX_BODY_CHARS + 10])
-    folded = fold(body, forward=is_forward_subject(mail.subject))
-    kind = classify_automatic(root, mail.subject, body) or (
+    automatic = classify_automatic(root, mail.subject, body)
+    from_form = not automatic and is_form(root, mail.subject, body)
+    # The fields of a form can look like the header of a quoted mail.
+    folded = Folded(body) if from_form else fold(body, forward=_is_forward(root, mail, body))
+    kind = automatic or (
         MailKind.FORWARD if folded.forward else _classify_personal(mail, folded.folded)
     )
     return replace(
         mail,
         kind=kind,
         report=read_report(root, kind, body) if kind in _REPORTS else None,
+        is_team_mail=is_team_mail(root, kind, body.encode()),
+        is_form=from_form,
         body=body,
         text=folded.text,
         folded=folded.folded,
@@ -84,17 +90,25 @@ def describe_unread(raw: bytes, problem: MailProblem, *, mask_cards: bool = Fals
     cleaner.clean_headers(head)
     mail = _read_headers(head, identity)
     kind = classify_automatic(head, mail.subject, "") or _classify_personal(mail, "")
-    report = read_report(head, kind, "") if kind in _REPORTS else None
-    return replace(mail, problem=problem, kind=kind, report=report, had_token=cleaner.had_token)
+    return replace(
+        mail,
+        problem=problem,
+        kind=kind,
+        report=read_report(head, kind, "") if kind in _REPORTS else None,
+        is_team_mail=is_team_mail(head, kind, raw),
+        is_form=not kind.is_automatic and is_form(head, mail.subject, ""),
+        had_token=cleaner.had_token,
+    )
 
 
 def _read_headers(root: Part, identity: str) -> Mail:
-    senders = headers.read_addresses(",".join(root.get_all("from")))
+    author = read_author(root)
+    senders = headers.read_addresses(author)
     delivered = (
         root.decode(value) for key, value in root.headers if key.lower() in _DELIVERY_HEADERS
     )
-    # With several senders, the server may have checked another one than the first.
-    checked = senders[0].address if len(senders) == 1 else ""
+    # With several senders, or behind a group, the server may have checked another address.
+    checked = senders[0].address if len(senders) == 1 and author == root.get("from") else ""
     thread_index = "".join(root.get("thread-index").split())
     results = root.get("authentication-results")
     return Mail(
@@ -116,6 +130,16 @@ def _read_headers(root: Part, identity: str) -> Mail:
 
 def _read_subject(root: Part) -> str:
     return one_line(headers.decode_words(root.get("subject")))
+
+
+def _is_forward(root: Part, mail: Mail, body: str) -> bool:
+    return is_forward_subject(mail.subject) or quotes_third_party(
+        body,
+        mail.sender.address if mail.sender else "",
+        [*(one.address for one in mail.to + mail.cc), *mail.delivered_to],
+        is_reply=bool(REPLY_SUBJECT.match(mail.subject)),
+        is_delivered=root.has("received"),
+    )
 
 
 def _classify_personal(mail: Mail, folded: str) -> MailKind:

@@ -27,6 +27,7 @@ _RETURNED_MAIL = re.compile(
     r"^[> ]{0,4}(?:received|return-path|message-id|dkim-signature|mime-version):",
     re.MULTILINE | re.IGNORECASE,
 )
+_TEAM_HEADER = re.compile(rb"\bx-zmqchat-mail:\s{0,8}team\b", re.IGNORECASE)
 _STATUS = re.compile(r"(?<![\d.])[45]\.\d{1,3}\.\d{1,3}(?!\.?\d)", re.ASCII)
 _LISTED_ADDRESS = re.compile(r"^[ \t>*-]{0,12}[<\"]?([\w.+=-]{1,64}@[\w.-]{1,200}\w)", re.MULTILINE)
 
@@ -38,6 +39,15 @@ def read_notice(body: str) -> str:
 
 def read_actions(mail: Part) -> set[str]:
     return {_read_action(fields) for fields in _read_status_fields(mail) if "action" in fields}
+
+
+def is_team_mail(mail: Part, kind: MailKind, text: bytes) -> bool:
+    """Whether we sent this mail to the team, or it is automatic and returns such a mail."""
+    parts = list(mail.walk()) if kind.is_automatic else [mail]
+    if any(read_keyword(part.get("x-zmqchat-mail")) == "team" for part in parts):
+        return True
+    copies = (text, *(part.content for part in parts))
+    return kind.is_automatic and any(map(_TEAM_HEADER.search, copies))
 
 
 def read_report(mail: Part, kind: MailKind, body: str) -> MailReport:

@@ -80,6 +80,7 @@ _BINARY_TOKENS = (
     re.compile(rb"#link=[\w-]{32}"),
     re.compile(re.escape(f"{_HEADER}.{_CLAIMS_START}".encode("utf-16-le")) + rb"[\w.\0-]+"),
 )
+_TNEF_SIGNATURE = b"\x78\x9f\x3e\x22"
 
 _Span = tuple[int, int]
 
@@ -104,6 +105,9 @@ _ENCODED_START = _in_base64(
     "invited#link=",
     "%23link%3D",
 )
+# The last claims and the signature, for a link whose first line a scanner has rewritten.
+_LAST_CLAIMS = _in_base64(',"pv":').pattern
+_TOKEN_END = re.compile(rf"(?:{_LAST_CLAIMS})[\w-]{{0,200}}+\.[\w-]{{43}}", re.ASCII)
 
 
 class _View:
@@ -170,8 +174,19 @@ def overwrite_tokens(data: bytes) -> bytes:
     return data
 
 
+def destroy_compressed_text(data: bytes) -> bytes:
+    """Make the compressed copy of the text in Outlook's winmail.dat unreadable. Its files stay."""
+    mark = data.find(b"LZFu", 8) if data.startswith(_TNEF_SIGNATURE) else -1
+    if mark < 0:
+        return data
+    start = mark + 8
+    end = max(start, mark - 4 + int.from_bytes(data[mark - 8 : mark - 4], "little"))
+    return data[:start] + bytes(sorted(data[start:end])) + data[end:]  # retains the checksum
+
+
 def _find_links(text: str, hosts: Sequence[str]) -> Iterator[_Span]:
     complete: dict[int, int] = {}  # by their start; a later view may undo what was no escape
+    rests: dict[int, int] = {}
     foreign: set[int] = set()
     starts: set[_Span] = set()
     for view in _make_views(text):
@@ -181,6 +196,8 @@ def _find_links(text: str, hosts: Sequence[str]) -> Iterator[_Span]:
                 complete.setdefault(start, end)
             elif claims:
                 foreign.add(start)
+        for rest in _TOKEN_END.finditer(view.text):
+            rests.setdefault(*view.locate(*rest.span()))
         for link in _ONE_TIME_LINK.finditer(view.text):
             complete.setdefault(*view.locate(*link.span()))
         for pattern in (_LINK_START, _TOKEN_START, _ENCODED_START):
@@ -188,14 +205,19 @@ def _find_links(text: str, hosts: Sequence[str]) -> Iterator[_Span]:
         for link in _OPAQUE_LINK.finditer(view.text):
             start, end = view.locate(*link.span())
             if not _is_foreign(text[start : _skip(_URL_REST, text, end)], hosts):
-                starts.add((start, end))
+                yield start, end
     yield from complete.items()
+    yield from rests.items()
+    yield from _extend(text, {span for span in starts if span[0] not in foreign}, complete)
 
+
+def _extend(text: str, starts: set[_Span], complete: dict[int, int]) -> Iterator[_Span]:
+    """Extend the starts of links to their probable ends."""
     ends = sorted(complete.values())
     token_starts = sorted(complete)
     reach = 0
     for start, end in sorted(starts):
-        if start in foreign or end <= reach:
+        if end <= reach:
             continue
         reach = _skip(_URL_REST, text, end)
         index = bisect.bisect_right(ends, start)

@@ -15,14 +15,14 @@ import os
 import signal
 import subprocess  # starts only this package's worker  # nosec B404
 import sys
-from collections.abc import Sequence
+from collections.abc import AsyncIterator, Sequence
 from typing import IO, cast
 
 import msgspec
 from msgspec.structs import replace
 
 from zmqchat.features.email.reading import limits
-from zmqchat.features.email.reading.mail import Mail, MailProblem
+from zmqchat.features.email.reading.mail import Mail, MailKind, MailProblem
 
 log = logging.getLogger(__name__)
 
@@ -41,6 +41,7 @@ class ParseRequest(msgspec.Struct, frozen=True):
     cpu_s: float
     memory_bytes: int
     problem: MailProblem | None = None  # if set, only the headers are read
+    sent_texts: Sequence[str] = ()  # if set, the bytes are a text that is only folded
 
 
 class MailParser:
@@ -68,11 +69,35 @@ class MailParser:
         if max(size, len(raw)) > limits.MAX_MAIL_BYTES:
             request = replace(request, problem=MailProblem.TOO_LARGE)
             raw = raw[: limits.MAX_HEADER_BYTES]
+        async with self._in_use():
+            return await self._parse(request, raw)
+
+    async def fold_again(self, mail: Mail, sent_texts: Sequence[str]) -> Mail:
+        """Fold a reply with the texts that we sent, the newest first. On failure, return it."""
+        is_reply = mail.kind in (MailKind.MESSAGE, MailKind.REPLY) and not mail.is_form
+        if not (is_reply and mail.body and sent_texts):
+            return mail
+        request = ParseRequest(
+            False, (), limits.MAX_PARSE_S, limits.MAX_WORKER_BYTES, sent_texts=list(sent_texts)
+        )
+        result: Mail | MailProblem | OSError
+        try:
+            async with self._in_use():
+                result = await self._ask(request, mail.body.encode())
+        except OSError as error:
+            result = error
+        if isinstance(result, Mail):
+            return replace(mail, text=result.text, folded=result.folded)
+        log.warning("cannot search an e-mail for quoted answers, they may stay visible: %s", result)
+        return mail
+
+    @contextlib.asynccontextmanager
+    async def _in_use(self) -> AsyncIterator[None]:
         async with self._lock:
             if self._idle_task is not None:
                 self._idle_task.cancel()
             try:
-                return await self._parse(request, raw)
+                yield
             finally:
                 self._idle_task = asyncio.create_task(self._stop_when_idle())
 

@@ -19,7 +19,9 @@ from zmqchat.features.email.text.sent_texts import SentTexts, letters_of
 
 _MAX_SIGNATURE_LINES = 10
 _NO_SIGNATURE = re.compile(r"[?\uff1f\u061f](?:\s|\Z)|\Ap\.? ?s\b", re.IGNORECASE)
+_SENTENCE = re.compile(r"(?: [^\W\d_A-Z][\w']*+,?){3}|[\u3002\uff01]")
 _WRAP_COLUMN = 72
+_NESTED = re.compile(r"> ?>")
 _COPIED_SHARE = 0.8  # of a sent text that makes a quote; less may be repeated on purpose
 _COLONS = (":", "\uff1a")
 
@@ -87,6 +89,8 @@ def _assign_roles(lines: list[Line], sent: SentTexts) -> list[_Role] | None:
             has_new |= not line.is_quoted
     if _Role.INTRODUCTION not in roles:
         _mark_sent(lines, roles, sent)
+    elif sent.lengths and _Role.QUOTE in roles:
+        _show_answered_quote(lines, roles, sent)
     return roles
 
 
@@ -95,6 +99,9 @@ def _is_wrapped_quote(lines: list[Line], index: int) -> bool:
     if index + 1 == len(lines):
         return False
     before, line, after = lines[index - 1 : index + 2]
+    if _NESTED.match(before.source) and _NESTED.match(after.source):  # no answer is expected here
+        is_full = len(before.source) + len(line.source.split()[0]) >= _WRAP_COLUMN
+        return is_full and not before.text.endswith(("?", ".", "!", *_COLONS))
     return (
         before.is_quoted
         and after.is_quoted
@@ -117,6 +124,15 @@ def _history_roles(
         if is_announced or _has_insertions(lines[found.end : second], sent):
             end = second
     return [_Role.NEW] * (end - found.start) + [_Role.FOLDED] * (len(lines) - end)
+
+
+def _show_answered_quote(lines: list[Line], roles: list[_Role], sent: SentTexts) -> None:
+    """Show the first quoted message if answers were typed into it, and got its quote marks."""
+    start = end = roles.index(_Role.QUOTE)
+    while end < len(lines) and roles[end] is _Role.QUOTE and not find_introduction(lines, end):
+        end += 1
+    if _has_insertions(lines[start:end], sent):
+        roles[start:end] = [_Role.NEW] * (end - start)
 
 
 def _has_insertions(lines: list[Line], sent: SentTexts) -> bool:
@@ -162,12 +178,22 @@ def _mark_signatures(lines: list[Line], roles: list[_Role]) -> None:
                 line = lines[index]
                 if line.is_code or _NO_SIGNATURE.search(line.text):
                     break
+                if _is_afterthought(lines, index):
+                    break
                 # Without its space, the delimiter may be a rule that the sender typed.
                 is_first = is_after_quote and index == run[0]
                 if line.source == "-- " or (is_first and line.text == "--"):
                     roles[index : run[-1] + 1] = [_Role.FOLDED] * (run[-1] + 1 - index)
                     break
         is_after_quote = not is_new
+
+
+def _is_afterthought(lines: list[Line], index: int) -> bool:
+    """Whether a sentence starts a further paragraph, as if it was typed below the signature."""
+    text = lines[index].text
+    starts_paragraph = index > 1 and not lines[index - 1].text and lines[index - 2].text != "--"
+    is_sentence = _SENTENCE.search(text) and not vocabulary.DEVICE_LINE.fullmatch(text)
+    return bool(starts_paragraph and is_sentence)
 
 
 def _choose_shown(lines: list[Line], roles: list[_Role]) -> list[bool]:

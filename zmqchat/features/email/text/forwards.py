@@ -1,10 +1,56 @@
-"""Recognises a forward by its subject. Outlook, QQ and Foxmail mark it nowhere else."""
+"""Recognises the forwards of Outlook, QQ and Foxmail, whose text looks like that of a reply."""
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterable
+
+from zmqchat.features.email.text.introductions import find_introduction
+from zmqchat.features.email.text.lines import read_lines
 from zmqchat.features.email.text.vocabulary import FORWARD_PREFIX
+
+_ADDRESS = re.compile(r"([\w.-]{1,64}+)(?:\+[\w.+=-]{0,64})?(@[\w.-]{1,200}\w)", re.ASCII)
+_REPLY_TO = re.compile(r"^\W*reply-to:.*", re.IGNORECASE | re.MULTILINE)
 
 
 def is_forward_subject(subject: str) -> bool:
     """Whether the first prefix marks a forward; ``Re: Fwd:`` is a reply."""
     return FORWARD_PREFIX.match(subject) is not None
+
+
+def split_at_introduction(text: str) -> tuple[str, str]:
+    """Return the text above the first earlier message, and the lines that introduce that."""
+    lines = read_lines(text)
+    texts = [f"> {line.text}" if line.is_quoted else line.text for line in lines]
+    for index in range(len(lines)):
+        if found := find_introduction(lines, index):
+            return "\n".join(texts[:index]), "\n".join(texts[index : found.end])
+    return text, ""
+
+
+def quotes_third_party(
+    text: str, sender: str, recipients: Iterable[str], *, is_reply: bool, is_delivered: bool
+) -> bool:
+    """Whether the first earlier message is new to the recipients: it names only other people.
+
+    ``is_reply`` says that the subject marks a reply. ``is_delivered`` says that the mail came
+    through a mail server, so that its headers are known to belong to the text.
+    """
+    introduction = split_at_introduction(text)[1]
+    named, own = _find_addresses(introduction), _find_addresses(sender)
+    known = _find_addresses(" ".join(recipients))
+    if not known or not named - own or named & known:
+        return False
+    if is_reply:  # the shop may have written from another of its addresses
+        return bool(named & own) and not _domains(named - own) & _domains(known)
+    is_group = len(_find_addresses(_REPLY_TO.sub("", introduction))) > 2
+    return is_delivered or bool(named & own) or is_group
+
+
+def _find_addresses(text: str) -> set[str]:
+    """Return the addresses without their ``+tag``."""
+    return {name + domain for name, domain in _ADDRESS.findall(text.lower())}
+
+
+def _domains(addresses: set[str]) -> set[str]:
+    return {address.partition("@")[2] for address in addresses}

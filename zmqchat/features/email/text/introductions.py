@@ -17,14 +17,18 @@ _BRACKETED_ADDRESS = re.compile(r"[<(\[] ?[^\s<(\[@]{1,80}@[\w-]")
 _TIME = re.compile(r"(?<!\d)\d\d?(?:[:h\uff1a]\d\d|\.\d\d(?![./]\d))(?!\d)")
 _DATE = re.compile(r"(?<!\d)(?:(?:19|20|25)\d\d|\d\d?[./-]\d\d?[./-]\d\d)(?!\d)")
 _EARLY_DIGIT = re.compile(r"(?:[^\s\d]+ ){0,4}[^\s\d]{0,3}\d")
-_LABEL = re.compile(r"\*?([^\W\d][^:\uff1a|*@<\d]{0,24}?)\*? ?[:\uff1a]\*? ?(.*)")
+_LABEL = re.compile(
+    r"(?:\*\* ?|\*)?([^\W\d][^:\uff1a|*@<\d]{0,24}?)\*{0,2} ?[:\uff1a]\*{0,2} ?(.*)"
+)
+_JOINED_LABEL = re.compile(r"([^\W\d][^\W\dA-Z]{0,14}+) ?[:\uff1a]")
 _TABLE_ROW = re.compile(r"\| ?([^|]{1,24}?) ?\|(.*)")  # as NetEase writes a header
 _SPACED_LABEL = re.compile(r"(发件人|收件人|发送日期|日期|抄送人|主题) (.*)")  # the same, from HTML
 _RULE = re.compile(r"[-_=*\u2014\u2500 ]{3,}")
 _TITLE = re.compile(r"\*?[-_=\u2014]{2,}+ ?([^-_=\u2014].*?) ?[-_=\u2014]{2,}+\*?(.*)")
+_STAMP = re.compile(r"\d{1,4}[./-]\d\d?[./-]\d{2,4} \d\d?:\d\d(?::\d\d)?(?: [AP]M)?$")
 _COLONS = (":", "\uff1a")
 _SENTENCE_ENDS = (".", "!", "?", "\u3002", "\uff01", "\uff1f")
-_MAX_HEADER_LINES = 14
+_MAX_HEADER_LINES = 20
 _MAX_ATTRIBUTION_LINES = 4
 
 
@@ -52,7 +56,7 @@ def find_introduction(lines: list[Line], index: int) -> Introduction | None:
         return None
     if _starts_forward(lines, index):
         return Introduction(Kind.FORWARD, index, index + 1)
-    end = _titled_header_end(lines, index)
+    end = _titled_header_end(lines, index) or _stamped_header_end(lines, index)
     is_header = end is not None
     if end is None:
         end = _attribution_end(lines, index)
@@ -71,6 +75,10 @@ def _starts_forward(lines: list[Line], index: int) -> bool:
     text = lines[index].text
     if title := _TITLE.match(text):
         return bool(vocabulary.FORWARDED.search(title[1]))
+    if text.startswith("-----"):  # a title that is wrapped
+        return bool(vocabulary.FORWARDED.match(text.lstrip("- ")))
+    if _announces_header(lines, index):
+        return True
     if len(text) > 60 or not vocabulary.FORWARDED.search(text):
         return False
     if text.endswith(_SENTENCE_ENDS) or (after := next_text(lines, index + 1)) is None:
@@ -79,6 +87,38 @@ def _starts_forward(lines: list[Line], index: int) -> bool:
     if text.endswith(_COLONS):
         return _read_label(lines[after].text) is not None
     return text.lower() == "forwarded message"
+
+
+def _announces_header(lines: list[Line], index: int) -> bool:
+    """Match "This is what I got:" above a copied header, in any language."""
+    text = lines[index].text
+    if not text.endswith(_COLONS) or " " not in text or "@" in text or _TIME.search(text):
+        return False
+    others = (vocabulary.WROTE, vocabulary.ORIGINAL_MESSAGE, vocabulary.ANSWERS_INSIDE)
+    if any(pattern.search(text) for pattern in others):
+        return False
+    after = next_text(lines, index + 1)
+    return after is not None and _header_end(lines, after) is not None
+
+
+def _stamped_header_end(lines: list[Line], start: int) -> int | None:
+    """Match the header of Notes, in which the sender and the time have no labels."""
+    text = lines[start].text
+    if ("@" in text or text[0].isdigit()) and _STAMP.search(text):
+        stamp = start
+    elif start + 1 < len(lines) and _STAMP.match(lines[start + 1].text):
+        stamp = start + 1
+        if len(text.split()) > 5 or text.endswith(_SENTENCE_ENDS):
+            return None
+    else:
+        return None
+    after = next_text(lines, stamp + 1)
+    if after is None:
+        return None
+    fields, end = _read_fields(lines, after)
+    has_subject = any(vocabulary.SUBJECT.fullmatch(label) for label, _ in fields)
+    is_header = len(fields) > 2 and has_subject and vocabulary.TO.fullmatch(fields[0][0])
+    return end if is_header else None
 
 
 def _titled_header_end(lines: list[Line], index: int) -> int | None:
@@ -99,18 +139,29 @@ def _read_label(text: str) -> tuple[str, str] | None:
     return (match[1].strip(), match[2]) if match and not match[2].startswith("//") else None
 
 
+def _read_fields(lines: list[Line], start: int) -> tuple[list[tuple[str, str]], int]:
+    """Return the labels and values of adjacent lines, and where they end."""
+    fields, end, skipped = [], start, 0
+    for index in range(start, min(start + _MAX_HEADER_LINES, len(lines))):
+        line = lines[index]
+        if skipped > 2 or line.is_quoted != lines[start].is_quoted:
+            break
+        if field := _read_label(line.text):
+            fields.append(field)
+            end, skipped = index + 1, 0
+        elif "@" not in line.text and ";" not in line.text:  # a list of recipients is wrapped
+            skipped += 1
+    return fields, end
+
+
 def _header_end(lines: list[Line], start: int) -> int | None:
     """Match lines such as ``From:``, ``Sent:`` and ``To:``, but not the fields of a form."""
     first = _read_label(lines[start].text)
     if first is None or not _may_start_header(*first):
         return None
-    fields, end = [first], start + 1
-    for index in range(start + 1, min(start + _MAX_HEADER_LINES, len(lines))):
-        if index - end > 2 or lines[index].is_quoted != lines[start].is_quoted:
-            break
-        if field := _read_label(lines[index].text):
-            fields.append(field)
-            end = index + 1
+    if _is_joined_header(lines[start].text):
+        return start + 1
+    fields, end = _read_fields(lines, start)
     senders = [n for n, (label, _) in enumerate(fields) if vocabulary.FROM.fullmatch(label)]
     has_to = any(vocabulary.TO.fullmatch(label) for label, _ in fields)
     has_subject = any(vocabulary.SUBJECT.fullmatch(label) for label, _ in fields)
@@ -126,6 +177,14 @@ def _header_end(lines: list[Line], start: int) -> int | None:
     if has_to and has_subject:
         return end if has_date or has_address else None
     return end if (has_to or has_subject) and has_address and has_time else None
+
+
+def _is_joined_header(text: str) -> bool:
+    """Match a header whose line breaks were lost in the conversion from HTML."""
+    labels = _JOINED_LABEL.findall(text)
+    needed = (vocabulary.FROM, vocabulary.TO, vocabulary.SUBJECT)
+    has_labels = all(any(map(label.fullmatch, labels)) for label in needed)
+    return has_labels and all(pattern.search(text) for pattern in (_ADDRESS, _DATE, _TIME))
 
 
 def _may_start_header(label: str, value: str) -> bool:
@@ -150,7 +209,10 @@ def _attribution_end(lines: list[Line], start: int) -> int | None:
     """Match "On 3 May 2025, Anna wrote:" in any language, also if it is wrapped."""
     first = lines[start]
     if title := _TITLE.fullmatch(first.text):
-        return start + 1 if not title[2] and _is_certain(f"{title[1]}:") else None
+        is_certain = _is_certain(f"{title[1]}:") or _ends_with_verb(title[1])
+        return start + 1 if is_certain and not title[2] else None
+    if _lacks_only_colon(lines, start):
+        return start + 1
     may_wrap = _may_wrap(first.text)
     text = ""
     for index in range(start, min(start + _MAX_ATTRIBUTION_LINES, len(lines))):
@@ -174,6 +236,16 @@ def _attribution_end(lines: list[Line], start: int) -> int | None:
         if not (may_wrap or is_unfinished) or text.endswith((*_COLONS, "!", "?")):
             break
     return None
+
+
+def _lacks_only_colon(lines: list[Line], index: int) -> bool:
+    """Match an attribution without a colon, if the sender's field follows it, as in GMX's app."""
+    text = lines[index].text
+    if text.endswith(_SENTENCE_ENDS) or not (vocabulary.ON.match(text) and _is_certain(f"{text}:")):
+        return False
+    after = next_text(lines, index + 1)
+    field = None if after is None else _read_label(lines[after].text)
+    return bool(field and vocabulary.FROM.fullmatch(field[0]))
 
 
 def _may_wrap(text: str) -> bool:
@@ -210,7 +282,11 @@ def _is_certain(text: str) -> bool:
         return False
     if has_address and ends_with_address:
         return bool((has_date and has_time) or (has_verb and (has_date or has_time)))
-    return bool(has_verb and has_date and has_time and _EARLY_DIGIT.match(text))
+    first, _, rest = text.rstrip(":\uff1a ").partition(" ")
+    if _ADDRESS.search(first) and vocabulary.WROTE.fullmatch(rest):
+        return True
+    is_formula = _EARLY_DIGIT.match(text) or ("@" in text and len(text.split()) <= 16)
+    return bool(has_verb and has_date and has_time and is_formula)
 
 
 def _is_likely(text: str) -> bool:

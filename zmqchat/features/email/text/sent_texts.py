@@ -10,7 +10,9 @@ from zmqchat.features.email.text.lines import Line
 
 MAX_CHARS = 100_000  # that are compared, of the reply and of all sent texts together
 _WINDOW = 16  # letters in a row that must match
-_IGNORED = re.compile(r"(?:https?://|mailto:)\S+|<[^<>\s]+>|&(?:nbsp|lt|gt|amp);|[\W_]")
+_IGNORED = re.compile(
+    r"\[link removed\]|(?:https?://|mailto:)\S+|<[^<>\s]+>|&(?:nbsp|lt|gt|amp);|[\W_]"
+)
 
 
 def letters_of(text: str) -> str:

@@ -13,7 +13,8 @@ def _any_of(words: str, before: str = "", after: str = "") -> re.Pattern[str]:
 
 # The labels of a copied header.
 FROM = _any_of(
-    """from von de da van fra från frá od от від від_кого от_кого lähettäjä saatja feladó kimden
+    """author
+    from von de da van fra från frá od от від від_кого от_кого lähettäjä saatja feladó kimden
     gönderen de_la expeditor expéditeur mittente remitente nadawca odesílatel šalje nuo no από dari
     daripada từ จาก من از מאת प्रेषक 发件人 寄件者 寄件人 發件人 差出人 送信元 送信者 보낸_?사람"""
 )
@@ -33,9 +34,10 @@ WROTE = _any_of(
     r"""wrote writes schrieb a_écrit escribió escreveu ha_scritto ha_escrit va_escriure schreef
     geschreven skrev skrifaði kirjoitti kirjutas napisał\S* pisze napsal\S* napísal\S* napisao
     napisal\S* írta yazdı a_scris rašė rakstīja написа\S* пишет пише έγραψε menulis đã_viết
-    เขียนว่า كتب نوشت כתב\S* מאת ने_लिखा 写道 寫道 のメール のメッセージ 書きました 작성""",
+    เขียนว่า كتب نوشت כתב\S* מאת ने_लिखा 写道 寫道 のメール のメッセージ 書きました 작성
+    napisana_przez napisala zapisal\S* ha_escrito escribiu sumulat aliandika লিখেছেন""",
     before=r"(?<!\bI )(?<!\bwe )(?<!\bich )(?<![a-z])",
-    after=r"(?![a-z])",
+    after=r"(?![a-z]| to )",
 )
 # The first word of such a line.
 ON = _any_of("on am le el em il op den dne dňa dnia w_dniu pada vào în στις на 在 於", after=r"\b")
@@ -48,6 +50,8 @@ ORIGINAL_MESSAGE = _any_of(
     ursprungligt_meddelande alkuperäinen_viesti oryginalna_wiadomość wiadomość_oryginalna
     původní_(?:zpráva|e-mail) pôvodná_správa eredeti_üzenet mesaj_original orijinal_mesaj
     özgün_ileti исходное_сообщение вихідне_повідомлення αρχικό_μήνυμα pesan_asli
+    reply_separator původní_email izvorna_poruka izvirno_sporočilo оригинално_писмо tin_nhắn_gốc
+    ursprunglig_e-post oorspronkelijke_e-mail e-mail_d.origine الرسالة_الأصلية הודעה_מקורית
     原始邮件 原始郵件 回复的原邮件 原邮件 元のメッセージ 원본_메(?:시지|일)"""
 )
 # Parts of the line above a forward.
@@ -56,12 +60,12 @@ FORWARDED = _any_of(
     videresend vidarebefordr välitet edelleenlähet edastatud przekazan přeposl přesměr preposl
     proslijeđ posredovan továbbít iletilen yönlendirilen redirecţion redirecțion persiųst pārsūt
     пересыла переслан переадресов перенаправ препрате προωθ diteruskan chuyển_tiếp ส่งต่อ
-    توجيه הועבר 转发 轉寄 轉發 転送 전달"""
+    توجيه הועבר 转发 轉寄 轉發 転送 전달 transmis iletilmiş"""
 )
 # Prefixes of a subject. "VS" is missing: it marks a forward in Danish, and a reply in Finnish.
 FORWARD_PREFIX = _any_of(
     """fwd? wg tr rv enc i doorst vb vl pd továbbítás ilt İlt πρθ пересл trs 转发 轉寄 轉發 転送
-    전달""",
+    전달 videresend redir[.]""",
     before=r"\s*+(?:\[[^\]]{1,40}\]\s*+)?\[?",
     after=r"\s*+[:\uff1a]",
 )
@@ -79,7 +83,10 @@ ANSWERS_INSIDE = _any_of(
 DEVICE_LINE = _any_of(
     """sent_from_my_{0} get_outlook_for_{0} von_meinem_{0}_gesendet envoyé_(?:de|depuis)_mon_{0}
     enviado_(?:desde_mi|do_meu)_{0} inviato_da_{0} verstuurd_vanaf_mijn_{0} sendt_fra_min_{0}
-    skickat_från_min_{0} отправлено_с_{0} 发自我的{0} 從我的{0}傳送 {0}から送信""".format(
+    skickat_från_min_{0} отправлено_с_{0} 发自我的{0} 從我的{0}傳送 {0}から送信
+    sent_from_(?:outlook|yahoo_mail)_(?:for|on)_{0} gesendet_von_outlook_für_{0} enviado_do_{0}
+    envoyé_à_partir_de_(?:mon|outlook_pour)_{0} verzonden_vanuit_outlook_voor_{0} lähetetty_{0}sta
+    wysłane_z_{0}.a odesláno_z_iphonu 나의_{0}에서_보냄""".format(
         "(?:iphone|ipad|ios|android|galaxy|blackberry)"
     ),
     after=r"(?: ?[<(]https?://\S+)?",

@@ -1,0 +1,112 @@
+"""Recognizes a person's mail that a program passed on: a contact form, group or inbox rule."""
+
+from __future__ import annotations
+
+import re
+
+from zmqchat.features.email.reading.headers import read_addresses
+from zmqchat.features.email.reading.mime import Part
+
+_NO_REPLY = re.compile(
+    r"(?:^|[._+-])(?:(?:no|do[-_.]?not|dont)[-_.]?reply|ne[-_.]?pas[-_.]?repondre"
+    r"|n(?:o|ao)[-_.]?respond(?:er|a)|nicht[-_.]?antworten)[\w.+-]{0,64}@"
+)
+_WEBSITE = re.compile(
+    r"(?:wordpress|www(?:-data)?|apache|web(?:site|master)?|mailer"
+    r"|(?:web|[ck]onta[ck]t)?[-_.]?form(?:s|ular|ulaire|ulario)?)@"
+)
+_FORM_SERVICE = re.compile(
+    r"[@.](?:formspree\.io|formsubmit\.co|getform\.io|squarespace\.info|tally\.so|(?:jotform"
+    r"|netlify|typeform|usebasin|web3forms|webflow|wix|wix-?forms|wufoo)\.com)$"
+)
+_FORM_WORDS = re.compile(
+    r"\b(?:contact|web|[ei]nquiry)[ -]?form|\bform (?:submission|entry|response)|kontaktform"
+    r"|new (?:submission|entry|[ei]nquiry|customer message)|contact request|kontaktanfrage"
+    r"|formul(?:aire|[aá]rio) de conta|modulo (?:di )?contatt|formularz\w* kontakt"
+    r"|форм\w обратной связи|联系表单|在线留言|問い?合わ?せフォーム",
+    re.IGNORECASE,
+)
+_MESSAGE_FIELD = re.compile(
+    r"^\W{0,3}(?:your |ihre |votre )?(?:message|nachricht|mensaje|mensagem|messaggio|bericht"
+    r"|сообщение|留言)(?: body)?\W{0,3}?(?:[:：]|$)",
+    re.IGNORECASE | re.MULTILINE,
+)
+# Shops and blogs name the buyer or the author in Reply-To of these.
+_NOTIFICATION_SUBJECT = re.compile(
+    r"(?:new (?:customer )?order|neue (?:kunden)?bestellung|nouvelle commande|nuevo pedido)"
+    r"\W+n?°?\d"
+    r"|order \S+ (?:placed|has (?:failed|been cancell?ed))|\] (?:comment|please moderate):"
+    r"|new user registration",
+    re.IGNORECASE,
+)
+_MAX_FORM_CHARS = 10_000
+
+
+def is_no_reply(address: str) -> bool:
+    return bool(_NO_REPLY.search(address))
+
+
+def read_address(value: str) -> str:
+    """Return the address in a header, or "" unless it has exactly one."""
+    found = read_addresses(value)
+    return found[0].address if len(found) == 1 else ""
+
+
+def names_person(mail: Part) -> bool:
+    """Whether Reply-To is one address, outside the sender's domain, that accepts replies."""
+    person, sender = read_address(mail.get("reply-to")), read_address(read_author(mail))
+    return bool(person) and not is_no_reply(person) and not _share_domain(person, sender)
+
+
+def looks_like_form(mail: Part, subject: str, body: str, *, is_marked: bool) -> bool:
+    """Whether a website sent this for the person in Reply-To.
+
+    File shares and invitations have the same addresses. The words of a form are therefore needed,
+    unless the shop's own website sent the mail without marking it as automatic.
+    """
+    sender = read_address(read_author(mail))
+    is_service = bool(_FORM_SERVICE.search(sender))
+    if not (is_service or is_no_reply(sender) or _WEBSITE.match(sender)) or not names_person(mail):
+        return False
+    if mail.has("in-reply-to") or _NOTIFICATION_SUBJECT.search(subject):
+        return False
+    text = body[:_MAX_FORM_CHARS]
+    has_words, has_field = _FORM_WORDS.search(text), _MESSAGE_FIELD.search(text)
+    if _FORM_WORDS.search(subject):
+        return True
+    is_own_site = any(_share_domain(sender, one.address) for one in read_addresses(mail.get("to")))
+    if is_own_site or is_service or not is_no_reply(sender):
+        return bool(has_words or has_field) or (is_own_site and not is_marked)
+    return bool(has_words and has_field)
+
+
+def find_own_group(mail: Part) -> str:
+    """Return the address of the Google group that passed the mail on within its own domain."""
+    if not mail.has("x-google-group-id"):
+        return ""
+    posting = re.search(r"<mailto:([^<>?]{1,254})", mail.get("list-post"))
+    group = read_address(posting[1] if posting else mail.get("x-beenthere"))
+    members = map(read_address, mail.get_all("delivered-to"))
+    is_own = group and any(one != group and _share_domain(one, group) for one in members)
+    return group if is_own else ""
+
+
+def is_redirected(mail: Part) -> bool:
+    """Whether an inbox rule of Exchange passed on another's mail, which it marks as generated."""
+    owners = read_addresses(",".join(mail.get_all("x-ms-exchange-inbox-rules-loop")))
+    sender = read_address(mail.get("from"))
+    return bool(owners) and mail.has("resent-from") and all(one.address != sender for one in owners)
+
+
+def read_author(mail: Part) -> str:
+    """Return From as it was sent. A group replaces it if the sender has a strict DMARC policy."""
+    author = ",".join(mail.get_all("from"))
+    if (group := find_own_group(mail)) and read_address(author) == group:
+        return mail.get("x-original-from") or mail.get("x-original-sender") or author
+    return author
+
+
+def _share_domain(first: str, second: str) -> bool:
+    """Whether the domains of two addresses are equal, or one is within the other."""
+    short, long = sorted((f".{one.rpartition('@')[2]}" for one in (first, second)), key=len)
+    return long.endswith(short)
