@@ -68,6 +68,7 @@ DECLARED = {
     Only.SIGNED_IN: ANY_KNOWN,
     Only.INVITED: (403,) * 7 + (401, 401),
     Only.MAIL_RECIPIENT: (401,) * 9,
+    Only.MAIL_FORWARDER: (401,) * 9,
 }
 # Other operations get an invalid body, so that they change nothing.
 BODIES = {"postMe": {"password": PASSWORD, "displayName": "x"}}
@@ -97,6 +98,7 @@ def test_public_operations_are_intended() -> None:
         *("/livez", "/readyz", "/api/sign-in", "/api/sign-out", "/api/me", "/api/identity"),
         *("/api/visitor-cookie", "/api/mail/stop", "/api/mail/stop-alerts", "/api/pictures/{id}"),
         "/api/mail/rating",
+        *("/api/mailboxes/{mailbox}/mail", "/api/mailboxes/{mailbox}/mime"),
         *("/api/password-reset", "/api/password-reset/check", "/api/password-reset/complete"),
         *("/api/sso/start", "/api/sso/complete", "/api/sso/logout"),
         *("/api/sign-in/second-factor", "/api/sign-in/enrol"),

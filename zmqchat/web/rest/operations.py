@@ -30,6 +30,7 @@ class Only(enum.Enum):
     SIGNED_IN = "signed-in users"
     INVITED = "agents who signed in with a link and have no password"
     MAIL_RECIPIENT = "anyone with the link from an e-mail"
+    MAIL_FORWARDER = "programs with the mailbox's token"
 
 
 class Operation(NamedTuple):

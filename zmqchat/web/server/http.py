@@ -60,7 +60,9 @@ MAX_BODY_BYTES = 64 * 1024
 # Sending and editing accept a full-size message even if all of it is \u-escaped.
 MESSAGE_PATHS = "/api/messages|/api/conversations/[^/]+/messages/"
 MAX_MESSAGE_BODY_BYTES = 3 * MAX_MESSAGE_BYTES + 8 * 1024
-UPLOADS_PATH = "/api/files/"  # bodies are streamed, with their own size limit
+UPLOADS_PATH = "/api/files/"
+# These bodies are streamed, and their handlers set the size limit.
+STREAMED_PATHS = rf"{UPLOADS_PATH}|/api/mailboxes/[^/?]+/(mail|mime)(\?|$)"
 MAX_HEADER_BYTES = 16 * 1024
 MAX_HEADER_LINES = 100  # about 30 is typical; parsing thousands takes Tornado 10 ms
 MAX_ARGUMENTS = 100  # maximum query arguments; the web UI sends at most five
@@ -263,7 +265,7 @@ class _Request(HTTPMessageDelegate):
         self._stream.end_half_open()
         if self._stream.rate_limited_count >= MAX_RATE_LIMITED_RESPONSES:
             return self._reject(ErrorCode.RATE_LIMITED, "too many requests were refused")
-        if _is_post(start_line, UPLOADS_PATH):
+        if _is_post(start_line, STREAMED_PATHS):
             self._set_timeout("upload_timeout_s", self._limiter.limits.upload_timeout_s)
         else:
             self._set_timeout("body_timeout_s", self._limiter.limits.body_timeout_s)

@@ -1,0 +1,127 @@
+"""Posting raw mail."""
+
+import asyncio
+import base64
+import contextlib
+import json
+from urllib.parse import urlencode, urlsplit
+
+import pytest
+from tornado.httpclient import AsyncHTTPClient
+
+from tests.features.email.mailboxes.shop import CARD, eventually, make_mail, open_shop
+from tests.support.accounts import data_of
+from tests.support.client import PATIENCE_S, until
+from zmqchat.errors import Refused
+from zmqchat.features.email.mailboxes import posted_mail, raw_mail_api
+from zmqchat.features.email.reading import limits
+from zmqchat.store.db import key_values
+from zmqchat.store.jobs import restore_hold
+
+FORM = "application/x-www-form-urlencoded"
+MULTIPART = 'multipart/form-data; boundary="f"'
+
+
+async def add_mailbox(shop):
+    await shop.change(address="support@shop.example", provider="forwarding")
+    created = await shop.post("/api/mailboxes/support/token")
+    return created["url"], f"Bearer {created['token']}"
+
+
+async def post(url, authorization, body, content_type="message/rfc822"):
+    headers = {"Authorization": authorization, "Content-Type": content_type}
+    return await AsyncHTTPClient().fetch(
+        url, False, method="POST", body=body, headers=headers, request_timeout=PATIENCE_S
+    )
+
+
+async def begin_post(url, authorization, length):
+    parts = urlsplit(url)
+    reader, writer = await asyncio.open_connection(parts.hostname, parts.port)
+    headers = f"Host: {parts.netloc}\r\nAuthorization: {authorization}\r\nContent-Length: {length}"
+    writer.write(f"POST {parts.path} HTTP/1.1\r\n{headers}\r\n\r\n".encode())
+    return reader, writer
+
+
+async def status_before_body(url, authorization, length=10**6):
+    reader, writer = await begin_post(url, authorization, length)
+    with contextlib.closing(writer):
+        return int((await reader.readline()).split()[1])
+
+
+async def test_each_format_gives_the_same_mail(tmp_path, monkeypatch):
+    raw = make_mail("Grüße + 100%", padding=200_000)
+    part = b'--f\r\nContent-Disposition: form-data; name="%s"\r\n\r\n%s\r\n'
+    parts = part % (b"subject", b'; name="body-mime"') + part % (b"body-mime", raw) + b"--f--"
+    async with open_shop(tmp_path) as shop:
+        url, bearer = await add_mailbox(shop)
+        assert data_of(await post(url, bearer, raw)) == {"result": "stored"}
+        basic = "Basic " + base64.b64encode(bearer.replace(" ", ":").encode()).decode()
+        for content_type, body in {
+            FORM: urlencode({"a": "b", "body-mime": raw, "c": "d"}),
+            MULTIPART: parts,
+            "application/json": json.dumps({"From": "x", "RawEmail": raw.decode()}),
+        }.items():
+            response = await post(url.removesuffix("mail") + "mime", basic, body, content_type)
+            assert data_of(response) == {"result": "duplicate"}
+        await shop.expect("Grüße + 100%")
+        monkeypatch.setattr(limits, "MAX_MAIL_BYTES", 100_000)
+        too_large = make_mail("unread", padding=200_000)
+        assert data_of(await post(url, bearer, too_large)) == {"result": "stored"}
+        assert "unread" not in await shop.texts()
+
+
+async def test_refusals_come_before_the_body(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        _, replaced = await add_mailbox(shop)
+        url, bearer = await add_mailbox(shop)
+        assert bearer[7:] not in str(await shop.store.read(key_values.with_prefix, ""))
+        for wrong in (replaced, "", "Basic ä", "Basic /w==", "Bearer ä"):
+            assert await status_before_body(url, wrong) == 401
+        await shop.post("/api/settings/mailbox/sales", changes={"address": "sales@shop.example"})
+        assert await status_before_body(url.replace("support", "sales"), bearer) == 401
+        assert await status_before_body(url, bearer, posted_mail.MAX_POSTED_BYTES + 1) == 413
+        await shop.store.write(restore_hold.begin)
+        assert await status_before_body(url, bearer) == 503
+        await shop.store.write(restore_hold.confirm, "root")
+        await shop.change(enabled=False)
+        assert await status_before_body(url, bearer) == 503
+        await shop.post(f"{CARD}/delete")
+        await shop.change(address="support@shop.example", enabled=False)
+        await eventually(lambda: status_before_body(url, bearer), lambda status: status == 401)
+
+
+async def test_all_bodies_share_one_limit(tmp_path, monkeypatch):
+    monkeypatch.setattr(raw_mail_api, "MAX_POSTED_BYTES", 1000)
+    async with open_shop(tmp_path) as shop:
+        url, bearer = await add_mailbox(shop)
+        posted = shop.services.component(raw_mail_api.PostedBytes)
+        _, writer = await begin_post(url, bearer, 1000)
+        with contextlib.closing(writer):
+            writer.write(b"x" * 990)
+            await until("the body is held", lambda: posted.total == 990, lambda: posted)
+            assert (await post(url, bearer, make_mail("a"))).code == 503
+        await until("the body is released", lambda: not posted.total, lambda: posted)
+        assert (await post(url, bearer, b"{", "application/json")).code == 400
+        assert (posted.total, await shop.texts()) == (0, [])
+
+
+def unwrap(content_type, body):
+    mail = posted_mail.PostedMail(content_type)
+    mail.add(body)
+    return mail.finish()[0]
+
+
+@pytest.mark.parametrize("chunk_bytes", [3, 4, 5])
+def test_an_escape_can_span_chunks(monkeypatch, chunk_bytes):
+    monkeypatch.setattr(posted_mail, "_CHUNK_BYTES", chunk_bytes)
+    raw = bytes(range(256))
+    assert unwrap(FORM, urlencode({"body-mime": raw}).encode()) == raw
+
+
+@pytest.mark.parametrize(
+    "content_type", [FORM, MULTIPART, "multipart/form-data", "application/json"]
+)
+def test_a_body_without_a_mail_is_refused(content_type):
+    with pytest.raises(Refused, match="expected a mail"):
+        unwrap(content_type, b"{}")

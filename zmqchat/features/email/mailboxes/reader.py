@@ -1,0 +1,184 @@
+"""Reads one mailbox in order, and hands each mail to `Intake`."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+import time
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from zmqchat.config import MailboxConfig
+from zmqchat.errors import StoreUnavailable
+from zmqchat.features.email.accounts.accounts import MailAccounts
+from zmqchat.features.email.intake.intake import Intake
+from zmqchat.features.email.mailboxes.connection import ImapConnection, get_credentials, sign_in
+from zmqchat.features.email.mailboxes.position import (
+    MAX_POSTPONED,
+    ListedMail,
+    ReadPosition,
+    decode_position,
+)
+from zmqchat.features.email.mailboxes.problems import MailboxError, MailboxProblem
+from zmqchat.features.email.mailboxes.unread import BATCH_SIZE, find_unread
+from zmqchat.store.channels import receipts
+from zmqchat.store.db.health import Attempt, ServiceKind, clean_cause
+from zmqchat.web.rest.services import Services
+
+log = logging.getLogger(__name__)
+
+IDLE_S = 30.0  # the folder is then checked anyway, since a notification can be lost
+POLL_S = 5.0  # for servers without IDLE
+PAUSE_S = 0.1  # at least, between two checks
+RETRY_S = 0.5  # doubles with each failure
+MAX_RETRY_S = 15.0
+MAX_SIGN_IN_RETRY_S = 300.0  # providers lock accounts after many wrong passwords
+MAX_ATTEMPTS = 3  # a mail is then postponed, so that later ones are read
+POSTPONE_S = 300.0
+
+
+class MailboxReader:
+    """Reads the mail that has arrived since ``start_ms``, until it is cancelled."""
+
+    _position: ReadPosition  # set by each check
+
+    def __init__(self, services: Services, mailbox: MailboxConfig, start_ms: int) -> None:
+        self.mailbox = mailbox
+        self._services = services
+        self._start_ms = start_ms
+        self._failures = 0  # since the last progress
+        self._retry_now = asyncio.Event()
+        self._failed_uids: Sequence[int] = ()  # of the last request that failed
+        self._attempts = 0  # of that request
+        self._retry_postponed_at = 0.0  # monotonic time
+
+    def retry_now(self) -> None:
+        self._retry_now.set()
+
+    async def run(self) -> None:
+        while True:
+            self._retry_now.clear()
+            try:
+                await self._read_while_connected()
+            except Exception as error:  # noqa: BLE001 - reported; reading must never end
+                self._failures += 1
+                self._report_failure(error)
+                await self._back_off(error)
+            await asyncio.sleep(PAUSE_S)
+
+    async def _back_off(self, error: Exception) -> None:
+        refusals = (MailboxProblem.CREDENTIALS, MailboxProblem.OAUTH)
+        is_refused = isinstance(error, MailboxError) and error.problem in refusals
+        longest_s = MAX_SIGN_IN_RETRY_S if is_refused else MAX_RETRY_S
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(min(RETRY_S * 2 ** min(self._failures - 1, 20), longest_s)):
+                await self._retry_now.wait()
+
+    async def _read_while_connected(self) -> None:
+        """Return when there is a new access token."""
+        accounts, mailbox = self._services.component(MailAccounts), self.mailbox
+        credentials = await get_credentials(accounts, mailbox)
+        async with sign_in(accounts, mailbox, credentials) as imap:
+            stored = await self._services.store.read(receipts.read_position, mailbox.channel)
+            position = decode_position(stored)
+            while credentials == await get_credentials(accounts, mailbox):
+                await self._check(imap, position)
+                position = self._position
+                await asyncio.sleep(PAUSE_S if imap.session.can_idle else POLL_S)
+                if imap.session.can_idle:
+                    await imap.call(imap.session.idle, IDLE_S)
+
+    async def _check(self, imap: ImapConnection, known: ReadPosition | None) -> None:
+        now_ms = self._services.clock.now_ms()
+        self._position, uids = await find_unread(imap, self.mailbox, known, self._start_ms, now_ms)
+        if self._position != known:
+            await self._store_position(self._position)
+        for start in range(0, len(uids), BATCH_SIZE):
+            await self._read_batch(imap, uids[start : start + BATCH_SIZE])
+        if time.monotonic() >= self._retry_postponed_at:
+            self._retry_postponed_at = time.monotonic() + POSTPONE_S
+            for uid in self._position.postponed:
+                await self._read_batch(imap, [uid])
+        if not self._position.postponed:
+            self._position = replace(self._position, complete_ms=now_ms)
+        self._report_progress()
+
+    async def _read_batch(self, imap: ImapConnection, uids: Sequence[int]) -> None:
+        if len(uids) > 1 and uids[0] in self._failed_uids:
+            for uid in uids:  # finds the mail that causes the failure
+                await self._read_batch(imap, [uid])
+            return
+        now_ms, current = self._services.clock.now_ms(), uids
+        was_renumbered = self._position.renumbered_ms is not None
+        with_headers = was_renumbered or uids[-1] >= self._position.existing_uid
+        try:
+            for mail in await imap.call(imap.session.describe, uids, with_headers):
+                current = [mail.uid]
+                if not self._position.is_old(mail, now_ms):
+                    await self._receive(imap, mail)
+                self._position = self._position.after(mail)
+        except Exception as error:
+            if isinstance(error, MailboxError) or not _is_expected(error):
+                await self._count_attempt(current)
+            raise
+        await self._store_position(self._position)
+        self._report_progress()
+
+    async def _receive(self, imap: ImapConnection, mail: ListedMail) -> None:
+        if found := await imap.call(imap.session.download, mail.uid):
+            raw, size = found
+            position = self._position.after(mail).encode()
+            intake = self._services.component(Intake)
+            await intake.receive(self.mailbox, raw, size=size, position=position)
+            self._report_progress()
+
+    async def _count_attempt(self, uids: Sequence[int]) -> None:
+        """Postpone a mail that fails repeatedly. If too many do, reading waits for them."""
+        self._attempts = self._attempts + 1 if uids == self._failed_uids else 1
+        self._failed_uids = uids
+        uid, postponed = uids[0], self._position.postponed
+        is_stuck = len(uids) == 1 and self._attempts >= MAX_ATTEMPTS
+        if uid in postponed or (is_stuck and len(postponed) < MAX_POSTPONED):
+            log.warning("cannot read UID %d of mailbox %s, will retry later", uid, self.mailbox.id)
+            self._retry_postponed_at = time.monotonic() + POSTPONE_S
+            await self._store_position(self._position.postpone(uid))
+
+    async def _store_position(self, position: ReadPosition) -> None:
+        channel = self.mailbox.channel
+        await self._services.store.write(receipts.store_position, channel, position.encode())
+
+    def _report_progress(self) -> None:
+        if self._failures > 1:
+            log.info("can read mailbox %s again", self.mailbox.id)
+        self._failures = 0
+        attempt = self._begin_attempt()
+        if postponed := self._position.postponed:
+            uids = ", ".join(map(str, sorted(postponed)))
+            attempt.reached()
+            attempt.failed(f"cannot read some e-mails, but later ones arrive; UID {uids}")
+        else:
+            attempt.succeeded()
+
+    def _report_failure(self, error: Exception) -> None:
+        """Report from the second failure on, since servers end sessions routinely."""
+        if self._failures == 1 and _is_expected(error):
+            return
+        # Other errors may quote a customer or name the database, so they are left to the log.
+        cause = clean_cause(str(error)) if isinstance(error, OSError) else type(error).__name__
+        if self._failures <= 2:
+            trace = None if _is_expected(error) else error
+            name = self.mailbox.id
+            log.warning("cannot read mailbox %s, will retry: %s", name, cause, exc_info=trace)
+        if isinstance(error, MailboxError):
+            self._begin_attempt().unreachable(cause)
+        else:
+            self._begin_attempt().failed(cause)
+
+    def _begin_attempt(self) -> Attempt:
+        return self._services.store.health.begin(ServiceKind.MAILBOX, self.mailbox.id)
+
+
+def _is_expected(error: Exception) -> bool:
+    return isinstance(error, OSError | StoreUnavailable)
