@@ -149,6 +149,8 @@ def _collect_stored_secrets(merged: MergedSettings) -> Iterator[bytes]:
         yield card.secret or b""
         if isinstance(card.config, config.Webhook):
             yield _secret_url_part(card.config.url)
+    for account in merged.mail_accounts.values():
+        yield (account.secret or "").encode(errors="surrogateescape")
     for group_chat in merged.group_chat_secrets.values():
         yield from (_secret_url_part(group_chat.url), group_chat.signing_secret.encode())
 
@@ -172,6 +174,7 @@ def _collect_file_secrets(file: Path | None) -> Iterator[bytes]:
         files = [site.secret_file for site in cfg.auth.sites]
         files += [webhook.secret_file for webhook in cfg.webhooks]
         files += [cfg.mail.password_file, cfg.sso.secret_file]
+        files += [mailbox.password_file for mailbox in cfg.mailboxes]
         for path in filter(None, files):
             with suppress(OSError):
                 yield Path(path).read_bytes()

@@ -97,6 +97,7 @@ def _secret_files(cfg: config.Config, file: Path) -> Iterator[Path]:
         cfg.tls.key,
         cfg.mail.password_file,
         cfg.sso.secret_file,
+        *(mailbox.password_file for mailbox in cfg.mailboxes),
         *(site.secret_file for site in cfg.auth.sites),
         *(group_chat.secret_file for group_chat in cfg.group_chats),
         *(webhook.secret_file for webhook in cfg.webhooks),

@@ -26,6 +26,8 @@ _ALERT_RETRIES = "alerts are retried for 15 minutes"
 _ADVICE = {
     "mail": "check the mail server, then send a test at /settings/mail; e-mails to customers are"
     f" retried for a day, {_ALERT_RETRIES}",
+    "mailbox": "check the mailbox, then test it at /settings/channels; incoming mail waits on its"
+    " server, and answers are retried for a day",
     "webhook": "check the receiving program, then send a test at /settings/webhooks; events are"
     " retried for a day",
     "push": "check that the nodes can reach this host, then send a test to a device at /profile;"
@@ -90,7 +92,9 @@ async def _check(merged: MergedSettings, assessed: Assessed) -> Finding:
     from zmqchat.web.monitoring.health_report import ServiceState
 
     service, health, _ = assessed
-    advice, started = _ADVICE.get(health.kind, "check its settings"), time.monotonic()
+    is_mailbox = service.card is not None and service.card.id.section == "mailbox"
+    kind = "mailbox" if is_mailbox else health.kind
+    advice, started = _ADVICE.get(kind, "check its settings"), time.monotonic()
     cause = await probe(merged, service) if service.can_be_probed else None
     duration_s = time.monotonic() - started
     is_well = health.state not in (ServiceState.FAILING, ServiceState.BEHIND, ServiceState.SLOW)
@@ -107,7 +111,8 @@ async def _check(merged: MergedSettings, assessed: Assessed) -> Finding:
     if duration_s * 1000 > SLOW_MS:
         text = f"{service.name}: slow: connecting took {duration_s:.1f} s"
         return warning_finding(SUBJECT, text, advice)
+    prefix = f"{service.name}: {'reachable, ' if service.can_be_probed else ''}"
     if health.succeeded_at is None:
-        return ok_finding(SUBJECT, f"{service.name}: reachable, not used yet with these settings")
+        return ok_finding(SUBJECT, f"{prefix}not used yet with these settings")
     last_success = iso_time(health.succeeded_at)
-    return ok_finding(SUBJECT, f"{service.name}: reachable, last success at {last_success}")
+    return ok_finding(SUBJECT, f"{prefix}last success at {last_success}")

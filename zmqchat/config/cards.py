@@ -22,6 +22,7 @@ from zmqchat.config.sections.auth import Auth
 from zmqchat.config.sections.data import Files, Masking, Retention
 from zmqchat.config.sections.desk import DeskConfig
 from zmqchat.config.sections.group_chats import GroupChatConfig
+from zmqchat.config.sections.mailboxes import MailboxConfig
 from zmqchat.config.sections.outbound import Mail, Webhook
 from zmqchat.config.sections.sites import Site
 from zmqchat.config.sections.sso import SsoConfig
@@ -43,6 +44,7 @@ DEFAULTS: dict[str, msgspec.Struct] = {
     "sso": SsoConfig(),
     "files": Files(),
     "mail": Mail(),
+    "mailbox": MailboxConfig(id="", address=""),
     "retention": Retention(),
     "team": TeamConfig(id="", name=""),
     "routing": Routing(),
@@ -51,7 +53,7 @@ DEFAULTS: dict[str, msgspec.Struct] = {
     "desk": DeskConfig(),
     "masking": Masking(),
 }
-LIST_SECTIONS = ("site", "webhook", "team", GROUP_CHAT_SECTION)
+LIST_SECTIONS = ("site", "webhook", "team", GROUP_CHAT_SECTION, "mailbox")
 SINGLETON_SECTIONS = tuple(section for section in DEFAULTS if section not in LIST_SECTIONS)
 
 Values = dict[str, Any]  # keyed by dotted path
@@ -122,5 +124,6 @@ def config_by_card_id(config: Config) -> dict[CardId, msgspec.Struct]:
         **{CardId("webhook", webhook_id(hook.url)): hook for hook in config.webhooks},
         **{CardId("team", team.id): team for team in config.teams},
         **{CardId(GROUP_CHAT_SECTION, chat.id): chat for chat in config.group_chats},
+        **{CardId("mailbox", mailbox.id): mailbox for mailbox in config.mailboxes},
         **{CardId(section): getattr(config, section) for section in SINGLETON_SECTIONS},
     }

@@ -87,6 +87,10 @@ def _build_config(
     webhooks = _resolve_secret_files(path, config.webhooks)
     password_file = _resolve_path(path, config.mail.password_file)
     mail = msgspec.structs.replace(config.mail, password_file=password_file)
+    mailboxes = [
+        msgspec.structs.replace(mailbox, password_file=_resolve_path(path, mailbox.password_file))
+        for mailbox in config.mailboxes
+    ]
     secret_file = _resolve_path(path, config.sso.secret_file)
     sso = msgspec.structs.replace(config.sso, secret_file=secret_file)
     log = effective_log(config.log, environ)
@@ -98,6 +102,7 @@ def _build_config(
         webhooks=webhooks,
         group_chats=_resolve_secret_files(path, config.group_chats),
         mail=mail,
+        mailboxes=mailboxes,
         sso=sso,
         log=log,
     )

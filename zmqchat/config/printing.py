@@ -102,12 +102,13 @@ _NEW_KEYS: dict[type, set[str]] = {
         "texts",
         "sso",
         "masking",
+        "mailboxes",
     },
     Auth: {"require_second_factor", "passkey_domain"},
     Site: {"language", "chat_language", "away_message", "questions", "contact", "privacy_url"},
     Support: {"show_agents"},
     Webhook: {"paused", "teams"},
-    Mail: {"name", "colour", "internal"},
+    Mail: {"name", "colour", "internal", "oauth_url"},
 }
 # The hash of the default `files` section in 0.2 and 0.3. It is hard-coded because adding a file
 # type changes the default.

@@ -14,6 +14,7 @@ from zmqchat.config.formats import (
     parse_network,
 )
 from zmqchat.config.schema import Config
+from zmqchat.config.sections.mailboxes import MAX_MAILBOXES
 from zmqchat.config.sections.network import Forwarder, Node
 from zmqchat.config.sections.texts import find_text_errors, is_retired
 from zmqchat.errors import ConfigError
@@ -213,6 +214,25 @@ def _check_mail(config: Config) -> Iterator[str]:
         yield "mail.server: requires auth.mode 'accounts', since e-mail links sign customers in"
 
 
+def _check_mailboxes(config: Config) -> Iterator[str]:
+    by_path = {f"mailboxes[{index}]": mailbox for index, mailbox in enumerate(config.mailboxes)}
+    yield from _find_duplicates((f"{path}.id", one.id) for path, one in by_path.items())
+    yield from _find_duplicates((f"{path}.address", one.address) for path, one in by_path.items())
+    for path, mailbox in by_path.items():
+        yield from (f"{path}.{key}: {text}" for key, _, text in mailbox.violations())
+    if len(by_path) > MAX_MAILBOXES:
+        yield f"mailboxes: expected at most {MAX_MAILBOXES}, got {len(by_path)}"
+    if by_path and config.auth.mode != "accounts":
+        yield "mailboxes: requires auth.mode 'accounts'"
+
+
+def _check_oauth_url(config: Config) -> Iterator[str]:
+    scheme, _, host = config.mail.oauth_url.partition("://")
+    address = parse_address(host) or Address(host, 80)
+    if scheme == "http" and not address.is_loopback:
+        yield "mail.oauth_url: must use https:// for a remote server"
+
+
 def _check_sso(config: Config) -> Iterator[str]:
     sso = config.sso
     yield from (f"sso.{key}: {text}" for key, _, text in sso.violations())
@@ -238,6 +258,8 @@ _RULES: tuple[Callable[[Config], Iterator[str]], ...] = (
     _check_webhooks,
     _check_group_chats,
     _check_mail,
+    _check_mailboxes,
+    _check_oauth_url,
     _check_sso,
 )
 

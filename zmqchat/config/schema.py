@@ -24,6 +24,7 @@ from zmqchat.config.sections.desk import DeskConfig
 from zmqchat.config.sections.group_chats import GroupChatConfig
 from zmqchat.config.sections.limits import Limits
 from zmqchat.config.sections.log import Log
+from zmqchat.config.sections.mailboxes import MailboxConfig
 from zmqchat.config.sections.network import Forwarder, Mesh, Node, Tls
 from zmqchat.config.sections.outbound import Mail, OutgoingProxy, Webhook
 from zmqchat.config.sections.sites import Site
@@ -66,6 +67,10 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         list[Webhook], "URLs that receive conversation events; see docs/developers/webhooks.md."
     ] = []
     mail: Mail = Mail()
+    mailboxes: Annotated[
+        list[MailboxConfig],
+        "E-mail addresses whose mail arrives at the desk; see docs/owners/mailboxes.md.",
+    ] = []
     group_chats: Annotated[
         list[GroupChatConfig],
         "Group chats that receive alerts; see docs/owners/group-chats.md. Nodes of version 0.3 know"

@@ -154,6 +154,15 @@ def read_mail_password(config: Config) -> str | None:
     return _read_file("mail.password_file", Path(path)).decode(errors="surrogateescape")
 
 
+def read_mailbox_passwords(config: Config) -> dict[str, bytes]:
+    """Read the password of each mailbox that has one, by id. Raises `ConfigError` on failure."""
+    return {
+        mailbox.id: _read_file(f"mailboxes[{index}].password_file", Path(mailbox.password_file))
+        for index, mailbox in enumerate(config.mailboxes)
+        if mailbox.password_file is not None
+    }
+
+
 def read_sso_secret(config: Config) -> bytes | None:
     path = config.sso.secret_file
     return None if path is None else _read_file("sso.secret_file", Path(path))
@@ -168,6 +177,7 @@ def check_secrets(config: Config) -> None:
         lambda: read_webhook_secrets(config),
         lambda: read_group_chat_secrets(config),
         lambda: read_mail_password(config),
+        lambda: read_mailbox_passwords(config),
         lambda: read_sso_secret(config),
     )
 

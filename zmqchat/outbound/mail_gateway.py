@@ -14,10 +14,11 @@ import enum
 import logging
 import re
 from collections import deque
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from typing import NamedTuple
 
 from zmqchat.outbound.gate import Gate, Priority
+from zmqchat.outbound.oauth import AccessTokens
 from zmqchat.outbound.reporting import Reporter
 from zmqchat.outbound.results import ObsoleteError, SendResult, Verdict
 from zmqchat.outbound.smtp import MailServer, OutgoingMail, Step, Submission
@@ -85,6 +86,10 @@ def _reason(submission: Submission) -> FailureReason | None:
     return FailureReason.UNAVAILABLE if is_about_all else FailureReason.REFUSED
 
 
+def _copy_reason(result: SendResult) -> FailureReason:
+    return _reason(Submission(Step.RECIPIENT, result)) or FailureReason.REFUSED
+
+
 class MailResult(NamedTuple):
     """The server's reply, and what follows from it for the e-mail."""
 
@@ -93,6 +98,7 @@ class MailResult(NamedTuple):
     reason: FailureReason | None = FailureReason.UNAVAILABLE  # None if it was sent
     is_unconfirmed: bool = False  # see `Submission`
     step: Step = Step.LOGIN  # the last one
+    refused_copies: Mapping[str, FailureReason] = {}  # by address, if the e-mail was sent
 
     @property
     def is_permanent(self) -> bool:
@@ -105,10 +111,22 @@ class MailResult(NamedTuple):
 
 
 class MailGateway:
-    """Submits e-mails to the server in the current settings."""
+    """Submits e-mails to the server in the current settings, for a mailbox or for all other mail.
 
-    def __init__(self, settings: LiveSettings, store: Store) -> None:
-        self.gate = Gate(MAX_CONNECTIONS)
+    If a mailbox is used instead of ``mail.server``, both share its gate and its health record.
+    """
+
+    def __init__(
+        self,
+        settings: LiveSettings,
+        store: Store,
+        mailbox_id: str = "",
+        tokens: AccessTokens | None = None,
+    ) -> None:
+        self.tokens = tokens or AccessTokens(settings.file_config, settings)
+        self._gate = Gate(MAX_CONNECTIONS)
+        self._mailbox_id = mailbox_id
+        self._by_mailbox: dict[str, MailGateway] = {}
         self._settings = settings
         self._store = store
         self._reporter = Reporter()
@@ -117,7 +135,25 @@ class MailGateway:
 
     @property
     def server(self) -> MailServer:
-        return MailServer.from_settings(self._settings.merged)
+        return MailServer.from_settings(self._settings.merged, self.tokens, self._mailbox_id)
+
+    @property
+    def gate(self) -> Gate:
+        mailbox_id = self._service.item
+        return self._gate if mailbox_id == self._mailbox_id else self.for_mailbox(mailbox_id).gate
+
+    @property
+    def _service(self) -> ServiceId:
+        default = self._settings.merged.default_mail_account
+        item = self._mailbox_id or (default.config.id if default else "")
+        return ServiceId(ServiceKind.MAIL.value, item)
+
+    def for_mailbox(self, mailbox_id: str) -> MailGateway:
+        """Return a mailbox's gateway, which is the same object on every call."""
+        if mailbox_id not in self._by_mailbox:
+            gateway = MailGateway(self._settings, self._store, mailbox_id, self.tokens)
+            self._by_mailbox[mailbox_id] = gateway
+        return self._by_mailbox[mailbox_id]
 
     async def send(
         self,
@@ -125,42 +161,57 @@ class MailGateway:
         priority: Priority,
         queued_at_ms: int,
         timeout_s: float | None = None,
+        *,
+        before_data: Callable[[], Awaitable[None]] | None = None,
     ) -> MailResult:
         """Wait for a connection, and submit an e-mail; ``timeout_s`` includes the wait.
 
         ``build`` is called again right before the text is sent, so that it is current however slow
-        the server is. It raises `ObsoleteError` if nothing is left to send.
+        the server is. It raises `ObsoleteError` if nothing is left to send. ``before_data`` is
+        called after that; from then on, the e-mail may arrive.
         """
         deadline = timeout_s and asyncio.get_running_loop().time() + timeout_s
         try:
             async with asyncio.timeout_at(deadline) as waiting, self.gate.enter(priority):
                 waiting.reschedule(None)
-                return await self._submit(build, queued_at_ms, deadline)
+                return await self._submit(build, queued_at_ms, deadline, before_data)
         except TimeoutError:
             text = "timeout: the server has not finished with earlier e-mails"
             return MailResult(Verdict.FAILED, SendResult(ok=False, status=None, response=text))
 
     async def _submit(
-        self, build: Callable[[], Awaitable[OutgoingMail]], at_ms: int, deadline: float | None
+        self,
+        build: Callable[[], Awaitable[OutgoingMail]],
+        at_ms: int,
+        deadline: float | None,
+        before_data: Callable[[], Awaitable[None]] | None,
     ) -> MailResult:
-        to = (await build()).to
+        to, _, copies = await build()
 
         async def current_text() -> bytes:
-            if (mail := await build()).to != to:
+            if (mail := await build()).to != to or mail.copies != copies:
                 raise ObsoleteError
+            if before_data is not None:
+                await before_data()
             return mail.text
 
-        server, attempt = self.server, self._store.health.begin(ServiceKind.MAIL)
-        submission = await server.submit(to, current_text, deadline)
+        server, attempt = (
+            self.server,
+            self._store.health.begin(ServiceKind.MAIL, self._service.item),
+        )
+        submission = await server.submit(to, current_text, deadline, copies)
         verdict = await self._judge(submission, to, at_ms)
         if verdict in (Verdict.SENT, Verdict.FAILED):
             name = f"mail server {server.settings.server}"
             self._reporter.report(attempt, name, submission.result)
-        step, reply, is_unconfirmed = submission
-        return MailResult(verdict, reply, _reason(submission), is_unconfirmed, step)
+        step, reply, is_unconfirmed, is_cut_off, refusals = submission
+        # Other mail is retried, since a server may refuse a large e-mail by disconnecting.
+        is_unconfirmed |= is_cut_off and bool(self._mailbox_id)
+        refused = {address: _copy_reason(result) for address, result in refusals.items()}
+        return MailResult(verdict, reply, _reason(submission), is_unconfirmed, step, refused)
 
     async def _judge(self, submission: Submission, to: str, queued_at_ms: int) -> Verdict:
-        step, result, _ = submission
+        step, result, *_ = submission
         if result.ok:
             self._newly_refused = 0
             self.gate.recover()
@@ -185,7 +236,7 @@ class MailGateway:
     async def _has_accepted_since(self, at_ms: int) -> bool:
         """Whether the server, with its current settings, has accepted an e-mail from any node."""
         await self._store.health.flush()
-        service = ServiceId(ServiceKind.MAIL.value)
+        service = self._service
         record = (await self._store.read(health.read)).get((service, Stage.DELIVERY.value))
         return (
             record is not None
@@ -196,7 +247,7 @@ class MailGateway:
 
     async def is_failing(self) -> bool:
         """Whether the last attempt to use the server, with its current settings, has failed."""
-        service = ServiceId(ServiceKind.MAIL.value)
+        service = self._service
         fingerprint = self._store.health.fingerprints.get(service, "")
         return any(
             found == service and record.fingerprint == fingerprint and record.failing_since

@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 
 from zmqchat.outbound.http import CheckedHttpClient
+from zmqchat.outbound.oauth import AccessTokens
 from zmqchat.outbound.smtp import MailServer
 from zmqchat.outbound.webhooks import make_receiver
 from zmqchat.settings.merging import MergedSettings
@@ -14,7 +15,9 @@ from zmqchat.store.db.health import ServiceId, ServiceKind
 MAIL_TIMEOUT_S = 10.0  # HTTP services have `http.CONNECT_TIMEOUT_S`
 
 
-async def probe(merged: MergedSettings, service: ServiceId, origin: str = "") -> str | None:
+async def probe(
+    merged: MergedSettings, service: ServiceId, origin: str = "", tokens: AccessTokens | None = None
+) -> str | None:
     """Return the cause if a mail server, webhook, push service or group chat is unreachable.
 
     This checks the address, the proxy, the certificate, and the login at a mail server.
@@ -22,7 +25,8 @@ async def probe(merged: MergedSettings, service: ServiceId, origin: str = "") ->
     """
     if service.kind == ServiceKind.MAIL:
         deadline = asyncio.get_running_loop().time() + MAIL_TIMEOUT_S
-        result = await MailServer.from_settings(merged).probe(deadline)
+        tokens = tokens or AccessTokens(merged.config)
+        result = await MailServer.from_settings(merged, tokens, service.item).probe(deadline)
     elif (target := _find_url(merged, service, origin)) is None:
         return "the settings are incomplete"
     else:

@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 import enum
 import socket
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
@@ -15,8 +15,10 @@ from msgspec.structs import replace
 
 from zmqchat.config import Mail, parse_address
 from zmqchat.outbound.addresses import CheckedResolver, NotPublicError
+from zmqchat.outbound.oauth import AccessTokens
 from zmqchat.outbound.results import NotSent, SendResult
 from zmqchat.protocol.customer_profile import ascii_domain, clean_email, smtp_address
+from zmqchat.settings.mail_accounts import MailAccount
 from zmqchat.settings.merging import MAIL, MergedSettings
 
 CONNECT_TIMEOUT_S = 10.0  # applies to each of the server's addresses
@@ -46,6 +48,8 @@ class Submission(NamedTuple):
     step: Step
     result: SendResult
     is_unconfirmed: bool = False  # the reply to DATA timed out, so the e-mail may have been sent
+    is_cut_off: bool = False  # the connection ended during DATA; likewise
+    refused_copies: Mapping[str, SendResult] = {}  # by address
 
 
 class OutgoingMail(NamedTuple):
@@ -53,6 +57,7 @@ class OutgoingMail(NamedTuple):
 
     to: str
     text: bytes
+    copies: Sequence[str] = ()  # further recipients; it is sent even if they are refused
 
 
 class MailServer(NamedTuple):
@@ -61,47 +66,87 @@ class MailServer(NamedTuple):
     settings: Mail
     password: str | None
     internal: bool  # allows addresses that are not public
+    account: MailAccount | None = None  # the mailbox that it belongs to
+    tokens: AccessTokens | None = None  # replaces the password if that mailbox uses OAuth
 
     @classmethod
-    def from_settings(cls, merged: MergedSettings) -> MailServer:
+    def from_settings(
+        cls, merged: MergedSettings, tokens: AccessTokens, mailbox_id: str = ""
+    ) -> MailServer:
+        """Return the server that sends a mailbox's mail, or else all other mail."""
+        if not mailbox_id:
+            return cls._main(merged, tokens)
+        account = merged.mail_accounts.get(mailbox_id)
+        if account is None or account.problem:
+            return cls(Mail(), None, internal=False)
+        if account.config.smtp_server:
+            return cls._of_account(account, merged.config.mail, tokens)
+        main = cls._main(merged, tokens)
+        return main._replace(settings=replace(main.settings, sender=account.config.address))
+
+    @classmethod
+    def _of_account(cls, account: MailAccount, mail: Mail, tokens: AccessTokens) -> MailServer:
+        server = cls(account.as_mail_server(mail), account.secret, account.internal, account)
+        return (
+            server._replace(password=None, tokens=tokens) if account.config.uses_oauth else server
+        )
+
+    @classmethod
+    def _main(cls, merged: MergedSettings, tokens: AccessTokens) -> MailServer:
         """A server entered in the browser must be public, unless ``mail.internal`` is set."""
         mail = merged.config.mail
+        if merged.default_mail_account is not None:
+            return cls._of_account(merged.default_mail_account, mail, tokens)
         internal = mail.internal or "server" in merged.cards[MAIL].locked
         return cls(mail, merged.mail_password, internal)
 
     @property
     def is_complete(self) -> bool:
         settings = self.settings
-        return bool(settings.server and settings.sender and (self.password or not settings.user))
+        secret = self.account.secret if self.account else self.password
+        return bool(settings.server and settings.sender and (secret or not settings.user))
 
     @property
     def sender(self) -> str:
         return smtp_address(clean_email(self.settings.sender)) if self.settings.sender else ""
 
     async def submit(
-        self, to: str, text: Callable[[], Awaitable[bytes]], deadline: float | None = None
+        self,
+        to: str,
+        text: Callable[[], Awaitable[bytes]],
+        deadline: float | None = None,
+        copies: Sequence[str] = (),
     ) -> Submission:
         """Send an e-mail; ``text`` is called once the recipient is accepted. Errors are returned.
 
         ``deadline`` is a time of the event loop.
         """
-        step, reply = Step.LOGIN, None
+        if not self.is_complete:
+            return Submission(Step.LOGIN, INCOMPLETE)
+        step, reply, may_be_sent = Step.LOGIN, None, False
         try:
             async with asyncio.timeout_at(deadline), self._session() as client:
                 step = Step.SENDER
                 await client.mail(self.sender)
                 step = Step.RECIPIENT
                 await client.rcpt(to)
+                refused = await _add_copies(client, copies)
                 step = Step.DATA
-                reply = await client.data(await text(), timeout=DATA_TIMEOUT_S)
+                content = await text()
+                may_be_sent = client.is_connected
+                reply = await client.data(content, timeout=DATA_TIMEOUT_S)
         except _ERRORS as error:
             if reply is None:
                 result = _describe_error(error, step)
                 result = replace(result, response=result.response.replace(to, "the recipient"))
                 return Submission(
-                    step, result, step is Step.DATA and isinstance(error, TimeoutError)
+                    step,
+                    result,
+                    is_unconfirmed=may_be_sent and isinstance(error, TimeoutError),
+                    is_cut_off=may_be_sent and isinstance(error, aiosmtplib.SMTPServerDisconnected),
                 )
-        return Submission(step, SendResult(ok=True, status=reply.code, response=reply.message))
+        accepted = SendResult(ok=True, status=reply.code, response=reply.message)
+        return Submission(step, accepted, refused_copies=refused)
 
     async def probe(self, deadline: float) -> SendResult:
         """Connect, log in and name the sender, without sending an e-mail."""
@@ -121,13 +166,11 @@ class MailServer(NamedTuple):
         address = parse_address(settings.server or "")
         if address is None:
             raise OSError("no mail server is set")
-        connection = await self._connect(address.host, address.port)
+        connection = await connect_socket(*address, internal=self.internal)
         client = aiosmtplib.SMTP(
             sock=connection,
             hostname=address.host,  # used to verify the certificate
             local_hostname=ehlo_name(settings),
-            username=settings.user,
-            password=self.password,
             use_tls=settings.security == "tls",
             start_tls=settings.security == "starttls",
             timeout=REPLY_TIMEOUT_S,
@@ -137,6 +180,8 @@ class MailServer(NamedTuple):
                 await client.connect()
                 if client.is_ehlo_or_helo_needed:  # otherwise a probe would not try it
                     await _greet(client)
+                if settings.user is not None:
+                    await self._log_in(client, settings.user)
             yield client
             with contextlib.suppress(aiosmtplib.SMTPException):
                 await client.quit(timeout=QUIT_TIMEOUT_S)
@@ -147,17 +192,29 @@ class MailServer(NamedTuple):
         finally:
             client.close()
 
-    async def _connect(self, host: str, port: int) -> socket.socket:
-        """Try the host's allowed addresses in order, and return the first connection made."""
-        with contextlib.closing(CheckedResolver(internal=self.internal)) as resolver:
-            addresses = await resolver.resolve(host, port)
-        reason = ""
-        for family, address in addresses:
+    async def _log_in(self, client: aiosmtplib.SMTP, user: str) -> None:
+        if self.account and self.tokens:
             try:
-                return await _open_socket(family, address)
-            except OSError as error:
-                reason = error.strerror or "timeout"
-        raise OSError(f"cannot connect to {host} on port {port}: {reason}")
+                await client.auth_xoauth2(user, await self.tokens.get(self.account))
+            except aiosmtplib.SMTPAuthenticationError:
+                self.tokens.forget(self.account.config.id)
+                raise
+        # A mailbox's password may be only for IMAP, beside a relay that needs none.
+        elif self.account is None or client.supports_extension("auth"):
+            await client.login(user, self.password or "")
+
+
+async def connect_socket(host: str, port: int, *, internal: bool) -> socket.socket:
+    """Try the host's allowed addresses in order, and return the first connection made."""
+    with contextlib.closing(CheckedResolver(internal=internal)) as resolver:
+        addresses = await resolver.resolve(host, port)
+    reason = ""
+    for family, address in addresses:
+        try:
+            return await _open_socket(family, address)
+        except OSError as error:
+            reason = error.strerror or "timeout"
+    raise OSError(f"cannot connect to {host} on port {port}: {reason}")
 
 
 async def _open_socket(family: int, address: Any) -> socket.socket:
@@ -168,6 +225,17 @@ async def _open_socket(family: int, address: Any) -> socket.socket:
             await asyncio.get_running_loop().sock_connect(connection, address)
         on_failure.pop_all()
     return connection
+
+
+async def _add_copies(client: aiosmtplib.SMTP, copies: Sequence[str]) -> dict[str, SendResult]:
+    """Name further recipients, and return the refusals."""
+    refused = {}
+    for address in copies:
+        try:
+            await client.rcpt(address)
+        except (aiosmtplib.SMTPRecipientRefused, ValueError) as error:
+            refused[address] = _describe_error(error, Step.RECIPIENT)
+    return refused
 
 
 async def _greet(client: aiosmtplib.SMTP) -> None:

@@ -7,6 +7,7 @@ blocking. Each runs in one serialized transaction, since validation rules can sp
 from __future__ import annotations
 
 import contextlib
+import dataclasses
 import ipaddress
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
@@ -20,10 +21,12 @@ from zmqchat.config.cards import (
     SINGLETON_SECTIONS,
     CardId,
     Values,
+    with_values,
     without_defaults,
 )
 from zmqchat.config.days_off import is_yearly
 from zmqchat.config.sections.group_chats import GroupChatSecret, GroupChatSecretError
+from zmqchat.config.sections.mailboxes import MAX_MAILBOXES
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.file_types import NEW_FILE_TYPES
 from zmqchat.protocol.webhooks import NEW_WEBHOOK_KINDS
@@ -115,7 +118,7 @@ def change_all(
 
 
 def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
-    """Delete a site, webhook, group chat or team, or reset any other card.
+    """Delete a site, mailbox, webhook, group chat or team, or reset any other card.
 
     The card's secret is deleted too. Raises `Refused` if the card cannot be deleted.
     """
@@ -127,6 +130,7 @@ def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
         card = edit.card(card_id)
         if card.in_file and card_id.section in LIST_SECTIONS:
             raise InvalidSetting([make_problem(card_id, "name", "locked", _LOCKED_MESSAGE)])
+        _check_not_used_by_mailbox(card_id, edit.merged)
         if card.row.version:
             stored_settings.delete(transactions.database, card_id)
             edit.audit("setting_deleted", card, card.stored, {})
@@ -136,23 +140,35 @@ def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
                 edit.change(routing, {"default_team": None})
 
 
+def _check_not_used_by_mailbox(card_id: CardId, merged: MergedSettings) -> None:
+    for account in merged.mail_accounts.values():
+        mailbox = account.config
+        if card_id in (("site", mailbox.site), ("team", mailbox.team)):
+            text = f"the mailbox {mailbox.address} uses this {card_id.section}"
+            raise InvalidSetting([make_problem(card_id, "name", "has_mailbox", text)])
+
+
 def set_secret(
     transactions: Transactions,
     editor: Editor,
     card_id: CardId,
     secret: str,
     expected: SecretState | None = None,
+    purpose: str | None = None,
 ) -> Card:
     """Replace a card's secret, or delete the secret if ``secret`` is empty.
 
-    Raises `Refused` if the change is not allowed, or the secret's state is not ``expected``.
+    Raises `Refused` if the change is not allowed, or the secret's state is not ``expected``, or
+    the card no longer has the `Card.secret_purpose` that the secret was obtained for.
     """
     with _edit_transaction(transactions, editor) as edit:
         card = edit.card(card_id)
         if card.secret_state == SecretState.FILE:
             raise InvalidSetting([make_problem(card_id, "secret", "locked", _LOCKED_MESSAGE)])
-        if expected not in (None, card.secret_state):
+        if expected not in (None, card.secret_state) or purpose not in (None, card.secret_purpose):
             raise SettingConflict(card)
+        if card_id.section == "mailbox" and not card.config.address:
+            raise Refused(ErrorCode.NOT_FOUND, "unknown mailbox")
         if secret and (key := SERVER_ADDRESS_KEYS.get(card_id)) and card.values[key] is None:
             raise InvalidSetting(
                 [make_problem(card_id, key, "required", "must be set before the secret")]
@@ -236,6 +252,7 @@ class _Edit:
             self._team_problems,
             self._second_factor_problems,
             self._masking_problems,
+            self._mailbox_problems,
             self._new_format_problems,
         ):
             if problems := list(check(card, changes)):
@@ -245,7 +262,8 @@ class _Edit:
         self.save(card, changes)
         self.audit("setting_changed", card, {path: current[path] for path in changes}, changes)
         has_secret = card.secret_state in (SecretState.STORED, SecretState.UNREADABLE)
-        if has_secret and SERVER_ADDRESS_KEYS.get(card.id) in changes:
+        changed = dataclasses.replace(card, config=with_values(card.config, changes))
+        if has_secret and changed.secret_purpose != card.secret_purpose:
             self.set_secret(card, "")  # never send the old server's secret to the new one
 
     def save(self, card: Card, changes: Values) -> None:
@@ -300,6 +318,26 @@ class _Edit:
             outdated := nodes.list_outdated(self._database, nodes.MASKING_LEVEL)
         ):
             yield make_problem(card.id, path, "old_nodes", f"upgrade {', '.join(outdated)} first")
+
+    def _mailbox_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
+        if card.id.section != "mailbox":
+            return
+        is_new = not card.config.address
+        if is_new and "address" not in changes:
+            yield make_problem(card.id, "address", "required", "must not be empty")
+        others = self._card_ids - {card.id}
+        if is_new and sum(one.section == "mailbox" for one in others) >= MAX_MAILBOXES:
+            text = f"expected at most {MAX_MAILBOXES} mailboxes"
+            yield make_problem(card.id, "address", "too_many", text)
+        if (is_new or changes.get("enabled")) and (
+            outdated := nodes.list_outdated(self._database, nodes.CHANNELS_LEVEL)
+        ):
+            path = "address" if is_new else "enabled"
+            yield make_problem(card.id, path, "old_nodes", f"upgrade {', '.join(outdated)} first")
+        for path in ("imap_server", "smtp_server"):
+            server = changes.get(path)
+            if server and not self.merged.config.mail.internal and _is_internal(f"//{server}"):
+                yield make_problem(card.id, path, "internal_address", _INTERNAL_ADDRESS_MESSAGE)
 
     def _new_format_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         """Upgrade from 0.3: refuse list entries for which its nodes would ignore the list."""

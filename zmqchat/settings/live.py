@@ -8,6 +8,8 @@ from collections.abc import Callable
 
 from zmqchat.config import Config, Webhook
 from zmqchat.config.cards import CardId
+from zmqchat.settings import rotation
+from zmqchat.settings.mail_accounts import MailAccount
 from zmqchat.settings.merging import MergedSettings, SettingsSources
 from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store.accounts import teams
@@ -83,14 +85,16 @@ class LiveSettings:
         self._announce()
         await self.reload()
 
+    async def store_refresh_token(self, account: MailAccount, token: str) -> None:
+        """Store a rotated token. Nodes load it with their next poll, without `on_change`."""
+        await self._store.write(rotation.store_refresh_token, self.sources, account, token)
+
     async def reload(self) -> None:
         if self.file_config.auth.mode == "open":
             return
         async with self._reload_lock:
             teams_in_use, stored, staff = await self._store.read(_read_snapshot)
-            is_changed = stored != self._stored
-            if is_changed:
-                self._apply(stored)
+            is_changed = stored != self._stored and self._apply(stored)
             self.teams.update(self.config, staff, teams_in_use)
             if is_changed:
                 self._run_callbacks()
@@ -101,12 +105,20 @@ class LiveSettings:
         if cached is None or cached.changed_at_ms != account.changed_at_ms:
             await self.reload()
 
-    def _apply(self, stored: StoredSettings) -> None:
-        known_problems = self.merged.problems
+    def _apply(self, stored: StoredSettings) -> bool:
+        """Return whether anything other than a rotated refresh token has changed."""
+        known_problems, before = self.merged.problems, self._without_refresh_tokens()
         self._stored, self.merged = stored, MergedSettings(self.sources, stored)
         for problem in self.merged.problems:
             if problem not in known_problems:
                 log.warning("cannot use a stored setting: %s", problem)
+        return before != self._without_refresh_tokens()
+
+    def _without_refresh_tokens(self) -> object:
+        accounts, (cards, secrets) = self.merged.mail_accounts, self._stored
+        return cards, secrets | {
+            str(CardId("mailbox", item_id)): one.secret_id for item_id, one in accounts.items()
+        }
 
     def _run_callbacks(self) -> None:
         for callback in self._callbacks:

@@ -40,9 +40,11 @@ from zmqchat.config.cards import (
 from zmqchat.config.days_off import expand_days_off
 from zmqchat.config.formats import DAYS_OFF, SHIFTS
 from zmqchat.config.key_specs import KeySpec
-from zmqchat.config.secrets import read_previous_secret, read_sso_secret
+from zmqchat.config.secrets import read_mailbox_passwords, read_previous_secret, read_sso_secret
 from zmqchat.config.sections.group_chats import GroupChatSecret, GroupChatSecretError
+from zmqchat.config.values import format_value
 from zmqchat.settings.encryption import SecretCipher
+from zmqchat.settings.mail_accounts import MailAccount
 from zmqchat.settings.parsing import (
     SettingProblem,
     check_value,
@@ -59,6 +61,9 @@ MAIL, AUTH, ROUTING = CardId("mail"), CardId("auth"), CardId("routing")
 SSO = CardId("sso")
 # Cards whose secret is sent to a server, and the key that holds the server's address.
 SERVER_ADDRESS_KEYS = {MAIL: "server", SSO: "issuer"}
+# A mailbox in nodes.yaml locks these even if it leaves them out. Otherwise an admin could send its
+# password to another server, or reach the internal network.
+_MAILBOX_SERVER_KEYS = ("imap_server", "smtp_server")
 _WEEKDAYS = [f"hours.{day}" for day in ("mon", "tue", "wed", "thu", "fri")]
 
 
@@ -96,6 +101,8 @@ def read_file_secrets(file_config: Config) -> dict[CardId, bytes]:
         password := read_mail_password(file_config)
     ) is not None and file_config.mail.server is not None:
         secrets[MAIL] = password.encode(errors="surrogateescape")
+    for item_id, secret in read_mailbox_passwords(file_config).items():
+        secrets[CardId("mailbox", item_id)] = secret
     if client_secret := read_sso_secret(file_config):
         secrets[SSO] = client_secret
     return secrets
@@ -145,6 +152,8 @@ class Card:
     @property
     def secret_purpose(self) -> str:
         """The encryption context, which binds a secret to its card and its server."""
+        if self.id.section == "mailbox":
+            return f"{self.id} {self.config.secret_recipients}"
         key = SERVER_ADDRESS_KEYS.get(self.id)
         return f"{self.id} {getattr(self.config, key)}" if key else str(self.id)
 
@@ -157,7 +166,8 @@ def _as_in_forms(value: Any, key: KeySpec) -> Any:
 
 
 def new_card(card_id: CardId) -> Card:
-    key = {"site": "name", "team": "id", GROUP_CHAT_SECTION: "id"}.get(card_id.section)
+    id_keys = {"site": "name", "team": "id", GROUP_CHAT_SECTION: "id", "mailbox": "id"}
+    key = id_keys.get(card_id.section)
     return Card(
         card_id, with_values(DEFAULTS[card_id.section], {key: card_id.item_id} if key else {})
     )
@@ -174,7 +184,8 @@ def decode_values(row: CardRow) -> Values | None:
 class MergedSettings:
     """A snapshot of the cards, with the configuration and secrets that result from them.
 
-    ``config`` omits each webhook, group chat or mail server that is incomplete or breaks a rule.
+    ``config`` omits each webhook, group chat or mail server that is incomplete or breaks a rule,
+    and each such or disabled mailbox; ``mail_accounts`` has all mailboxes.
     ``problems`` describes each stored value that cannot be used, and never contains a secret.
     """
 
@@ -207,6 +218,10 @@ class MergedSettings:
         mail = self.cards[MAIL]
         password = mail.secret if mail.config.user is not None else None
         self.mail_password = None if password is None else password.decode(errors="surrogateescape")
+        self.mail_accounts = {
+            card.id.item_id: self._mail_account(card) for card in self._mailbox_cards()
+        }
+        self.default_mail_account = self._find_default_mail_account()
         self.config: Config = with_values(
             sources.file_config,
             {section: self.cards[CardId(section)].config for section in SINGLETON_SECTIONS}
@@ -222,6 +237,7 @@ class MergedSettings:
                     for card in self._cards_in_section("team")
                 ],
                 "mail": self._usable_mail(mail.config),
+                "mailboxes": [one.config for one in self.mail_accounts.values() if one.is_active],
             },
         )
 
@@ -306,6 +322,9 @@ class MergedSettings:
             yield AUTH, make_problem(AUTH, "identity", "secret_required", "no site has a secret")
         for violation in self.cards[SSO].config.violations():
             yield SSO, make_problem(SSO, *violation)
+        for card in self._mailbox_cards():
+            for violation in self._mailbox_violations(card):
+                yield card.id, make_problem(card.id, *violation)
         default_team = self.cards[ROUTING].config.default_team
         if default_team is not None and CardId("team", default_team) not in self.cards:
             yield (
@@ -313,7 +332,46 @@ class MergedSettings:
                 make_problem(ROUTING, "default_team", "invalid", f"no team {default_team!r}"),
             )
 
+    def _mailbox_cards(self) -> list[Card]:
+        """Omit the stored values of a mailbox that was removed from nodes.yaml."""
+        return [card for card in self._cards_in_section("mailbox") if card.config.address]
+
+    def _mailbox_violations(self, card: Card) -> Iterator[tuple[str, str, str]]:
+        """A mailbox without its team or site is not read, so that no other agents get its mail."""
+        mailbox, mailboxes = card.config, self._mailbox_cards()
+        yield from mailbox.violations()
+        for key in ("site", "team"):
+            item_id = getattr(mailbox, key) or (decode_values(card.row) or {}).get(key)
+            if item_id is not None and CardId(key, str(getattr(mailbox, key))) not in self.cards:
+                yield key, "invalid", f"no {key} {format_value(item_id)}"
+        if next(one for one in mailboxes if one.config.address == mailbox.address) is not card:
+            yield "address", "duplicate", "another mailbox has this address"
+
+    def _mail_account(self, card: Card) -> MailAccount:
+        """With an unreadable secret, a mailbox stays active, so that its answers are queued."""
+        mailbox, problem = card.config, ""
+        lacks_secret = not card.secret and card.secret_state is not SecretState.UNREADABLE
+        if card.id in self.violations:
+            problem = self.violations[card.id].message
+        elif lacks_secret and mailbox.uses_oauth:
+            problem = "sign in to Microsoft in the mailbox's settings"
+        elif lacks_secret and mailbox.imap_server:
+            problem = "the mailbox has no password"
+        internal = card.in_file or self.cards[MAIL].config.internal
+        return MailAccount.create(
+            mailbox, card.secret, internal=internal, needs_login=not lacks_secret, problem=problem
+        )
+
+    def _find_default_mail_account(self) -> MailAccount | None:
+        """Return the mailbox whose SMTP server sends all mail, if ``mail.server`` is not set."""
+        if self.cards[MAIL].config.server is not None:
+            return None
+        accounts = self.mail_accounts.values()
+        return next((one for one in accounts if one.is_active and one.config.smtp_server), None)
+
     def _usable_mail(self, mail: Mail) -> Mail:
+        if self.default_mail_account is not None:
+            return self.default_mail_account.as_mail_server(mail)
         is_complete = mail.sender and (mail.user is None or self.mail_password is not None)
         return mail if is_complete and MAIL not in self.violations else replace(mail, server=None)
 
@@ -327,6 +385,8 @@ def _cards_in_file(sources: SettingsSources) -> Iterator[Card]:
         locked = list(without_defaults(card_id.section, get_card_values(card_id.section, config)))
         if "hours.weekdays" in locked:  # per-day hours would override the weekday hours
             locked += [day for day in _WEEKDAYS if day not in locked]
+        if card_id.section == "mailbox":
+            locked += [key for key in _MAILBOX_SERVER_KEYS if key not in locked]
         secret = sources.file_secrets.get(card_id)
         yield Card(
             card_id,

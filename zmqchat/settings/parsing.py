@@ -26,6 +26,7 @@ from zmqchat.config.cards import (
 from zmqchat.config.days_off import expand_days_off
 from zmqchat.config.key_specs import KeySpec
 from zmqchat.config.opening_hours import parse_shifts
+from zmqchat.config.sections.mailboxes import IMAP_SERVER, MAILBOX_ID
 from zmqchat.config.values import find_errors, normalize
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.names import one_line
@@ -36,6 +37,7 @@ _MAX_CHARS = {
     formats.TITLE: formats.MAX_TITLE_CHARS,
     formats.ORIGIN: MAX_ADDRESS_CHARS,
     formats.HOST_PORT: MAX_ADDRESS_CHARS,
+    IMAP_SERVER: MAX_ADDRESS_CHARS,
 }
 _ADDRESS_FORMATS = (
     formats.ORIGIN,
@@ -44,6 +46,7 @@ _ADDRESS_FORMATS = (
     formats.LINK_URL,
     formats.HOST_PORT,
     formats.ISSUER,
+    IMAP_SERVER,
 )
 _DAY_MINUTES = 24 * 60
 _WEBHOOK_ID = re.compile(r"[a-z0-9]{1,32}")
@@ -82,6 +85,8 @@ def is_valid_id(card_id: CardId) -> bool:
         return formats.IDENTIFIER.is_valid(card_id.item_id)
     if card_id.section in ("team", GROUP_CHAT_SECTION):
         return formats.SLUG.is_valid(card_id.item_id)
+    if card_id.section == "mailbox":
+        return MAILBOX_ID.is_valid(card_id.item_id)
     return _WEBHOOK_ID.fullmatch(card_id.item_id) is not None
 
 
@@ -194,10 +199,9 @@ def _parse_page_prefix(text: str) -> str:
     return quote("/" + text.removeprefix("/"), safe=_URL_PUNCTUATION + "'()") if text else text
 
 
-def _parse_mail_server(text: str) -> str:
-    """Add the SMTP submission port (587) if no port is given."""
-    server = text.lower().removeprefix("smtp://").removesuffix("/")
-    return server if ":" in server else f"{server}:587"
+def _parse_mail_server(text: str, scheme: str, default_port: int) -> str:
+    server = text.lower().removeprefix(f"{scheme}://").removesuffix("/")
+    return server if ":" in server else f"{server}:{default_port}"
 
 
 def normalize_hours(text: str) -> str:
@@ -221,7 +225,8 @@ _PARSERS: dict[formats.ValueFormat | None, Callable[[str], str]] = {
     formats.LINK_URL: _parse_url,
     formats.ISSUER: _parse_url,
     formats.PAGE_PREFIX: _parse_page_prefix,
-    formats.HOST_PORT: _parse_mail_server,
+    formats.HOST_PORT: lambda text: _parse_mail_server(text, "smtp", 587),
+    IMAP_SERVER: lambda text: _parse_mail_server(text, "imap", 993),
     formats.SHIFTS: normalize_hours,
     formats.TITLE: one_line,
     formats.TEXT: one_line,

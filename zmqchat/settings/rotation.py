@@ -1,9 +1,10 @@
-"""Moves the stored secrets to a new cluster secret."""
+"""Moves the stored secrets to a new cluster secret, and stores rotated refresh tokens."""
 
 from __future__ import annotations
 
 from zmqchat.config.cards import CardId
 from zmqchat.settings.encryption import SecretCipher
+from zmqchat.settings.mail_accounts import MailAccount
 from zmqchat.settings.merging import MergedSettings, SettingsSources
 from zmqchat.store.accounts import factors
 from zmqchat.store.db import key_values, secret_fingerprints
@@ -46,3 +47,17 @@ def reencrypt_secrets(transactions: Transactions, sources: SettingsSources) -> N
                 stored_settings.set_secret(
                     transactions.database, CardId(*name.split("/", 1)), reencrypted
                 )
+
+
+def store_refresh_token(
+    transactions: Transactions, sources: SettingsSources, account: MailAccount, token: str
+) -> None:
+    """Replace a mailbox's refresh token, unless an admin has replaced or deleted it meanwhile."""
+    card_id = CardId("mailbox", account.config.id)
+    with transactions.serialized():
+        merged = MergedSettings(sources, stored_settings.read(transactions.database))
+        current = merged.mail_accounts.get(card_id.item_id)
+        if current is not None and current.secret_id == account.secret_id:
+            purpose = merged.cards[card_id].secret_purpose
+            encrypted = sources.cipher.encrypt(account.with_rotated_token(token), purpose)
+            stored_settings.set_secret(transactions.database, card_id, encrypted)

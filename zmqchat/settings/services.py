@@ -11,8 +11,9 @@ from collections.abc import Callable, Iterable
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
-from zmqchat.config.cards import GROUP_CHAT_SECTION
+from zmqchat.config.cards import GROUP_CHAT_SECTION, CardId
 from zmqchat.settings.encryption import SecretCipher
+from zmqchat.settings.mail_accounts import MailAccount
 from zmqchat.settings.merging import Card, MergedSettings, SecretState
 from zmqchat.store.accounts.devices import Device
 from zmqchat.store.db.health import MAX_ITEM_CHARS, ServiceId, ServiceKind
@@ -40,11 +41,13 @@ class Service(NamedTuple):
     is_paused: bool = False
     card: Card | None = None
     origin: str = ""  # the scheme and host of a service that has no card
+    problem: str = ""  # why its settings cannot be used
+    is_polled: bool = False  # a node reads it continuously, and records a result every minute
 
     @property
     def can_be_probed(self) -> bool:
-        return self.id.kind != ServiceKind.JOB and not (
-            self.is_paused or self.has_unreadable_secret
+        return self.id.kind not in (ServiceKind.JOB, ServiceKind.MAILBOX) and not (
+            self.is_paused or self.has_unreadable_secret or self.problem
         )
 
     @property
@@ -54,20 +57,57 @@ class Service(NamedTuple):
     def fingerprint(self, cipher: SecretCipher) -> str:
         if self.card is None:
             return ""
-        return cipher.fingerprint(repr((*self.settings, self.card.secret)).encode())
+        # A mailbox's refresh token changes by itself, so its ``settings`` identify the secret.
+        secret = None if self.card.id.section == "mailbox" else self.card.secret
+        return cipher.fingerprint(repr((*self.settings, secret)).encode())
 
 
 def _mail(merged: MergedSettings, card: Card) -> Service | None:
     mail = card.config
     is_locked_out = mail.server and mail.user and card.secret_state is SecretState.UNREADABLE
-    if not (merged.config.mail.server or is_locked_out):
+    if merged.default_mail_account or not (merged.config.mail.server or is_locked_out):
         return None
-    queues = (
-        Queue("mail", delay_ms=int(mail.after_s * 1000)),
+    settings = (mail.server, mail.security, mail.user, mail.sender)
+    return Service(ServiceId(ServiceKind.MAIL), "mail", _mail_queues(merged), settings)
+
+
+def _mail_queues(merged: MergedSettings) -> tuple[Queue, ...]:
+    return (
+        Queue("mail", delay_ms=int(merged.config.mail.after_s * 1000)),
         Queue(notifications.RECEIVER, Medium.MAIL),
     )
-    settings = (mail.server, mail.security, mail.user, mail.sender)
-    return Service(ServiceId(ServiceKind.MAIL), "mail", queues, settings)
+
+
+def _mailbox_services(merged: MergedSettings, account: MailAccount) -> list[Service]:
+    """Return a mailbox's receiving and its sending, which fail separately."""
+    mailbox = account.config
+    login = (mailbox.login, mailbox.tenant, account.secret_id)
+    receiving = Service(
+        ServiceId(ServiceKind.MAILBOX, mailbox.id),
+        f"mailbox {mailbox.id} (receiving)",
+        settings=(mailbox.imap_server, mailbox.imap_security, mailbox.folder, *login),
+        is_paused=not mailbox.enabled,
+        card=merged.cards[CardId("mailbox", mailbox.id)],
+        problem=account.problem,
+        is_polled=account.is_active and mailbox.imap_server is not None,
+    )
+    other_queues = _mail_queues(merged) if account is merged.default_mail_account else ()
+    has_server = mailbox.smtp_server or merged.config.mail.server
+    sending = receiving._replace(
+        id=ServiceId(ServiceKind.MAIL, mailbox.id),
+        name=f"mailbox {mailbox.id} (sending)",
+        queues=(Queue(mailbox.channel), *other_queues),
+        settings=(mailbox.address, *_smtp_settings(merged, account)),
+        problem=account.problem or ("" if has_server else "there is no SMTP server for answers"),
+        is_polled=False,
+    )
+    return [receiving, sending]
+
+
+def _smtp_settings(merged: MergedSettings, account: MailAccount) -> tuple[object, ...]:
+    owner = account if account.config.smtp_server else merged.default_mail_account
+    mail = owner.as_mail_server(merged.config.mail) if owner else merged.config.mail
+    return mail.server, mail.security, mail.user, owner.secret_id if owner else merged.mail_password
 
 
 def _webhook(merged: MergedSettings, card: Card) -> Service | None:
@@ -124,6 +164,8 @@ def list_services(merged: MergedSettings, devices: Iterable[Device] = ()) -> lis
         else service
         for service in services
     ]
+    for account in merged.mail_accounts.values():
+        services += _mailbox_services(merged, account)
     return services + _list_push_services(devices)
 
 

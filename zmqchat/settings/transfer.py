@@ -26,11 +26,14 @@ from zmqchat.settings.parsing import parse_card_id, parse_changes
 _HEADER = (
     "# Settings made in the browser, without secrets. Load them with zmqchat settings import.\n"
 )
+_LIST_KEYS = {"team": "teams", GROUP_CHAT_SECTION: group_chats.OLD_KEY, "mailbox": "mailboxes"}
 
 
 def to_yaml(settings: MergedSettings) -> str:
     document: dict[str, Any] = {}
     for (section, item_id), card in settings.cards.items():
+        if section == "mailbox" and item_id not in settings.mail_accounts:
+            continue
         values = _nest(card.stored)
         if section == "site" and card.row.version:
             document.setdefault("auth", {}).setdefault("sites", []).append(
@@ -39,9 +42,8 @@ def to_yaml(settings: MergedSettings) -> str:
         elif section == "webhook":
             if values and card.config.url:
                 document.setdefault("webhooks", []).append({"url": card.config.url} | values)
-        elif section in ("team", GROUP_CHAT_SECTION) and card.row.version:
-            key = "teams" if section == "team" else group_chats.OLD_KEY
-            document.setdefault(key, []).append({"id": item_id} | values)
+        elif section in _LIST_KEYS and card.row.version:
+            document.setdefault(_LIST_KEYS[section], []).append({"id": item_id} | values)
         elif values:
             document.setdefault(section, {}).update(values)
     return _HEADER + yaml.safe_dump(document, allow_unicode=True)
@@ -66,6 +68,7 @@ def from_document(document: object, settings: MergedSettings) -> dict[CardId, Va
     sections = _expect_mapping("the file", document)
     hooks = _expect_list("webhooks", sections.pop("webhooks", []))
     teams = _expect_list("teams", sections.pop("teams", []))
+    mailboxes = _expect_list("mailboxes", sections.pop("mailboxes", []))
     chats_key = group_chats.find_key(sections)
     chats = _expect_list(chats_key, sections.pop(chats_key, []))
     sections["auth"] = _expect_mapping("auth", sections.get("auth", {}))
@@ -78,6 +81,7 @@ def from_document(document: object, settings: MergedSettings) -> dict[CardId, Va
         "teams", "team", "id", teams
     )
     cards |= _index_cards(chats_key, GROUP_CHAT_LABEL, "id", chats)
+    cards |= _index_cards("mailboxes", "mailbox", "id", mailboxes)
     ids_by_url = {hook.url: item_id for item_id, hook in settings.webhooks.items()}
     for index, hook in enumerate(hooks):
         url = parse_changes(CardId("webhook"), {"url": hook.get("url")})["url"]

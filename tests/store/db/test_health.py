@@ -59,7 +59,7 @@ class Shop:
         )
         self.monitor = HealthMonitor(settings, self.store, lambda: self.now_ms, "n1")
 
-    async def probe(self, _, service):
+    async def probe(self, _merged, service, _tokens):
         self.probed.append(service.name)
         return self.unreachable.get(service.name)
 

@@ -42,7 +42,7 @@ _PROXY_URL = ValueFormat(
 
 
 class OutgoingProxy(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """HTTP proxy for webhooks, push, group chats and single sign-on.
+    """HTTP proxy for webhooks, push, group chats, single sign-on and the OAuth of mailboxes.
 
     See docs/developers/webhooks.md.
     """
@@ -105,7 +105,8 @@ class Mail(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         str | None,
         HOST_PORT,
         EDITABLE,
-        "SMTP server that sends the mail. Without it, no mail is sent.",
+        "SMTP server that sends the mail. Defaults to that of the first mailbox; without one, no"
+        " mail is sent.",
     ] = None
     security: Annotated[
         Literal["starttls", "tls", "none"],
@@ -141,6 +142,9 @@ class Mail(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = None
     internal: Annotated[
         bool,
-        "Allow admins to enter a server on this machine or in a private network in the browser. A"
-        " server in nodes.yaml does not need this.",
+        "Allow admins to enter a server on this machine or in a private network in the browser,"
+        " also for a mailbox. A server in nodes.yaml does not need this.",
     ] = False
+    oauth_url: Annotated[
+        str, ORIGIN, "Microsoft's sign-in service, for mailboxes with a client_id."
+    ] = "https://login.microsoftonline.com"

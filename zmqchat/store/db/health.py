@@ -35,7 +35,8 @@ _URL = re.compile(r"(https?://)(?:[^\s/]*@)?([^\s/?#]+)\S*?(?=[:,;]?(?:\s|$))")
 class ServiceKind(enum.StrEnum):
     """A kind of service. The comments describe the ``item`` of its `ServiceId`."""
 
-    MAIL = "mail"
+    MAIL = "mail"  # sending; the id of a mailbox, or "" for the server in ``mail``
+    MAILBOX = "mailbox"  # receiving; the id in the settings
     WEBHOOK = "webhook"  # the receiver name in the event queue
     PUSH = "push"  # the host and port of the push service, as in the devices' endpoints
     GROUP_CHAT = "group_chat"  # the id in the settings

@@ -36,6 +36,7 @@ class SetupStatus(msgspec.Struct, frozen=True, rename="camel"):
     is_new: bool
     steps: SetupSteps
     nodes_without_masking: list[str]
+    nodes_without_channels: list[str]
 
 
 def read(
@@ -59,6 +60,7 @@ def read(
         is_new,
         steps,
         nodes.list_outdated(database, nodes.MASKING_LEVEL),
+        nodes.list_outdated(database, nodes.CHANNELS_LEVEL),
     )
 
 

@@ -13,10 +13,12 @@ import msgspec
 
 from zmqchat.config import Config
 from zmqchat.protocol.client_events import iso_time
+from zmqchat.store.db.health import ServiceKind
+from zmqchat.store.db.nodes import CHANNELS_LEVEL
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.db.secret_fingerprints import is_compatible
 from zmqchat.store.jobs.maintenance import MAX_CLOCK_SKEW_MS, describe_skew
-from zmqchat.web.monitoring.health_report import ServiceHealth
+from zmqchat.web.monitoring.health_report import ServiceHealth, ServiceState
 from zmqchat.web.monitoring.node_client import TIMEOUT_S, NodeResponse, request_all
 from zmqchat.web.monitoring.node_status import NodeStatus
 
@@ -34,6 +36,7 @@ class ProblemKind(enum.StrEnum):
     DATABASE = "database"
     VISIBILITY = "visibility"
     MASKING = "masking"
+    CHANNELS = "channels"
     NOT_RESPONDING = "silent"
     REQUEST_REJECTED = "refused"
     FORWARDER = "forwarder"
@@ -60,6 +63,8 @@ MESSAGES = {
     " agents, although visibility is restricted to teams",
     ProblemKind.MASKING: "{subject} is on an older release and stores card numbers in full,"
     " although masking is on",
+    ProblemKind.CHANNELS: "{subject} is on an older release and cannot send answers through a"
+    " mailbox",
     ProblemKind.NOT_RESPONDING: "{subject} is not responding: {detail}",
     ProblemKind.REQUEST_REJECTED: "{subject} did not report its status: {detail}",
     ProblemKind.FORWARDER: "forwarder {subject} is not connected to {detail}",
@@ -254,7 +259,14 @@ def _find_mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem
     newest_level = max(status.feature_level for status in nodes.values())
     is_restricted = any(status.restricted for status in nodes.values())
     is_masking = any(status.masking for status in nodes.values())
+    has_mailbox = any(
+        one.kind == ServiceKind.MAILBOX and one.state != ServiceState.PAUSED
+        for status in nodes.values()
+        for one in status.services or ()
+    )
     for name, status in nodes.items():
+        if has_mailbox and status.feature_level < CHANNELS_LEVEL:
+            yield ClusterProblem.create(ProblemKind.CHANNELS, name, "")
         if is_masking and status.masking is None:
             yield ClusterProblem.create(ProblemKind.MASKING, name, "")
         if is_restricted and status.restricted is None:

@@ -15,12 +15,12 @@ from zmqchat.settings.merging import MergedSettings
 from zmqchat.settings.services import Service, list_services
 from zmqchat.store.database import Store
 from zmqchat.store.db import health
-from zmqchat.store.db.health import ServiceKind
+from zmqchat.store.db.health import ServiceId, ServiceKind
 from zmqchat.store.jobs.leases import Lease
 from zmqchat.store.notifications import service_notifications
 from zmqchat.tasks import PeriodicTask
 from zmqchat.web.auth.sso import probe as sso_probe
-from zmqchat.web.monitoring.health_report import Assessed, HealthReport, read_report
+from zmqchat.web.monitoring.health_report import Assessed, HealthReport, ServiceState, read_report
 
 log = logging.getLogger(__name__)
 
@@ -31,13 +31,17 @@ SECOND_PROBE_MS = 30_000  # confirms a first bad result before it is reported
 MAX_CONCURRENT_PROBES = 16
 # Reading a report scans the queues, so with long ones it is reused for a check interval.
 LONG_QUEUE = 10_000
+MAX_SILENCE_MS = 180_000  # without a result from a mailbox's reader
+NOT_READ = "no node is reading the mailbox; see the logs of the nodes"
 
 
-async def probe(merged: MergedSettings, service: Service) -> str | None:
+async def probe(
+    merged: MergedSettings, service: Service, tokens: outbound.AccessTokens | None = None
+) -> str | None:
     """Connect to a service without sending anything; return the cause of a failure, or None."""
     if service.id.kind == ServiceKind.SSO:
         return await sso_probe.probe(merged)
-    return await outbound.probe(merged, service.id, service.origin)
+    return await outbound.probe(merged, service.id, service.origin, tokens)
 
 
 def is_probe_due(assessed: Assessed, now_ms: int) -> bool:
@@ -50,6 +54,17 @@ def is_probe_due(assessed: Assessed, now_ms: int) -> bool:
         return now_ms >= last_ms + PROBE_INTERVAL_MS
     is_first = bad_since == connection.attempted_at
     return now_ms >= connection.attempted_at + (SECOND_PROBE_MS if is_first else PROBE_INTERVAL_MS)
+
+
+def _list_problems(report: HealthReport) -> dict[ServiceId, str]:
+    """Name the services that have a problem. A mailbox counts once, for receiving and sending."""
+    problems = {}
+    for service in (one.service for one in report.services if one.health.is_problem):
+        if service.card is not None and service.card.id.section == "mailbox":
+            problems[ServiceId(ServiceKind.MAILBOX, service.id.item)] = service.card.config.address
+        else:
+            problems[service.id] = service.name
+    return problems
 
 
 class HealthMonitor:
@@ -69,6 +84,8 @@ class HealthMonitor:
         self._lease = Lease(store, "probes", holder)
         self._probe_slots = asyncio.Semaphore(MAX_CONCURRENT_PROBES)
         self._reuse_until = 0.0  # monotonic time
+        self._tokens = outbound.AccessTokens(settings.file_config, settings)
+        self._polled_since: dict[tuple[object, ...], int] = {}  # by service and settings
         settings.on_change(self._on_settings)
         self._on_settings()
 
@@ -99,10 +116,8 @@ class HealthMonitor:
         """Probe the services that are due, and update the admins' notifications."""
         self._pause_s = CHECK_INTERVAL_S
         report, now_ms = await self.read(), self._now_ms()
-        problems = {
-            service.id: service.name for service, result, _ in report.services if result.is_problem
-        }
-        changes = await self._store.read(service_notifications.plan, problems, now_ms)
+        self._record_stopped_readers(report, now_ms)
+        changes = await self._store.read(service_notifications.plan, _list_problems(report), now_ms)
         due = [
             assessed.service
             for assessed in report.services
@@ -118,10 +133,23 @@ class HealthMonitor:
         await asyncio.gather(*(self._probe(service, report) for service in due))
         await self._store.health.flush()
 
+    def _record_stopped_readers(self, report: HealthReport, now_ms: int) -> None:
+        """Time counts only while this node runs and the mailbox should be read."""
+        known, self._polled_since = self._polled_since, {}
+        for service, result, _ in report.services:
+            if not service.is_polled or report.restore_hold:
+                continue
+            key = (service.id, service.settings)
+            since_ms = self._polled_since[key] = known.get(key, now_ms)
+            is_silent = now_ms >= max(since_ms, result.succeeded_at or 0) + MAX_SILENCE_MS
+            if is_silent and result.state != ServiceState.FAILING:
+                log.warning("%s: no result for %d s", service.name, MAX_SILENCE_MS // 1000)
+                self._store.health.begin(ServiceKind.MAILBOX, service.id.item).unreachable(NOT_READ)
+
     async def _probe(self, service: Service, report: HealthReport) -> None:
         async with self._probe_slots:
             attempt = self._store.health.begin(ServiceKind(service.id.kind), service.id.item)
-            cause = await probe(self._settings.merged, service)
+            cause = await probe(self._settings.merged, service, self._tokens)
         was_unreachable = any(
             other.service is service and other.connection.failing_since for other in report.services
         )

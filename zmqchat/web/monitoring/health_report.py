@@ -193,8 +193,8 @@ def assess(
     state, is_problem, cause = ServiceState.WORKING, True, last_failure.cause
     if service.is_paused:
         state, is_problem, failing_s = ServiceState.PAUSED, False, 0
-    elif service.has_unreadable_secret:
-        state, cause = ServiceState.FAILING, UNREADABLE_SECRET
+    elif service.problem or service.has_unreadable_secret:
+        state, cause = ServiceState.FAILING, service.problem or UNREADABLE_SECRET
     elif failing:
         state = ServiceState.FAILING
         is_problem = failing_s * 1000 >= FAILURE_GRACE_MS or is_late or bool(slow)

@@ -197,8 +197,9 @@ _SERVICE_GAUGES: dict[str, tuple[str, Callable[[ServiceHealth], float | None]]] 
 
 def _receiver_labels(service: Service) -> set[str]:
     """Return the labels of the senders that use a service. Webhooks on one host share theirs."""
+    name = service.name.partition(" (")[0]
     return {
-        f"{queue.medium} alerts" if queue.medium else service.name.partition(" (")[0]
+        f"{queue.medium} alerts" if queue.medium else "mail" if queue.receiver == "mail" else name
         for queue in service.queues
     }
 

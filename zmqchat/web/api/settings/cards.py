@@ -125,7 +125,7 @@ class SettingsCardHandler(CardsHandler):
         accounts_only=True,
     )
     async def post(self, section: str, item: str) -> None:
-        """Creates the site, webhook, group chat or team if necessary. `null` resets a value.
+        """Creates the site, mailbox, webhook, group chat or team if needed. `null` resets a value.
 
         The error `invalid_setting` lists `problems` in `data`. If a setting's current value differs
         from its value in `expected`, the error is `setting_conflict`, with the current `card` in
@@ -154,12 +154,15 @@ class SettingsDeleteHandler(CardsHandler):
     @operation(
         "/api/settings/{section}/{item}/delete",
         Right.ADMIN,
-        "Delete a site, webhook, group chat or team, or reset a section",
+        "Delete a site, mailbox, webhook, group chat or team, or reset a section",
         response=None,
         accounts_only=True,
     )
     async def post(self, section: str, item: str) -> None:
-        """Items defined in nodes.yaml, and sites with customers, cannot be deleted."""
+        """Items defined in nodes.yaml, and sites with customers, cannot be deleted.
+
+        Neither can the site or team of a mailbox.
+        """
         await self.services.store.write(editing.delete, self.editor, parse_card_id(section, item))
         await self.services.settings.propagate_change()
         self.respond(None)
@@ -187,11 +190,13 @@ class SettingsSecretHandler(CardsHandler):
         secret, generated = body.value, None
         if card_id.section in ("site", "webhook") and secret is None:
             secret = generated = secrets.token_hex(32)
-        elif card_id.section not in ("mail", "sso", GROUP_CHAT_SECTION) or secret is None:
+        elif (
+            card_id.section not in ("mail", "mailbox", "sso", GROUP_CHAT_SECTION) or secret is None
+        ):
             raise Refused(
                 ErrorCode.BAD_ARGUMENT,
-                "`value` is required for mail, sso and group_chat cards, and must be omitted for"
-                " site and webhook cards; other cards have no secret",
+                "`value` is required for mail, mailbox, sso and group_chat cards, and must be"
+                " omitted for site and webhook cards; other cards have no secret",
             )
         try:
             card = await self.services.store.write(

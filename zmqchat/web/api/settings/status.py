@@ -30,7 +30,8 @@ class SetupHandler(ApiHandler):
         """`isNew` is true until a site, opening hours or a conversation exists.
 
         `oldNodes` lists the nodes of an older release, which ignore the settings made in the
-        browser. `nodesWithoutMasking` lists those that cannot mask card numbers.
+        browser. `nodesWithoutMasking` lists those that cannot mask card numbers, and
+        `nodesWithoutChannels` those that must be upgraded before a mailbox is added.
         `restoreHold` is true while a restore is waiting for confirmation.
         """
         self.respond(await _read_status(self))

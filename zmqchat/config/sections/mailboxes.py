@@ -1,0 +1,170 @@
+"""The ``mailboxes`` section of nodes.yaml; see `schema`."""
+
+from __future__ import annotations
+
+import datetime
+import re
+from collections.abc import Iterator
+from typing import Annotated, Literal
+
+import msgspec
+from msgspec import Meta
+
+from zmqchat.config.formats import (
+    EMAIL,
+    FILE,
+    HOST_PORT,
+    IDENTIFIER,
+    SLUG,
+    ValueFormat,
+    parse_address,
+)
+from zmqchat.config.key_specs import EDITABLE
+
+MAX_MAILBOXES = 50  # each has a thread and a connection
+MAX_ID_CHARS = 24  # `MailboxConfig.channel` must fit the receiver column of the event queue
+MAX_LINE_CHARS = 255
+CHANNEL_PREFIX = "mailbox-"
+
+
+def _is_date(text: str) -> bool:
+    try:
+        return datetime.date.fromisoformat(text).isoformat() == text and "1970" < text < "3000"
+    except ValueError:
+        return False
+
+
+def _lower(text: str) -> str:
+    return text.strip().lower()
+
+
+MAILBOX_ID = ValueFormat(
+    f"1 to {MAX_ID_CHARS} lower-case letters, digits or dashes, starting with a letter or digit",
+    lambda text: len(text) <= MAX_ID_CHARS and SLUG.is_valid(text),
+)
+IMAP_SERVER = HOST_PORT._replace(expected="host:port, such as imap.example.com:993")
+_ADDRESS = EMAIL._replace(normalize=_lower)
+_DATE = ValueFormat("a date such as 2026-12-01", _is_date)
+_LINE = ValueFormat(
+    f"1 to {MAX_LINE_CHARS} characters, without control characters",
+    lambda text: 1 <= len(text) <= MAX_LINE_CHARS and text.isprintable(),
+)
+_TENANT = ValueFormat(
+    "a directory (tenant) ID, a domain name, organizations, consumers or common",
+    lambda text: re.fullmatch(r"[a-z0-9][a-z0-9.-]{0,252}", text) is not None,
+    normalize=_lower,
+)
+
+
+class MailboxConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """An e-mail address whose mail arrives at the desk; see docs/owners/mailboxes.md."""
+
+    id: Annotated[
+        str,
+        MAILBOX_ID,
+        "Permanent identifier of the mailbox. Its conversations refer to it.",
+        Meta(examples=["support"]),
+    ]
+    address: Annotated[
+        str,
+        _ADDRESS,
+        EDITABLE,
+        "Address that customers write to, and that answers are sent from.",
+        Meta(examples=["support@shop.example.com"]),
+    ]
+    provider: Annotated[
+        Literal["gmail", "microsoft", "fastmail", "qq", "netease", "other", "forwarding"],
+        EDITABLE,
+        "Selects the instructions in the settings. It does not set the servers.",
+    ] = "other"
+    imap_server: Annotated[
+        str | None,
+        IMAP_SERVER,
+        EDITABLE,
+        "IMAP server that is read. Without it, mail arrives only through the REST API.",
+    ] = None
+    imap_security: Annotated[
+        Literal["tls", "starttls", "none"],
+        EDITABLE,
+        "Usually 'tls' for port 993 and 'starttls' for port 143. 'none' is allowed only for a"
+        " server on this machine.",
+    ] = "tls"
+    smtp_server: Annotated[
+        str | None,
+        HOST_PORT,
+        EDITABLE,
+        "SMTP server that sends the answers. Defaults to mail.server.",
+    ] = None
+    smtp_security: Annotated[
+        Literal["starttls", "tls", "none"], EDITABLE, "Like mail.security, for smtp_server."
+    ] = "starttls"
+    user: Annotated[
+        str | None, _LINE, EDITABLE, "User name for both servers. Defaults to the address."
+    ] = None
+    password_file: Annotated[
+        str | None,
+        FILE,
+        "File containing the password for both servers. The path is relative to nodes.yaml.",
+    ] = None
+    client_id: Annotated[
+        str | None,
+        IDENTIFIER,
+        EDITABLE,
+        "Application (client) ID at Microsoft. If it is set, an admin signs in to the mailbox in"
+        " the settings, with OAuth instead of a password.",
+    ] = None
+    tenant: Annotated[
+        str | None, _TENANT, EDITABLE, "Directory of that application. Defaults to organizations."
+    ] = None
+    folder: Annotated[str, _LINE, EDITABLE, "IMAP folder that is read."] = "INBOX"
+    site: Annotated[str | None, IDENTIFIER, EDITABLE, "Site of its conversations."] = None
+    team: Annotated[str | None, SLUG, EDITABLE, "Team that gets its new conversations."] = None
+    since: Annotated[
+        str | None,
+        _DATE,
+        EDITABLE,
+        "Also read the mail that arrived from this day on. Otherwise only new mail is read.",
+    ] = None
+    enabled: Annotated[bool, EDITABLE, "Receive and send mail through this mailbox."] = True
+    plus_addressing: Annotated[
+        bool, EDITABLE, "The mailbox also receives mail to name+anything@domain."
+    ] = False
+    trusted_server: Annotated[
+        str | None,
+        _LINE._replace(normalize=_lower),
+        EDITABLE,
+        "Name of the server whose topmost Authentication-Results header verifies senders, or"
+        " 'microsoft' for a header without a name. Without it, no sender counts as verified.",
+    ] = None
+
+    @property
+    def channel(self) -> str:
+        """The id of its channel, which is also its receiver in the event queue."""
+        return CHANNEL_PREFIX + self.id
+
+    @property
+    def login(self) -> str:
+        return self.user or self.address
+
+    @property
+    def uses_oauth(self) -> bool:
+        return self.client_id is not None
+
+    @property
+    def secret_recipients(self) -> str:
+        """Names everything that its secret is sent to. A corrected port keeps the secret."""
+        servers = (self.imap_server, self.smtp_server)
+        hosts = [(server or "").rpartition(":")[0] for server in servers]
+        return " ".join([*hosts, self.client_id or ""])
+
+    def violations(self) -> Iterator[tuple[str, str, str]]:
+        """Yield the key, reason and text of each invalid combination of values."""
+        for key, security, server in (
+            ("imap_security", self.imap_security, self.imap_server),
+            ("smtp_security", self.smtp_security, self.smtp_server),
+        ):
+            address = parse_address(server or "")
+            if security == "none" and address is not None and not address.is_loopback:
+                yield key, "encryption_required", "must be starttls or tls for a remote server"
+        if self.uses_oauth and self.password_file is not None:
+            yield "client_id", "invalid", "cannot be combined with password_file"

@@ -1,0 +1,1 @@
+"""Signing in to mailboxes, by password or OAuth, and their servers for sending."""
