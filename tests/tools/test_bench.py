@@ -188,3 +188,11 @@ def _children_at_work(pid: int) -> list[int]:
 def _cpu_ticks(pid: int) -> int:
     fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
     return int(fields[11]) + int(fields[12])
+
+
+@pytest.mark.usefixtures("mail_servers")
+def test_mail(tmp_path: Path) -> None:
+    figures = _measured(tmp_path, "--only", "mail", "--quick")
+    assert figures["mail_connect"]["enabled_to_first_mail_s"]["median"] > 0
+    assert figures["large_mail"]["parser_peak_mb"]["median"] > 0
+    assert figures["chat_alone"].keys() == figures["mail_to_desk"].keys()

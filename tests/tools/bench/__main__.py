@@ -17,18 +17,21 @@ import click
 from tests.tools.bench import report
 from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.load import Settings
+from tests.tools.bench.mail import mail
 from tests.tools.bench.scenarios import SCENARIOS, peers
 from tests.tools.bench.servers import BenchError
 
+_KNOWN = {**SCENARIOS, "mail": mail}  # mail needs root, and runs only if it is named
 _DEFAULTS = Settings()
 _QUICK = Settings(seconds=1.0, warm_up=1000, rates=(500, 2000), connects=500, agents=50)
+_QUICK = _QUICK._replace(old_mails=100, mail_mb=1, mail_rounds=1)
 _ON_DISK = Path("/var/tmp")  # kept between reboots, so never in memory, as /tmp may be
 
 
 def _chosen(_context: click.Context, _option: click.Parameter, value: str | None) -> list[str]:
     names = list(SCENARIOS) if value is None else [name.strip() for name in value.split(",")]
-    if unknown := [name for name in names if name not in SCENARIOS]:
-        raise click.BadParameter(f"{unknown[0]!r} is not one of {', '.join(SCENARIOS)}")
+    if unknown := [name for name in names if name not in _KNOWN]:
+        raise click.BadParameter(f"{unknown[0]!r} is not one of {', '.join(_KNOWN)}")
     return names
 
 
@@ -44,7 +47,7 @@ def _numbers(
 
 
 @click.command()
-@click.option("--only", callback=_chosen, metavar="NAMES", help=f"Any of {','.join(SCENARIOS)}.")
+@click.option("--only", callback=_chosen, metavar="NAMES", help=f"Any of {','.join(_KNOWN)}.")
 @click.option("--runs", type=click.IntRange(1), help="Number of runs; medians are shown. [3]")
 @click.option("--seconds", type=click.FloatRange(0.1), help="Duration of each phase. [5]")
 @click.option("--messages", type=click.IntRange(1), help="Maximum messages per phase.")
@@ -52,6 +55,7 @@ def _numbers(
 @click.option("--rates", callback=_numbers, help="Messages per second. [500,1000,2000,5000]")
 @click.option("--connects", type=click.IntRange(1, 9000), help="Idle sessions. [2000]")
 @click.option("--agents", type=click.IntRange(1), help="Fan-out sessions. [200]")
+@click.option("--old-mails", type=click.IntRange(0, 10**6), help="In the mailbox. [100000]")
 @click.option("--topology", type=click.Choice(["direct", "forwarder"]), default="direct")
 @click.option(
     "--client-ids",
@@ -109,7 +113,7 @@ def main(
         except ValueError as error:
             raise click.BadParameter(str(error), param_hint="--build") from None
         builds = [CHECKOUT, *others]
-        steps = [(SCENARIOS[scenario], build) for scenario in only for build in builds]
+        steps = [(_KNOWN[scenario], build) for scenario in only for build in builds]
         steps += [(peers, CHECKOUT)] * with_peers
         for number in range(runs or (1 if quick else 3)):
             run: report.Run = {}

@@ -53,6 +53,9 @@ class Settings(NamedTuple):
     rates: Sequence[int] = (500, 1000, 2000, 5000)  # messages per second
     connects: int = 2000
     agents: int = 200  # sessions of the desk in the fan-out
+    old_mails: int = 100_000  # in the mailbox before it is connected
+    mail_mb: int = 25  # of files in a large mail
+    mail_rounds: int = 5
     pin: bool = False
     shop: str = ""  # `routing.visibility` of a shop with teams, alerts and a webhook
     events: Sequence[str] = EVENTS  # the events that the shop's webhook subscribes to
