@@ -17,17 +17,21 @@ from tests.model.record import BOT
 from tests.support.client import DESK
 from tests.support.memory_bus import MemoryNetwork
 from zmqchat.chat.cases import snooze_job
+from zmqchat.chat.messages.delivery import make_draft
 from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.config import Config, SessionRules
 from zmqchat.config.cards import CardId
 from zmqchat.errors import Refused
 from zmqchat.features.assignment.job import Assigner
 from zmqchat.features.auto_close.job import AutoCloser
+from zmqchat.features.email.answers import sent_mails
+from zmqchat.features.email.reading.mail import Mail, MailKind
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy.retention import retention_job
 from zmqchat.features.statistics import report as statistics
 from zmqchat.features.statistics.sources import ReportScope, days_between
 from zmqchat.protocol.cases import Rating, Route, Status
+from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.client_events import Role, Send, Typing
 from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.protocol.mesh_codec import Codec
@@ -35,11 +39,14 @@ from zmqchat.settings import editing
 from zmqchat.store.accounts import accounts, bots
 from zmqchat.store.accounts import teams as memberships
 from zmqchat.store.cases import case_entries, case_events, cases
+from zmqchat.store.channels import routes
 from zmqchat.store.database import Store
 from zmqchat.store.db import threads
+from zmqchat.store.db.events import Receiver
+from zmqchat.store.db.visibility import UNRESTRICTED
 from zmqchat.store.messages import conversations, delivery_states
 from zmqchat.store.notifications import bell
-from zmqchat.store.outbound import answer_mails
+from zmqchat.store.outbound import answer_mails, channel_answers
 
 __all__ = ["Driver", "Refused", "View"]
 
@@ -93,6 +100,9 @@ class Driver:
 
         store = self._store = Store.open(url, self._loop, clock=clock)
         record = await store.register("n1", http="h:1", url="http://h:1", mesh="")
+        router = channel_answers.ChannelRouter(store.transactions.database)
+        router.is_used = True
+        store.set_receivers([Receiver("channels", frozenset(), router=router)])
         bus = MemoryNetwork().bus(Codec("test", record.number, record.incarnation))
         config = Config(nodes=[], sessions=SessionRules(customer="many", agent="many"))
         node = self._node = Node(config, store, bus, record)
@@ -135,6 +145,19 @@ class Driver:
         receipt = self._run(self._node.scheduled.send(request, self._identity(author), due_ms))
         return receipt.message and receipt.message.seq
 
+    def receive_mail(self, customer: str, text: str) -> int:
+        """Store a message as a channel does, so that the next answers go there; return its seq."""
+        request = Send(text, customer, DESK, f"email:{self.now_ms}", route=Route(team="sales"))
+        draft, route = make_draft(request, self._identity(customer)), ReplyRoute("mailbox-a", "a@b")
+
+        def receive(transactions) -> int:
+            with transactions.write() as now_ms:
+                seq = self._store.append_in_transaction(now_ms, [draft])[0].message.seq
+                routes.add(transactions.database, now_ms, customer, seq, route)
+                return seq
+
+        return self._write(receive)
+
     def release(self, author: str, written_ms: int) -> int:
         release = self._node.scheduled.release(self._identity(author), f"m{written_ms}")
         return self._run(release).message.seq
@@ -150,8 +173,22 @@ class Driver:
         results = [delivery_states.DeliveryResult(seq, failed, "refused") for seq in seqs]
         self._write(delivery_states.record, customer, "email", results)
 
-    def resend(self, customer: str) -> None:
+    def bounce(self, customer: str, seq: int, *, is_outdated: bool = False) -> None:
+        """Receive a bounce for an answer's last attempt, or for the one before it."""
+        (state,) = self._read(delivery_states.read_by_seq, customer, "email", [seq]).values()
+        attempts = {seq: state.attempts - is_outdated}
+        sent = sent_mails.SentMail("key", customer, "a", "a@b", attempts=attempts)
+
+        def receive(transactions) -> None:
+            with transactions.write() as now_ms:
+                mail = Mail(identity="", kind=MailKind.BOUNCE)
+                sent_mails.apply_report(transactions, now_ms, sent, mail)
+
+        self._write(receive)
+
+    def resend(self, customer: str, seqs: list[int]) -> None:
         """Queue the failed answers again, as an agent's retry does."""
+        self._write(channel_answers.queue_again, customer, UNRESTRICTED, seqs)
         self._write(answer_mails.queue_now, customer, 0, again=True)
 
     def confirm_delivery(self, customer: str, seqs: list[int]) -> None:

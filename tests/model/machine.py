@@ -131,9 +131,12 @@ class CaseMachine(Shop, RuleBasedStateMachine):
 
     # Customers.
 
-    @event(8, customer=customers, kind=message_kinds)
-    def customer_writes(self, customer, kind):
-        seq = self.product.send(customer, customer, TEXTS[kind], team="sales")
+    @event(8, customer=customers, kind=message_kinds, by_mail=seldom)
+    def customer_writes(self, customer, kind, by_mail=False):
+        if by_mail:
+            seq = self.product.receive_mail(customer, TEXTS[kind])
+        else:
+            seq = self.product.send(customer, customer, TEXTS[kind], team="sales")
         record = self.records[customer]
         record.messages.append(Message(seq, kind, customer, self.now_ms, self.now_ms))
         # Whether a thank-you needs attention is the product's choice.
@@ -180,10 +183,13 @@ class CaseMachine(Shop, RuleBasedStateMachine):
 
     # Answers.
 
-    @event(8, by=people | st.just(BOT), customer=customers)
-    def answer(self, by, customer):
+    @event(8, by=people | st.just(BOT), customer=customers, is_mailed=st.booleans())
+    def answer(self, by, customer, is_mailed=False):
         seq = self.product.send(by, customer, TEXTS["answer"])
-        self.note_answer(customer, Message(seq, "answer", by, self.now_ms, self.now_ms))
+        if is_mailed:
+            self.product.confirm_delivery(customer, [seq])
+        answer = Message(seq, "answer", by, self.now_ms, self.now_ms, is_mailed=is_mailed)
+        self.note_answer(customer, answer)
 
     @event(
         6,
@@ -208,13 +214,20 @@ class CaseMachine(Shop, RuleBasedStateMachine):
         self.product.fail_delivery(customer, answer.seq)
         record.fail_answer(self.now_ms, answer)
 
+    @event(4, when=Record.mailed_answers, customer=customers, age=st.integers(0, 1))
+    def answer_bounces(self, customer, age):
+        record = self.records[customer]
+        answer = self._pick(record.mailed_answers(), age)
+        self.product.bounce(customer, answer.seq)
+        record.fail_answer(self.now_ms, answer)
+
     @event(12, when=Record.failed_answers, customer=customers, fails_again=seldom)
     def retry_answers(self, customer, fails_again):
         """Whether the wait ends after other events is the product's choice, within limits."""
         record = self.records[customer]
         answers = record.failed_answers()
         first = self._pick(answers, len(answers))
-        self.product.resend(customer)
+        self.product.resend(customer, [answer.seq for answer in answers])
         if fails_again:
             self.product.fail_delivery(customer, *(answer.seq for answer in answers))
             for answer in answers:
@@ -223,6 +236,7 @@ class CaseMachine(Shop, RuleBasedStateMachine):
                 record.fail_answer(self.now_ms, answer)
             return
         self.product.confirm_delivery(customer, [answer.seq for answer in answers])
+        self.product.bounce(customer, first.seq, is_outdated=True)
         ends_wait = record.is_waiting and not self.product.views()[customer].is_waiting
         failed_ms = record.undelivered_ms or 0
         is_needed = any(ms > failed_ms for ms in (*record.asked_ms, *record.queued_ms))

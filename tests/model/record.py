@@ -24,6 +24,7 @@ class Message:
     written_ms: int  # earlier for a scheduled answer, later for an edited question
     is_withdrawn: bool = False
     has_failed: bool = False
+    is_mailed: bool = False  # a mail server has accepted it at some time
 
 
 @dataclasses.dataclass
@@ -166,13 +167,16 @@ class Record:
         if self.is_waiting and not was_waiting:
             self.undelivered_ms = now_ms
 
+    def mailed_answers(self) -> list[Message]:
+        return [m for m in self.standing("answer") if m.is_mailed and m.author != BOT]
+
     def failed_answers(self) -> list[Message]:
         return [m for m in self.written("answer") if m.has_failed]
 
     def resend_answers(self, answers: list[Message], *, ends_wait: bool) -> None:
         """Note that failed answers were sent after all. A wait ends when the first was written."""
         for answer in answers:
-            answer.has_failed = False
+            answer.has_failed, answer.is_mailed = False, True
         if ends_wait:
             if (self.since_ms or math.inf) > answers[0].sent_ms:
                 self.since_ms = None  # the failure had started it

@@ -69,6 +69,9 @@ def step(name: str, **arguments) -> Step:
 
 ANSWER = step("answer", by="anna")
 FAIL = step("answer_fails", age=0)
+MAIL = step("customer_writes", kind="question", by_mail=True)
+REPLY = step("answer", by="anna", is_mailed=True)
+BOUNCE = step("answer_bounces", age=0)
 RETRY = step("retry_answers", fails_again=False)
 THANKS = step("customer_writes", kind="thanks")
 WITHDRAW = step("change_answer", withdraw=True, age=0)
@@ -100,6 +103,9 @@ STORIES = {
     "sent after all": [ANSWER, CLOSE, FAIL, step("retry_answers", fails_again=True), RETRY],
     "both answers sent after all": [ANSWER, ANSWER, FAIL, FAIL, RETRY],
     "edited before a retry": [ANSWER, FAIL, step("customer_edits", kind="question", age=0), RETRY],
+    "reply bounces twice": [MAIL, REPLY, CLOSE, LATER, BOUNCE, RETRY, BOUNCE, LATER, RETRY],
+    "bounce after automatic closing": [MAIL, REPLY, LATER, LATER, BOUNCE, MAIL, RETRY],
+    "mail ends a snooze": [REPLY, SNOOZE, MAIL, SCHEDULE, MAIL, LATER, BOUNCE],
     "rated by e-mail": [ANSWER, CLOSE, step("customer_rates_by_mail", kind="bad", age=0)],
     "given back after thanks for no answer": [
         CLOSE,

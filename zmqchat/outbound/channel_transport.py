@@ -18,6 +18,7 @@ from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.store.messages.delivery_states import Recorded
 from zmqchat.store.outbound import channel_answers
 from zmqchat.store.outbound.channel_answers import QueuedAnswer
+from zmqchat.store.outbound.event_queue import BATCH_EVENTS
 
 log = logging.getLogger(__name__)
 
@@ -71,10 +72,15 @@ class ChannelTransport:
     async def _expects_more(self, backlog: Backlog, customer: str) -> bool:
         now_ms, gather_ms = self._now_ms(), self.channel.gather_ms
         since_ms, (first, *later) = now_ms - MAX_GATHER_MS, backlog.events
-        if not gather_ms or first.at_ms < since_ms:
+        if not gather_ms or first.at_ms < since_ms or len(backlog.events) >= BATCH_EVENTS:
             return False
         is_writing = any(now_ms - event.at_ms < gather_ms for event in later)
-        return is_writing or await self._store.read(channel_answers.has_upload, customer, since_ms)
+        return (
+            is_writing
+            or await self._store.read(channel_answers.has_upload, customer, since_ms)
+            # In this order, a file that has just been sent is not missed.
+            or await self._store.read(channel_answers.has_later, backlog.events[-1].row)
+        )
 
     async def _attempt(self, backlog: Backlog, answers: Sequence[QueuedAnswer]) -> HandoverResult:
         token, has_claimed = secrets.token_hex(8), False

@@ -163,6 +163,14 @@ def has_upload(database: Database, customer: str, since_ms: int) -> bool:
     return bool(query.where(table.message.is_null(), table.created_at > since_ms).exists(database))
 
 
+def has_later(database: Database, row: int) -> bool:
+    """Whether another event follows this one, for the same conversation and channel."""
+    table, later = EventTable, EventTable.alias()
+    is_alike = (later.conversation == table.conversation) & (later.receiver == table.receiver)
+    query = table.select().join(later, on=is_alike).where(table.id == row, later.id > row)
+    return bool(query.exists(database))
+
+
 def claim(transactions: Transactions, answers: Sequence[QueuedAnswer], token: str) -> bool:
     """Claim all answers, or return False if one is claimed by another node or no longer queued."""
     database = transactions.database

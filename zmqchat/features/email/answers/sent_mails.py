@@ -55,7 +55,8 @@ def add(transactions: Transactions, sent: SentMail) -> None:
         lock_case(database, sent.customer)
         if (conversation := topics.find_conversation(database, sent.customer)) is None:
             return
-        SentMailTable.replace(
+        SentMailTable.delete().where(SentMailTable.reply_key == sent.key).execute(database)
+        SentMailTable.insert(
             reply_key=sent.key,
             conversation=conversation.id,
             mailbox=sent.mailbox,

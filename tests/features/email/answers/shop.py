@@ -1,0 +1,79 @@
+"""A node whose mailbox is on real mail servers."""
+
+import asyncio
+import contextlib
+
+from tests.support.accounts import ask, data_of
+from tests.support.processes import PATIENCE_S
+from tests.web.world import world
+from zmqchat.config import MailboxConfig
+from zmqchat.features.email.intake.intake import Intake
+from zmqchat.protocol.client_events import File
+from zmqchat.store.cases import case_entries
+from zmqchat.store.channels import addresses
+from zmqchat.store.messages import files
+
+
+async def inbox(account, count=1):
+    return await asyncio.to_thread(account.await_mails, count)
+
+
+class Shop:
+    """``customer`` is the conversation that the methods act on."""
+
+    def __init__(self, here, account, ann):
+        self.here, self.account, self.ann, self.customer = here, account, ann, ""
+        self.services, self.store = here.node.services, here.node.services.store
+
+    async def ask(self, path, body=None, who="anna"):
+        person = self.here[who]
+        path = path if path.startswith("/") else f"/api/conversations/{self.customer}/{path}"
+        return await ask(self.here.url + path, person, body, **{"X-XSRF-Token": person.xsrf})
+
+    async def call(self, path, body=None, who="anna"):
+        return data_of(await self.ask(path, body, who))
+
+    async def receive(self, mail):
+        intake = self.services.component(Intake)
+        return await intake.receive(self.services.config.mailboxes[0], bytes(mail))
+
+    async def question(self, **headers):
+        mail = self.ann.compose(self.account.address, "Where is my tent?", **headers)
+        await self.receive(mail)
+        self.customer = (await self.store.read(addresses.find_all, str(mail["From"])))[0].customer
+        return mail
+
+    async def answer(self, msg="It ships today.", who="anna", **fields):
+        return await self.call(
+            "/api/messages", {"msg": msg, "receiver": self.customer, **fields}, who
+        )
+
+    async def upload(self, name, content):
+        upload = await self.store.write(files.begin_upload, self.customer, "anna")
+        await self.store.add_chunk(upload, 0, content)
+        file = File(upload.id, name, "application/pdf", len(content))
+        await self.store.write(files.finish_upload, upload, file)
+        return upload.id
+
+    async def await_states(self, *expected):
+        """Wait for states such as "sent" or "failed refused", and return the overview."""
+        deadline = asyncio.get_running_loop().time() + PATIENCE_S
+        while True:
+            overview = await self.call("delivery")
+            states = [f"{one['state']} {one['reason'] or ''}".strip() for one in overview["states"]]
+            if states == list(expected):
+                return overview
+            assert asyncio.get_running_loop().time() < deadline, states
+            await asyncio.sleep(0.03)
+
+    async def is_waiting(self):
+        return bool((await self.store.read(case_entries.read_case, self.customer)).waiting_since)
+
+
+@contextlib.asynccontextmanager
+async def open_shop(folder, servers, settings=None, **changes):
+    """The mailbox is not read: a test passes each mail to `Shop.receive` when it wants to."""
+    account = servers.account("support")
+    mailbox = MailboxConfig(**account.settings(imap_server=None, **changes))
+    async with world(folder, {"mailboxes": [mailbox], **(settings or {})}) as here:
+        yield Shop(here, account, servers.account("ann"))

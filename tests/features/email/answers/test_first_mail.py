@@ -1,0 +1,22 @@
+"""Writing first follows the teams."""
+
+from tests.features.email.answers.shop import Shop
+from tests.features.email.intake.shop import ANN, open_shop
+from zmqchat.store.cases import cases
+from zmqchat.store.cases.case_events import Give
+
+
+async def test_hidden_mailboxes_and_conversations_are_refused(tmp_path):
+    async with open_shop(tmp_path) as teams:
+        shop = Shop(teams.here, None, None)
+        body = {"mailbox": "sales", "to": ANN, "subject": "Tent", "msg": "Hi", "clientId": "1"}
+        assert [one["id"] for one in await shop.call("/api/mailboxes")] == ["support"]
+        assert (await shop.ask("/api/mails", body)).code == 404
+        shop.customer = (await shop.call("/api/mails", body, "sam"))["conversation"]
+        assert (await shop.ask("delivery")).code == 404
+
+        body["mailbox"] = "support"
+        customer = (await shop.call("/api/mails", body, "sam"))["conversation"]
+        give = Give(("sam", "Sam"), to=None, team="billing", seen="sam")
+        await shop.store.write(cases.act, customer, give)
+        assert (await shop.ask("/api/mails", body)).code == 403
