@@ -75,7 +75,9 @@ class MailboxReaders:
                 del self._readers[name]
         for name in wanted.keys() - self._readers.keys():
             self._readers[name] = await self._create(wanted[name])
-        if wanted and await self._services.store.read(restore_hold.is_held):
+        if not wanted:
+            return
+        if await self._services.store.read(restore_hold.is_held):
             await self.stop()
             return
         for leased in self._readers.values():
