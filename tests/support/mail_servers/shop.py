@@ -88,10 +88,9 @@ class MailShop:
     async def say(self, person: Person, text: str) -> None:
         await self.call("/api/messages", {"msg": text, "clientId": uuid.uuid4().hex}, person)
 
-    async def answer(self, conversation: str, text: str) -> int:
-        """Answer as the agent, and return the seq."""
+    async def answer(self, conversation: str, text: str) -> None:
         body = {"msg": text, "receiver": conversation, "clientId": uuid.uuid4().hex}
-        return (await self.call("/api/messages", body))["message"]["seq"]
+        await self.call("/api/messages", body)
 
     async def history(self, conversation: str, person: Person | None = None) -> list[Any]:
         return await self.call(f"/chatMsg/getHistoryChat/{conversation}?limit=500", None, person)

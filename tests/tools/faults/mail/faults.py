@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 import re
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AbstractContextManager, suppress
 from functools import partial
 from typing import NamedTuple
@@ -24,6 +24,8 @@ from zmqchat.store.jobs.leases import LEASE_MS
 SELECT_POSITION = "SELECT position FROM channel_position"
 TRIGGER_S = 3.0  # without any mail in this time, the fault happens anyway
 LEASE_S = LEASE_MS / 1000
+READER_LEASES = ("reads_mailbox-support",)
+SENDER_LEASES = ("delivers_mailbox-support", "delivers_mail")  # for replies, and for letters
 
 GENERAL_FAULTS = ("kill-node", "freeze-node", "lock-database", "kill-database", "cut-database")
 MAIL_FAULTS = (
@@ -37,7 +39,7 @@ class Direction(NamedTuple):
 
     server: Daemon
     protocol: str
-    lease: str
+    leases: Sequence[str]
     progress: Callable[[Scene], Awaitable[object]]  # its result changes with each mail
 
 
@@ -52,8 +54,8 @@ def make_faults(servers: MailServers, mailbox: Account) -> dict[str, Fault]:
 
     faults = {name: FAULTS[name] for name in GENERAL_FAULTS}
     for role, direction in {
-        "reader": Direction(servers.dovecot, "imap", "reads_mailbox-support", position),
-        "sender": Direction(servers.postfix, "smtp", "delivers_mailbox-support", submissions),
+        "reader": Direction(servers.dovecot, "imap", READER_LEASES, position),
+        "sender": Direction(servers.postfix, "smtp", SENDER_LEASES, submissions),
     }.items():
         faults[f"kill-{role}"] = partial(kill_holder, direction)
         faults[f"freeze-{role}"] = partial(freeze_holder, direction)
@@ -126,12 +128,13 @@ def make_renumber(mailbox: Account) -> Fault:
 
 
 async def _claim_holder(direction: Direction, scene: Scene) -> AbstractContextManager[str]:
-    sql = f"SELECT value FROM setting WHERE `key` = '{direction.lease}'"
+    key = scene.rng.choice(direction.leases)
+    sql = f"SELECT value FROM setting WHERE `key` = '{key}'"
     for (lease,) in await try_query(scene.site.database, sql):
         if holder := re.match(r"n\d+", lease):
             with scene.some_node():  # raises if only one node is left
                 return scene.claim(holder[0])
-    raise Taken(direction.lease)
+    raise Taken(key)
 
 
 async def _await_activity(direction: Direction, scene: Scene) -> None:
@@ -140,3 +143,4 @@ async def _await_activity(direction: Direction, scene: Scene) -> None:
             before = await direction.progress(scene)
             while await direction.progress(scene) == before:  # noqa: ASYNC110
                 await asyncio.sleep(0.004)
+    await scene.pause(0, 0.01)

@@ -15,11 +15,16 @@ import pymysql
 
 from tests.support.mail_servers.accounts import Account, text_of
 from tests.support.mail_servers.shop import MailShop
-from tests.tools.faults.databases import SELECT_ROWS, Database
+from tests.tools.faults.databases import Database
 from tests.tools.faults.mail.checker import MARK, Copy, Found, file_mark
 from zmqchat.protocol.names import get_customer_channel
 
-POLL_S = 0.25
+POLL_S = 0.5
+SELECT_TEXTS = (
+    "SELECT customer, msg, delivery_state.state FROM message "
+    "JOIN conversation ON conversation.id = message.conversation_id "
+    "LEFT JOIN delivery_state ON delivery_state.message_id = message.id"
+)
 
 
 async def try_query(database: Database, sql: str) -> list[tuple[Any, ...]]:
@@ -34,6 +39,7 @@ class Observer:
 
     def __init__(self, shop: MailShop, database: Database, mailbox: Account) -> None:
         self.inboxes: list[Account] = []
+        self.states: dict[str, str | None] = {}  # of answers, by mark
         self._shop = shop
         self._database = database
         self._mailbox = mailbox
@@ -41,8 +47,9 @@ class Observer:
 
     async def follow(self) -> None:
         while True:
-            for conversation, _, _, text in await try_query(self._database, SELECT_ROWS):
-                self._conversations |= dict.fromkeys(MARK.findall(text), conversation)
+            for conversation, text, state in await try_query(self._database, SELECT_TEXTS):
+                for mark in MARK.findall(text):
+                    self._conversations[mark], self.states[mark] = conversation, state
             await asyncio.sleep(POLL_S)
 
     async def await_stored(self, mark: str) -> str:

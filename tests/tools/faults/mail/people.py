@@ -111,10 +111,10 @@ class MailCustomer:
         """Answer as the agent. Return the mail, or None as soon as the desk shows a problem."""
         mark = self._mark(place)
         self._stage.written.recipients[mark] = self._address
-        seq = await self._stage.shop.answer(conversation, f"The answer is {mark}")
+        await self._stage.shop.answer(conversation, f"The answer is {mark}")
         while True:
-            await asyncio.sleep(1)
-            state = (await self._stage.shop.states(conversation)).get(seq, "queued")
+            await asyncio.sleep(POLL_S)
+            state = self._stage.observer.states.get(mark) or "queued"
             mail = None if state == "queued" else find_mail(self._account, mark)
             if mail or state in VISIBLE_PROBLEMS:
                 return mail
