@@ -33,7 +33,7 @@
  * @property {number} version incremented by each edit
  * @property {boolean} withdrawn
  * @property {boolean} hasHistory whether the user can open its earlier versions
- * @property {number} seq 0 until the message is stored
+ * @property {number} seq 0 until the message is stored, and for a message of another conversation
  * @property {Date} date when the message was stored or, if unsent, written
  * @property {DeliveryState | "stored"} state
  * @property {boolean} isRead whether this user sent it, and the other side has read it
@@ -44,6 +44,8 @@
  * @property {string} clientId "" once the message is stored
  * @property {number | null} afterSeq for an unsent message, the seq of the message above it; null
  *   to show the unsent message last
+ * @property {string} [group] messages that differ in this are never grouped
+ * @property {(bubble: HTMLElement) => void} [decorate] changes the bubble, on every render
  */
 
 import {
@@ -193,7 +195,7 @@ const MAX_CHARS = 4000;
  * @param {Entry} entry
  * @returns {HTMLElement[]} the text, plus an expand button if it is collapsed
  */
-function makeText({ text, formatted }) {
+export function makeText({ text, formatted }) {
   const end = findCollapsedLength(text);
   const paragraph = formatted
     ? make("div", "text", renderFormatted(text.slice(0, end)))
@@ -242,6 +244,7 @@ function findCollapsedLength(text) {
  * @param {boolean} isGrouped whether it is grouped with the previous message
  */
 export function updateBubble(bubble, entry, isGrouped) {
+  entry.decorate?.(bubble);
   const key = renderKey(entry, isGrouped);
   if (renderKeys.get(bubble) === key && entry.attachment === null) return;
   renderKeys.set(bubble, key);
@@ -260,7 +263,7 @@ export function updateBubble(bubble, entry, isGrouped) {
   setText(author, entry.author);
   // The tooltip shows the account name, except on a customer's own messages.
   if (entry.isFromDesk || !entry.isOwn) author.title = entry.account;
-  if (entry.seq > 0) showTime(bubble, entry.date);
+  if (entry.state === "stored") showTime(bubble, entry.date);
   const moreButton = /** @type {HTMLElement | null} */ (bubble.querySelector("[data-action=more]"));
   if (moreButton) setText(moreButton, t("message.more"));
   const hasFailed = ["unanswered", "refused", "lost"].includes(entry.state);

@@ -14,6 +14,13 @@
  * @typedef {import("../net/protocol.js").ResumeResult} ResumeResult
  * @typedef {import("../net/protocol.js").ReadMark} ReadMark
  * @typedef {import("../net/rest.js").Refused} Refused
+ * @typedef {import("./bubble.js").Entry} Entry
+ *
+ * @typedef {object} ChatHooks Let the desk show e-mails, and messages of other conversations.
+ * @property {(stored: Entry[], state: {isLoaded: boolean, hasOlder: boolean}) => Entry[]} arrange
+ * @property {() => boolean} hasOlder
+ * @property {() => void} loadOlder
+ * @property {(message: Message) => boolean} mayEdit
  */
 
 import { addReceipts, storedEntry, unsentEntry } from "./bubble.js";
@@ -35,6 +42,8 @@ import { t, watchLanguage } from "../ui/i18n.js";
 import { hasFormatting } from "./formatting/parse.js";
 
 export class Chat {
+  /** @type {ChatHooks | undefined} */
+  hooks;
   /** @type {import("./quote.js").QuoteView} */
   view;
   /** @type {ReplyBar} */
@@ -125,7 +134,10 @@ export class Chat {
       log: byId("log", HTMLElement),
       newest: byId("newest", HTMLButtonElement),
       onReachedEnd: () => this.#readReporter.report(),
-      onLoadOlder: () => this.#current?.loadOlder(),
+      onLoadOlder: () => {
+        this.#current?.loadOlder();
+        this.hooks?.loadOlder();
+      },
       actions: unsentActions(this, this.#outgoing, this.#attachments),
     });
     this.composer = new Composer({
@@ -374,6 +386,17 @@ export class Chat {
     this.#outgoing.saveDraft(conversation, joined, quoted);
   }
 
+  /** @param {() => void} openOther opens the conversation that takes over the text and the files */
+  carryDraft(openOther) {
+    const { text, files } = this.composer;
+    this.replyBar.show(undefined);
+    this.composer.replaceText("");
+    this.#attachments.clear();
+    openOther();
+    if (text) this.composer.prepend(text);
+    this.#attachments.add(files);
+  }
+
   #renderNow() {
     this.replyBar.render();
     if (this.#current === null) return;
@@ -393,8 +416,10 @@ export class Chat {
     const inRange = extraRows.filter(({ date }) => !first || date >= first.date);
     const target = extraRows.find(({ key }) => key === this.#targetRowKey);
     if (target && scrollToRow(this.#thread, this.#current, target)) this.#targetRowKey = "";
-    const rows = buildRows(interleave(stored, unsent), this.#hasReplied ? null : unread, inRange);
-    this.#thread.show(rows, this.#current.state, unread?.afterSeq ?? Infinity);
+    const shown = this.hooks?.arrange(stored, this.#current.state) ?? stored;
+    const rows = buildRows(interleave(shown, unsent), this.#hasReplied ? null : unread, inRange);
+    const paging = { isLoaded, hasOlder: hasOlder || Boolean(this.hooks?.hasOlder()) };
+    this.#thread.show(rows, paging, unread?.afterSeq ?? Infinity);
     this.#readReporter.report();
   }
 

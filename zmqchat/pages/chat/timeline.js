@@ -74,7 +74,7 @@ export function buildRows(entries, unread, extraRows = []) {
   };
   for (const entry of entries) {
     addExtraRowsUntil(entry.date.getTime());
-    const isNewDay = entry.seq > 0 && addDayHeadingIfNew(entry.date);
+    const isNewDay = entry.state === "stored" && addDayHeadingIfNew(entry.date);
     if (entry === firstUnread) rows.push({ kind: "unread", key: "unread" });
     const isGrouped =
       !isNewDay && entry !== firstUnread && previous !== null && isSameGroup(previous, entry);
@@ -107,7 +107,8 @@ function precedes({ kind, date }, time) {
  * @param {Entry} left
  * @param {Entry} right
  */
-function isSameGroup(left, right) {
+export function isSameGroup(left, right) {
+  if (left.group !== right.group) return false;
   const isSameAuthor = left.account === right.account && left.author === right.author;
   return isSameAuthor && right.date.getTime() - left.date.getTime() < GROUP_WINDOW_MS;
 }

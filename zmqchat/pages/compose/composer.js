@@ -111,6 +111,10 @@ export class Composer {
     if (this.hasFiles) this.focus();
   }
 
+  get files() {
+    return this.#getFiles();
+  }
+
   get hasFiles() {
     return this.#getFiles().length > 0;
   }

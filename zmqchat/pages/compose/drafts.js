@@ -13,6 +13,7 @@ import { browserStorage, personalStorage } from "../ui/browser/storage.js";
 
 const MESSAGE_PREFIX = "zmqchat-draft/";
 export const NOTE_PREFIX = "zmqchat-note/";
+export const MAIL_PREFIX = "zmqchat-mail/"; // new e-mails, which have no conversation yet
 const DEBOUNCE_MS = 300;
 /** @type {Readonly<Draft>} */
 const EMPTY = Object.freeze({ text: "", sentAs: "" });
@@ -30,7 +31,7 @@ export class Drafts {
 
   /**
    * @param {string} user
-   * @param {string} [prefix] storage key prefix: `MESSAGE_PREFIX` or `NOTE_PREFIX`
+   * @param {string} [prefix] storage key prefix, such as `NOTE_PREFIX`
    */
   constructor(user, prefix = MESSAGE_PREFIX) {
     this.#prefix = `${prefix}${encodeURIComponent(user)}/`;

@@ -5,7 +5,7 @@ import { leaveIfSignedOut, onDisabled, requireSignIn } from "../shell/agent.js";
 import { ActionPause } from "./actions/action-pause.js";
 import { AwayStatus } from "../shell/away.js";
 import { ChangeSync } from "./state/changes.js";
-import { Checklist } from "./checklist.js";
+import { Checklist } from "./status/checklist.js";
 import { AfterHoursStrip } from "./lists/after-hours-strip.js";
 import { deskPath } from "../shell/address.js";
 import { CustomerDetails } from "./conversation/customer-details.js";
@@ -23,6 +23,7 @@ import { focusComposer, Navigation } from "./navigation.js";
 import { MessageAlerts } from "../chat/notices.js";
 import { OwnMessages } from "./conversation/own-messages.js";
 import { Panes } from "./panes.js";
+import { Person } from "./persons/person.js";
 import { Presence } from "./state/presence.js";
 import { KEY } from "../net/protocol.js";
 import { Refused, rethrowUnexpected } from "../net/rest.js";
@@ -59,6 +60,8 @@ export const typingTracker = new TypingTracker(account?.user ?? desk, render);
 /** @type {CustomerDetails} */
 export const details = new CustomerDetails(api, render, () => chat.messages);
 export const delivery = new DeliveryStatus(api, isReadOnly, renderWithThread);
+export const person = new Person(account && api);
+person.onChange(render);
 export const away =
   account && !isReadOnly ? new AwayStatus(api, account.user, true, { isPaused, setPause }) : null;
 export const attention = new AttentionReporter((event) => connection.send(event));
@@ -295,6 +298,7 @@ export function openConversation(name, from) {
   chat.composer.setVisible(!isReadOnly);
   typingReporter.open(name);
   noteForm.open(name);
+  person.open(name);
   answerGuard.hideNotice();
   actionPause.stop();
   reportErrors(entries.open(name));
@@ -316,6 +320,7 @@ export function closeConversation() {
   chat.close();
   entries.open(null);
   details.close();
+  person.open(null);
   answerGuard.hideNotice();
   byId("desk", HTMLElement).classList.add("idle");
   render();

@@ -28,6 +28,9 @@ import { activateThanksBar } from "./conversation/thanks-bar.js";
 import { activateEmojiPicker } from "./writing/emoji-picker.js";
 import { activateFormatBar } from "./writing/format-bar.js";
 import { ColleagueScheduleList } from "./writing/colleagues-scheduled.js";
+import { activateOneHistory } from "./conversation/one-history.js";
+import { activateMailMenu } from "./mail/mail-menu.js";
+import { activateRouteMenu } from "./writing/route-menu.js";
 
 startRendering();
 handleServerEvents();
@@ -37,6 +40,9 @@ activateActionRow();
 activateThanksBar();
 activateMessageActions(chat, () => noteForm.mode.switchTo(false));
 activateEarlierTexts();
+activateOneHistory();
+activateRouteMenu();
+activateMailMenu();
 activateFormatBar(byId("text", HTMLTextAreaElement));
 activateEmojiPicker(byId("text", HTMLTextAreaElement));
 if (account) new ColleagueScheduleList(); // without accounts, agents are indistinguishable

@@ -13,7 +13,7 @@ import { forgetResult } from "./actions/action-result.js";
 import { forgetPanelDrafts } from "./actions/panel-drafts.js";
 
 // The dialogs that show a part of the open conversation, or act on it.
-const CONVERSATION_DIALOGS = ".popover:not(#bell-panel,#status-menu),.edit-dialog,.large";
+const CONVERSATION_DIALOGS = ".popover:not(#bell-panel,#status-menu),.edit-dialog,.large,.mail-original";
 
 export class RemovalHandler {
   #components;

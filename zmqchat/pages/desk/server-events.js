@@ -22,6 +22,7 @@ import {
   mentions,
   onCaseChange,
   ownMessages,
+  person,
   presence,
   removal,
   render,
@@ -63,6 +64,7 @@ const handlers = {
     alerts.onMessage(data);
     if (!ownMessages.isFromThisPage(data)) onOtherMessage(data, answersOpenChat);
     if (data.sender === desk) reportErrors(delivery.onAnswer(data.conversation, ownMessages.isFromThisPage(data)));
+    else reportErrors(delivery.onQuestion(data));
     catchUp([data.conversation]);
     render();
   },
@@ -112,7 +114,7 @@ const handlers = {
 };
 
 export function handleServerEvents() {
-  observers.push({ onEvent: (event) => handlers[event.key]?.(event) });
+  observers.push({ onEvent: (event) => handlers[event.key]?.(event) }, person);
   setInterval(() => reportErrors(inbox.reload()), RETENTION_RELOAD_MS);
 }
 

@@ -111,13 +111,14 @@ export class Menu {
     if ((altKey || ctrlKey || metaKey) && (key.length === 1 || key === "Enter")) this.close();
   };
 
-  /** Align with the end of the button, on the side that has more room. */
+  /** Align with the end of the button, unless it has `data-align="start"`, on the side that has more room. */
   #position = () => {
     const { style, dataset, offsetWidth } = this.element;
     const { top, bottom, left, right } = this.#button.getBoundingClientRect();
     const { clientWidth } = document.documentElement;
     const isAbove = top > innerHeight - bottom;
-    const end = Math.min(isRightToLeft() ? left : clientWidth - right, clientWidth - offsetWidth - MARGIN_PX);
+    const shift = this.#button.dataset.align === "start" ? offsetWidth - (right - left) : 0;
+    const end = Math.min((isRightToLeft() ? left : clientWidth - right) - shift, clientWidth - offsetWidth - MARGIN_PX);
     dataset.side = isAbove ? "above" : "below";
     style.setProperty("--menu-x", `${Math.max(end, MARGIN_PX)}px`);
     style.setProperty("--menu-y", `${(isAbove ? innerHeight - top : bottom) + GAP_PX}px`);

@@ -141,6 +141,7 @@ async def render_page(
         sso_name=services.config.sso.name or "",
         passwords="yes" if services.config.sso.allows_passwords else "no",
         sends_mail="yes" if services.outbound.can_send_mail else "no",
+        mailboxes="yes" if services.config.mailboxes else "no",
         visits="yes" if services.config.support.visits else "no",
         openings=json.dumps(site_open_periods(services.config, site, services.clock.now_ms())),
     )

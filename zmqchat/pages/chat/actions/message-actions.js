@@ -71,7 +71,7 @@ function editOnArrowUp(chat) {
  */
 function getEditActions(chat, message) {
   const isRecent = serverNow() - Date.parse(message.createTime) < EDIT_WINDOW_MS;
-  if (!isRecent || !isAuthor(message, chat.view)) return [];
+  if (!isRecent || !isAuthor(message, chat.view) || chat.hooks?.mayEdit(message) === false) return [];
   /** @type {import("./edit-dialogs.js").EditHandlers} */
   const handlers = {
     submit: async (change) => {

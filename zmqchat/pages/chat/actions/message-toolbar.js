@@ -87,7 +87,7 @@ export class MessageToolbar {
    * @param {HTMLElement} bubble
    */
   #position(bubble) {
-    const content = bubble.querySelector(".attachment, .text") ?? bubble;
+    const content = bubble.querySelector(".mail-card, .refused-file, .attachment, .text:not(:empty)") ?? bubble;
     const [box, origin, log] = [content, bubble, this.#log].map((e) => e.getBoundingClientRect());
     const { offsetWidth: width, offsetHeight: height, style } = this.#element;
     const start = log.left + this.#log.clientLeft;

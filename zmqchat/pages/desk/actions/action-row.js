@@ -33,6 +33,7 @@ import {
   typingTracker,
 } from "../components.js";
 import { InternalTextGuard } from "../writing/internal-text.js";
+import { maySendOnRoute, watchRoute } from "../writing/route-guard.js";
 import { ScheduledList } from "../writing/scheduled-list.js";
 import { openSendLaterPanel } from "../writing/send-later-panel.js";
 
@@ -110,12 +111,14 @@ function watchComposer() {
     maySend: () => {
       if (actionPause.blocksSending) return false;
       const colleague = typingTracker.get(chat.name).find(({ user, typing }) => typing && user !== chat.name);
-      const isAllowed = internalText.maySend() && answerGuard.maySend(chat.name, colleague?.displayName);
+      const isAllowed =
+        internalText.maySend() && answerGuard.maySend(chat.name, colleague?.displayName) && maySendOnRoute();
       if (isAllowed) search.close(); // search results would hide the queue
       return isAllowed;
     },
     onChanged: () => {
       internalText.reset();
+      watchRoute();
       const isCleared = !sendDone.disabled && !chat.composer.hasContent;
       sendMore.disabled = sendDone.disabled = !chat.composer.hasContent;
       sendSnooze.disabled = sendDone.disabled || snoozeButton.disabled;

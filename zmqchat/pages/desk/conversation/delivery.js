@@ -3,6 +3,7 @@
  * of each answer, below it.
  *
  * @typedef {import("../../chat/bubble.js").Entry} Entry
+ * @typedef {import("./channels.js").Channel} Channel
  * @typedef {import("./customer-details.js").CustomerDetails} CustomerDetails
  * @typedef {import("../../ui/i18n.js").Key} Key
  *
@@ -19,6 +20,14 @@
  * @property {number[]} queued
  * @property {string | null} dueTime
  *
+ * @typedef {{seqs: number[], copies: string[], failedCopies: Record<string, string>}} SentAnswers
+ *
+ * @typedef {object} DeliveryOverview
+ * @property {MailOutlook} mail
+ * @property {DeliveryReport[]} states
+ * @property {Channel | null} [channel]
+ * @property {SentAnswers[]} [sent] oldest first
+ *
  * @typedef {Pick<Entry, "status" | "tone" | "icon" | "remedy">} Receipt
  */
 
@@ -29,7 +38,8 @@ import { CoalescedLoad } from "../../net/coalesced-load.js";
 import { describeError } from "../../net/failures.js";
 import { nullIfNotFound, rethrowUnexpected } from "../../net/rest.js";
 import { showError } from "../../ui/toasts.js";
-import { currentLocale, dateFormatter, t } from "../../ui/i18n.js";
+import { currentLocale, dateFormatter, formatList, t } from "../../ui/i18n.js";
+import { getChannelHint, getCustomerChannel, joinParts } from "./channels.js";
 
 /** @type {Readonly<Record<string, Key>>} why no e-mail is sent, by status */
 const OBSTACLES = Object.freeze({
@@ -45,8 +55,12 @@ const REASONS = Object.freeze({
   no_such_address: "delivery.no_such_address",
   mailbox_full: "delivery.mailbox_full",
   unavailable: "delivery.unavailable",
+  channel_off: "delivery.channel_off",
+  too_many: "delivery.too_many",
+  too_large: "delivery.too_large",
 });
 
+const MAX_RETRIED = 20; // answers in one request
 const SENDING_STATUSES = ["ready", "bad_address", "failing"];
 
 const formatClock = dateFormatter({ timeStyle: "short" });
@@ -55,6 +69,34 @@ const formatDateTime = dateFormatter({ dateStyle: "medium", timeStyle: "short" }
 /** @param {string | null} [reason] why an answer was not delivered */
 export function describeFailure(reason) {
   return t(REASONS[reason ?? ""] ?? "delivery.refused");
+}
+
+/**
+ * @param {DeliveryReport | undefined} report
+ * @returns {Receipt | null} null unless the answer is delayed, has failed, or may have
+ */
+export function describeTrouble(report) {
+  const reason = describeFailure(report?.reason);
+  switch (report?.state) {
+    case "queued":
+      return report.reason ? { status: t("delivery.retrying", { reason }), tone: "warning" } : null;
+    case "unknown":
+      return { status: t("delivery.unknown"), tone: "warning" };
+    case "failed":
+      return { status: t("delivery.failed", { reason }), tone: "alarm", icon: "failed" };
+    default:
+      return null;
+  }
+}
+
+/**
+ * @param {import("../../net/api.js").Api} api
+ * @param {string} conversation
+ * @returns {Promise<DeliveryOverview | undefined>}
+ */
+export async function loadOverview(api, conversation) {
+  // Upgrade from 0.3: its nodes lack this route.
+  return (await nullIfNotFound(api.request({ path: deliveryPath(conversation) })))?.data;
 }
 
 export class DeliveryStatus {
@@ -69,6 +111,15 @@ export class DeliveryStatus {
   #mail = null;
   /** @type {Map<number, DeliveryReport>} by seq */
   #reports = new Map();
+  /** @type {Channel | null} */
+  #channel = null;
+  /** @type {Map<number, SentAnswers>} by seq */
+  #sent = new Map();
+  /** @type {Map<number, number[]>} the answers that each label stands for, by the last one's seq */
+  #labelled = new Map();
+  #routeVersion = 0; // incremented when the channel or its recipients may have changed
+  #loadedVersion = -1;
+  #ownChanges = 0;
   /** @type {Set<string>} the conversations whose answers are e-mailed without the delay */
   #atOnce = new Set();
   #editAddress = () => {};
@@ -88,7 +139,9 @@ export class DeliveryStatus {
       if (action === "change-address") this.#editAddress();
       if (action !== "mail-again" || this.#conversation === null) return;
       focusField();
-      this.#sendNow(this.#conversation, true);
+      const seq = Number(/** @type {HTMLElement} */ (target).closest("li")?.dataset.seq);
+      const seqs = this.#tookChannel(seq) ? this.#labelled.get(seq)?.slice(0, MAX_RETRIED) : undefined;
+      this.#sendNow(this.#conversation, true, seqs);
     });
   }
 
@@ -100,7 +153,7 @@ export class DeliveryStatus {
   async follow(conversation, isOnline) {
     if (conversation === this.#conversation && isOnline === this.#isOnline) return;
     if (conversation !== this.#conversation) {
-      [this.#mail, this.#reports] = [null, new Map()];
+      this.#setOverview(undefined, -1);
       this.#line.replaceChildren(); // the last customer may have been erased
     }
     [this.#conversation, this.#isOnline] = [conversation, isOnline];
@@ -118,8 +171,63 @@ export class DeliveryStatus {
    * @param {boolean} isOwn whether it was written on this page; a colleague expects the delay
    */
   async onAnswer(conversation, isOwn) {
-    if (isOwn && this.#atOnce.has(conversation)) await this.#sendNow(conversation, false);
+    if (this.getChannel(conversation)?.active) await this.reload(conversation);
+    else if (isOwn && this.#atOnce.has(conversation)) await this.#sendNow(conversation, false);
     else if (!this.#isOnline) await this.reload(conversation);
+  }
+
+  /** @param {import("../../net/protocol.js").Message} message answers follow the customer's channel */
+  async onQuestion(message) {
+    if (message.conversation !== this.#conversation) return;
+    if (!this.#channel?.active && getChannelHint(message) === "") return;
+    this.#routeVersion += 1;
+    await this.#loader.request();
+  }
+
+  /** @param {string | null} conversation */
+  isLoaded(conversation) {
+    return conversation === this.#conversation && this.#loadedVersion >= 0;
+  }
+
+  /** @param {string | null} conversation */
+  isCurrent(conversation) {
+    return conversation === this.#conversation && this.#loadedVersion === this.#routeVersion;
+  }
+
+  /** @param {string | null} conversation */
+  getChannel(conversation) {
+    return conversation === this.#conversation ? this.#channel : null;
+  }
+
+  /**
+   * @param {string} conversation
+   * @param {{active?: boolean, copies?: string[]}} body
+   */
+  async changeChannel(conversation, body) {
+    const version = (this.#routeVersion += 1);
+    try {
+      const { data } = await this.#api.request({ path: `${conversationPath(conversation)}/channel`, body });
+      this.#ownChanges += 1;
+      if (conversation === this.#conversation) this.#setOverview(data, version);
+      this.#onLoaded();
+    } finally {
+      this.#loader.request().catch(rethrowUnexpected); // even a request that timed out may have succeeded
+    }
+  }
+
+  /**
+   * Whether an edit or a withdrawal of an answer would reach everyone who has the answer.
+   * @param {string} conversation
+   * @param {number} seq
+   */
+  allowsEdit(conversation, seq) {
+    if (conversation !== this.#conversation || !this.#tookChannel(seq)) return true;
+    return Boolean(this.#channel?.capabilities.edits) || this.#reports.get(seq)?.state === "failed";
+  }
+
+  /** @param {number} seq */
+  #tookChannel(seq) {
+    return getCustomerChannel(this.#conversation) !== "" || Boolean(this.#channel?.seqs.includes(seq));
   }
 
   /**
@@ -139,13 +247,19 @@ export class DeliveryStatus {
    */
   addReceipts(conversation, entries) {
     const isCurrent = conversation === this.#conversation;
-    let next = "";
+    this.#labelled.clear();
+    if (getCustomerChannel(conversation) !== "" && !this.isLoaded(conversation)) return;
+    let next = { status: "", seqs: [0] };
     for (const entry of entries.filter(({ isOwn }) => isOwn).reverse()) {
-      const receipt = entry.isRead
-        ? { status: t("message.read"), icon: "read" }
-        : this.#describe(entry, isCurrent);
-      if (receipt.status !== next) Object.assign(entry, receipt);
-      next = receipt.status;
+      const isReply = isCurrent && this.#tookChannel(entry.seq);
+      const receipt = isReply ? this.#describeReply(entry) : this.#describe(entry, isCurrent);
+      // A retry resends all answers under its label, which therefore spans no question.
+      if (receipt.status !== next.status || (isReply && next.seqs.at(-1) !== entry.seq + 1)) {
+        Object.assign(entry, receipt);
+        next = { status: receipt.status, seqs: [] };
+        this.#labelled.set(entry.seq, next.seqs);
+      }
+      next.seqs.push(entry.seq);
     }
   }
 
@@ -155,6 +269,8 @@ export class DeliveryStatus {
    * @returns {(string | Node)[]}
    */
   #describeOutlook(name, details) {
+    if (this.#channel?.active) return describeChannel(this.#channel);
+    if (getCustomerChannel(this.#conversation) !== "") return [];
     if (this.#isOnline) return [t("delivery.here", { name })];
     if (this.#mail === null) return [];
     const { status, address, afterS } = this.#mail;
@@ -189,10 +305,11 @@ export class DeliveryStatus {
   /**
    * @param {string} conversation
    * @param {boolean} again whether to include answers that failed or were not confirmed
+   * @param {number[]} [seqs] only these
    */
-  async #sendNow(conversation, again) {
+  async #sendNow(conversation, again, seqs) {
     try {
-      await this.#api.request({ path: deliveryPath(conversation), body: { again } });
+      await this.#api.request({ path: deliveryPath(conversation), body: { again, seqs } });
       await this.reload(conversation);
     } catch (error) {
       rethrowUnexpected(error);
@@ -203,33 +320,36 @@ export class DeliveryStatus {
   }
 
   /**
-   * @param {Entry} entry an unread answer
+   * @param {Entry} entry an answer in the chat
    * @param {boolean} isCurrent whether the loaded states are those of its conversation
    * @returns {Receipt}
    */
-  #describe({ seq }, isCurrent) {
+  #describe({ seq, isRead }, isCurrent) {
+    if (isRead) return { status: t("message.read"), icon: "read" };
     const report = isCurrent ? this.#reports.get(seq) : undefined;
     const mail = isCurrent && this.#mail?.queued.includes(seq) ? this.#mail : null;
-    const reason = describeFailure(report?.reason);
-    if (report?.state === "queued" && report.reason) {
-      return { status: t("delivery.retrying", { reason }), tone: "warning" };
-    }
+    const trouble = describeTrouble(report);
+    if (trouble && report?.state === "queued") return trouble;
     if (mail?.status === "ready" && !this.#isOnline) {
       const dueAt = Math.max(Date.parse(mail.dueTime ?? ""), serverNow());
       return { status: t("delivery.follows", { time: formatTime(new Date(dueAt)) }), icon: "unread" };
     }
-    switch (report?.state) {
-      case "sent":
-        return { status: t("delivery.sent", { time: formatTime(new Date(report.time)) }), icon: "mailed" };
-      case "unknown":
-        return { status: t("delivery.unknown"), tone: "warning", remedy: this.#findRemedy(report) };
-      case "failed": {
-        const remedy = this.#findRemedy(report);
-        return { status: t("delivery.failed", { reason }), tone: "alarm", icon: "failed", remedy };
-      }
-      default:
-        return { status: t("delivery.unread"), icon: "unread" };
-    }
+    if (report && trouble) return { ...trouble, remedy: this.#findRemedy(report) };
+    return report?.state === "sent" ? describeSent(report) : { status: t("delivery.unread"), icon: "unread" };
+  }
+
+  /**
+   * @param {Entry} entry an answer that took the channel
+   * @returns {Receipt}
+   */
+  #describeReply({ seq, withdrawn }) {
+    const report = this.#reports.get(seq);
+    if (report === undefined || withdrawn) return { status: "" };
+    const trouble = describeTrouble(report);
+    if (report.state === "queued") return trouble ?? { status: t("message.sending") };
+    if (trouble === null) return describeSent(report, this.#sent.get(seq));
+    const canRetry = !this.#isReadOnly && report.reason !== "too_large";
+    return { ...trouble, remedy: canRetry ? makeRetry(report.state) : undefined };
   }
 
   /**
@@ -242,21 +362,64 @@ export class DeliveryStatus {
       return { action: "change-address", label: t("delivery.change_address") };
     }
     if (this.#isOnline || !SENDING_STATUSES.includes(this.#mail?.status ?? "")) return undefined;
-    return { action: "mail-again", label: t(state === "failed" ? "message.retry" : "delivery.send_again") };
+    return makeRetry(state);
   }
 
   async #load() {
     const conversation = this.#conversation;
     if (conversation === null) return;
-    const path = deliveryPath(conversation);
-    // Upgrade from 0.3: its nodes lack this route.
-    /** @type {{mail: MailOutlook, states: DeliveryReport[]} | undefined} */
-    const loaded = (await nullIfNotFound(this.#api.request({ path })))?.data;
-    if (conversation !== this.#conversation) return;
-    this.#mail = loaded?.mail ?? null;
-    this.#reports = new Map(loaded?.states.map((report) => [report.seq, report]));
+    const [version, ownChanges] = [this.#routeVersion, this.#ownChanges];
+    const overview = await loadOverview(this.#api, conversation);
+    if (conversation !== this.#conversation || ownChanges !== this.#ownChanges) return;
+    this.#setOverview(overview, version);
     this.#onLoaded();
   }
+
+  /**
+   * @param {DeliveryOverview | undefined} overview
+   * @param {number} version
+   */
+  #setOverview(overview, version) {
+    this.#loadedVersion = version;
+    this.#mail = overview?.mail ?? null;
+    this.#channel = overview?.channel ?? null;
+    this.#reports = new Map(overview?.states.map((report) => [report.seq, report]));
+    this.#sent = new Map(overview?.sent?.flatMap((sent) => sent.seqs.map((seq) => [seq, sent])));
+  }
+}
+
+/** @param {Channel} channel */
+function describeChannel({ status, name, to: email, copies }) {
+  if (status === "off") return [make("strong", "", t("route.off")), " ", t("route.undeliverable")];
+  if (status === "failing") {
+    const delayed = t("route.delayed", { email: formatList([email, ...copies]) });
+    return [make("strong", "", t("route.failing", { address: name })), " ", delayed];
+  }
+  return [t(copies.length > 0 ? "route.with_copies" : "delivery.at_once", { email, copies: formatList(copies) })];
+}
+
+/**
+ * @param {DeliveryReport} report
+ * @param {SentAnswers} [sent]
+ * @returns {Receipt}
+ */
+function describeSent({ time }, sent) {
+  const [copies, failedCopies] = [sent?.copies ?? [], sent?.failedCopies ?? {}];
+  const reached = copies.filter((address) => !(address in failedCopies));
+  const failures = Object.entries(failedCopies).map(([email, reason]) =>
+    t("delivery.copy_failed", { email, reason: describeFailure(reason) }),
+  );
+  const status = joinParts(
+    t("delivery.sent", { time: formatTime(new Date(time)) }),
+    reached.length > 0 && t("delivery.copied", { copies: formatList(reached) }),
+    failures.join(" "),
+  );
+  return { status, icon: "mailed", tone: failures.length > 0 ? "warning" : undefined };
+}
+
+/** @param {string} state */
+function makeRetry(state) {
+  return { action: "mail-again", label: t(state === "failed" ? "message.retry" : "delivery.send_again") };
 }
 
 /** @param {string} conversation */

@@ -19,6 +19,7 @@ import { typingText } from "../../chat/typing.js";
 import { makeAvatar, updateAvatar } from "../../ui/avatar.js";
 import { icon, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
+import { describeKind, getChannelHint, getCustomerChannel } from "../conversation/channels.js";
 import { describeFailure } from "../conversation/delivery.js";
 import { presenceText } from "../state/presence.js";
 import { isWoken } from "../state/queue.js";
@@ -94,7 +95,7 @@ export class RowRenderer {
     setText(find("account"), state.hasDuplicateName ? name : "");
     showText(find("unread"), unread > 0 ? `${unread} ${t("presence.unread")}` : "");
     showText(find("presence"), online ? presenceText(online) : "");
-    showKind(find("symbol"), summary.case, state);
+    showKind(find("symbol"), getCustomerChannel(name), summary.case, state);
     showRowTime(/** @type {HTMLTimeElement} */ (find("when")), summary, state);
     this.#showPreview(find, name, state);
     const origin = task?.kind === "assigned" ? describeOrigin(task) : "";
@@ -157,7 +158,8 @@ export class RowRenderer {
     const msg = displayText(message);
     // Drop the lone surrogate that the cut may leave.
     const start = msg.slice(0, MAX_PREVIEW_CHARS).replace(/[\ud800-\udbff]$/, "");
-    const text = start.replace(/\s+/g, " ");
+    const line = getChannelHint(message) ? start.replace("\n\n", " · ") : start; // after a subject
+    const text = line.replace(/\s+/g, " ");
     if (sender !== this.#desk) return text;
     const isNamed = agent !== null && agent !== this.#desk;
     return t("people.preview", { name: isNamed ? agent : t("people.desk"), text });
@@ -171,14 +173,16 @@ function describeOrigin({ author, authorName }) {
 
 /**
  * @param {HTMLElement} element an icon, followed by its text for screen readers
+ * @param {string} channel
  * @param {Case | null} caseState
  * @param {RowState} state
  */
-function showKind(element, caseState, { answerTime }) {
-  const kind = caseState?.snoozed ? "clock" : answerTime ? "calendar" : caseState?.urgent ? "flag" : "chat";
+function showKind(element, channel, caseState, { answerTime }) {
+  const kind = caseState?.snoozed ? "clock" : answerTime ? "calendar" : caseState?.urgent ? "flag" : "channel";
   const [symbol, label] = /** @type {HTMLElement[]} */ ([...element.children]);
-  symbol.className = icon(kind).className;
-  element.title = { clock: t("desk.snoozed"), flag: t("case.urgent"), calendar: "", chat: "" }[kind];
+  const { icon: channelIcon, name } = describeKind(channel);
+  symbol.className = icon(kind === "channel" ? channelIcon : kind).className;
+  element.title = { clock: t("desk.snoozed"), flag: t("case.urgent"), calendar: "", channel: channel && t(name) }[kind];
   setText(label, element.title);
 }
 

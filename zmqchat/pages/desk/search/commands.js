@@ -50,8 +50,10 @@ import {
 } from "../components.js";
 import { changeLabel } from "../conversation/label-picker.js";
 import { showFiltered } from "../lists/filter.js";
+import { canWriteMail, hasMailbox, showSetAside, writeMail } from "../mail/mail-menu.js";
 import { activateShortcuts } from "../shortcuts.js";
 import { labels } from "../state/label-directory.js";
+import { canChangeCopies, changeCopies } from "../writing/route-menu.js";
 import { CommandResults } from "./command-results.js";
 
 const isOpen = () => chat.name !== null;
@@ -112,6 +114,7 @@ const CONVERSATION = [
   { text: "composer.send_done", icon: "send", keys: "Alt+Enter", button: "send-done" },
   { text: "composer.send_snooze", icon: "send", button: "send-snooze" },
   { text: "composer.send_later", icon: "later", keys: "Alt+G", button: "send-later" },
+  { text: "route.change_copies", icon: "group", run: changeCopies, when: () => !isReadOnly && canChangeCopies() },
   { text: "case.copy_link", icon: "chain", button: "copy-link" },
 ];
 
@@ -150,6 +153,8 @@ const GO = [
     },
   },
   list("filter.title", "filter-open"),
+  { text: "new_mail.title", icon: "email", run: () => writeMail(), when: canWriteMail, isCommon: true },
+  { text: "set_aside.title", icon: "email", detail: () => t("route.email"), run: showSetAside, when: hasMailbox },
   { text: "stats.title", icon: "chart", run: () => location.assign("/numbers"), when: isLead },
   {
     text: "settings.open",

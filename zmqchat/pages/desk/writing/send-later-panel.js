@@ -11,6 +11,7 @@ import { ActionPanel } from "../actions/action-panel.js";
 import { chat } from "../components.js";
 import { TimePicker } from "../actions/time-picker.js";
 import { hasFormatting } from "../../chat/formatting/parse.js";
+import { maySendOnRoute } from "./route-guard.js";
 
 const MAX_DELAY_MS = 365 * 24 * 3_600_000;
 
@@ -40,6 +41,10 @@ export function openSendLaterPanel(anchor, onAttempt) {
     focus: picker.list.element,
     hint: t("schedule.hint"),
     getFields: () => {
+      if (!maySendOnRoute()) {
+        panel.showError(t("route.check"));
+        return null;
+      }
       const time = Number(picker.time);
       // If the time were in the past, the node would deliver the message immediately.
       if (time > serverNow() && time < serverNow() + MAX_DELAY_MS) return time;

@@ -1,9 +1,9 @@
 /** The setup checklist on an admin's empty desk, shown until it is completed or dismissed. */
 
-import { byId, setText } from "../ui/dom.js";
-import { browserStorage } from "../ui/browser/storage.js";
-import { t, watchLanguage } from "../ui/i18n.js";
-import { watchPhoneLayout } from "./phone.js";
+import { byId, setText } from "../../ui/dom.js";
+import { browserStorage } from "../../ui/browser/storage.js";
+import { t, watchLanguage } from "../../ui/i18n.js";
+import { watchPhoneLayout } from "../phone.js";
 
 const HIDDEN_KEY = "zmqchat-checklist-hidden";
 
@@ -11,7 +11,7 @@ export class Checklist {
   #element = byId("checklist", HTMLElement);
   #isAdmin;
 
-  /** @param {import("../net/protocol.js").Account} account */
+  /** @param {import("../../net/protocol.js").Account} account */
   constructor({ role, user, displayName: name }) {
     this.#isAdmin = role === "admin";
     const title = byId("checklist-title", HTMLElement);
@@ -36,7 +36,7 @@ export class Checklist {
     return this.#element.clientHeight > 0;
   }
 
-  /** @param {import("../shell/setup-status.js").Setup} setup */
+  /** @param {import("../../shell/setup-status.js").Setup} setup */
   show({ steps }) {
     for (const row of this.#element.querySelectorAll("li")) {
       row.classList.toggle("done", steps[row.dataset.step ?? ""] === true);

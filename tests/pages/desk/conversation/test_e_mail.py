@@ -1,0 +1,250 @@
+"""E-mail at the desk: mails in the thread, the recipients of answers, and one history."""
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.attachments import png
+from tests.support.browser.phones import SMALL_PHONE, fits
+from tests.support.browser.staff import Staff
+from tests.support.cluster_processes import ClusterProcesses
+from zmqchat.protocol.channels import ReplyRoute
+from zmqchat.protocol.client_events import Role
+from zmqchat.store.channels import routes
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+QUOTE = "\n\nOn Mon, 3 Feb 2025 at 10:00, Shop <shop@shop.example> wrote:\n> Send a <b>photo</b>"
+FORWARD = """Please take this one.
+
+---------- Forwarded message ---------
+From: Olga Berg <olga@far.example>
+Date: Mon, 3 Feb 2025 at 10:00
+Subject: Needles
+
+Do you sell needles?"""
+
+
+@pytest.fixture(scope="module")
+def mailbox(shared_mail_servers):
+    return shared_mail_servers.account("support")
+
+
+@pytest.fixture(scope="module")
+def staff(tmp_path_factory, mailbox):
+    keys = {"auth": {"mode": "accounts"}, "mailboxes": [mailbox.settings(since="2020-01-01")]}
+    with ClusterProcesses(tmp_path_factory.mktemp("mailbox"), nodes=1, **keys) as cluster:
+        yield Staff(cluster)
+
+
+def open_desk(windows, staff, customer):
+    desk = staff.desk(windows, staff.hire("Anna"))
+    desk.open_tab("All")
+    desk.select(customer)
+    return desk
+
+
+def choose_route(page, name):
+    page.locator("#route").click()
+    page.locator("#route-menu button", has_text=re.compile(f"^{name}")).click()
+
+
+def actions_of(bubble):
+    bubble.hover()
+    return bubble.locator(".message-toolbar button")
+
+
+def test_mails_in_the_thread(windows, staff, mailbox, mail_servers):
+    paula = mail_servers.account("paula")
+    mail = paula.compose(
+        mailbox.address,
+        "Here it is." + QUOTE,
+        from_=f"Paula Sample <{paula.address}>",
+        subject="Re: Dye lots",
+        cc="tom@mail.example",
+        date="Mon, 03 Feb 2025 12:00:00 +0000",
+        files={"bands.txt": b"lot 7", "tool.exe": b"MZ\0\1"},
+    )
+    mail.add_attachment(png(40, 40), "image", "png", cid="<logo>", disposition="inline")
+    mailbox.put(mail)
+    desk = open_desk(windows, staff, "Paula Sample")
+    page, first = desk.page, desk.bubble("Here it is.")
+    expect(desk.person("Paula Sample").locator(".icon-email")).to_be_visible()
+    expect(first.locator(".mail-head")).to_have_text(
+        f"Re: Dye lotsFrom {paula.address} · Cc tom@mail.example"
+    )
+    expect(desk.log).to_contain_text(re.compile("by e-mail · sent .*2025.* · sender not checked"))
+    expect(page.locator(".refused-file")).to_have_text(re.compile("tool.exe.*type is not allowed"))
+    expect(desk.log.locator(".picture")).to_be_hidden()
+    first.get_by_role("button", name="1 small picture").click()
+    expect(desk.log.locator(".picture")).to_be_visible()
+    first.get_by_role("button", name="Quoted text").press("Enter")
+    expect(first).to_contain_text("Send a <b>photo</b>")
+    expect(first.get_by_role("button", name="Quoted text")).to_be_focused()
+    is_accessible(page)
+
+    page.get_by_role("button", name="View original").click()
+    expect(page.get_by_role("dialog")).to_contain_text("Send a <b>photo</b>")
+    is_accessible(page)
+    with page.expect_download() as download:
+        page.get_by_role("button", name="Download (.eml)").click()
+    assert b"Dye lots" in download.value.path().read_bytes()
+    page.keyboard.press("Escape")
+
+    mailbox.put(paula.compose(mailbox.address, files={f"{n}.txt": b"x" for n in range(201)}))
+    expect(desk.log).to_contain_text("too many or too complex parts")
+    mailbox.put(paula.compose(mailbox.address, FORWARD, subject="Fwd: Needles"))
+    page.get_by_role("button", name="Write to the original sender").click()
+    expect(page.get_by_role("dialog").get_by_label("To")).to_have_value("olga@far.example")
+    page.keyboard.press("Escape")
+    page.keyboard.press("Control+k")
+    expect(page.get_by_role("option", name="New e-mail")).to_be_visible()
+    page.keyboard.press("Escape")
+    page.set_viewport_size(SMALL_PHONE)
+    fits(page)
+    is_accessible(page)
+
+
+def test_recipients_never_change_silently(windows, staff, mailbox, mail_servers):
+    rita, tom = mail_servers.account("rita"), mail_servers.account("tom")
+    rita.send(mailbox.address, "Is it sent?", from_=f"Rita <{rita.address}>", cc=tom.address)
+    desk = open_desk(windows, staff, "Rita")
+    page, outlook = desk.page, desk.page.locator("#outlook")
+    expect(outlook).to_have_text(f"Goes at once to {rita.address}")
+    desk.box.fill("It leaves today.")
+    page.get_by_role("button", name="Add…").click()
+    page.get_by_role("checkbox", name=tom.address).check()
+    page.get_by_label("Another address").fill("no address")
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("dialog")).to_contain_text("Enter an address such as")
+    is_accessible(page)
+    page.get_by_label("Another address").fill("refused@home.example")
+    page.keyboard.press("Enter")
+    expect(outlook).to_contain_text(f"with a copy to {tom.address}")
+    desk.box.press("Enter")  # the agent's own change needs no confirmation
+    answer = desk.bubble("It leaves today.")
+    expect(answer).to_contain_text(re.compile("E-mailed.*delivered to refused@home.example"))
+    expect(actions_of(answer)).to_have_count(1)  # only "Reply"
+
+    tom.reply(tom.await_mails(2)[1], "I will collect it.", from_=f"Rita <{tom.address}>")
+    expect(desk.bubble("I will collect it.").locator(".author")).to_have_text(tom.address)
+    desk.box.fill("The code is 4711.")
+    name = desk.person("Rita").get_attribute("data-name")
+    colleague = staff.peer(windows, staff.hire("Ben"))
+    colleague.request(f"/api/conversations/{name}/channel", {"copies": []})
+    notice = page.locator("#route-changed")
+    expect(notice).to_contain_text("changed while you were writing")
+    desk.box.press("Enter")
+    expect(notice).to_contain_text("Not sent yet")
+    expect(desk.box).to_have_value("The code is 4711.")
+    desk.box.press("Enter")
+    expect(notice).to_be_hidden()
+    assert rita.await_mails(2)[1]["Cc"] is None
+
+
+def test_a_failed_answer_can_be_retried_or_withdrawn(windows, staff, mailbox):
+    mailbox.put(mailbox.compose(mailbox.address, from_="John <refused.john@home.example>"))
+    desk = open_desk(windows, staff, "John")
+    expect(desk.page.locator("#outlook")).to_contain_text("Goes at once")
+    desk.say("Hello John")
+    answer = desk.bubble("Hello John")
+    expect(answer).to_contain_text("Could not be delivered")
+    expect(actions_of(answer)).to_have_count(3)
+    with desk.page.expect_response(lambda response: response.request.method == "POST") as retry:
+        answer.get_by_role("button", name="Try again").click()
+    assert retry.value.ok
+    assert retry.value.request.post_data_json == {"again": True, "seqs": [2]}
+
+
+def test_a_chat_switches_between_its_channels(windows, staff, mail_servers):
+    inbox = mail_servers.account("vera")
+    vera = windows.peers.customer(staff.urls[0], "Vera", "Hello")
+    with staff.transactions() as transactions:  # as after her reply to a letter
+        route = ReplyRoute("mailbox-support", inbox.address, subject="Wool")
+        routes.add(transactions.database, 0, vera.user, 1, route)
+    desk = open_desk(windows, staff, "Vera")
+    outlook = desk.page.locator("#outlook")
+    expect(outlook).to_contain_text(inbox.address)
+    desk.box.fill("In the chat")
+    choose_route(desk.page, "Chat")
+    expect(outlook).to_contain_text("is here")
+    desk.box.press("Enter")
+    desk.sees("In the chat")
+    choose_route(desk.page, "E-mail")
+    expect(outlook).to_contain_text(inbox.address)
+    desk.say("By mail")
+    expect(desk.bubble("By mail")).to_contain_text("E-mailed")
+    expect(desk.bubble("In the chat")).to_contain_text("Not read yet")
+    desk.box.fill("Also")
+    vera.say("I am back")
+    expect(desk.page.locator("#route")).to_have_text("Chat")
+    expect(desk.page.locator("#route-changed")).to_be_visible()
+
+
+def test_one_history(windows, start_cluster, mail_servers):
+    mailbox, inbox = mail_servers.account("support"), mail_servers.account("ina")
+    staff = start_cluster(mailboxes=[mailbox.settings(since="2020-01-01")])
+    colleague = staff.peer(windows, staff.hire("Ben", role=Role.ADMIN))
+    colleague.request("/api/settings/team/billing", {"changes": {"name": "Billing"}})
+    colleague.request("/api/teams/billing/members", {"user": colleague.user, "member": True})
+    colleague.request("/api/settings/routing/-", {"changes": {"visibility": "teams"}})
+    earlier = [f"line {number}" for number in range(101)]
+    ina = windows.peers.customer(staff.urls[0], "Ina", *earlier, "First, in the chat")
+    inbox.send(mailbox.address, "Second, by mail", from_=f"Ina Peak <{inbox.address}>")
+    desk = open_desk(windows, staff, "Ina Peak")
+    page, name = desk.page, desk.person("Ina Peak").get_attribute("data-name")
+    link = {"act": "link", "conversation": ina.user}
+    colleague.request(f"/api/conversations/{name}/person", link)
+    expect(desk.bubble("First, in the chat")).to_contain_text("in the chat · address not proved")
+    desk.sees("Second, by mail")
+    ina.say("Third")
+    desk.sees("Third")
+    texts = page.locator(".message .text")
+    assert texts.all_inner_texts()[-3:] == ["First, in the chat", "Second, by mail", "Third"]
+    expect(actions_of(desk.bubble("Third"))).to_have_count(0)
+    edit = {"act": "edit", "msg": "Third, edited"}
+    ina.request(f"/api/conversations/{ina.user}/messages/103", edit)
+    desk.sees("Third, edited")
+    desk.log.evaluate("log => log.scrollTo(0, 0)")
+    desk.sees("line 0")
+
+    desk.box.fill("One moment")
+    file = {"name": "label.txt", "mimeType": "text/plain", "buffer": b"4171"}
+    page.locator("#picker").set_input_files(file)
+    expect(page.locator("#tray li")).to_have_count(1)
+    page.get_by_role("button", name="Answer there").click()
+    expect(page.locator("#route-unproven")).to_contain_text(inbox.address)
+    expect(desk.bubble("Second, by mail")).to_contain_text("by e-mail")
+    expect(desk.box).to_have_value("One moment")
+    page.locator("#route").click()
+    is_accessible(page)
+    page.get_by_role("menuitemradio", name=inbox.address).click()
+    expect(desk.selected).to_have_text("Ina Peak")
+    expect(desk.box).to_have_value("One moment")
+    expect(page.locator("#tray li")).to_have_count(1)
+
+    desk.sees("Third, edited")
+    windows.expected_error = re.compile("status of 4")  # of requests that are under way
+    for team, count in (("billing", 0), ("", 1)):  # the agent loses access, and regains it
+        handover = {"act": "give", "team": team, "seen": None}
+        colleague.request(f"/api/conversations/{ina.user}/case", handover)
+        expect(desk.bubble("Third, edited")).to_have_count(count)
+    staff.erase(ina.user)
+    expect(texts).to_have_text(["Second, by mail"])
+
+
+def test_a_shop_with_only_the_chat_sees_and_requests_nothing_new(windows, mailing_staff):
+    requests = []
+    windows.peers.customer(mailing_staff.urls[0], "Carl", "Hello")
+    desk = mailing_staff.desk(
+        windows,
+        mailing_staff.hire("Anna"),
+        prepare=lambda page: page.on("request", lambda request: requests.append(request.url)),
+    )
+    desk.select("Carl")
+    expect(desk.page.locator("#outlook")).to_contain_text("is here")
+    expect(desk.bubble("Hello").locator(".note")).to_be_empty()
+    expect(desk.page.locator(":is(#route, #mail-more, .route-hint):visible")).to_have_count(0)
+    assert [url for url in requests if "/mail" in url] == []

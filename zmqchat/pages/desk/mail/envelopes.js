@@ -1,0 +1,94 @@
+/**
+ * Loads the envelopes of one conversation. An envelope says which messages came as one e-mail, and
+ * has everything that they lack: the real sender, the recipients, the refused files.
+ *
+ * @typedef {import("../../net/protocol.js").Message} Message
+ * @typedef {{seq: number, name: string, bytes: number, reason: string}} RefusedFile
+ *
+ * @typedef {object} MailEnvelope
+ * @property {number} id
+ * @property {number} seq
+ * @property {number} lastSeq
+ * @property {{address: string, name: string} | null} sender
+ * @property {boolean} fromCustomer
+ * @property {string[]} to without the shop's own addresses, like `cc`
+ * @property {string[]} cc
+ * @property {string} subject
+ * @property {string} kind
+ * @property {boolean | null} verified null if the mailbox trusts no server's check
+ * @property {string | null} sentTime by the sender's clock
+ * @property {boolean} hasFolded
+ * @property {string | null} problem why it was not read
+ * @property {number[]} foldedSeqs small pictures, such as the logos of a signature
+ * @property {RefusedFile[]} refusedFiles
+ * @property {boolean} hasOriginal
+ */
+
+import { api } from "../../chat/session.js";
+import { conversationPath } from "../../net/api.js";
+import { CoalescedLoad } from "../../net/coalesced-load.js";
+import { nullIfNotFound } from "../../net/rest.js";
+import { getChannelHint } from "../conversation/channels.js";
+
+const PAGE_SIZE = 100;
+
+export class Envelopes {
+  /** @type {Set<number>} the ids of the mails whose small pictures are shown */
+  unfolded = new Set();
+  path;
+  #onLoaded;
+  /** @type {Map<number, MailEnvelope>} by the seq of each message */
+  #bySeq = new Map();
+  /** @type {Set<number>} */
+  #requested = new Set();
+  /** @type {Set<number>} */
+  #missing = new Set();
+  #loader = new CoalescedLoad(() => this.#load());
+
+  /**
+   * @param {string} conversation
+   * @param {() => void} onLoaded
+   */
+  constructor(conversation, onLoaded) {
+    this.path = `${conversationPath(conversation)}/mails`;
+    this.#onLoaded = onLoaded;
+  }
+
+  get isEmpty() {
+    return this.#bySeq.size === 0;
+  }
+
+  /** @param {number} seq */
+  find(seq) {
+    return this.#bySeq.get(seq);
+  }
+
+  /** @param {Message[]} messages without e-mails among them, nothing is requested */
+  async loadFor(messages) {
+    const isNew = (/** @type {Message} */ { seq }) => !this.#requested.has(seq) && !this.#bySeq.has(seq);
+    const mailed = messages.filter((message) => isNew(message) && getChannelHint(message) === "email");
+    for (const { seq } of mailed) for (const set of [this.#requested, this.#missing]) set.add(seq);
+    if (mailed.length > 0) await this.#loader.request();
+  }
+
+  close() {
+    this.#loader.stop();
+    this.#missing.clear();
+  }
+
+  async #load() {
+    while (this.#missing.size > 0) {
+      const before = Math.max(...this.#missing) + 1;
+      /** @type {MailEnvelope[]} */
+      const page = (await nullIfNotFound(api.request({ path: this.path, query: { before } })))?.data ?? [];
+      for (const mail of page) {
+        for (let seq = mail.seq; seq <= mail.lastSeq; seq += 1) this.#bySeq.set(seq, mail);
+      }
+      const start = page.length < PAGE_SIZE ? 0 : page[0].seq;
+      for (const seq of this.#missing) {
+        if (this.#bySeq.has(seq) || (seq >= start && seq < before)) this.#missing.delete(seq);
+      }
+      this.#onLoaded();
+    }
+  }
+}

@@ -1,0 +1,110 @@
+/**
+ * The history of a linked conversation, for reading only. Nothing in it is marked as read.
+ *
+ * @typedef {import("../../chat/bubble.js").Entry} Entry
+ * @typedef {import("../conversation/delivery.js").DeliveryOverview} DeliveryOverview
+ */
+
+import { storedEntry } from "../../chat/bubble.js";
+import { OpenConversation } from "../../chat/open-conversation.js";
+import { api } from "../../chat/session.js";
+import { CoalescedLoad } from "../../net/coalesced-load.js";
+import { KEY } from "../../net/protocol.js";
+import { rethrowUnexpected } from "../../net/rest.js";
+import { describeTrouble, loadOverview } from "../conversation/delivery.js";
+import { Envelopes } from "../mail/envelopes.js";
+import { showAsMails } from "../mail/mail-bubble.js";
+
+const MAX_LOADED_UNASKED = 500; // messages
+
+export class LinkedHistory {
+  #conversation;
+  #envelopes;
+  #deliveryLoader;
+  /** @type {DeliveryOverview["states"]} */
+  #states = [];
+  #isRefused = false;
+  #filledFromSeq = 0;
+
+  /**
+   * @param {string} name
+   * @param {() => void} onChanged
+   */
+  constructor(name, onChanged) {
+    this.#envelopes = new Envelopes(name, onChanged);
+    this.#conversation = new OpenConversation(name, {
+      api,
+      send: () => false, // RESUME is for the open conversation; this one reloads its history
+      onPage: onChanged,
+      onChanged,
+      onRefused: () => (this.#isRefused = true),
+      onUnreachable: () => {}, // the button for older messages stays
+    });
+    this.#deliveryLoader = new CoalescedLoad(async () => {
+      this.#states = (await loadOverview(api, name))?.states ?? [];
+      onChanged();
+    });
+    this.#reloadStates();
+  }
+
+  get hasOlder() {
+    return !this.#isRefused && this.#conversation.state.hasOlder;
+  }
+
+  /** @param {{key: number, data?: any}} event */
+  onEvent({ key, data }) {
+    if (key === KEY.MESSAGE) this.#conversation.merge(data);
+    if (key === KEY.EDIT) this.#conversation.onEdit(data);
+    if (key === KEY.WELCOME) this.#conversation.connected();
+    if (key === KEY.WELCOME || (key === KEY.DELIVERY && data.conversation === this.#conversation.name)) {
+      this.#reloadStates();
+    }
+  }
+
+  loadOlder() {
+    this.#conversation.loadOlder();
+  }
+
+  /** @param {Date} date load the next older page, unless the history already reaches this time */
+  fillBackTo(date) {
+    const { messages, oldestSeq } = this.#conversation.state;
+    const isShort = this.hasOlder && new Date(messages[0]?.createTime) > date;
+    if (!isShort || messages.length >= MAX_LOADED_UNASKED || this.#filledFromSeq === oldestSeq) return;
+    this.#filledFromSeq = oldestSeq;
+    this.loadOlder();
+  }
+
+  /**
+   * @param {import("../../chat/quote.js").QuoteView} openView that of the open conversation
+   * @returns {Entry[]} without seqs, which would refer to the open conversation
+   */
+  getEntries(openView) {
+    if (this.#isRefused) return [];
+    const { name, messages } = this.#conversation.state;
+    const findQuoted = (/** @type {number} */ seq) => this.#conversation.findQuoted(seq);
+    const view = { ...openView, findQuoted, isOwn: () => false, otherReadSeq: 0 };
+    const entries = messages.map((message) => storedEntry(message, view));
+    const troubles = new Map(this.#states.map((report) => [report.seq, describeTrouble(report)]));
+    this.#envelopes.loadFor(messages).catch(rethrowUnexpected);
+    showAsMails(entries, this.#envelopes);
+    return entries.map((entry) => ({
+      ...entry,
+      ...troubles.get(entry.seq),
+      key: `${name} ${entry.seq}`,
+      group: entry.group ?? name,
+      seq: 0,
+      hasHistory: false,
+      quote: entry.quote && { ...entry.quote, seq: 0 },
+    }));
+  }
+
+  close() {
+    this.#conversation.close();
+    this.#envelopes.close();
+    this.#deliveryLoader.stop();
+  }
+
+  #reloadStates() {
+    this.#deliveryLoader.request().catch(rethrowUnexpected);
+  }
+}

@@ -1,0 +1,69 @@
+/**
+ * Ensures that an answer goes only to recipients whom the agent has seen. If they change during a
+ * draft, or are still loading, the first attempt to send is blocked.
+ */
+
+import { formatSize } from "../../compose/file-kinds.js";
+import { byId, setText } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
+import { chat, delivery } from "../components.js";
+import { getChannelHint, getCustomerChannel } from "../conversation/channels.js";
+
+const notice = byId("route-changed", HTMLElement);
+/** @type {Map<string | null, string>} the route that each conversation's draft was written for */
+const draftRoutes = new Map();
+/** @type {string | null} the conversation whose draft was blocked */
+let blocked = null;
+
+/** Call this when the draft or the route may have changed. */
+export function watchRoute() {
+  const { name, composer } = chat;
+  const route = currentRoute();
+  if (blocked !== name || !composer.hasContent) blocked = null;
+  // While a conversation opens, the field is empty before it gets its draft.
+  if (!composer.hasContent && route !== null) draftRoutes.delete(name);
+  else if (route !== null && !draftRoutes.has(name)) draftRoutes.set(name, route);
+  setText(notice, hasChanged() ? t("route.changed") : blocked === null ? "" : t("route.check"));
+}
+
+/** @param {string | null} conversation one whose current route the agent has chosen or seen */
+export function acceptRoute(conversation) {
+  draftRoutes.delete(conversation);
+  watchRoute();
+}
+
+export function maySendOnRoute() {
+  const isUnknown = !delivery.isCurrent(chat.name) && blocked !== chat.name && mayUseChannel();
+  if (!isUnknown && !hasChanged()) return filesFit();
+  blocked = chat.name;
+  if (hasChanged()) draftRoutes.delete(blocked);
+  watchRoute();
+  return false;
+}
+
+function mayUseChannel() {
+  const hasChannel = delivery.getChannel(chat.name) !== null || getCustomerChannel(chat.name) !== "";
+  return hasChannel || chat.messages.some(getChannelHint);
+}
+
+/** @returns {string | null} "" for the chat; null until loaded */
+function currentRoute() {
+  if (!delivery.isLoaded(chat.name)) return null;
+  const channel = delivery.getChannel(chat.name);
+  return channel?.active ? [channel.kind, channel.to, ...[...channel.copies].sort()].join("\n") : "";
+}
+
+function hasChanged() {
+  const route = currentRoute();
+  return route !== null && (draftRoutes.get(chat.name) ?? route) !== route;
+}
+
+function filesFit() {
+  const channel = delivery.getChannel(chat.name);
+  const maxBytes = (channel?.active && channel.capabilities.maxFileBytes) || Infinity;
+  const file = chat.composer.files.find(({ size }) => size > maxBytes);
+  if (file === undefined) return true;
+  const values = { name: file.name, size: formatSize(file.size), most: formatSize(maxBytes) };
+  setText(byId("file-problem", HTMLElement), t("files.too_large", values));
+  return false;
+}

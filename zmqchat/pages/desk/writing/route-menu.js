@@ -1,0 +1,145 @@
+/**
+ * The switch of channel above the message field, and the hints below it. They are absent while the
+ * chat is the only way to the customer.
+ *
+ * @typedef {import("../conversation/channels.js").Channel} Channel
+ */
+
+import { names } from "../../chat/session.js";
+import { describeError } from "../../net/failures.js";
+import { byId, icon, make, setText } from "../../ui/dom.js";
+import { formatList, isolate, t } from "../../ui/i18n.js";
+import { Menu, makeMenuItem } from "../../ui/menu.js";
+import { showError } from "../../ui/toasts.js";
+import { chat, delivery, navigation, person, presence, renderers, roster } from "../components.js";
+import { describeKind, getCustomerChannel, isUnproven, joinParts } from "../conversation/channels.js";
+import { openCopiesPanel } from "./copies-panel.js";
+import { acceptRoute, watchRoute } from "./route-guard.js";
+
+const opener = byId("route", HTMLButtonElement);
+
+export function activateRouteMenu() {
+  const list = byId("route-menu", HTMLElement);
+  let conversation = chat.name;
+  const menu = new Menu(opener, list, () => {
+    conversation = chat.name;
+    list.replaceChildren(...makeItems());
+  });
+  renderers.push(render, watchRoute, () => conversation !== chat.name && menu.element.open && menu.close());
+  byId("route-add-copies", HTMLElement).onclick = changeCopies;
+}
+
+export function canChangeCopies() {
+  const channel = delivery.getChannel(chat.name);
+  return Boolean(channel?.active && channel.capabilities.copies);
+}
+
+export function changeCopies() {
+  const [conversation, channel] = [chat.name, delivery.getChannel(chat.name)];
+  if (conversation === null || channel === null) return;
+  chat.composer.focus(); // the focus returns here when the panel closes
+  openCopiesPanel(opener, channel, (copies) => changeRoute(conversation, { copies }));
+}
+
+function render() {
+  const channel = delivery.getChannel(chat.name);
+  const active = channel?.active ? channel : null;
+  const kind = active?.kind ?? getCustomerChannel(chat.name);
+  const { icon: iconName, name } = describeKind(kind);
+  const [symbol, label] = /** @type {HTMLElement[]} */ ([...opener.children]);
+  opener.hidden = kind === "" && channel === null && person.linked.length === 0;
+  opener.setAttribute("aria-label", t("route.choose", { channel: t(name) }));
+  symbol.className = icon(iconName).className;
+  setText(label, t(name));
+  const { classList } = byId("composer", HTMLElement);
+  classList.toggle("has-route", !opener.hidden);
+  classList.toggle("plain-text", active?.capabilities.formatting === false);
+  const offered = active?.capabilities.copies ? active.offeredCopies : [];
+  showHint("route-offered", offered.length > 0 ? t("route.offered", { copies: formatList(offered) }) : "");
+  const email = person.unprovenAddress;
+  setText(byId("route-unproven", HTMLElement), email && t("route.unproven", { email }));
+  showLatestElsewhere();
+}
+
+/** Answers belong where the customer wrote last, which may be a linked conversation. */
+function showLatestElsewhere() {
+  const time = (/** @type {string | null} */ name) => roster.summary(name ?? "").newest?.createTime ?? "";
+  const [latest] = [...person.linked].sort((a, b) => time(b.conversation).localeCompare(time(a.conversation)));
+  const name = latest?.conversation ?? "";
+  const isNewer = roster.summary(name).newest?.sender === name && time(name) > time(chat.name);
+  const text = isNewer ? t("route.wrote_elsewhere", { channel: t(describeKind(latest.channel).name) }) : "";
+  showHint("route-elsewhere", text);
+  byId("route-answer-there", HTMLElement).onclick = () => answerIn(name);
+}
+
+/**
+ * @param {string} id a text, followed by its button
+ * @param {string} text "" hides both
+ */
+function showHint(id, text) {
+  const element = byId(id, HTMLElement);
+  setText(element, text);
+  element.parentElement?.toggleAttribute("hidden", text === "");
+}
+
+function makeItems() {
+  const [name, channel] = [chat.name ?? "", delivery.getChannel(chat.name)];
+  const use = (/** @type {boolean} */ active) => () => {
+    chat.composer.focus();
+    if (channel && active !== channel.active) changeRoute(name, { active }).catch((e) => showError(describeError(e)));
+  };
+  const canUseChat = channel?.canUseChat ?? getCustomerChannel(name) === "";
+  const linked = person.linked.map((other) => {
+    const { conversation, channel: kind, address } = other;
+    const warning = isUnproven(other, channel) && t("route.not_proved");
+    const detail = kind ? isolate(address) : joinParts(describeChat(conversation), warning);
+    return makeChoice(kind, detail, false, () => answerIn(conversation));
+  });
+  return [
+    ...(channel ? [makeChoice(channel.kind, describeRecipients(channel), channel.active, use(true))] : []),
+    ...(canUseChat ? [makeChoice("", describeChat(name), !channel?.active, use(false))] : []),
+    ...linked,
+    ...(canChangeCopies() ? [make("hr"), makeMenuItem("group", t("route.change_copies"), changeCopies)] : []),
+  ];
+}
+
+/** @param {Channel} channel */
+function describeRecipients({ name, to, copies }) {
+  const copied = copies.length > 0 && t("delivery.copied", { copies: formatList(copies) });
+  return joinParts(isolate(to), copied, name && t("route.from", { address: name }));
+}
+
+/** @param {string} conversation */
+function describeChat(conversation) {
+  const name = names.get(conversation);
+  return presence.people.has(conversation) ? t("delivery.here", { name }) : t("route.left", { name });
+}
+
+/**
+ * @param {string} kind
+ * @param {string} detail
+ * @param {boolean} isChosen
+ * @param {() => unknown} action
+ */
+function makeChoice(kind, detail, isChosen, action) {
+  const item = makeMenuItem(describeKind(kind).icon, t(describeKind(kind).name), action);
+  item.lastElementChild?.append(make("small", "", detail));
+  item.setAttribute("role", "menuitemradio");
+  item.setAttribute("aria-checked", String(isChosen));
+  if (isChosen) item.append(icon("done"));
+  return item;
+}
+
+/**
+ * @param {string} conversation
+ * @param {{active?: boolean, copies?: string[]}} change
+ */
+async function changeRoute(conversation, change) {
+  await delivery.changeChannel(conversation, change);
+  acceptRoute(conversation);
+}
+
+/** @param {string} conversation a linked one, which takes over the draft */
+function answerIn(conversation) {
+  chat.carryDraft(() => navigation.openForReply(conversation));
+}
