@@ -86,4 +86,4 @@ def try_the_chat(page):
     expect(page.get_by_role("dialog").get_by_role("img")).to_have_count(0)
     click(page, "Close")
     page.get_by_role("link", name="Set up e-mail").click()
-    page.wait_for_url("**/settings/mail")
+    page.wait_for_url("**/settings/mailbox")

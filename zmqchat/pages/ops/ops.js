@@ -50,6 +50,7 @@ const PROBLEM_KEYS = Object.freeze({
   outdated: "ops.outdated",
   visibility: "ops.visibility",
   masking: "ops.masking",
+  channels: "ops.channels",
   restore: "restore.held",
 });
 /** @type {Readonly<Record<string, Key>>} */

@@ -1,6 +1,7 @@
 /** Creates or replaces the secret of a site or webhook, and shows it once. */
 
-import { button, codeBlock, copyButton, hint, liveRegion, panel, row } from "../shell/forms/parts.js";
+import { button, codeBlock, hint, liveRegion, panel, row } from "../shell/forms/parts.js";
+import { copyButton } from "../shell/forms/copy-button.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { make, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";

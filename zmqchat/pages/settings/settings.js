@@ -18,6 +18,7 @@ import { makeWebhooksPage } from "./channels/webhooks.js";
 import { makeDataPage } from "./data.js";
 import { watchHealth } from "./health.js";
 import { makeHoursPage } from "./hours/hours.js";
+import { makeMailboxPage } from "./mailboxes/mailbox.js";
 import { makeRepliesPage } from "./replies.js";
 import { makeRulesPage } from "./rules/rules.js";
 import { hasUnsaved, navigate, reloadPage } from "./setting.js";
@@ -31,6 +32,7 @@ import { byId, make, setText } from "../ui/dom.js";
 import { SetupStatus } from "../shell/setup-status.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 
+const isNewMailbox = !new URLSearchParams(location.search).has("id");
 /**
  * Pages by the last part of their address. `under` is the menu entry of a page that has none.
  * @type {Record<string, {title: import("../ui/i18n.js").Key, build: () => Page, under?: string}>}
@@ -38,7 +40,8 @@ import { t, watchLanguage } from "../ui/i18n.js";
 const PAGES = {
   channels: { title: "pages.channels", build: makeChannelsPage },
   website: { title: "website.title", build: makeWebsitePage, under: CHANNELS_PATH },
-  mail: { title: "pages.mail", build: makeMailPage, under: CHANNELS_PATH },
+  mailbox: { title: isNewMailbox ? "mailbox.connect" : "pages.mail", build: makeMailboxPage, under: CHANNELS_PATH },
+  mail: { title: "email.send_only", build: makeMailPage, under: CHANNELS_PATH },
   webhooks: { title: "pages.webhooks", build: makeWebhooksPage, under: CHANNELS_PATH },
   appearance: { title: "website.appearance", build: makeAppearancePage },
   hours: { title: "pages.hours", build: makeHoursPage },
@@ -97,20 +100,22 @@ function showContent({ cards, aside, actions = [] }) {
 function makeUpgradeNotice(page) {
   const key = ["teams", "rules"].includes(page) ? "access.old_nodes" : "pages.old_nodes";
   const text = make("p");
-  const masking = make("p");
-  const notice = panel(t("pages.upgrading"), text, masking);
+  const feature = make("p");
+  const featureKey = page === "data" ? "data.masking_old_nodes" : "mailbox.old_nodes";
+  const notice = panel(t("pages.upgrading"), text, feature);
   notice.hidden = true;
   byId("upgrade", HTMLElement).append(notice);
   return {
     isVisible: false,
     /** @param {import("../shell/setup-status.js").Setup} setup */
-    show({ oldNodes, nodesWithoutMasking = [] }) {
+    show({ oldNodes, nodesWithoutMasking, nodesWithoutChannels }) {
+      const lacking = { data: nodesWithoutMasking, mailbox: nodesWithoutChannels }[page] ?? [];
       text.hidden = oldNodes.length === 0;
-      masking.hidden = page !== "data" || nodesWithoutMasking.length === 0;
-      this.isVisible = !text.hidden || !masking.hidden;
+      feature.hidden = lacking.length === 0;
+      this.isVisible = !text.hidden || !feature.hidden;
       notice.hidden = !this.isVisible;
       setText(text, t(key, { nodes: oldNodes.join(", ") }));
-      setText(masking, t("data.masking_old_nodes", { nodes: nodesWithoutMasking.join(", ") }));
+      setText(feature, t(featureKey, { nodes: lacking.join(", ") }));
     },
   };
 }

@@ -8,13 +8,13 @@ import { checklistControl, NO_AUTOCORRECT, switchControl, textControl } from "..
 import {
   button,
   codeBlock,
-  copyButton,
   formCard,
   hint,
   link,
   liveRegion,
   row,
 } from "../shell/forms/parts.js";
+import { copyButton } from "../shell/forms/copy-button.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { make, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";

@@ -244,7 +244,7 @@ class BellView {
     this.#panel?.close();
     // The desk marks a conversation's notifications as read.
     if (item.kind !== "service") return this.#onOpen(item, isReply);
-    this.#bell.markRead([item]).then(() => location.assign("/settings"));
+    this.#bell.markRead([item]).then(() => location.assign("/settings/channels"));
   }
 }
 

@@ -5,6 +5,7 @@
  * @property {boolean} restoreHold whether a database restore is awaiting confirmation
  * @property {string[]} oldNodes names of nodes that run an older release
  * @property {string[]} [nodesWithoutMasking] names of nodes whose release cannot mask card numbers
+ * @property {string[]} [nodesWithoutChannels] names of nodes whose release has no mailboxes
  * @property {boolean} isNew
  * @property {Record<string, boolean>} steps whether each setup step is complete
  */

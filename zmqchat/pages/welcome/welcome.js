@@ -12,7 +12,8 @@
 
 import { makeAddPhoneButton } from "../shell/add-phone.js";
 import { textControl } from "../shell/forms/controls.js";
-import { copyButton, link, liveRegion, row } from "../shell/forms/parts.js";
+import { link, liveRegion, row } from "../shell/forms/parts.js";
+import { copyButton } from "../shell/forms/copy-button.js";
 import { addressesControl, showLastSeen } from "../settings/website/addresses.js";
 import { attempt, poll, request } from "../shell/forms/api.js";
 import { getCard, loadCards } from "../settings/cards.js";

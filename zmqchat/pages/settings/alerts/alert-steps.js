@@ -26,7 +26,7 @@ export function makeStepsCard(alerts) {
     [make("b", "", t("alerts.answered")), make("div", "", hint(t("alerts.end")))],
   ];
   const list = make("ol", "alert-steps", ...steps.map((parts) => make("li", "", ...parts)));
-  const mail = canSendMail() ? t("alerts.mail_limit") : link(t("alerts.no_mail"), "/settings/mail");
+  const mail = canSendMail() ? t("alerts.mail_limit") : link(t("alerts.no_mail"), "/settings/mailbox");
   return formCard(t("alerts.steps"), list, hint(t("alerts.rule")), hint(mail));
 }
 

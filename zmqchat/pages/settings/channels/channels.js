@@ -2,36 +2,30 @@
  * The "Channels" page: a row for each way in and out of the chat, with its health.
  *
  * @typedef {import("../cards.js").Card} Card
- * @typedef {import("../health.js").ServiceHealth} ServiceHealth
- *
- * @typedef {object} Health
- * @property {"off" | "unknown" | "working" | "broken"} state
- * @property {string} title
- * @property {string} [detail]
- * @property {string} [trouble] the cause of a problem
+ * @typedef {import("./channel-health.js").Health} Health
  */
 
-import { hint } from "../../shell/forms/parts.js";
+import { button, ensureId, hint } from "../../shell/forms/parts.js";
 import { poll } from "../../shell/forms/api.js";
-import { formatTimeAgo, formatUpcoming } from "../../shell/forms/formats.js";
-import { serverNow } from "../../ui/browser/clock.js";
+import { formatTimeAgo } from "../../shell/forms/formats.js";
 import { icon, make, setText } from "../../ui/dom.js";
 import { formatList, t } from "../../ui/i18n.js";
 import { getCard, getCards } from "../cards.js";
-import { describeName, describeState, explainCause, makeProblemPanel, watchHealth } from "../health.js";
+import { makeProblemPanel, watchHealth } from "../health.js";
+import { mailboxPath, NEW_MAILBOX_PATH } from "../mailboxes/links.js";
 import { currentSite, makeAddSiteButton, siteName } from "../website/sites.js";
-
-/** A row that stands for several services shows the first of these states that one of them has. */
-const WORST_FIRST = ["failing", "behind", "slow", "untested", "working", "paused"];
+import { assessMailbox, assessServices, makeStatus } from "./channel-health.js";
 
 export function makeChannelsPage() {
   const sites = getCards("site");
   const siteRows = (sites.length > 0 ? sites : [currentSite()]).map(makeSiteRow);
-  const list = make("ul", "channels", ...siteRows, makeMailRow(), makeWebhooksRow());
-  return {
-    cards: [makeProblemPanel(["mail", "webhook"]), make("div", "form-card", list)],
-    actions: sites.length > 0 ? [makeAddSiteButton()] : [],
-  };
+  const mailRows = getCards("mailbox").map(makeMailboxRow);
+  if (getCard("mail").values["server"]) mailRows.push(makeMailServerRow());
+  const actions = sites.length > 0 ? [makeAddSiteButton()] : [];
+  if (mailRows.length > 0) actions.push(makeAddMailboxButton());
+  else mailRows.push(makeFirstMailboxRow());
+  const list = make("ul", "channels", ...siteRows, ...mailRows, makeWebhooksRow());
+  return { cards: [makeProblemPanel(["mail", "mailbox", "webhook"]), make("div", "form-card", list)], actions };
 }
 
 /** @param {Card} site */
@@ -60,10 +54,29 @@ function assessSite(sightings) {
   return { state: "working", title: t("overview.working"), detail: t("overview.seen", { time }) };
 }
 
-function makeMailRow() {
-  const summary = getCard("mail").values["sender"] ?? t("overview.mail");
-  const { element, show } = makeRow("envelope", t("pages.mail"), summary, "/settings/mail");
-  watchHealth((services) => show(assessServices(services, "mail")));
+function makeAddMailboxButton() {
+  const element = button(t("mailbox.connect"), () => location.assign(NEW_MAILBOX_PATH));
+  element.prepend(icon("add"));
+  return element;
+}
+
+function makeFirstMailboxRow() {
+  const { element, show } = makeRow("envelope", t("pages.mail"), t("overview.mail"), NEW_MAILBOX_PATH);
+  show({ state: "off", title: t("overview.off") });
+  return element;
+}
+
+/** @param {Card} card */
+function makeMailboxRow(card) {
+  const { element, show } = makeRow("envelope", t("pages.mail"), card.values["address"], mailboxPath(card.item));
+  watchHealth((services) => show(assessMailbox(card, services)));
+  return element;
+}
+
+function makeMailServerRow() {
+  const { item, values } = getCard("mail");
+  const { element, show } = makeRow("envelope", t("email.send_only"), values["sender"] ?? "", "/settings/mail");
+  watchHealth((services) => show(assessServices(services.filter((one) => one.kind === "mail" && one.item === item))));
   return element;
 }
 
@@ -71,37 +84,8 @@ function makeWebhooksRow() {
   const hosts = getCards("webhook").map(({ values }) => getHost(values["url"]));
   const summary = formatList(hosts) || t("overview.webhooks");
   const { element, show } = makeRow("code", t("pages.webhooks"), summary, "/settings/webhooks");
-  watchHealth((services) => show(assessServices(services, "webhook")));
+  watchHealth((services) => show(assessServices(services.filter(({ kind }) => kind === "webhook"))));
   return element;
-}
-
-/**
- * @param {ServiceHealth[]} services
- * @param {string} kind
- * @returns {Health}
- */
-function assessServices(services, kind) {
-  const own = services.filter((service) => service.kind === kind);
-  const [worst] = own.sort((a, b) => WORST_FIRST.indexOf(a.state) - WORST_FIRST.indexOf(b.state));
-  if (!worst) return { state: "off", title: t("overview.off") };
-  const { state, succeededAt, failingSeconds, cause } = worst;
-  const detail = succeededAt ? t("overview.sent", { time: formatTimeAgo(succeededAt) }) : "";
-  const name = own.length > 1 ? `${describeName(worst)} · ` : "";
-  switch (state) {
-    case "working":
-      return { state, title: t("overview.working"), detail };
-    case "paused":
-      return { state: "unknown", title: t("overview.paused"), detail };
-    case "untested":
-      return { state: "unknown", title: t("overview.untested"), detail: t("overview.untested_hint") };
-    case "failing": {
-      const time = formatUpcoming(serverNow() - failingSeconds * 1000);
-      const title = failingSeconds ? t("overview.failing_since", { time }) : t("overview.failing");
-      return { state: "broken", title, detail, trouble: name + explainCause(kind, cause) };
-    }
-    default:
-      return { state: "broken", title: t("overview.late"), detail, trouble: name + describeState(worst) };
-  }
 }
 
 /**
@@ -112,26 +96,25 @@ function assessServices(services, kind) {
  * @param {string} href
  */
 function makeRow(iconName, name, summary, href) {
-  const [titleText, detailText, troubleText] = [make("span"), hint(), make("p")];
-  const status = make("p", "channel-status", icon("working"), icon("broken"), titleText);
-  const heading = make("h2", "", Object.assign(make("a", "", name), { href }));
+  const [status, summaryText, troubleText] = [makeStatus(), hint(make("bdi", "", summary)), make("p")];
+  const anchor = Object.assign(make("a", "", name), { href });
+  anchor.setAttribute("aria-describedby", ensureId(summaryText));
   const element = make(
     "li",
     "",
     make("span", "channel-icon", icon(iconName)),
-    make("div", "", heading, hint(make("bdi", "", summary))),
-    make("div", "channel-health", status, detailText),
+    make("div", "", make("h2", "", anchor), summaryText),
+    status.element,
     make("span", "channel-next", icon("onward"), make("span", "channel-action", t("form.set_up"))),
     make("div", "channel-trouble", troubleText, make("span", "channel-action", t("overview.fix"))),
   );
   return { element, show };
 
   /** @param {Health} health */
-  function show({ state, title, detail = "", trouble = "" }) {
-    element.dataset["state"] = state;
-    setText(titleText, title);
-    setText(detailText, detail);
-    setText(troubleText, trouble);
+  function show(health) {
+    element.dataset["state"] = health.state;
+    status.show(health);
+    setText(troubleText, health.trouble ?? "");
   }
 }
 

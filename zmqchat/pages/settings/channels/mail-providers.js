@@ -6,6 +6,8 @@ import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 
 export const OTHER = "other";
+/** @type {Record<string, string>} */
+export const SECURITY_NAMES = { starttls: "STARTTLS", tls: "SSL/TLS" };
 /**
  * Providers by their server. All take the address as the user name, and an app password.
  * @type {Record<string, {name: string, helpUrl: string}>}
@@ -28,16 +30,24 @@ export function findProvider(server) {
 
 /** A control whose value is the server of a provider, `OTHER`, or null before the user chooses. */
 export function providerControl() {
-  /** @type {import("../../shell/forms/controls.js").Options} */
-  const options = Object.entries(PROVIDERS).map(([server, { name }]) => [server, name]);
-  const control = segmentedControl([...options, [OTHER, t("email.elsewhere")]]);
+  /** @type {Parameters<typeof tileControl>[0]} */
+  const tiles = Object.entries(PROVIDERS).map(([server, { name }], index) => {
+    return [server, name, t(index === 0 ? "email.workspace" : "email.with_app_password")];
+  });
+  return tileControl([...tiles, [OTHER, t("email.elsewhere"), t("email.any_server")]]);
+}
+
+/** @param {[value: string, name: string, note: string][]} tiles */
+export function tileControl(tiles) {
+  const control = segmentedControl(tiles.map(([value, name]) => [value, name]));
   const { element } = control;
   element.className = "providers";
   element.setAttribute("role", "radiogroup");
   setAriaLabel(element, t("email.where"));
-  const notes = [t("email.workspace"), ...options.slice(1).map(() => t("email.with_app_password"))];
-  for (const [index, label] of [...element.children].entries()) {
-    label.append(make("small", "", notes[index] ?? t("email.any_server")));
-  }
+  tiles.forEach(([, , note], index) => element.children[index].append(make("small", "", note)));
   return control;
+}
+
+export function securityControl() {
+  return segmentedControl([...Object.entries(SECURITY_NAMES), ["none", t("email.unencrypted")]]);
 }

@@ -1,28 +1,23 @@
 /**
- * The "E-mail" channel: the mailbox that the chat sends from, and a test message.
+ * The mail server that only sends, and a test message. For receiving, see ../mailboxes/.
  *
  * @typedef {import("../cards.js").Card} Card
  */
 
-import {
-  input,
-  menuControl,
-  segmentedControl,
-  textControl,
-  NO_AUTOCORRECT,
-} from "../../shell/forms/controls.js";
+import { input, menuControl, textControl, NO_AUTOCORRECT } from "../../shell/forms/controls.js";
 import { Field } from "../../shell/forms/field.js";
 import { IS_LOCALHOST } from "../../shell/forms/local-address.js";
-import { button, formCard, hint, link, liveRegion, row } from "../../shell/forms/parts.js";
+import { button, externalLink, formCard, hint, link, liveRegion, row } from "../../shell/forms/parts.js";
 import { confirmDialog } from "../../ui/dialog.js";
 import { make, setText } from "../../ui/dom.js";
 import { currentLanguage, t } from "../../ui/i18n.js";
 import { request, TEST_TIMEOUT_MS } from "../../shell/forms/api.js";
-import { getCard } from "../cards.js";
+import { getCard, getCards } from "../cards.js";
 import { colourControl } from "../website/colour.js";
 import { formatSeconds } from "../../shell/forms/formats.js";
 import { makeHealthLine, reloadHealth } from "../health.js";
-import { findProvider, OTHER, providerControl, PROVIDERS } from "./mail-providers.js";
+import { findProvider, OTHER, providerControl, PROVIDERS, securityControl } from "./mail-providers.js";
+import { NEW_MAILBOX_PATH } from "../mailboxes/links.js";
 import { makePasswordField } from "../password-field.js";
 import { describeProblem, explainMailStatus, makeDeliveryResult } from "../problems.js";
 import { advanced, saveAll, Setting, settingField } from "../setting.js";
@@ -37,15 +32,17 @@ export function makeMailPage() {
   const card = getCard("mail");
   const provider = providerControl();
   const server = makeServerSetting(card);
-  const providerCard = formCard(t("email.where"), provider.element, hint(t("email.no_microsoft")));
+  const intro = hint(t("email.no_microsoft"), " ", link(t("mailbox.connect"), NEW_MAILBOX_PATH));
+  const providerCard = formCard(t("email.where"), provider.element);
   const { element, securityField, layOut } = makeMailboxCard(card, server.element);
-  const sendingCard = makeSendingCard(card);
+  const receives = getCards("mailbox").some(({ values }) => values["enabled"]);
+  const sendingCard = makeSendingCard(t(receives ? "mailbox.letters_hint" : "email.replies_hint"));
   providerCard.hidden = server.isLocked;
   provider.element.addEventListener("change", choose);
   card.watch(() => {
     if (provider.get() !== OTHER) showStored(); // the user may be about to type another server
   });
-  return { cards: [providerCard, element, sendingCard], aside: makeTestCard(card, securityField) };
+  return { cards: [intro, providerCard, element, sendingCard], aside: makeTestCard(card, securityField) };
 
   function showStored() {
     provider.set(findProvider(card.unsavedValues["server"] ?? card.values["server"]));
@@ -69,7 +66,13 @@ export function makeMailPage() {
   }
 }
 
-export function canSendMail() {
+/** @param {Card} [without] a mailbox that does not count */
+export function canSendMail(without) {
+  const mailboxes = getCards("mailbox").filter((card) => card !== without);
+  return hasMailServer() || mailboxes.some(({ values }) => values["enabled"] && values["smtp_server"]);
+}
+
+function hasMailServer() {
   const { values, secret } = getCard("mail");
   const lacksPassword = values["user"] && !["stored", "file"].includes(secret);
   return Boolean(values["server"] && values["sender"] && !lacksPassword);
@@ -113,18 +116,10 @@ function makeMailboxCard(card, serverField) {
   const userField = settingField(card, "user", t("email.user"), textControl(NO_AUTOCORRECT), {
     help: t("email.user_hint"),
   });
-  const security = segmentedControl([
-    ["starttls", "STARTTLS"],
-    ["tls", "SSL/TLS"],
-    ["none", t("email.unencrypted")],
-  ]);
-  const securityField = settingField(card, "security", t("email.security"), security, {
+  const securityField = settingField(card, "security", t("email.security"), securityControl(), {
     help: t("email.security_hint"),
   });
-  const helpLink = Object.assign(link(t("email.app_password_link"), ""), {
-    target: "_blank",
-    rel: "noreferrer",
-  });
+  const helpLink = externalLink(t("email.app_password_link"), "");
   const appHelp = make("span", "", t("email.app_password"), " ", helpLink);
   const otherHelp = make("span", "", t("email.password_hint"));
   const help = make("span", "", appHelp, otherHelp);
@@ -147,14 +142,15 @@ function makeMailboxCard(card, serverField) {
   }
 }
 
-/** @param {Card} card */
-function makeSendingCard(card) {
+/** @param {string} intro */
+export function makeSendingCard(intro) {
+  const card = getCard("mail");
   const delay = menuControl(DELAYS_S, formatSeconds);
   const url = textControl({ ...NO_AUTOCORRECT, inputMode: "url" });
   const fallbackHelp = { help: t("email.fallback_hint") };
   return formCard(
     t("email.sending"),
-    hint(t("email.replies_hint")),
+    hint(intro),
     settingField(card, "after_s", t("email.delay"), delay, { help: t("email.delay_hint") }),
     advanced(
       settingField(card, "name", t("email.name"), textControl(), fallbackHelp),
@@ -178,8 +174,9 @@ function makeTestCard(card, securityField) {
   recipient.addEventListener("keydown", ({ key }) => key === "Enter" && sendButton.click());
   card.watch(() => {
     const { server, sender, url } = card.values;
-    const state = canSendMail() ? "email.set_up" : "email.no_password";
-    setText(statusLine, t(server && sender ? state : "email.off"));
+    const state = hasMailServer() ? "email.set_up" : "email.no_password";
+    const fallback = canSendMail() ? "email.through_mailbox" : "email.off";
+    setText(statusLine, t(server && sender ? state : fallback));
     recipient.defaultValue = sender ?? "";
     form.hidden = !server;
     localWarning.hidden = !IS_LOCALHOST || Boolean(url);

@@ -13,6 +13,7 @@ import { currentLanguage, t } from "../../ui/i18n.js";
 import { attempt, enqueue } from "../../shell/forms/api.js";
 import { getCard, getCards } from "../cards.js";
 import { navigate, settingField } from "../setting.js";
+import { describeProblem } from "../problems.js";
 import { makeRulesCard } from "./team-rules.js";
 import { usedLanguages } from "../website/texts.js";
 import { translationsControl } from "../website/translations.js";
@@ -28,7 +29,7 @@ export function makeTeamCards(team, roster) {
   const name = settingField(team, "name", t("website.name"), textControl());
   const members = new MemberEditor(roster, team.item, true);
   const errorLabel = liveRegion("problem", "alert");
-  const remove = button(t("routing.delete"), () => attempt(errorLabel, () => deleteTeam(team)));
+  const remove = button(t("routing.delete"), () => attempt(errorLabel, () => deleteTeam(team), describeProblem));
   remove.hidden = team.inFile;
   team.watch(() => setText(title, team.values["name"]));
   roster.watch(() => members.show());

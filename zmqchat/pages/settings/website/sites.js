@@ -115,7 +115,7 @@ function askForSite() {
 /** @param {Card} site */
 export function makeDeleteSiteRow(site) {
   const errorLabel = liveRegion("problem", "alert");
-  const remove = button(t("sites.delete"), () => attempt(errorLabel, () => deleteSite(site)));
+  const remove = button(t("sites.delete"), () => attempt(errorLabel, () => deleteSite(site), describeProblem));
   const element = row(remove, errorLabel);
   site.watch(() => (element.hidden = site.inFile || site.version === 0));
   return element;

@@ -6,7 +6,8 @@
 
 import { menuControl, segmentedControl } from "../../shell/forms/controls.js";
 import { Field } from "../../shell/forms/field.js";
-import { codeBlock, copyButton, disclosure, formCard, hint, row } from "../../shell/forms/parts.js";
+import { codeBlock, disclosure, formCard, hint, row } from "../../shell/forms/parts.js";
+import { copyButton } from "../../shell/forms/copy-button.js";
 import { make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { addressesControl, correctAddresses } from "./addresses.js";

@@ -46,15 +46,16 @@ export function enqueue(write) {
  * Run an action and show its REST error, if any.
  * @param {HTMLElement} errorLabel
  * @param {() => Promise<unknown>} action
+ * @param {(error: unknown) => string} describe
  * @returns {Promise<boolean>} whether it succeeded
  */
-export async function attempt(errorLabel, action) {
+export async function attempt(errorLabel, action, describe = describeError) {
   try {
     await action();
     setText(errorLabel, "");
     return true;
   } catch (error) {
-    setText(errorLabel, describeError(error));
+    setText(errorLabel, describe(error));
     return false;
   }
 }

@@ -1,10 +1,6 @@
 /** Building blocks of forms: cards, panels, hints and buttons. Styled by forms.css. */
 
-import { copyText } from "../../ui/browser/clipboard.js";
 import { icon, make } from "../../ui/dom.js";
-import { t } from "../../ui/i18n.js";
-
-const COPIED_NOTICE_MS = 3000;
 
 let lastId = 0;
 
@@ -82,6 +78,14 @@ export function link(text, href) {
 }
 
 /**
+ * @param {string} text
+ * @param {string} href opens in a new tab
+ */
+export function externalLink(text, href) {
+  return Object.assign(link(text, href), { target: "_blank", rel: "noreferrer" });
+}
+
+/**
  * Create a button that ignores clicks while its action runs.
  * @param {string | Node} label
  * @param {() => unknown} action
@@ -114,24 +118,4 @@ export function iconButton(name, label, action) {
 /** @param {string} text */
 export function codeBlock(text) {
   return make("pre", "form-code", text);
-}
-
-/**
- * @param {string} label
- * @param {HTMLElement} source the element whose text is copied
- * @param {"" | "light" | "quiet"} [style]
- */
-export function copyButton(label, source, style = "light") {
-  const text = make("span", "", label);
-  text.setAttribute("aria-live", "polite");
-  const element = button(icon("copy"), copy, style);
-  element.append(text);
-  return element;
-
-  function copy() {
-    const isCopied = copyText(source);
-    if (!isCopied) source.scrollIntoView({ block: "center" });
-    text.textContent = t(isCopied ? "form.copied" : "form.copy_manually");
-    setTimeout(() => (text.textContent = label), COPIED_NOTICE_MS);
-  }
 }

@@ -1,0 +1,179 @@
+"""Connecting a mailbox, with Dovecot and Postfix. No preset's server is ever saved."""
+
+from __future__ import annotations
+
+import base64
+import re
+from pathlib import Path
+from urllib.parse import parse_qs, urlsplit
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.features.email.accounts.microsoft import Microsoft
+from tests.pages.settings.forms import box, click, enter, field, go_to, open_as, stored, unfold
+from tests.support import browser
+from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.phones import SMALL_PHONE
+from tests.support.processes import wait_until
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
+
+FIND_DEFECTS = Path(browser.__file__).with_name("layout.js").read_text(encoding="utf-8")
+ADDRESS = "Address that customers write to"
+RECEIVING, SENDING = "Server for receiving", "Server for sending"
+
+
+def choose(page, provider):
+    page.get_by_role("radio", name=provider).check()
+
+
+def enter_servers(page, account):
+    for label, key in ((RECEIVING, "imap_server"), (SENDING, "smtp_server")):
+        enter(page, label, account.card()[key])
+        expect(box(page, label)).to_have_value(re.compile(r"^127\.0\.0\.1:"))
+
+
+def confirm(page, name):
+    click(page, name)
+    page.get_by_role("dialog").get_by_role("button", name=name).click()
+
+
+def mailbox_id(page):
+    return parse_qs(urlsplit(page.url).query)["id"][0]
+
+
+def fits_a_phone(page):
+    size = page.viewport_size
+    page.set_viewport_size(SMALL_PHONE)
+    is_accessible(page)
+    assert not page.evaluate(FIND_DEFECTS)
+    page.set_viewport_size(size)
+
+
+def test_a_mailbox_is_turned_on_only_after_its_test_has_passed(windows, mail_servers, start):
+    shop, ann = mail_servers.account("support"), mail_servers.account("ann")
+    shop.put(ann.compose(shop.address, subject="Old news", list_id="<a.example>"), age_s=86_400)
+    staff = start(mail={"internal": True}, teams=[{"id": "sales", "name": "Sales"}])
+    page = open_as(windows, staff, "Greta", "/settings")
+    test = page.locator("#mailbox-test")
+    page.get_by_role("link", name="E-mail").click()
+    choose(page, "Somewhere else")
+    enter(page, ADDRESS, f"typo{shop.address}")
+    enter_servers(page, shop)
+    enter(page, RECEIVING, f"127.0.0.1:{mail_servers.ports.imap}")
+    page.get_by_role("combobox", name="already there").select_option("Bring them in from a date")
+    page.get_by_role("combobox", name="Team").select_option("Sales")
+    click(page, "Save and test")
+    expect(box(page, "Password")).to_be_focused()
+    page.keyboard.type(f"{shop.password}\n")
+    expect(test).to_contain_text("another kind of encryption")
+    fits_a_phone(page)
+    test.get_by_role("button", name="STARTTLS").click()
+    expect(test).to_contain_text("didn't accept the sign-in")
+    expect(test.get_by_role("button")).to_have_text(["Test again"])
+
+    enter(page, ADDRESS, shop.address.upper())
+    click(page, "Test again")
+    expect(page.get_by_role("heading", name="The test passed")).to_be_focused()
+    values = stored(page, "mailbox", mailbox_id(page))
+    assert (values["enabled"], values["plus_addressing"], values["team"]) == (False, True, "sales")
+    click(page, "Turn on e-mail")
+    expect(page.locator(".channel-status")).to_have_text(["Working", "Working"])
+    url = f"{staff.urls[0]}/api/set-aside"
+    wait_until(lambda: page.request.get(url).json()["data"]["mails"], "old mail", state=shop.files)
+    page.reload()
+    expect(page.locator(".set-aside li")).to_contain_text(["Old news"])
+    fits_a_phone(page)
+
+    confirm(page, "Pause")
+    click(page, "Test and turn on")
+    click(page, "Turn on e-mail")
+    click(page, "Change the mailbox")
+    enter(page, SENDING, f"localhost:{mail_servers.ports.submission}")
+    click(page, "Save and test")
+    expect(field(page, "Password")).to_contain_text("enter the password again")
+
+    shop.set_password("changed")
+    shop.kick()
+    go_to(page, "Channels")
+    row = page.locator(".channels li", has_text="E-mail")  # only one: the mistyped one is gone
+    expect(row).to_contain_text("E-mails can't be fetched")
+    row.click()
+    confirm(page, "Remove")
+    expect(row).to_contain_text("Not set up")
+
+
+def test_presets_and_the_sign_in_at_microsoft(windows, mail_servers, start):
+    shop = mail_servers.account("support")
+    with Microsoft() as microsoft:
+        staff = start(mail={"internal": True, "oauth_url": microsoft.url})
+        page = open_as(windows, staff, "Greta", "/settings/mailbox")
+        for provider, address, server in (
+            ("Gmail", "a@shop.example", "smtp.gmail.com:587"),
+            ("QQ", "a@126.com", "smtp.126.com:465"),
+            ("QQ", "a@foxmail.com", "smtp.qq.com:465"),
+            ("QQ", "a@shop.example", ""),
+            ("Microsoft", "a@hotmail.co.uk", "smtp-mail.outlook.com:587"),
+            ("Microsoft", shop.address, "smtp.office365.com:587"),
+        ):
+            choose(page, provider)
+            enter(page, ADDRESS, address)
+            expect(box(page, SENDING)).to_have_value(server)
+        enter(page, "Application (client) ID", microsoft.CLIENT_ID)
+        unfold(page, SENDING)
+        enter_servers(page, shop)
+        click(page, "Save and test")
+        expect(page.get_by_role("dialog")).to_contain_text(microsoft.USER_CODE)
+        fits_a_phone(page)
+        microsoft.decline()
+        expect(page.get_by_role("dialog")).to_contain_text("The sign-in was refused")
+        click(page, "Close")
+
+        def add_checking_server(route):  # this Postfix checks no senders
+            body = route.fetch().json()
+            body["data"]["checkingServer"] = "microsoft"
+            route.fulfill(json=body)
+
+        page.route("**/api/mailboxes/*/test", add_checking_server)
+        microsoft.approve(shop.password)
+        click(page, "Save and test")
+        trust = page.get_by_role("switch", name="to check senders")
+        expect(trust).not_to_be_checked()
+        trust.check()
+        click(page, "Turn on e-mail")
+        expect(page.locator(".channel-status")).to_have_text(["Working", "Working"])
+        assert stored(page, "mailbox", mailbox_id(page))["trusted_server"] == "microsoft"
+
+
+def test_a_mail_service_beside_a_mailbox_from_the_file(windows, mail_servers, start):
+    shop, ann = mail_servers.account("support"), mail_servers.account("ann")
+    staff = start(mailboxes=[shop.settings()])
+    page = open_as(windows, staff, "Greta", "/settings/mailbox?id=support")
+    expect(page.get_by_text("Set on the server")).to_be_visible()
+    click(page, "Test again")
+    expect(page.get_by_text("The test passed")).to_be_visible()
+    expect(box(page, RECEIVING)).not_to_be_editable()
+
+    go_to(page, "Channels")
+    click(page, "Connect a mailbox")
+    choose(page, "Mail service")
+    enter(page, ADDRESS, shop.address)
+    click(page, "Save and test")
+    expect(field(page, ADDRESS)).to_contain_text("already been added")
+    enter(page, ADDRESS, "orders@shop.example")
+    click(page, "Save and test")
+    click(page, "Turn on e-mail")
+    confirm(page, "Create a new address")
+    url = urlsplit(field(page, "Postmark and others").locator("pre").inner_text())
+    fits_a_phone(page)
+    login = base64.b64encode(f"{url.username}:{url.password}".encode()).decode()
+    headers = {"Authorization": f"Basic {login}", "Content-Type": "message/rfc822"}
+    mail = ann.compose("orders@shop.example", "Back on Monday", auto_submitted="auto-replied")
+    assert page.request.post(staff.urls[0] + url.path, data=bytes(mail), headers=headers).ok
+
+    staff.execute("UPDATE setting SET value = '9999999999999 4' WHERE key LIKE 'feature_level%'")
+    page.reload()
+    expect(page.locator("#upgrade")).to_contain_text("Mailboxes can be turned on once")
+    click(page, "Open as a conversation")
+    expect(page.get_by_role("log")).to_contain_text("Back on Monday")

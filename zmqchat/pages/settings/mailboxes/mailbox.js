@@ -1,0 +1,124 @@
+/**
+ * The page of a mailbox: its health, the e-mails that were set aside, pausing and removal.
+ *
+ * @typedef {import("../cards.js").Card} Card
+ */
+
+import { deskLink } from "../../shell/address.js";
+import { attempt, enqueue, request } from "../../shell/forms/api.js";
+import { switchControl, textControl, NO_AUTOCORRECT } from "../../shell/forms/controls.js";
+import { button, formCard, hint, liveRegion, row } from "../../shell/forms/parts.js";
+import { makeSetAsideList } from "../../shell/set-aside-list.js";
+import { CHANNELS_PATH } from "../../shell/settings-menu.js";
+import { confirmDialog } from "../../ui/dialog.js";
+import { make, setText } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
+import { getCards } from "../cards.js";
+import { assessMailbox, makeStatus } from "../channels/channel-health.js";
+import { canSendMail, makeSendingCard } from "../channels/mail.js";
+import { watchHealth } from "../health.js";
+import { advanced, navigate, settingField } from "../setting.js";
+import { ConnectPage } from "./connect.js";
+import { listRoutingControls } from "./controls.js";
+import { makeForwardingCard } from "./forwarding.js";
+import { mailboxPath } from "./links.js";
+import { describeProvider } from "./presets.js";
+
+/** @returns {import("../settings.js").Page} */
+export function makeMailboxPage() {
+  const query = new URLSearchParams(location.search);
+  const card = getCards("mailbox").find(({ item }) => item === query.get("id"));
+  if (card && !query.has("view")) return makeOverview(card);
+  const page = new ConnectPage(card);
+  if (card && query.get("view") === "test") queueMicrotask(() => page.test());
+  return page;
+}
+
+/** @param {Card} card */
+function makeOverview(card) {
+  const { item, values } = card;
+  const list = makeSetAsideList({ request, mailbox: item, isAdmin: true, onOpen: (name) => navigate(deskLink(name)) });
+  const test = () => navigate(mailboxPath(item, "test"));
+  return {
+    cards: [
+      makeSummary(card),
+      ...(values["imap_server"] ? [] : [makeForwardingCard(card)]),
+      formCard(t("set_aside.title"), list),
+      make("div", "settings-columns", makeOptionsCard(card), makeSendingCard(t("mailbox.letters_hint"))),
+    ],
+    actions: [
+      values["enabled"] ? button(t("mail_test.again"), test, "quiet") : button(t("mailbox.resume"), test, ""),
+      button(t("email.change"), () => navigate(mailboxPath(item, "edit"))),
+    ],
+  };
+}
+
+/** @param {Card} card */
+function makeSummary(card) {
+  const address = make("strong", "", make("bdi", "", card.values["address"]));
+  const provider = hint(describeProvider(card.values));
+  const name = make("div", "", hint(t("mailbox.title")), address, provider);
+  const receiving = makeDirection(card, "mailbox", t("mailbox.receiving"));
+  const cells = make("div", "mailbox-summary", name, receiving, makeDirection(card, "mail", t("mailbox.sending")));
+  return make("div", "form-card", cells);
+}
+
+/**
+ * @param {Card} card
+ * @param {string} kind of its service
+ * @param {string} label
+ */
+function makeDirection(card, kind, label) {
+  const [status, trouble] = [makeStatus(), make("p", "problem")];
+  const element = make("div", "", hint(label), status.element, trouble);
+  watchHealth((services) => {
+    const health = assessMailbox(card, services, [kind]);
+    status.show(health);
+    setText(trouble, health.trouble ?? "");
+  });
+  return element;
+}
+
+/** @param {Card} card */
+function makeOptionsCard(card) {
+  const errorLabel = liveRegion("problem", "alert");
+  const pauseButton = button(t("mailbox.pause"), () => attempt(errorLabel, () => pause(card)));
+  pauseButton.hidden = !card.values["enabled"] || card.locked.includes("enabled");
+  const removeButton = button(t("mailbox.remove"), () => attempt(errorLabel, () => remove(card)), "quiet");
+  return formCard(
+    t("mailbox.title"),
+    ...listRoutingControls(card.values).map((routing) => settingField(card, ...routing)),
+    row(pauseButton, card.inFile ? hint(t("form.locked")) : removeButton),
+    errorLabel,
+    advanced(
+      settingField(card, "trusted_server", t("mailbox.checking_server"), textControl(NO_AUTOCORRECT), {
+        help: t("mailbox.trust_hint"),
+      }),
+      settingField(card, "plus_addressing", t("mailbox.plus"), switchControl()),
+    ),
+  );
+}
+
+/** @param {Card} card */
+async function pause(card) {
+  if (!(await confirm(card, t("mailbox.pause_question"), t("mailbox.pause")))) return;
+  await enqueue(() => card.save({ enabled: false }));
+  await navigate(mailboxPath(card.item));
+}
+
+/** @param {Card} card */
+async function remove(card) {
+  if (!(await confirm(card, t("mailbox.remove_question"), t("mailbox.remove")))) return;
+  await enqueue(() => card.delete());
+  await navigate(CHANNELS_PATH);
+}
+
+/**
+ * @param {Card} card
+ * @param {string} question
+ * @param {string} yes
+ */
+function confirm(card, question, yes) {
+  const text = canSendMail(card) || !canSendMail() ? question : `${question}\n\n${t("mailbox.last_sender")}`;
+  return confirmDialog(text, { title: card.values["address"], yes, no: t("form.cancel") });
+}
