@@ -5,7 +5,7 @@
  * @typedef {object} Options
  * @property {import("../../net/api.js").Api} api
  * @property {string} user the agent
- * @property {string} [to] has a draft of its own, so that it replaces no other
+ * @property {string} [to] has a separate draft, so that it replaces no other
  * @property {string} [subject]
  * @property {(conversation: string) => unknown} onOpen
  */
