@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 import os
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
-from typing import IO, Any
+from typing import IO, TYPE_CHECKING, Any
 
 import click
 import msgspec
@@ -25,11 +26,18 @@ from zmqchat.cli.counts import format_count, format_counts
 from zmqchat.cli.progress import Progress
 from zmqchat.config import Config
 
+if TYPE_CHECKING:
+    from zmqchat.store.db.transactions import Transactions
+    from zmqchat.store.person import Person
+
 _AUDIT_COLUMNS = ("at", "action", "actor", "subject", "address", "node", "detail")
 
 COMPACT_HINT_BYTES = 10_000_000
 
 _yes_option = click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
+_linked_option = click.option(
+    "--linked", is_flag=True, help="Include the conversations that are linked to this user's."
+)
 
 
 @click.command()
@@ -83,7 +91,17 @@ def _parse_optional_name(
     metavar="FILE",
     help="Output file, which must not exist yet; by default stdout.",
 )
-def export(config: Config, name: str | None, export_all: bool, output: Path | None) -> None:
+@_linked_option
+@_yes_option
+def export(
+    config: Config,
+    *,
+    name: str | None,
+    export_all: bool,
+    output: Path | None,
+    linked: bool,
+    yes: bool,
+) -> int:
     """Export one user's data, or all data.
 
     With --user the output is JSON Lines; with --all it is a ZIP archive.
@@ -91,11 +109,13 @@ def export(config: Config, name: str | None, export_all: bool, output: Path | No
     if export_all == (name is not None):
         raise click.UsageError("expected either --user NAME or --all")
     if name is not None:
-        _export_user(config, name, output)
-    elif output is None and sys.stdout.isatty():
+        return _export_user(config, name, output, linked=linked, yes=yes)
+    if linked:
+        raise click.UsageError("--linked needs --user NAME")
+    if output is None and sys.stdout.isatty():
         raise click.UsageError("--all writes a ZIP archive; add --output FILE")
-    else:
-        _export_all(config, output)
+    _export_all(config, output)
+    return SUCCESS
 
 
 def _export_all(config: Config, output: Path | None) -> None:
@@ -126,14 +146,44 @@ def _export_all(config: Config, output: Path | None) -> None:
         click.echo(f"wrote {output} ({size}): {summary}", err=True)
 
 
-def _export_user(config: Config, name: str, output: Path | None) -> None:
+def _export_user(config: Config, name: str, output: Path | None, *, linked: bool, yes: bool) -> int:
     from zmqchat.features.installed import DATA
     from zmqchat.features.privacy import privacy
 
     with open_database(config) as transactions:
-        records = privacy.export(transactions, DATA, name)
+        names = _choose_conversations(transactions, name, linked=linked)
+        with contextlib.redirect_stdout(sys.stderr):  # stdout may be the export
+            if len(names) > 1 and not confirm_action(f"Export {_describe(names)}?", yes=yes):
+                return ERROR
+        exports = [privacy.export(transactions, DATA, one) for one in names]
         with _open_output(output) as target:
-            _write_lines(records, target)
+            _write_lines(itertools.chain(*exports), target)
+    return SUCCESS
+
+
+def _choose_conversations(transactions: Transactions, name: str, *, linked: bool) -> list[str]:
+    """List a user's linked conversations on stderr; return the names that the command includes."""
+    from zmqchat.features.persons import graph, links, overview
+    from zmqchat.protocol.names import one_line
+
+    if links.find_missing(transactions.database, name):
+        links.add_missing(transactions, name)
+    others = overview.read(transactions.database, name).linked
+    for other in others:
+        proof = "same verified address" if other.proven else "not proven to be the same person"
+        facts = ", ".join(filter(None, (other.display_name, other.address)))
+        click.echo(one_line(f"linked: {other.conversation} ({facts}): {proof}"), err=True)
+    if linked:
+        names = [other.conversation for other in others]
+        return [name, *graph.sort_outwards(transactions.database, name, names)]
+    if others:
+        click.echo("linked conversations are included only with --linked", err=True)
+    return [name]
+
+
+def _describe(names: list[str]) -> str:
+    others = f" and {format_count(len(names) - 1, 'linked conversation')}" if names[1:] else ""
+    return f"all data for {names[0]!r}{others}"
 
 
 @contextlib.contextmanager
@@ -171,8 +221,9 @@ def _write_lines(records: Iterable[dict[str, Any]], target: IO[bytes]) -> None:
     help="Account name.",
 )
 @click.option("--verify", is_flag=True, help="Erase nothing, only check for remaining data.")
+@_linked_option
 @_yes_option
-def erase(config: Config, name: str, verify: bool, yes: bool) -> int:
+def erase(config: Config, name: str, verify: bool, linked: bool, yes: bool) -> int:
     """Erase all of a user's data.
 
     Exits with 1 if any data remains. Other people's texts that name the user are only counted.
@@ -181,16 +232,28 @@ def erase(config: Config, name: str, verify: bool, yes: bool) -> int:
     from zmqchat.features.installed import DATA
     from zmqchat.features.privacy import privacy
 
+    if verify and linked:
+        raise click.UsageError("--verify checks one user; omit --linked")
     with open_database(config) as transactions:
-        person = privacy.identify(transactions, name)
+        names = [name] if verify else _choose_conversations(transactions, name, linked=linked)
+        persons = [privacy.identify(transactions, one) for one in names]
         if not verify:
-            if not confirm_action(f"Permanently erase all data for {name!r}?", yes=yes):
+            if not confirm_action(f"Permanently erase {_describe(names)}?", yes=yes):
                 return ERROR
-            rows = privacy.erase(transactions, DATA, name, desk=config.support.account)
-            click.echo(f"erased {name}: {format_counts(rows)}")
-        remaining = _without_zeros(privacy.count_remaining(transactions, name, person))
-        orphans = _without_zeros(privacy.count_orphans(transactions, DATA))
-        mentions = {} if remaining else _without_zeros(privacy.count_mentions(transactions, person))
+            for one in reversed(names):  # after an interruption, the rest is still linked
+                rows = privacy.erase(transactions, DATA, one, desk=config.support.account)
+                click.echo(f"erased {one}: {format_counts(rows)}")
+        return max(_report_remaining(transactions, person) for person in persons)
+
+
+def _report_remaining(transactions: Transactions, person: Person) -> int:
+    from zmqchat.features.installed import DATA
+    from zmqchat.features.privacy import privacy
+
+    name = person.name
+    remaining = _without_zeros(privacy.count_remaining(transactions, name, person))
+    orphans = _without_zeros(privacy.count_orphans(transactions, DATA))
+    mentions = {} if remaining else _without_zeros(privacy.count_mentions(transactions, person))
     for table, count in remaining.items():
         click.echo(f"table {table}: {name} still appears in {format_count(count, 'row')}")
     for table, count in orphans.items():

@@ -112,7 +112,7 @@ class Edits(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
     verified_email: str = ""  # its link was opened in the browser that had entered it
 
 
-AddressSource = Literal["customer", "agent", "site", "page"]
+AddressSource = Literal["customer", "agent", "site", "page", "channel"]
 
 
 class CustomerAddress(msgspec.Struct, frozen=True):

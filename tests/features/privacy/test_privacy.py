@@ -268,6 +268,13 @@ async def test_agent_erased_during_writes_leaves_no_name(db: TempDatabase) -> No
 
 # A minimal row for each place where a name can occur.
 PLANTED = {
+    "person_link": "INSERT INTO person_link (customer, other, state, at)"
+    " VALUES ('u0', 'u1', 'linked', 0)",
+    "channel_address": "INSERT INTO channel_address (channel, address, customer, is_verified,"
+    " created_at) VALUES ('c', 'a', 'u1', 0, 0)",
+    "reply_route": "INSERT INTO reply_route (customer, seq, route, at) VALUES ('u1', 0, '{}', 0)",
+    "incoming_mail": "INSERT INTO incoming_mail (`key`, mailbox, customer, address, at, envelope,"
+    " body, folded) VALUES ('k', 'm', 'u1', 'a', 0, '{}', '', '')",
     "looking": "INSERT INTO looking (node, agent, expires_at) VALUES (1, 'u1', 0)",
     "team_member": "INSERT INTO team_member (team, agent, is_lead) VALUES ('t', 'u1', 0)",
     "read_log": "INSERT INTO read_log (at, agent, kind) VALUES (0, 'u1', 'searched')",

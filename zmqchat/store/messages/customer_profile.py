@@ -34,8 +34,12 @@ def find_with_edits(database: Database, customer: str) -> tuple[Details, Edits]:
     table = CustomerDetailsTable
     query = table.select(table.details_json, table.edits).where(table.customer == customer)
     for details, edits in fetch_rows(database, query):
-        return _decode(details), _decode_edits(edits or "{}")
+        return decode(details, edits)
     return Details(), Edits()
+
+
+def decode(details_json: str | None, edits: str | None) -> tuple[Details, Edits]:
+    return _decode(details_json or "{}"), _decode_edits(edits or "{}")
 
 
 def find_all(database: Database, customers: Collection[str]) -> dict[str, Details]:

@@ -20,10 +20,11 @@ from zmqchat.protocol.customer_profile import (
     email_for_customer,
     list_addresses,
 )
-from zmqchat.protocol.names import get_customer_site, name_key, parse_name
+from zmqchat.protocol.names import get_customer_channel, get_customer_site, name_key, parse_name
 from zmqchat.store.accounts import accounts
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.cases import cases
+from zmqchat.store.channels import addresses as channel_addresses
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.jobs import restore_hold
@@ -143,6 +144,9 @@ class CustomerHandler(ApiHandler):
         `verified` if the site's token has it with `email_verified: true`, or if the customer has
         opened the link of an e-mail in the browser that entered it. `siteName` is
         the name of the customer's site, if there are several sites.
+
+        An e-mail conversation has one address, with the `source` `channel`. It is `verified` once a
+        mail from it has passed the sender check.
         """
         check_is_agent(self.caller)
         name, store = await self.checked_conversation(user), self.services.store
@@ -154,13 +158,21 @@ class CustomerHandler(ApiHandler):
         self.respond(
             ProfileResponse(
                 blocked=account is not None and account.disabled,
-                addresses=tuple(list_addresses(details, edits)),
+                addresses=tuple(await self._list_addresses(name, details, edits)),
                 site_name=(site.look.name or site.name)
                 if site and len(config.auth.sites) > 1
                 else "",
                 **msgspec.structs.asdict(details),
             )
         )
+
+    async def _list_addresses(
+        self, name: str, details: Details, edits: Edits
+    ) -> list[CustomerAddress]:
+        if not get_customer_channel(name):
+            return list_addresses(details, edits)
+        own = await self.services.store.read(channel_addresses.find_by_customer, name)
+        return [CustomerAddress(own.address, "channel", bool(own.is_verified))] if own else []
 
     @operation(
         "/api/customers/{user}",
@@ -186,11 +198,14 @@ class CustomerHandler(ApiHandler):
         and the response to the customer never has that address. Without it, `email` counts as the
         customer's own, and `displayName` is ignored.
 
-        With `prove: true`, a customer who changes `email` gets an `addressProof`.
+        With `prove: true`, a customer who changes `email` gets an `addressProof`. The address of an
+        e-mail conversation cannot be changed.
         """
         name = await self.checked_conversation(user)
         update, services = self.parse_body(ProfileUpdate), self.services
         changes, ignored = self._validate(name, update)
+        if "email" in changes and get_customer_channel(name):
+            await self._check_same_address(name, changes.pop("email"))
         edit = self._parse_edit(update, changes.pop("email", None) if update.edit else None)
         if edit is None:  # the customer's requests must not use up an agent's edits
             services.limiter.requests.check_customer_update(name)
@@ -200,6 +215,12 @@ class CustomerHandler(ApiHandler):
         is_unsubscribed = await _is_unsubscribed(services, name, email, edits, self._is_agent)
         proof = self._make_proof(name, before, changes.get("email", "")) if update.prove else ""
         self.respond(ProfileUpdateResult(email, ignored, is_unsubscribed, proof))
+
+    async def _check_same_address(self, name: str, email: str) -> None:
+        own = await self.services.store.read(channel_addresses.find_by_customer, name)
+        if own is None or email.lower() != own.address:
+            text = "the address of an e-mail conversation cannot be changed"
+            raise Refused(ErrorCode.FORBIDDEN, text)
 
     async def _save(
         self, name: str, before: Details, changes: dict[str, Any], edit: CustomerEdit | None

@@ -1,0 +1,1 @@
+"""Links the conversations of one person, for the team."""

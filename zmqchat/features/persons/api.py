@@ -1,0 +1,92 @@
+"""REST API for linking the conversations of one person."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.persons import decisions, graph, links, overview
+from zmqchat.features.persons.decisions import LinkDecision
+from zmqchat.features.persons.overview import PersonOverview, RelatedConversation
+from zmqchat.store.accounts import accounts
+from zmqchat.store.accounts.read_log import ReadKind
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.handler import ApiHandler
+from zmqchat.web.rest.operations import operation
+
+MAX_QUERY_CHARS = 254
+
+
+class PersonHandler(ApiHandler):
+    """The conversations that belong to the same person."""
+
+    @operation(
+        "/api/conversations/{user}/person",
+        Right.AGENT,
+        "List the linked conversations, and those that may be the same person's",
+        response=PersonOverview,
+        accounts_only=True,
+    )
+    async def get(self, user: str) -> None:
+        """Both lists omit this conversation, and those that the caller may not see.
+
+        `proven` means that both conversations have verified the same address. `unproven` means that
+        this is a chat whose visitor has not verified `unprovenAddress`, the address of a linked
+        e-mail conversation. See [the rules](../agents/customers.md#link-conversations).
+        """
+        name, store = await self.checked_conversation(user), self.services.store
+        if await store.read(links.find_missing, name):
+            await store.write(links.add_missing, name)
+            await self._notify(await store.read(graph.find_members, name))
+        await self._respond_with_person(name)
+
+    @operation(
+        "/api/conversations/{user}/person",
+        Right.AGENT,
+        "Link or unlink another conversation, or decline an offer",
+        request=LinkDecision,
+        response=PersonOverview,
+        accounts_only=True,
+    )
+    async def post(self, user: str) -> None:
+        """`unlink` also removes the conversations that are linked only through the other one.
+
+        After `unlink` or `decline`, the two are neither offered nor linked automatically again.
+        Repeating a request changes nothing. Desks get a `CUSTOMER` event for each conversation.
+        """
+        name, decision = await self.checked_conversation(user), self.parse_body(LinkDecision)
+        decision.conversation = await self.checked_conversation(decision.conversation)
+        store, agent = self.services.store, self.caller.user
+        await self._notify(await store.write(decisions.apply, name, decision, agent, self.viewer))
+        await self._respond_with_person(name)
+
+    async def _respond_with_person(self, name: str) -> None:
+        person = await self.services.store.read(overview.read, name, self.viewer)
+        if person.linked or person.offers:
+            await self.log_read(ReadKind.OPENED, name)
+        self.respond(person)
+
+    async def _notify(self, customers: Collection[str]) -> None:
+        names = await self.services.store.read(accounts.display_names, customers)
+        for name in customers:
+            self.services.chat.typing.notify_customer_changed(name, names.get(name, name))
+
+
+class LinkCandidatesHandler(ApiHandler):
+    """Finds a conversation to link."""
+
+    @operation(
+        "/api/conversations/{user}/person/candidates",
+        Right.AGENT,
+        "Find conversations to link, by the customer's name or address",
+        query={"q": str},
+        response=list[RelatedConversation],
+        accounts_only=True,
+    )
+    async def get(self, user: str) -> None:
+        name, query = await self.checked_conversation(user), self.get_query_argument("q", "")
+        if len(query) > MAX_QUERY_CHARS:
+            text = f"q: expected at most {MAX_QUERY_CHARS} characters"
+            raise Refused(ErrorCode.BAD_ARGUMENT, text)
+        await self.log_read(ReadKind.SEARCHED, detail=query)
+        self.respond(await self.services.store.read(overview.search, name, query, self.viewer))

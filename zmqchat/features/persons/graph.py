@@ -1,0 +1,73 @@
+"""The stored pairs of conversations. A person is all conversations that links connect.
+
+Storing each link, instead of a list of members, lets an agent undo it exactly.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Collection
+from typing import Any
+
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.paging import batched
+from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.models.persons import PersonLinkTable
+
+MAX_CONVERSATIONS = 20  # of one person
+
+
+class LinkState(enum.StrEnum):
+    """What is known about a pair of conversations."""
+
+    LINKED = "linked"
+    OFFERED = "offered"
+    SEPARATE = "separate"  # an agent has unlinked them, or declined the offer
+
+
+@PreparedQuery
+def _select_neighbours(names: list[str], state: str) -> Any:
+    table = PersonLinkTable
+    later = table.select(table.other).where(table.customer.in_(names), table.state == state)
+    earlier = table.select(table.customer).where(table.other.in_(names), table.state == state)
+    return later + earlier
+
+
+def find_neighbours(database: Database, names: Collection[str], state: LinkState) -> set[str]:
+    """Return the conversations that form a pair in this state with any of ``names``."""
+    return {
+        name
+        for batch in batched(names)
+        for (name,) in _select_neighbours(database, list(batch), state.value)
+    }
+
+
+def find_members(database: Database, *names: str, without: str = "") -> set[str]:
+    """Return these conversations and all linked ones, ignoring the links of ``without``."""
+    members, added = set(names), set(names)
+    while added := find_neighbours(database, added, LinkState.LINKED) - members - {without}:
+        members |= added
+    return members
+
+
+def find_separate(database: Database, members: Collection[str]) -> set[str]:
+    """Return all conversations of the persons whom an agent has separated from this one."""
+    return find_members(database, *find_neighbours(database, members, LinkState.SEPARATE))
+
+
+def sort_outwards(database: Database, start: str, others: Collection[str]) -> list[str]:
+    """Sort each conversation before those that are linked to ``start`` only through it."""
+    return sorted(others, key=lambda name: len(find_members(database, start, without=name)))
+
+
+def put(
+    database: Database, now_ms: int, pair: tuple[str, str], state: LinkState, *, by_agent: bool
+) -> None:
+    """Store the state of a pair. Only an agent replaces more than an offer."""
+    table, (customer, other) = PersonLinkTable, sorted(pair)
+    values = {"state": state.value, "at": now_ms}
+    table.insert(customer=customer, other=other, **values).on_conflict_ignore().execute(database)
+    update = table.update(values).where(table.customer == customer, table.other == other)
+    if not by_agent:
+        update = update.where(table.state == LinkState.OFFERED.value)
+    update.execute(database)

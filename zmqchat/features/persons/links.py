@@ -1,0 +1,100 @@
+"""Automatic links and offers. They never overrule an agent, and never raise `Refused`.
+
+Functions with ``now_ms`` run in an open transaction, in which both conversations already exist.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+
+from zmqchat.features.persons import graph, profiles
+from zmqchat.features.persons.graph import LinkState
+from zmqchat.protocol.names import get_customer_channel
+from zmqchat.store.db import nodes
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.transactions import Transactions
+
+
+def link(transactions: Transactions, now_ms: int, a: str, b: str) -> None:
+    """Link two conversations, or only offer the link if an agent must decide."""
+    database = transactions.database
+    if _is_undecided(database, a, b):
+        state = LinkState.LINKED if _is_safe(database, a, b) else LinkState.OFFERED
+        graph.put(database, now_ms, (a, b), state, by_agent=False)
+
+
+def offer(transactions: Transactions, now_ms: int, a: str, b: str) -> None:
+    """Offer a link. Conversations that have the same address are offered without this."""
+    if _is_undecided(transactions.database, a, b):
+        graph.put(transactions.database, now_ms, (a, b), LinkState.OFFERED, by_agent=False)
+
+
+def link_verified(transactions: Transactions, now_ms: int, customer: str, address: str) -> None:
+    """Link a customer who has just proved an address to the others who have proved it."""
+    for pair in _find_verified_pairs(transactions.database, customer, {address: customer}):
+        link(transactions, now_ms, *pair)
+
+
+def find_missing(database: Database, customer: str) -> list[tuple[str, str]]:
+    """Return the links between verified addresses that a person lacks; see `add_missing`."""
+    if not profiles.has_channels(database):
+        return []
+    members = profiles.read(database, graph.find_members(database, customer))
+    owners = {address: one.customer for one in members for address in one.verified}
+    pairs = list(_find_verified_pairs(database, customer, owners))
+    return [] if pairs and list_old_nodes(database) else pairs
+
+
+def add_missing(transactions: Transactions, customer: str) -> None:
+    """Link a person's verified addresses. Call this before showing the person.
+
+    A visitor may prove an address at any time, also before their first message. Catching up here
+    makes the order irrelevant, and adds no work to sign-ins and chat messages.
+    """
+    with transactions.serialized() as now_ms:
+        for pair in find_missing(transactions.database, customer):
+            link(transactions, now_ms, *pair)
+
+
+def list_old_nodes(database: Database) -> list[str]:
+    # Upgrade from 0.3: its nodes and commands would leave the links of an erased customer.
+    return nodes.list_outdated(database, nodes.CHANNELS_LEVEL)
+
+
+def _find_verified_pairs(
+    database: Database, customer: str, owners: dict[str, str]
+) -> Iterator[tuple[str, str]]:
+    """``owners`` maps each verified address to a conversation of this customer's person."""
+    members = graph.find_members(database, customer)
+    decided = members | graph.find_separate(database, members)
+    matches = [
+        (owners[min(shared)], one.customer)
+        for one in profiles.find_by_address(database, owners)
+        if one.customer not in decided and (shared := one.verified & owners.keys())
+    ]
+    room = max(0, graph.MAX_CONVERSATIONS - len(members))
+    return (pair for pair in matches[:room] if _is_safe(database, *pair))
+
+
+def _is_undecided(database: Database, a: str, b: str) -> bool:
+    members = graph.find_members(database, a)
+    if b in members or b in graph.find_separate(database, members):
+        return False
+    return len(profiles.read(database, (a, b))) == 2 and not list_old_nodes(database)
+
+
+def _is_safe(database: Database, a: str, b: str) -> bool:
+    """Whether two persons fit into one, without joining the mail of different senders.
+
+    A visitor could otherwise type a victim's address and then their own, and so join the two.
+    """
+    first, second = graph.find_members(database, a), graph.find_members(database, b)
+    if len(first | second) > graph.MAX_CONVERSATIONS:
+        return False
+    senders, others = _read_senders(database, first), _read_senders(database, second)
+    return senders <= others or others <= senders
+
+
+def _read_senders(database: Database, members: Collection[str]) -> set[str]:
+    found = profiles.read(database, [name for name in members if get_customer_channel(name)])
+    return {address for one in found for address in one.addresses}

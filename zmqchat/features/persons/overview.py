@@ -1,0 +1,103 @@
+"""A person as one agent sees them: the linked conversations, and offers."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterator, Sequence
+
+import msgspec
+
+from zmqchat.features.persons import graph, links, profiles
+from zmqchat.features.persons.graph import LinkState
+from zmqchat.features.persons.profiles import AddressProfile
+from zmqchat.features.search import customers
+from zmqchat.protocol.client_events import iso_time
+from zmqchat.protocol.names import get_customer_channel
+from zmqchat.store.accounts import accounts
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
+
+MAX_OFFERS = 3  # at a time
+
+
+class RelatedConversation(msgspec.Struct, frozen=True, rename="camel"):
+    """A conversation that is linked to the requested one, or could be."""
+
+    conversation: str
+    display_name: str
+    channel: str  # its kind; "" for the chat
+    address: str  # "" if there is none
+    verified: bool
+    proven: bool  # both conversations have verified this address
+    last_seq: int
+    update_time: str
+
+
+class PersonOverview(msgspec.Struct, frozen=True, rename="camel"):
+    """The other conversations of a person."""
+
+    linked: list[RelatedConversation]
+    offers: list[RelatedConversation]
+    unproven: bool
+    unproven_address: str  # "" unless `unproven`
+
+
+def read(database: Database, customer: str, viewer: Viewer = UNRESTRICTED) -> PersonOverview:
+    members, has_channels = graph.find_members(database, customer), profiles.has_channels(database)
+    shown = profiles.read(database, members, viewer) if has_channels or len(members) > 1 else []
+    own = next((one for one in shown if one.customer == customer), None)
+    if own is None:
+        return PersonOverview([], [], unproven=False, unproven_address="")
+    linked = _describe(database, own, [one for one in shown if one is not own])
+    found = _find_offers(database, members, shown, viewer) if has_channels else ()
+    offers = _describe(database, own, list(itertools.islice(found, MAX_OFFERS)))
+    if offers and links.list_old_nodes(database):
+        offers = []
+    unproven = (one.address for one in linked if one.channel and one.address not in own.verified)
+    address = "" if get_customer_channel(customer) else next(unproven, "")
+    return PersonOverview(linked, offers, bool(address), address)
+
+
+def search(database: Database, customer: str, q: str, viewer: Viewer) -> list[RelatedConversation]:
+    """Find conversations that are not yet linked to this one, by name or address."""
+    names = {found.user for found in customers.find(database, q, viewer)}
+    others = profiles.read(database, names - graph.find_members(database, customer), viewer)
+    own = profiles.read(database, [customer])
+    return _describe(database, own[0], others) if own else []
+
+
+def _find_offers(
+    database: Database, members: set[str], shown: Sequence[AddressProfile], viewer: Viewer
+) -> Iterator[AddressProfile]:
+    """Yield one conversation of each other person. Hidden members contribute nothing."""
+    decided = members | graph.find_separate(database, members)
+    stored = graph.find_neighbours(database, [one.customer for one in shown], LinkState.OFFERED)
+    addresses = {address for one in shown for address in one.addresses}
+    matches = profiles.find_by_address(database, addresses, viewer)
+    for one in (*profiles.read(database, stored - decided, viewer), *matches):
+        if one.customer not in decided:
+            yield one
+            decided |= graph.find_members(database, one.customer)
+
+
+def _describe(
+    database: Database, own: AddressProfile, others: Sequence[AddressProfile]
+) -> list[RelatedConversation]:
+    names = accounts.display_names(database, [one.customer for one in others])
+
+    def describe(other: AddressProfile) -> RelatedConversation:
+        proven = sorted(own.verified & other.verified)
+        shared = (address for address in other.addresses if address in own.addresses)
+        address = next(itertools.chain(proven, shared, other.addresses), "")
+        return RelatedConversation(
+            conversation=other.customer,
+            display_name=names.get(other.customer, other.customer),
+            channel=get_customer_channel(other.customer),
+            address=address,
+            verified=address in other.verified,
+            proven=bool(proven),
+            last_seq=other.last_seq,
+            update_time=iso_time(other.updated_at),
+        )
+
+    return [describe(other) for other in others]

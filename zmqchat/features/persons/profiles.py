@@ -1,0 +1,105 @@
+"""Reads the addresses of conversations, and finds conversations by address."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import Any, NamedTuple
+
+import peewee
+
+from zmqchat.features.search.customers import extract_words
+from zmqchat.protocol.customer_profile import list_addresses
+from zmqchat.protocol.names import get_customer_channel
+from zmqchat.store.channels import addresses as channel_addresses
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.paging import batched
+from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.db.visibility import IS_LISTED, UNRESTRICTED, Viewer, visible
+from zmqchat.store.messages import customer_profile
+from zmqchat.store.models import (
+    ConversationTable,
+    CustomerDetailsTable,
+    DetailsWordTable,
+    fetch_rows,
+)
+from zmqchat.store.models.channels import ChannelAddressTable, ChannelPositionTable
+
+MAX_MATCHES = 200  # the newest visitors that are considered for one address
+
+
+class AddressProfile(NamedTuple):
+    """A conversation with its customer's addresses."""
+
+    customer: str
+    last_seq: int
+    updated_at: int
+    addresses: dict[str, bool]  # whether each is verified; the first gets the e-mails
+
+    @property
+    def verified(self) -> set[str]:
+        return {address for address, is_verified in self.addresses.items() if is_verified}
+
+
+def read(
+    database: Database, names: Collection[str], viewer: Viewer = UNRESTRICTED
+) -> list[AddressProfile]:
+    """Return the conversations that exist and are visible, most recently changed first."""
+    table, details, outer = ConversationTable, CustomerDetailsTable, peewee.JOIN.LEFT_OUTER
+    query = table.select(
+        table.customer, table.last_seq, table.updated_at, details.details_json, details.edits
+    )
+    query = query.join(details, outer, on=details.customer == table.customer)
+    query = query.where(IS_LISTED, visible(viewer))
+    found = [
+        AddressProfile(name, seq, at, _read_addresses(database, name, *stored))
+        for batch in batched(names)
+        for name, seq, at, *stored in fetch_rows(database, query.where(table.customer.in_(batch)))
+    ]
+    return sorted(found, key=lambda one: (-one.updated_at, one.customer))
+
+
+def _read_addresses(
+    database: Database, customer: str, details: str | None, edits: str | None
+) -> dict[str, bool]:
+    if get_customer_channel(customer):
+        own = channel_addresses.find_by_customer(database, customer)
+        return {own.address: bool(own.is_verified)} if own else {}
+    listed = list_addresses(*customer_profile.decode(details, edits))
+    return {one.address.lower(): one.verified for one in listed}
+
+
+def find_by_address(
+    database: Database, addresses: Collection[str], viewer: Viewer = UNRESTRICTED
+) -> list[AddressProfile]:
+    """Find the conversations that have any of these addresses.
+
+    Visitors are found in the search index, which also covers those of earlier releases. It ignores
+    accents and matches the ends of addresses, so its results are compared again.
+    """
+    if not addresses:
+        return []
+    rows = _select_by_channel_address(database, list(addresses))
+    for address in addresses:
+        rows += _select_by_word(database, max(sorted(extract_words(address)), key=len, default=""))
+    found = read(database, {name for (name,) in rows}, viewer)
+    return [one for one in found if not one.addresses.keys().isdisjoint(addresses)]
+
+
+@PreparedQuery
+def _select_by_word(word: str) -> Any:
+    index = DetailsWordTable
+    query = index.select(CustomerDetailsTable.customer).join(CustomerDetailsTable)
+    return query.where(index.word == word).order_by(index.owner.desc()).limit(MAX_MATCHES)
+
+
+@PreparedQuery
+def _select_by_channel_address(addresses: list[str]) -> Any:
+    table = ChannelAddressTable
+    return table.select(table.customer).where(table.address.in_(addresses))
+
+
+def has_channels(database: Database) -> bool:
+    """Whether the shop has used more than the chat. Only then are addresses compared."""
+    return any(
+        table.select().exists(database) for table in (ChannelAddressTable, ChannelPositionTable)
+    )
