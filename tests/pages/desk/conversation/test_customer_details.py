@@ -155,7 +155,7 @@ def test_agent_edits_a_customer(windows: Windows, staff: Staff) -> None:
     in_panel(anna, "Remove").click()
     expect(in_panel(bob, "Add an e-mail address")).to_be_visible()
     in_panel(anna, "Actions for this customer").click()
-    expect(page.locator(".customer-actions button")).to_have_count(2)  # only admins can erase
+    expect(page.locator(".customer-actions button")).to_have_count(3)  # only admins can erase
 
 
 def test_admin_downloads_and_erases_a_customer(windows: Windows, start_cluster) -> None:

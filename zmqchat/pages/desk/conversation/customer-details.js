@@ -7,7 +7,7 @@
  *
  * @typedef {object} Address
  * @property {string} address
- * @property {"customer" | "agent" | "site" | "page"} source
+ * @property {"customer" | "agent" | "site" | "page" | "channel"} source
  * @property {boolean} verified
  */
 
@@ -15,6 +15,7 @@ import { describeError } from "../../net/failures.js";
 import { CoalescedLoad } from "../../net/coalesced-load.js";
 import { nullIfNotFound, rethrowUnexpected } from "../../net/rest.js";
 import { showError } from "../../ui/toasts.js";
+import { getCustomerChannel } from "./channels.js";
 import { findEmail } from "./customer-email-finder.js";
 
 export class CustomerDetails {
@@ -62,9 +63,14 @@ export class CustomerDetails {
     return this.addresses[0]?.address ?? "";
   }
 
+  /** An e-mail conversation belongs to its address. */
+  get isEmailFixed() {
+    return getCustomerChannel(this.#name) !== "";
+  }
+
   /** The last address that the customer wrote in a message; "" if there is none, or it is known. */
   get offeredEmail() {
-    if (!this.isLoaded) return "";
+    if (!this.isLoaded || this.isEmailFixed) return "";
     const found = findEmail(this.#getMessages(), this.#name);
     const isKnown = this.addresses.some(({ address }) => address.toLowerCase() === found.toLowerCase());
     // An agent has already chosen another one, perhaps to correct this one.

@@ -1,19 +1,17 @@
-/** The menu of the customer panel: downloads, blocking and erasure. */
+/** The menu of the customer panel: linking, downloads, blocking and erasure. */
 
 import { api, names } from "../../chat/session.js";
-import { saveBlob } from "../../compose/download.js";
 import { describeError } from "../../net/failures.js";
-import { nullIfNotFound, Refused, rethrowUnexpected } from "../../net/rest.js";
+import { nullIfNotFound, rethrowUnexpected } from "../../net/rest.js";
 import { confirmDialog } from "../../ui/dialog.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { makeMenuItem, Menu } from "../../ui/menu.js";
-import { showError, showToast } from "../../ui/toasts.js";
-import { account, details, isReadOnly, onCaseChange, removal, render } from "../components.js";
+import { showError } from "../../ui/toasts.js";
+import { account, details, isReadOnly, onCaseChange, person } from "../components.js";
+import { downloadData, eraseData, loadErasureSize } from "../persons/person-data.js";
+import { findAndLink } from "../persons/person-panel.js";
 import { openTranscriptPanel } from "./transcript-panel.js";
-
-const PROGRESS_TOAST_MS = 3_600_000; // it is removed when the erasure ends
-const ERASURE_TIMEOUT_MS = 30_000; // a node answers within seconds, unless it is very busy
 
 /**
  * @param {HTMLElement} button
@@ -42,21 +40,16 @@ function makeItems(anchor, customer) {
     downloads.push(exportItem);
     sanctions.push(eraseItem);
   }
-  return sanctions.length > 0 ? [...downloads, make("hr"), ...sanctions] : downloads;
+  const links = person.isLoaded && !isReadOnly ? [makeItem("link", t("person.link_with"), () => findAndLink(customer))] : [];
+  return [...links, ...downloads, ...(sanctions.length > 0 ? [make("hr"), ...sanctions] : [])];
 }
 
 /** @param {string} customer */
 function makePrivacyItems(customer) {
-  const path = `/api/customers/${encodeURIComponent(customer)}`;
-  const size = nullIfNotFound(api.request({ path: `${path}/erasure` }));
+  const size = nullIfNotFound(loadErasureSize(customer));
   const items = [
-    makeItem("save", t("customer.export"), async () => {
-      saveBlob(await api.download(`${path}/export`), `${names.get(customer)}.jsonl`);
-    }),
-    makeItem("erase", t("customer.erase"), async () => {
-      const response = await size;
-      if (response) await erase(customer, path, response.data);
-    }),
+    makeItem("save", t("customer.export"), () => downloadData(customer)),
+    makeItem("erase", t("customer.erase"), () => eraseData(customer)),
   ];
   items[1].classList.add("destructive");
   showErrors(async () => {
@@ -94,36 +87,4 @@ async function toggleBlock(customer, isBlocked) {
   if (!isBlocked && !(await confirmDialog(question, answers))) return;
   const change = await api.updateCase(customer, { act: isBlocked ? "unblock" : "block", seen: null });
   onCaseChange({ conversation: customer, ...change });
-}
-
-/**
- * @param {string} customer
- * @param {string} path
- * @param {{messages: number, files: number}} size
- */
-async function erase(customer, path, { messages, files }) {
-  const name = names.get(customer);
-  const question = t("customer.erase_question", {
-    messages: t("customer.message_count", { count: messages }),
-    files: t("customer.file_count", { count: files }),
-  });
-  const title = t("customer.erase_title", { name });
-  const answers = { title, yes: t("customer.erase_yes"), no: t("message.cancel"), isDestructive: true };
-  if (!(await confirmDialog(question, answers))) return;
-  const progress = showToast(t("customer.erasing", { name }), "good", PROGRESS_TOAST_MS);
-  try {
-    // The node holds each request until the erasure ends, or for a few seconds.
-    const request = { path: `${path}/erasure`, body: { confirm: "erase" }, timeoutMs: ERASURE_TIMEOUT_MS };
-    for (let isDone = false; !isDone; ) isDone = (await api.request(request)).data.done;
-  } catch (error) {
-    rethrowUnexpected(error);
-    if (error instanceof Refused) throw error;
-    showError(t("customer.erase_unconfirmed", { name }));
-    return;
-  } finally {
-    progress.remove();
-  }
-  removal.onErased(customer);
-  render();
-  showToast(t("customer.erased"), "good");
 }

@@ -12,6 +12,7 @@ import { byId, icon, make, setText } from "../../ui/dom.js";
 import { currentLocale, t } from "../../ui/i18n.js";
 import { languageName } from "../../ui/languages.js";
 import { buttons, details, isReadOnly } from "../components.js";
+import { showPerson } from "../persons/person-panel.js";
 import { openField } from "./customer-field.js";
 import { activateCustomerMenu } from "./customer-menu.js";
 
@@ -21,6 +22,7 @@ const UNVERIFIED = Object.freeze({
   agent: "customer.from_team",
   site: "customer.from_site",
   page: "customer.from_site",
+  channel: "customer.from_mail",
 });
 
 const SHOWN_FIELDS = 3; // of the site's data; the others are folded
@@ -56,6 +58,7 @@ export function showCustomer(name, isOnline) {
   setText(element("name"), name === null ? "" : names.get(name));
   setText(element("blocked"), details.current?.blocked ? t("details.blocked") : "");
   showAddresses();
+  showPerson();
   showFacts(isOnline);
 }
 
@@ -73,7 +76,7 @@ function editName() {
 }
 
 function editEmail() {
-  if (isReadOnly || !details.isLoaded) return;
+  if (isReadOnly || !details.isLoaded || details.isEmailFixed) return;
   if (byId("customer", HTMLElement).offsetParent === null) buttons.details.click();
   closeField();
   closeField = openField({
@@ -90,7 +93,7 @@ function editEmail() {
 function showAddresses() {
   const [first, ...others] = details.addresses;
   const edit = element("email-edit");
-  edit.hidden = !details.isLoaded;
+  edit.hidden = !details.isLoaded || details.isEmailFixed;
   const label = first ? make("span", "unseen", t("customer.edit_email")) : make("span", "", t("customer.add_email"));
   replaceIfChanged(edit, [icon(first ? "edit" : "add"), label]);
   replaceIfChanged(element("email"), first ? describeAddress(first, others.length > 0) : []);

@@ -1,0 +1,89 @@
+/** Downloads or erases a customer's data, with the linked conversations that the admin confirms. */
+
+import { api, names } from "../../chat/session.js";
+import { saveBlob } from "../../compose/download.js";
+import { nullIfNotFound, Refused, rethrowUnexpected } from "../../net/rest.js";
+import { make } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
+import { showError, showToast } from "../../ui/toasts.js";
+import { removal, render } from "../components.js";
+import { getCustomerChannel } from "../conversation/channels.js";
+import { personPath } from "./person.js";
+import { chooseConversations } from "./person-dialogs.js";
+
+const PROGRESS_TOAST_MS = 3_600_000; // it is removed when the erasure ends
+const ERASURE_TIMEOUT_MS = 30_000; // a node answers within seconds, unless it is very busy
+
+const customerPath = (/** @type {string} */ name) => `/api/customers/${encodeURIComponent(name)}`;
+
+/**
+ * @param {string} customer
+ * @returns {Promise<{messages: number, files: number}>}
+ */
+export async function loadErasureSize(customer) {
+  return (await api.request({ path: `${customerPath(customer)}/erasure` })).data;
+}
+
+/**
+ * @param {string} customer
+ * @returns {Promise<import("./person.js").Related[]>}
+ */
+async function loadLinked(customer) {
+  return (await nullIfNotFound(api.request({ path: personPath(customer) })))?.data.linked ?? [];
+}
+
+/** @param {string} customer */
+export async function downloadData(customer) {
+  const linked = await loadLinked(customer);
+  const options = { title: t("customer.export"), button: make("button", "", t("download.save")) };
+  const chosen = linked.length > 0 ? await chooseConversations(customer, linked, options) : [customer];
+  const parts = [];
+  for (const name of chosen) parts.push(await api.download(`${customerPath(name)}/export`));
+  if (parts.length > 0) saveBlob(new Blob(parts, { type: parts[0].type }), `${names.get(customer)}.jsonl`);
+}
+
+/** @param {string} customer */
+export async function eraseData(customer) {
+  const name = names.get(customer);
+  const chosen = await confirmErasure(customer, name);
+  if (chosen.length === 0) return;
+  const progress = showToast(t("customer.erasing", { name }), "good", PROGRESS_TOAST_MS);
+  try {
+    await Promise.all(chosen.map(erase)); // all at once, so that they continue if the page closes
+    showToast(t("customer.erased"), "good");
+  } catch (error) {
+    rethrowUnexpected(error);
+    if (error instanceof Refused) throw error;
+    showError(t("customer.erase_unconfirmed", { name }));
+  } finally {
+    progress.remove();
+  }
+}
+
+/**
+ * @param {string} customer
+ * @param {string} name
+ */
+async function confirmErasure(customer, name) {
+  const linked = await loadLinked(customer);
+  const all = [customer, ...linked.map((one) => one.conversation)];
+  const sizes = await Promise.all(all.map(loadErasureSize));
+  const describe = (/** @type {string[]} */ chosen) => {
+    const sum = (/** @type {"messages" | "files"} */ kind) => chosen.reduce((total, one) => total + sizes[all.indexOf(one)][kind], 0);
+    return t(chosen.every(getCustomerChannel) ? "customer.erase_mail_question" : "customer.erase_question", {
+      messages: t("customer.message_count", { count: sum("messages") }),
+      files: t("customer.file_count", { count: sum("files") }),
+    });
+  };
+  const button = make("button", "destructive", t("customer.erase_yes"));
+  return chooseConversations(customer, linked, { title: t("customer.erase_title", { name }), button, describe });
+}
+
+/** @param {string} customer */
+async function erase(customer) {
+  // The node holds each request until the erasure ends, or for a few seconds.
+  const request = { path: `${customerPath(customer)}/erasure`, body: { confirm: "erase" }, timeoutMs: ERASURE_TIMEOUT_MS };
+  for (let isDone = false; !isDone; ) isDone = (await api.request(request)).data.done;
+  removal.onErased(customer);
+  render();
+}

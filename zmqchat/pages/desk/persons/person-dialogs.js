@@ -1,0 +1,154 @@
+/**
+ * The dialogs for linking conversations, and for choosing those to download or erase.
+ *
+ * @typedef {import("./person.js").Related} Related
+ */
+
+import { formatDay } from "../../chat/days.js";
+import { api, names } from "../../chat/session.js";
+import { describeError } from "../../net/failures.js";
+import { rethrowUnexpected } from "../../net/rest.js";
+import { openDialog } from "../../ui/dialog.js";
+import { make, setText } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
+import { details, person } from "../components.js";
+import { describeKind, getCustomerChannel } from "../conversation/channels.js";
+import { personPath } from "./person.js";
+
+const SEARCH_DELAY_MS = 250;
+const MAX_QUERY_CHARS = 254;
+
+/** @param {Related} related */
+export function describeRelated({ displayName, channel, address, verified, updateTime }) {
+  const facts = [t(describeKind(channel).name), formatDay(new Date(updateTime))];
+  return makeSummary(displayName, { address, verified }, facts);
+}
+
+/**
+ * @param {string} name
+ * @param {{address?: string, verified?: boolean}} email
+ * @param {string[]} facts
+ */
+function makeSummary(name, { address = "", verified = false }, facts) {
+  const state = address ? [t(verified ? "customer.verified" : "person.unverified")] : [];
+  return make(
+    "span",
+    "person-summary",
+    make("span", "", make("bdi", "", name)),
+    address && address !== name ? make("small", "", make("bdi", "", address)) : "",
+    make("small", "", [...state, ...facts].join(" · ")),
+  );
+}
+
+/**
+ * @param {string} customer the open conversation
+ * @param {Related} other
+ */
+export async function confirmLink(customer, other) {
+  const channel = t(describeKind(getCustomerChannel(customer)).name);
+  const own = makeSummary(names.get(customer), details.addresses[0] ?? {}, [channel]);
+  const content = [
+    make("div", "person-pair", own, describeRelated(other)),
+    other.proven ? "" : make("p", "", t("person.unproven")),
+    make("p", "", t("person.effect")),
+  ];
+  return (await ask(t("person.question"), content, make("button", "", t("person.link")))) === "yes";
+}
+
+/** @param {Related} other */
+export async function confirmUnlink(other) {
+  const content = [describeRelated(other), make("p", "", t("person.unlink_effect"))];
+  const title = t("person.unlink_title", { name: other.displayName });
+  return (await ask(title, content, make("button", "", t("person.unlink")))) === "yes";
+}
+
+/**
+ * Let the agent search for another customer.
+ * @param {string} customer
+ * @returns {Promise<Related | undefined>}
+ */
+export async function findCustomer(customer) {
+  const input = Object.assign(make("input"), { dir: "auto", autocomplete: "off", maxLength: MAX_QUERY_CHARS });
+  const [results, status] = [make("div", "person-results"), make("small")];
+  /** @type {Related[]} */
+  let found = [];
+  let timer = 0;
+  status.setAttribute("role", "status");
+  input.addEventListener("input", () => {
+    clearTimeout(timer);
+    show([], "");
+    if (input.value.trim()) timer = window.setTimeout(search, SEARCH_DELAY_MS, input.value);
+  });
+  input.addEventListener("keydown", (event) => {
+    if (event.isComposing || !["Enter", "ArrowDown"].includes(event.key)) return;
+    event.preventDefault();
+    results.querySelector("button")?.focus();
+  });
+  const choice = await ask(t("person.link_with"), [make("label", "person-search", t("person.find"), input), status, results]);
+  clearTimeout(timer);
+  return found.find(({ conversation }) => conversation === choice);
+
+  /** @param {string} q */
+  async function search(q) {
+    try {
+      const { data } = await api.request({ path: `${personPath(customer)}/candidates`, query: { q } });
+      if (q === input.value) show(data, data.length > 0 ? t("search.found", { count: data.length }) : t("search.nothing"));
+    } catch (error) {
+      rethrowUnexpected(error);
+      if (q === input.value) show([], describeError(error));
+    }
+  }
+
+  /**
+   * @param {Related[]} list
+   * @param {string} text
+   */
+  function show(list, text) {
+    found = list;
+    setText(status, text);
+    results.replaceChildren(...list.map((one) => Object.assign(make("button", "quiet", describeRelated(one)), { value: one.conversation })));
+  }
+}
+
+/**
+ * Confirm an action on a customer, and ask which linked conversations it includes. Only those with
+ * the same verified address are selected at first: any other may be a stranger's.
+ * @param {string} customer
+ * @param {Related[]} linked
+ * @param {{title: string, button: HTMLButtonElement, describe?: (chosen: string[]) => string}} options
+ * @returns {Promise<string[]>} the customer and the selected conversations; none if cancelled
+ */
+export async function chooseConversations(customer, linked, { title, button, describe = () => "" }) {
+  const boxes = linked.map((one) => Object.assign(make("input"), { type: "checkbox", value: one.conversation, checked: one.proven }));
+  const chosen = () => [customer, ...boxes.filter((box) => box.checked).map((box) => box.value)];
+  const text = make("p", "", describe(chosen()));
+  const choices = make("fieldset", "", make("legend", "", t("person.include")), make("small", "", t("person.include_hint")));
+  choices.append(...linked.map((one, i) => make("label", "choice", boxes[i], describeRelated(one))));
+  choices.addEventListener("change", () => setText(text, describe(chosen())));
+  text.setAttribute("aria-live", "polite");
+  return (await ask(title, [linked.length > 0 ? choices : "", text], button)) === "yes" ? chosen() : [];
+}
+
+/**
+ * @param {string} title
+ * @param {(HTMLElement | string)[]} content
+ * @param {HTMLButtonElement} [confirm]
+ * @returns {Promise<string>} the value of the pressed button: "yes" for `confirm`, "" if cancelled
+ */
+async function ask(title, content, confirm) {
+  const cancel = make("button", "quiet", t("message.cancel"));
+  const buttons = make("div", "answers", cancel, confirm ? Object.assign(confirm, { value: "yes" }) : "");
+  const form = Object.assign(make("form", "question", make("h2", "", title), ...content, buttons), { method: "dialog" });
+  const dialog = make("dialog", "person-dialog", form);
+  const texts = [...form.querySelectorAll("h2, p")].map((element) => element.textContent);
+  dialog.setAttribute("aria-label", texts.join(" ").trim());
+  dialog.dataset.customer = person.name ?? "";
+  return openDialog(dialog);
+}
+
+/** Close the dialogs of a conversation that is no longer open, as after its erasure. */
+export function closeOutdatedDialogs() {
+  for (const dialog of document.querySelectorAll("dialog")) {
+    if (dialog.matches(".person-dialog") && dialog.dataset.customer !== person.name) dialog.close();
+  }
+}

@@ -1,0 +1,119 @@
+/**
+ * The linked conversations and the offers in the customer panel.
+ *
+ * @typedef {import("./person.js").Related} Related
+ */
+
+import { api } from "../../chat/session.js";
+import { describeError } from "../../net/failures.js";
+import { Refused, rethrowUnexpected } from "../../net/rest.js";
+import { byId, make } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
+import { showError } from "../../ui/toasts.js";
+import { isReadOnly, navigation, person } from "../components.js";
+import { personPath } from "./person.js";
+import { closeOutdatedDialogs, confirmLink, confirmUnlink, describeRelated, findCustomer } from "./person-dialogs.js";
+
+/** @type {Partial<Record<string, import("../../ui/i18n.js").Key>>} */
+const REFUSALS = { bad_argument: "person.too_many", old_nodes: "person.old_nodes" };
+
+let shown = "";
+
+export function showPerson() {
+  closeOutdatedDialogs();
+  const customer = person.name ?? "";
+  const offers = isReadOnly ? [] : person.offers;
+  const sections = [
+    makeSection("person-linked", t("person.linked"), person.linked.map((one) => makeLinkedRow(customer, one))),
+    makeSection("person-offers", t("person.offer"), offers.map((one) => makeOfferRow(customer, one))),
+  ].flat();
+  // Unchanged rows stay, so that a new message doesn't take the focus from their buttons.
+  const rows = [...person.linked, ...offers].map((one) => [one.conversation, one.proven]);
+  const content = JSON.stringify([customer, rows, sections.map((section) => section.textContent)]);
+  if (content === shown) return;
+  shown = content;
+  const container = byId("customer-person", HTMLElement);
+  if (container.contains(document.activeElement)) byId("customer-menu", HTMLElement).focus();
+  container.replaceChildren(...sections);
+}
+
+/** @param {string} customer */
+export async function findAndLink(customer) {
+  const other = await findCustomer(customer);
+  if (other) await link(customer, other);
+}
+
+/**
+ * @param {string} className
+ * @param {string} title
+ * @param {HTMLElement[]} rows
+ */
+function makeSection(className, title, rows) {
+  return rows.length > 0 ? [make("div", className, make("h3", "", title), make("ul", "", ...rows))] : [];
+}
+
+/**
+ * @param {string} customer
+ * @param {Related} other
+ */
+function makeLinkedRow(customer, other) {
+  const unlink = makeButton(t("person.unlink"), async () => (await confirmUnlink(other)) && decide(customer, "unlink", other));
+  return makeRow(other, isReadOnly ? [] : [unlink]);
+}
+
+/**
+ * @param {string} customer
+ * @param {Related} other
+ */
+function makeOfferRow(customer, other) {
+  const accept = makeButton(t("person.link_offer"), () => link(customer, other));
+  // The second click of a double click would decline the next offer.
+  const decline = makeButton(t("person.decline"), (event) => event.detail < 2 && decide(customer, "decline", other));
+  return makeRow(other, [accept, decline]);
+}
+
+/**
+ * @param {Related} other
+ * @param {HTMLElement[]} actions
+ */
+function makeRow(other, actions) {
+  const open = makeButton(describeRelated(other), () => navigation.goTo(other.conversation));
+  open.classList.add("person-open");
+  open.id = `person-${encodeURIComponent(other.conversation)}`;
+  for (const action of actions) action.setAttribute("aria-describedby", open.id);
+  return make("li", "", open, make("div", "person-actions", ...actions));
+}
+
+/**
+ * @param {string | HTMLElement} content
+ * @param {(event: MouseEvent) => unknown} onClick
+ */
+function makeButton(content, onClick) {
+  const button = make("button", "quiet", content);
+  button.addEventListener("click", onClick);
+  return button;
+}
+
+/**
+ * @param {string} customer
+ * @param {Related} other
+ */
+async function link(customer, other) {
+  if (await confirmLink(customer, other)) await decide(customer, "link", other);
+}
+
+/**
+ * @param {string} customer
+ * @param {"link" | "unlink" | "decline"} act
+ * @param {Related} other
+ */
+async function decide(customer, act, { conversation }) {
+  try {
+    await api.request({ path: personPath(customer), body: { act, conversation } });
+  } catch (error) {
+    rethrowUnexpected(error);
+    const key = error instanceof Refused && REFUSALS[error.code];
+    showError(key ? t(key) : describeError(error));
+  }
+  await person.reload();
+}

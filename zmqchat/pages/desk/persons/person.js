@@ -1,0 +1,125 @@
+/**
+ * The other conversations of the open customer: those that are linked, and those that are offered.
+ *
+ * @typedef {object} Related
+ * @property {string} conversation
+ * @property {string} displayName
+ * @property {string} channel "" for the chat
+ * @property {string} address "" if there is none
+ * @property {boolean} verified
+ * @property {boolean} proven both conversations have verified this address
+ * @property {number} lastSeq when it was loaded
+ * @property {string} updateTime
+ *
+ * @typedef {{linked: Related[], offers: Related[], unprovenAddress: string}} Overview
+ */
+
+import { CoalescedLoad } from "../../net/coalesced-load.js";
+import { KEY } from "../../net/protocol.js";
+import { nullIfNotFound, rethrowUnexpected } from "../../net/rest.js";
+import { getCustomerChannel } from "../conversation/channels.js";
+
+const RELOAD_DELAY_MS = 1000; // a burst of mail causes one request per second
+
+/** @param {string} conversation */
+export function personPath(conversation) {
+  return `/api/conversations/${encodeURIComponent(conversation)}/person`;
+}
+
+export class Person {
+  /** @type {string | null} the open conversation */
+  name = null;
+  #api;
+  /** @type {Overview | null} */
+  #current = null;
+  /** @type {(() => void)[]} */
+  #listeners = [];
+  #loader = new CoalescedLoad(() => this.#load());
+  #isReloadDue = false;
+
+  /** @param {import("../../net/api.js").Api | null} api null without accounts */
+  constructor(api) {
+    this.#api = api;
+  }
+
+  /** Stays false if the nodes have no such feature. */
+  get isLoaded() {
+    return this.#current !== null;
+  }
+
+  get linked() {
+    return this.#current?.linked ?? [];
+  }
+
+  get offers() {
+    return this.#current?.offers ?? [];
+  }
+
+  /** The address of a linked e-mail conversation that this chat's visitor has not verified, or "". */
+  get unprovenAddress() {
+    return this.#current?.unprovenAddress ?? "";
+  }
+
+  /** @param {() => void} listener */
+  onChange(listener) {
+    this.#listeners.push(listener);
+  }
+
+  /** @param {string | null} name */
+  open(name) {
+    this.name = name;
+    this.#set(null);
+    this.reload();
+  }
+
+  /** A refusal is ignored, since the requests for the conversation itself report it. */
+  reload() {
+    return this.#loader.request().catch(rethrowUnexpected);
+  }
+
+  /** @param {{key: number, data?: any}} event any event from the node */
+  onEvent({ key, data }) {
+    const name = data?.conversation;
+    if (key === KEY.WELCOME) this.reload();
+    else if (key === KEY.CUSTOMER && this.#includes(name)) this.reload();
+    else if (key === KEY.HIDDEN || key === KEY.ERASED) this.#forget(name);
+    // A mail can add a link, and a handover can make a linked conversation visible.
+    else if (key === KEY.MESSAGE && (getCustomerChannel(name) || (name === this.name && data.seq === 1))) this.#reloadSoon();
+    else if (key === KEY.CASE && data.entry?.kind === "give") this.#reloadSoon();
+  }
+
+  /** @param {string} name */
+  #includes(name) {
+    return name === this.name || [...this.linked, ...this.offers].some((one) => one.conversation === name);
+  }
+
+  /** @param {string | null} name null if the node does not say which */
+  #forget(name) {
+    const remains = (/** @type {Related} */ one) => name !== null && one.conversation !== name;
+    if (this.#current) this.#set({ ...this.#current, linked: this.linked.filter(remains), offers: this.offers.filter(remains) });
+    this.#reloadSoon();
+  }
+
+  #reloadSoon() {
+    if (this.#isReloadDue) return;
+    this.#isReloadDue = true;
+    setTimeout(() => {
+      this.#isReloadDue = false;
+      this.reload();
+    }, RELOAD_DELAY_MS);
+  }
+
+  async #load() {
+    const { name } = this;
+    if (name === null || !this.#api) return;
+    const response = await nullIfNotFound(this.#api.request({ path: personPath(name) }));
+    if (name === this.name) this.#set(response?.data ?? null);
+  }
+
+  /** @param {Overview | null} overview */
+  #set(overview) {
+    if (JSON.stringify(overview) === JSON.stringify(this.#current)) return;
+    this.#current = overview;
+    for (const listener of this.#listeners) listener();
+  }
+}
