@@ -35,6 +35,7 @@ nav:
   - Contents: docs/README.md
   - Agents:
       - docs/agents/desk.md
+      - docs/agents/e-mail.md
       - docs/agents/customers.md
       - docs/agents/push.md
       - docs/agents/second-factor.md
@@ -45,7 +46,9 @@ nav:
       - docs/owners/closing.md
       - docs/owners/masking.md
       - docs/owners/languages.md
+      - docs/owners/mailboxes.md
       - docs/owners/mail.md
+      - docs/owners/mail-rules.md
       - docs/owners/alerts.md
       - docs/owners/group-chats.md
       - docs/owners/statistics.md
@@ -62,6 +65,7 @@ nav:
       - docs/developers/webhooks.md
       - docs/developers/client.md
       - docs/developers/formatted-text.md
+      - docs/developers/raw-mail.md
   - Operators:
       - docs/operators/deploy.md
       - docs/operators/https.md

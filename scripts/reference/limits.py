@@ -5,15 +5,21 @@ from __future__ import annotations
 from pathlib import Path
 
 from zmqchat.config import Limits, days_off, formats, text_file, yaml_file
+from zmqchat.config.sections import mailboxes
 from zmqchat.features.announcements import queries as announcements
+from zmqchat.features.email.answers import channel as replies_by_mail
+from zmqchat.features.email.intake import content, storing
+from zmqchat.features.email.mailboxes import posted_mail
 from zmqchat.features.email.reading import limits as mail
 from zmqchat.features.labels import queries as labels
+from zmqchat.features.persons import graph
 from zmqchat.features.replies import queries as replies
 from zmqchat.features.replies.api import MAX_LANGUAGES
 from zmqchat.features.statistics import api as statistics
 from zmqchat.i18n import language_files
 from zmqchat.outbound import letter
 from zmqchat.protocol import (
+    channels,
     client_events,
     customer_profile,
     file_types,
@@ -105,8 +111,23 @@ SECTIONS = {
         "addresses in a header": f"{mail.MAX_ADDRESSES}; further ones are ignored",
         "ids in `References`": f"{mail.MAX_REFERENCES}; the first and the newest count",
         "Message-ID or Thread-Index": f"{_chars(mail.MAX_ID_CHARS)}; a longer one is ignored",
+        "new text": f"{content.MAX_TEXT_MESSAGES} messages; the rest is only in the original",
+        "folded or complete text at the desk": f"{_chars(storing.MAX_STORED_CHARS)}; the rest is"
+        " only in the original",
+        "body of a posted mail": _size(posted_mail.MAX_POSTED_BYTES),
+        "fields of its form": f"{posted_mail.MAX_FORM_FIELDS}",
+    },
+    "Mailboxes and replies": {
+        "mailboxes": f"{mailboxes.MAX_MAILBOXES}",
+        "user name or folder of a mailbox": _chars(mailboxes.MAX_LINE_CHARS),
+        "subject of a new e-mail": _chars(mail.MAX_SUBJECT_CHARS),
+        "addresses in copy": f"{channels.MAX_COPIES}",
+        "files of a reply": f"{replies_by_mail.MAX_FILE_BYTES // 10**6} MB",
+        "replies to one address": f"{replies_by_mail.MAX_PER_HOUR} per hour, and"
+        f" {replies_by_mail.MAX_AUTOMATIC_PER_DAY} automatic ones per day; further ones fail",
     },
     "The desk": {
+        "linked conversations of one person": f"{graph.MAX_CONVERSATIONS}",
         "note, also with a handover": _chars(desk.MAX_TEXT_CHARS),
         "mentions in a note": f"{mentions.MAX_MENTIONS}; further ones notify no one",
         "saved replies": f"{replies.MAX_REPLIES}",

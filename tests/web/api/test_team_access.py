@@ -39,6 +39,8 @@ def bodies_for(operation, user):
     bodies = {
         "postCaseActs": [{"act": act} for act in ("take", "done", "block")],
         "postCaseEntries": [{"msg": "a note"}],
+        "postConversationChannel": [{"active": False}],
+        "postPerson": [{"act": "link", "conversation": "carl"}],
         "postCustomer": [{}, {"email": "changed@example.com"}],
         "postDelivery": [{"again": True}],
         "postTopicLabels": [{"add": [1]}, {"remove": [1]}],
