@@ -16,6 +16,7 @@ from email.message import EmailMessage
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from tests.support.mail_servers.configuration import OWNER_ID
 from tests.support.processes import wait_until
 
 if TYPE_CHECKING:
@@ -40,7 +41,7 @@ class Account:
         self._servers = servers
         for name in (".", "new", "cur", "tmp"):
             (self.maildir / name).mkdir()
-            shutil.chown(self.maildir / name, "nobody", "nogroup")
+            shutil.chown(self.maildir / name, OWNER_ID, OWNER_ID)
         self._write_password(password)
 
     def settings(self, **changes: object) -> dict[str, Any]:
@@ -169,7 +170,7 @@ class Account:
         files = self.files()
         lines = [f"{uid} :{file.name}\n" for uid, file in enumerate(files, first_uid)]
         uids.write_text("".join([f"3 V{validity} N{first_uid + len(files)}\n", *lines]))
-        shutil.chown(uids, "nobody", "nogroup")
+        shutil.chown(uids, OWNER_ID, OWNER_ID)
         for file in files if reset_dates else ():
             file.touch()
         self._servers.dovecot.start()

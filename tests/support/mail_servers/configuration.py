@@ -1,5 +1,7 @@
 """The configuration files of Dovecot 2.3 and Postfix 3, as templates for `str.format`."""
 
+OWNER_ID = 65534  # the unprivileged user and group that own all mail
+
 DOVECOT = """
 base_dir = {root}/run
 state_dir = {root}/state
@@ -22,7 +24,7 @@ passdb {{
 userdb {{
   driver = passwd-file
   args = {root}/users/%u
-  default_fields = uid=nobody gid=nogroup home={root}/mail/%u
+  default_fields = uid={owner} gid={owner} home={root}/mail/%u
 }}
 service anvil {{
   chroot =

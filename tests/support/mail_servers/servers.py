@@ -139,7 +139,12 @@ class MailServers(Resource):
             "main.cf": configuration.POSTFIX_MAIN,
             "master.cf": configuration.POSTFIX_MASTER,
         }.items():
-            text = template.format(root=self.folder, ports=self.ports, extra=self._dovecot_settings)
+            text = template.format(
+                root=self.folder,
+                ports=self.ports,
+                owner=configuration.OWNER_ID,
+                extra=self._dovecot_settings,
+            )
             (self.folder / name).write_text(text)
             os.utime(self.folder / name, (0, 0))  # Postfix waits for a new file to settle
 
