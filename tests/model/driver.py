@@ -44,7 +44,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.db import threads
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.db.visibility import UNRESTRICTED
-from zmqchat.store.messages import conversations, delivery_states
+from zmqchat.store.messages import conversations, delivery_states, earlier_texts
 from zmqchat.store.notifications import bell
 from zmqchat.store.outbound import answer_mails, channel_answers
 
@@ -144,6 +144,13 @@ class Driver:
         request = Send(text, author, receiver, f"m{self.now_ms}", route=Route(team=team))
         receipt = self._run(self._node.scheduled.send(request, self._identity(author), due_ms))
         return receipt.message and receipt.message.seq
+
+    def ask_for_person(self, customer: str) -> int:
+        request = Send("A person", customer, DESK, route=Route(team="sales"), wants_person=True)
+        return self._run(self._node.scheduled.send(request, self._identity(customer))).message.seq
+
+    def is_interim(self, customer: str, seq: int) -> bool:
+        return bool(self._read(earlier_texts.get_message, customer, seq).is_interim)
 
     def receive_mail(self, customer: str, text: str) -> int:
         """Store a message as a channel does, so that the next answers go there; return its seq."""

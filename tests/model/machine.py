@@ -143,6 +143,13 @@ class CaseMachine(Shop, RuleBasedStateMachine):
         if kind == "question" or self.product.views()[customer].is_waiting:
             record.ask(self.now_ms)
 
+    @event(2, customer=customers)
+    def customer_asks_for_person(self, customer):
+        seq, record = self.product.ask_for_person(customer), self.records[customer]
+        record.messages.append(Message(seq, "question", customer, self.now_ms, self.now_ms))
+        record.ask(self.now_ms)
+        record.person_asked_ms = self.now_ms
+
     @event(4, customer=customers, kind=message_kinds | st.none(), age=st.integers(0, 1))
     def customer_edits(self, customer, kind, age):
         """Change a message to a question or to thanks, or withdraw it."""
@@ -189,7 +196,14 @@ class CaseMachine(Shop, RuleBasedStateMachine):
         if is_mailed:
             self.product.confirm_delivery(customer, [seq])
         answer = Message(seq, "answer", by, self.now_ms, self.now_ms, is_mailed=is_mailed)
-        self.note_answer(customer, answer)
+        record = self.records[customer]
+        if self.product.is_interim(customer, seq):
+            require(by == BOT and record.person_asked_ms, "an answer does not count", answer)
+            answer.is_withdrawn = True  # it never stands
+            record.messages.append(answer)
+        else:
+            require(by != BOT or not record.wants_person, "a bot replaced a person", answer)
+            self.note_answer(customer, answer)
 
     @event(
         6,

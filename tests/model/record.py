@@ -84,6 +84,7 @@ class Record:
     typing: tuple[str, int] | None = None  # who typed last, and when
     edited_ms: int = 0  # when the customer last changed a message
     undelivered_ms: int | None = None  # when a failed answer last queued the customer
+    person_asked_ms: int = 0
 
     def standing(self, kind: str) -> list[Message]:
         return [m for m in self.written(kind) if not m.has_failed]
@@ -104,6 +105,10 @@ class Record:
     @property
     def is_waiting(self) -> bool:
         return not self.is_snoozed and bool(self.since_ms or self.woken_ms)
+
+    @property
+    def wants_person(self) -> bool:
+        return (self.since_ms or math.inf) <= self.person_asked_ms
 
     # Waits.
 
@@ -314,6 +319,7 @@ class Record:
             self.start_wait(now_ms)
 
     def snooze(self, now_ms: int, until_ms: int | None) -> None:
+        self.person_asked_ms = self.person_asked_ms if self.wants_person else 0
         default_ms = now_ms + DAY_MS if self.since_ms else math.inf
         self.snoozed_until_ms, self.woken_ms = until_ms or default_ms, None
 

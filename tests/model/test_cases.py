@@ -80,7 +80,11 @@ CLOSE = step("close", by="anna", as_thanks=False, is_stale=False)
 SNOOZE = step("snooze", by="anna", delay_ms=MINUTE_MS, is_stale=False)
 RATE = step("customer_rates", kind="good")
 LATER = Step("time_passes", {"ms": 11 * MINUTE_MS, "jobs": JOBS})
+PERSON = step("customer_asks_for_person")
+BY_BOT = step("answer", by="bot")
 STORIES = {
+    "bot ignores the request for a person": [BY_BOT, PERSON, BY_BOT, ANSWER, WITHDRAW, BY_BOT],
+    "request for a person is snoozed": [PERSON, SNOOZE, BY_BOT, LATER, BY_BOT, ANSWER],
     "author disabled": [
         SCHEDULE,
         CLOSE,

@@ -100,6 +100,9 @@ class Message(msgspec.Struct, frozen=True, rename="camel", gc=False, omit_defaul
     edit_time: str | None = None  # time of the last edit or of the withdrawal, ISO 8601
     withdrawn: bool = False
     formatted: bool = False  # whether ``msg`` is in the format of `formatted_text`
+    buttons: tuple[str, ...] = ()  # their labels, which ``msg`` also lists; see `buttons`
+    wants_person: bool = False  # the customer pressed "Talk to a person"
+    interim: bool = False  # a bot wrote it while the customer waited for a person: it is no answer
 
 
 class EarlierText(msgspec.Struct, frozen=True, rename="camel"):
@@ -138,6 +141,8 @@ class Send(msgspec.Struct, frozen=True, rename="camel", gc=False):
     route: Route | None = None  # selects the team if this message creates the conversation
     reply_to: Seq | None = None
     formatted: bool = False  # only for agents and bots
+    buttons: tuple[str, ...] = ()  # only for agents and bots
+    wants_person: bool = False  # only for customers
 
 
 class MarkRead(msgspec.Struct, frozen=True, gc=False):

@@ -8,6 +8,7 @@ from typing import Final
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.buttons import check_labels, with_labels, without_labels
 from zmqchat.protocol.client_events import (
     MAX_MESSAGE_BYTES,
     MAX_RATING_BYTES,
@@ -118,6 +119,8 @@ def validate_send(send: Send, max_message_bytes: int) -> Send:
     client_id = send.client_id
     if client_id is not None:
         check_name(client_id, "clientId")
+    if send.buttons:
+        send = list_buttons(send)
     text = send.msg
     # A character has at most four bytes in UTF-8, so most texts need not be encoded here.
     if len(text) * 4 > max_message_bytes:
@@ -135,6 +138,14 @@ def validate_send(send: Send, max_message_bytes: int) -> Send:
     if send.file is not None and not _FILE_ID.fullmatch(send.file):
         raise Refused(ErrorCode.NO_FILE, "invalid upload id", client_id)
     return send
+
+
+def list_buttons(send: Send) -> Send:
+    """Validate a message's buttons, and list them in its text. Repeating this is harmless."""
+    labels = check_labels(send.buttons, send.client_id)
+    if is_blank(without_labels(send.msg, labels)):
+        raise Refused(ErrorCode.EMPTY_MESSAGE, "buttons need a text", send.client_id)
+    return msgspec.structs.replace(send, msg=with_labels(send.msg, labels), buttons=labels)
 
 
 def validate_rate(rate: Rate) -> Rate:

@@ -72,6 +72,7 @@ class ScheduledMessage(msgspec.Struct, frozen=True, rename="camel"):
     held_until: str | None = None
     reply_to: int | None = None  # the seq of the quoted message
     formatted: bool = False
+    buttons: tuple[str, ...] = ()
 
 
 class PresenceChange(msgspec.Struct, rename="camel"):

@@ -26,7 +26,7 @@ def test_timer_yields_to_typing_and_to_a_newer_change(timer):
         (7, NOW_MS - 1, False),
         (8, None, False),
     ):
-        case = CaseState(False, None, "anna", 2, version, typed_at=typed_at)
+        case = CaseState(False, None, "anna", 2, version=version, typed_at=typed_at)
         assert (decide(case, timer, NOW_MS) != Change(case)) == has_effect
 
 

@@ -189,6 +189,10 @@ def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -
     is_agent = identity.role.is_agent
     if send.formatted and not is_agent:
         raise formatting_denied_error(send.client_id)
+    if send.buttons and not is_agent:
+        raise Refused(ErrorCode.FORBIDDEN, "only agents and bots can set `buttons`", send.client_id)
+    if send.wants_person and is_agent:
+        raise Refused(ErrorCode.FORBIDDEN, "only customers can set `wantsPerson`", send.client_id)
     return Draft(
         conversation=conversation,
         author=identity.user,
@@ -204,6 +208,8 @@ def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -
         route=send.route,
         reply_to=send.reply_to,
         formatted=send.formatted,
+        button_count=len(send.buttons),
+        wants_person=send.wants_person,
     )
 
 

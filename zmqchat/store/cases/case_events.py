@@ -30,8 +30,14 @@ class CustomerWrote(Event, frozen=True):
     auto_assign: bool  # automatic assignment is on
 
 
+class PersonRequested(Event, frozen=True):
+    """The customer pressed "Talk to a person". This follows its `CustomerWrote`."""
+
+    is_with_bot: bool  # the assignee is a bot
+
+
 class DeskWrote(Event, frozen=True):
-    """An agent or a bot sent a message."""
+    """An agent or a bot sent a message. An interim message is no event."""
 
     author: str
     assigns_case: bool

@@ -52,6 +52,7 @@ def read_state(database: Database, row: ConversationTable) -> CaseState:
         waiting_since=row.waiting_since,
         assignee=row.assignee,
         last_seq=row.last_seq,
+        person_asked_at=row.person_asked_at,
         version=row.case_version,
         team=row.team,
         is_urgent=bool(row.is_urgent),
@@ -178,11 +179,10 @@ def find_question_time(database: Database, row: ConversationTable, where: Any) -
 
 
 def is_answer(customer: Any) -> Any:
-    """Match messages by an agent or a bot that are not withdrawn."""
+    """Match messages by an agent or a bot that are neither withdrawn nor interim."""
     message = MessageTable
-    return (
-        (message.author != customer) & (message.author != SYSTEM_AUTHOR[0]) & ~message.is_withdrawn
-    )
+    is_by_desk = (message.author != customer) & (message.author != SYSTEM_AUTHOR[0])
+    return is_by_desk & ~message.is_withdrawn & ~message.is_interim
 
 
 def has_failed() -> Any:

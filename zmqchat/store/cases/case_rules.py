@@ -6,9 +6,11 @@ the queue, or the case is snoozed until a set time, or a person has closed it.
     event                        status  the customer waits              assignee
     the customer writes          open    yes                             (1)
       only thanks (2)            -       -                               -
+      asks for a person          open    yes                             none, if a bot
     the customer edits           open    yes, unless it is only thanks   (1)
     an agent writes              -       no                              the agent, if none
     a bot writes                 -       no                              -
+      a person is wanted (6)     -       -                               -
     an answer is withdrawn       (3)     again, if no later one stands   -
     an answer is not delivered   (3)     yes, if no later one stands     -
       is sent after all          -       no, if nothing else happened    -
@@ -37,6 +39,7 @@ the queue, or the case is snoozed until a set time, or a person has closed it.
 3. Open, if the customer waits.
 4. An unanswered question is snoozed for `UNANSWERED_SNOOZE_MS` if the agent sets no time.
 5. A question, or a person's decision to queue the customer.
+6. See `wants_person`. The message is *interim*, and the bot cannot take, snooze or close the case.
 
 An action that conflicts with a colleague's, or with a newer message, raises `Refused`. A timer's
 decision has no effect if the case has changed since, or while an agent is typing in it.
@@ -91,6 +94,23 @@ def needs_answer(case: CaseState) -> bool:
     return waits.open_since(case) is not None and not case.waits_with_thanks
 
 
+def wants_person(asked_at: int, waiting_since: int | None, *, has_snooze: bool) -> bool:
+    """Whether the wait in which the customer asked for a person is running, resumed or snoozed."""
+    return asked_at > 0 and (
+        has_snooze or (waiting_since is not None and waiting_since <= asked_at)
+    )
+
+
+def check_bot_action(case: CaseState, action: events.Action) -> None:
+    """Refuse an action with which a bot would keep a customer from the person they asked for."""
+    has_snooze = waits.settle(case).snooze is not None
+    if not wants_person(case.person_asked_at, case.waiting_since, has_snooze=has_snooze):
+        return
+    is_to_itself = isinstance(action, events.Give) and action.to == action.by[0]
+    if is_to_itself or isinstance(action, (events.Take, events.Snooze, events.Close)):
+        raise Refused(ErrorCode.FORBIDDEN, "the customer is waiting for a person")
+
+
 def is_typing(typed_at: int | None, now_ms: int) -> bool:
     return typed_at is not None and now_ms < typed_at + TYPING_HOLD_MS
 
@@ -104,6 +124,12 @@ def _customer_wrote(case: CaseState, event: events.CustomerWrote, now_ms: int) -
     assignee = None if case.is_done and event.auto_assign else case.assignee
     since = case.waiting_since or now_ms
     return Change(replace(case, is_done=False, waiting_since=since, assignee=assignee))
+
+
+def _person_requested(case: CaseState, event: events.PersonRequested, now_ms: int) -> Change:
+    asked_at = max(now_ms, case.waiting_since or 0)  # the clock may have been set back
+    assignee = None if event.is_with_bot else case.assignee
+    return Change(replace(case, person_asked_at=asked_at, assignee=assignee))
 
 
 def _desk_wrote(case: CaseState, event: events.DeskWrote, now_ms: int) -> Change:
@@ -270,6 +296,8 @@ def _snooze(case: CaseState, event: events.Snooze, now_ms: int) -> Change:
         raise Refused(ErrorCode.BAD_ARGUMENT, "act: cannot snooze a case that is done")
     _check_seen(case, event)
     case = waits.drop_snooze(case)
+    if not wants_person(case.person_asked_at, case.waiting_since, has_snooze=False):
+        case = replace(case, person_asked_at=0)  # the snooze must not renew an earlier request
     if until is None and case.waiting_since is not None:
         until = now_ms + UNANSWERED_SNOOZE_MS
     snooze = SnoozeState(now_ms, until, event.reminder, event.by[0])
@@ -343,6 +371,7 @@ def _assignee_removed(case: CaseState, event: events.AssigneeRemoved, now_ms: in
 
 _RULES: Final[dict[type[events.Event], Callable[[CaseState, Any, int], Change]]] = {
     events.CustomerWrote: _customer_wrote,
+    events.PersonRequested: _person_requested,
     events.DeskWrote: _desk_wrote,
     events.CustomerEdited: _customer_edited,
     events.AnswerWithdrawn: _answer_withdrawn,

@@ -57,13 +57,14 @@ class SnoozeState(msgspec.Struct, frozen=True, gc=False):
 class CaseState(msgspec.Struct, frozen=True, gc=False):
     """Everything that the rules know about a conversation.
 
-    The rules for new messages use only the fields without a default, which the writer has at hand.
+    The rules for new messages use only the first five fields, which the writer has at hand.
     """
 
     is_done: bool
     waiting_since: int | None  # the customer's place in the queue
     assignee: str | None
     last_seq: int
+    person_asked_at: int = 0  # see `case_rules.wants_person`
     version: int = 0
     team: str | None = None
     is_urgent: bool = False

@@ -91,7 +91,7 @@ def apply(
     return case, entry
 
 
-_CASE_COLUMNS = ("is_done", "waiting_since", "assignee", "team", "is_urgent")
+_CASE_COLUMNS = ("is_done", "waiting_since", "assignee", "team", "is_urgent", "person_asked_at")
 _SNOOZE_COLUMNS = {  # column -> field of `SnoozeState`
     "snoozed_at": "at",
     "snoozed_until": "until",
@@ -143,11 +143,18 @@ def act(
     # Blocking takes the exclusive lock, so no message from the customer is stored afterwards.
     with transactions.exclusive() if is_block else transactions.write() as now_ms:
         row = lock(transactions.database, conversation, viewer)
+        if row.person_asked_at and _is_bot(transactions.database, action.by[0]):
+            case_rules.check_bot_action(case_history.read_state(transactions.database, row), action)
         if isinstance(action, Block | Unblock):
             accounts.set_blocked(transactions, now_ms, conversation, action.by[0], blocked=is_block)
         if isinstance(action, Give) and (action.to is not None or action.team is None):
             _check_agent(transactions.database, action.to)
         return _with_entry(apply(transactions, now_ms, row, action))
+
+
+def _is_bot(database: Database, name: str) -> bool:
+    account = accounts.find(database, name)
+    return account is not None and account.role is Role.BOT
 
 
 def _check_agent(database: Database, name: str | None) -> None:
@@ -180,9 +187,8 @@ def add_note(
             is_same_note = (entry.author == agent[0]) & (entry.client_id == client_id)
             if existing := read_entries(database, conversation, is_same_note):
                 return read_case(database, conversation), existing[0]
-        account = accounts.find(database, agent[0])
         askers = bell.list_askers(database, row.id, agent[0])
-        by_bot = account is not None and account.role is Role.BOT
+        by_bot = _is_bot(database, agent[0])
         note = AddNote(agent, msg, client_id, mentioned or {}, askers, by_bot)
         return _with_entry(apply(transactions, now_ms, row, note))
 

@@ -54,7 +54,7 @@ def find_thanks(
         name = draft.conversation
         if name not in thanks_only or draft.by_desk:
             continue
-        if draft.file or not is_thanks(draft.msg, agents[name] or ""):
+        if draft.file or draft.wants_person or not is_thanks(draft.msg, agents[name] or ""):
             thanks_only.remove(name)
     return {name for name in thanks_only if not _may_have_open_question(database, heads[name])}
 

@@ -41,6 +41,8 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
     after_seq: int | None = None  # for a scheduled answer, the last seq when it was written
     formatted: bool = False
     team: str | None = None  # if set, it overrides the routing rules for a new conversation
+    button_count: int = 0  # their labels are the last lines of ``msg``
+    wants_person: bool = False
 
 
 class Stored(msgspec.Struct, frozen=True, gc=False):

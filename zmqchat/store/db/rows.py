@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from zmqchat.protocol import client_events
+from zmqchat.protocol.buttons import read_labels
 from zmqchat.protocol.cases import Case, Status
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.db.ids import format_id
@@ -75,9 +76,14 @@ class MessageRow(NamedTuple):
     edit_time: int | None
     is_withdrawn: int
     is_formatted: int | None
+    button_count: int
+    wants_person: int
+    is_interim: int
 
     def to_message(self) -> client_events.Message:
         """Convert the row to the message that clients receive, without its author."""
+        # Upgrade from 0.3: its nodes edit a text without resetting the count.
+        has_buttons = self.button_count and not self.version
         return client_events.Message(
             id=format_id(self.id),
             seq=self.seq,
@@ -95,6 +101,9 @@ class MessageRow(NamedTuple):
             edit_time=None if self.edit_time is None else client_events.iso_time(self.edit_time),
             withdrawn=bool(self.is_withdrawn),
             formatted=bool(self.is_formatted),
+            buttons=read_labels(self.msg, self.button_count) if has_buttons else (),
+            wants_person=bool(self.wants_person),
+            interim=bool(self.is_interim),
         )
 
 

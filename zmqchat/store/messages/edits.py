@@ -34,7 +34,16 @@ from zmqchat.store.models import (
 
 MAX_EDITS = 20  # per message; withdrawing is still allowed at the limit
 
-_CHANGED_COLUMNS = ("msg", "kind", "file", "version", "edit_time", "is_withdrawn", "is_formatted")
+_CHANGED_COLUMNS = (
+    "msg",
+    "kind",
+    "file",
+    "version",
+    "edit_time",
+    "is_withdrawn",
+    "is_formatted",
+    "button_count",
+)
 
 
 class EditResult(NamedTuple):
@@ -66,7 +75,7 @@ def change(
             return EditResult(old.to_message())
         _check_editable(old, new, now_ms)
         _check_channel(transactions, old)
-        new = new._replace(version=old.version + 1, edit_time=now_ms)
+        new = new._replace(version=old.version + 1, edit_time=now_ms, button_count=0)
         _replace(database, old, new)
         event = _to_event(database, row, new, auto_assign=auto_assign)
         if isinstance(event, CustomerEdited) and not event.is_thanks:

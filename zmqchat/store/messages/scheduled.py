@@ -18,6 +18,7 @@ import msgspec
 from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.buttons import read_labels
 from zmqchat.protocol.card_numbers import is_same_text
 from zmqchat.protocol.client_events import Message, iso_time
 from zmqchat.protocol.server_events import Receipt, ScheduledMessage
@@ -122,12 +123,9 @@ def list_by_author(
 ) -> list[ScheduledMessage]:
     """List an author's scheduled messages in client id order, starting after ``after``."""
     condition = (_author == author) & (_client_id > after)
-    query = (
-        ScheduledMessageTable.select(*_LIST_COLUMNS, ScheduledMessageTable.reply_to, _is_formatted)
-        .where(condition)
-        .order_by(_client_id)
-        .limit(limit)
-    )
+    table = ScheduledMessageTable
+    query = table.select(*_LIST_COLUMNS, table.reply_to, _is_formatted, table.button_count)
+    rows = fetch_rows(database, query.where(condition).order_by(_client_id).limit(limit))
     return [
         ScheduledMessage(
             key,
@@ -136,11 +134,10 @@ def list_by_author(
             file,
             reply_to=quoted,
             formatted=bool(formatted),
+            buttons=read_labels(msg, button_count),
             **_time_field(due_at, is_held),
         )
-        for key, receiver, msg, file, due_at, is_held, quoted, formatted in fetch_rows(
-            database, query
-        )
+        for key, receiver, msg, file, due_at, is_held, quoted, formatted, button_count in rows
     ]
 
 
@@ -327,6 +324,7 @@ def _draft_from_row(
     reply_to: int | None,
     after_seq: int | None,
     is_formatted: int | None,
+    button_count: int,
 ) -> Draft:
     by_desk = agent is not None
     conversation = receiver if by_desk else author
@@ -341,6 +339,7 @@ def _draft_from_row(
         reply_to=reply_to,
         after_seq=after_seq,
         formatted=bool(is_formatted),
+        button_count=button_count,
     )
 
 
@@ -376,6 +375,7 @@ _DRAFT_COLUMNS = (
     ScheduledMessageTable.reply_to,
     ScheduledMessageTable.after_seq,
     _is_formatted,
+    ScheduledMessageTable.button_count,
 )
 _LIST_COLUMNS = (
     _client_id,

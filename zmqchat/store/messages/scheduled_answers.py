@@ -28,7 +28,7 @@ def confirm(transactions: Transactions, due: DueMessage, seq: int) -> cases.Case
     with transactions.write() as now_ms:
         row = cases.lock(database, draft.conversation)
         sent = message.select(message.create_time).where(
-            message.conversation == row.id, message.seq == seq, ~message.is_withdrawn
+            message.conversation == row.id, message.seq == seq, case_history.is_answer(row.customer)
         )
         if (sent_at := sent.scalar(database)) is None:
             return None

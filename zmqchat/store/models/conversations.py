@@ -36,6 +36,7 @@ class ConversationTable(Table):
     reminder = no_names(peewee.TextField(null=True))
     woken_at = peewee.BigIntegerField(null=True, column_name="back_since")  # when the snooze ended
     typed_at = peewee.BigIntegerField(null=True)  # when an agent was last seen typing
+    person_asked_at = peewee.BigIntegerField(default=0)  # see `case_rules.wants_person`
 
     class Meta:
         indexes = ((("assignee", "is_done", "updated_at"), False),)
@@ -63,6 +64,9 @@ class MessageTable(Table):
     is_withdrawn = peewee.BooleanField(default=False)
     after_seq = peewee.BigIntegerField(null=True)  # of a scheduled answer; see `Draft`
     is_formatted = peewee.BooleanField(null=True)
+    button_count = peewee.SmallIntegerField(default=0)  # see `protocol.buttons`
+    wants_person = peewee.BooleanField(default=False)
+    is_interim = peewee.BooleanField(default=False)
 
     class Meta:
         indexes = (
@@ -105,6 +109,7 @@ class ScheduledMessageTable(Table):
     after_seq = peewee.BigIntegerField(null=True)  # the last seq when this was scheduled
     written_at = peewee.BigIntegerField(null=True)  # older nodes don't set it
     is_formatted = peewee.BooleanField(null=True)
+    button_count = peewee.SmallIntegerField(default=0)
 
     class Meta:
         indexes = (

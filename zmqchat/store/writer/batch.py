@@ -297,8 +297,9 @@ class Batch:
         attachments: list[FileAttachment] = []
         for index, job in self._pending:
             draft, file = job.draft, self._files.get(index)
-            head = heads.add_message(draft, is_thanks=draft.conversation in thanks_only)
-            message = build_message(job, head.last_seq, create_time, file)
+            is_thanks, is_interim = draft.conversation in thanks_only, heads.is_interim(draft)
+            head = heads.add_message(draft, is_thanks=is_thanks, is_interim=is_interim)
+            message = build_message(job, head.last_seq, create_time, file, is_interim=is_interim)
             rows.append(build_row(job, message, head.id, now_ms))
             if file is not None:
                 attachments.append(FileAttachment(job.id, file.id))

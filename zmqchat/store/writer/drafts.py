@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from zmqchat.protocol.buttons import read_labels
 from zmqchat.protocol.card_numbers import is_same_text
 from zmqchat.protocol.client_events import Message
 from zmqchat.store.db.dialects.base import HeadRow, NewMessageRow
@@ -14,7 +15,9 @@ from zmqchat.store.db.rows import FileRow, encode_file
 from zmqchat.store.models import KIND_FILE, KIND_TEXT
 
 
-def build_message(job: MessageJob, seq: int, create_time: str, file: FileRow | None) -> Message:
+def build_message(
+    job: MessageJob, seq: int, create_time: str, file: FileRow | None, *, is_interim: bool
+) -> Message:
     """Build the client-facing message from a draft."""
     draft = job.draft
     msg, kind, attachment = draft.msg, KIND_TEXT, None
@@ -38,6 +41,9 @@ def build_message(job: MessageJob, seq: int, create_time: str, file: FileRow | N
         None,
         False,
         draft.formatted,
+        read_labels(msg, draft.button_count) if draft.button_count else (),
+        draft.wants_person,
+        is_interim,
     )
 
 
@@ -59,6 +65,9 @@ def build_row(job: MessageJob, message: Message, conversation: int, now_ms: int)
         draft.reply_to,
         draft.after_seq,
         1 if draft.formatted else 0,  # SQLite's driver binds an int faster than a bool
+        draft.button_count,
+        1 if draft.wants_person else 0,
+        1 if message.interim else 0,
     )
 
 

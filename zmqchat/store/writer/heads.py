@@ -12,8 +12,8 @@ from collections.abc import Collection
 from msgspec.structs import replace
 
 from zmqchat.protocol.names import get_customer_site
-from zmqchat.store.cases.case_events import CustomerWrote, DeskWrote
-from zmqchat.store.cases.case_rules import decide
+from zmqchat.store.cases.case_events import CustomerWrote, DeskWrote, Event, PersonRequested
+from zmqchat.store.cases.case_rules import decide, wants_person
 from zmqchat.store.cases.case_state import CaseState
 from zmqchat.store.db.dialects.base import (
     CASE_COLUMNS,
@@ -60,12 +60,20 @@ class Heads:
         self._statements.create_conversations(self._cursor, sorted(customers))
         self.lock(customers)
 
-    def add_message(self, draft: Draft, *, is_thanks: bool) -> HeadRow:
+    def is_interim(self, draft: Draft) -> bool:
+        """Whether a bot is writing to a customer who waits for a person."""
+        if draft.assigns_case or not (head := self.by_customer[draft.conversation]).person_asked_at:
+            return False
+        has_snooze = head.to_case().reminder is not None
+        is_wanted = wants_person(head.person_asked_at, head.waiting_since, has_snooze=has_snooze)
+        return is_wanted and self._is_bot(draft.author)
+
+    def add_message(self, draft: Draft, *, is_thanks: bool, is_interim: bool) -> HeadRow:
         """Add a message to a conversation. The returned head's ``last_seq`` is the message's seq.
 
         If the author has read all earlier messages, the new one is marked as read too. If
         ``is_thanks`` is set, the message needs no answer, so it neither reopens the case nor starts
-        a wait.
+        a wait. An interim message leaves the case unchanged.
         """
         head = self._changed[draft.conversation] = self.by_customer[draft.conversation]
         last_seq = head.last_seq
@@ -79,7 +87,8 @@ class Heads:
             if head.desk_read_seq == last_seq:
                 head.desk_read_seq = last_seq + 1
             is_scheduled = draft.after_seq is not None
-            self._apply(head, DeskWrote(draft.author, draft.assigns_case, is_scheduled))
+            if not is_interim:
+                self._apply(head, DeskWrote(draft.author, draft.assigns_case, is_scheduled))
         else:
             if head.customer_read_seq == last_seq:
                 head.customer_read_seq = last_seq + 1
@@ -88,6 +97,8 @@ class Heads:
                 # `cases.mark_waiting` from queueing the customer, which 0.3 runs at every start.
                 self._change_case(head)
             self._apply(head, CustomerWrote(is_thanks, self._auto_assign))
+            if draft.wants_person:
+                self._apply(head, PersonRequested(self._is_bot(head.assignee)))
         head.last_seq = last_seq + 1
         head.updated_at = max(head.updated_at, self._now_ms)
         return head
@@ -123,15 +134,25 @@ class Heads:
         self._statements.update_heads(self._cursor, CASE_COLUMNS, with_case)
         self._statements.insert_ended_waits(self._cursor, list(self._ended_waits.values()))
 
-    def _apply(self, head: HeadRow, event: CustomerWrote | DeskWrote) -> None:
+    def _is_bot(self, name: str | None) -> bool:
+        return name is not None and self._statements.is_bot(self._cursor, name)
+
+    def _apply(self, head: HeadRow, event: Event) -> None:
         """Change a head's case as the rules decide."""
-        before = CaseState(bool(head.is_done), head.waiting_since, head.assignee, head.last_seq)
+        before = CaseState(
+            bool(head.is_done),
+            head.waiting_since,
+            head.assignee,
+            head.last_seq,
+            head.person_asked_at,
+        )
         case = decide(before, event, self._now_ms).case
         if case is before:
             return
         self._change_case(head)
         head.is_done = int(case.is_done)
         head.waiting_since, head.assignee = case.waiting_since, case.assignee
+        head.person_asked_at = case.person_asked_at
         for wait in case.waits:
             site = get_customer_site(head.customer)
             row = NewWait(head.id, site, wait.since, wait.ended_at, str(wait.reason), wait.agent)

@@ -42,6 +42,8 @@ class NewMessage(msgspec.Struct, rename="camel"):
     route: Route | None = None  # selects the team if this message creates the conversation
     reply_to: Seq | None = None
     formatted: bool = False  # only for agents and bots
+    buttons: tuple[str, ...] = ()  # only for agents and bots
+    wants_person: bool = False  # only for customers
     deliver_at: Number | None = None  # milliseconds since 1970, by the database's clock
     delay_ms: Number | None = None
     hold_ms: Number | None = None
@@ -114,6 +116,8 @@ class MessagesHandler(SenderHandler):
             body.route,
             body.reply_to,
             body.formatted,
+            body.buttons,
+            body.wants_person,
         )
         return await self.services.chat.scheduled.send(
             validate_send(event, self.services.limiter.limits.message_bytes),
@@ -131,6 +135,8 @@ class MessagesHandler(SenderHandler):
             raise Refused(ErrorCode.BAD_EVENT, "expected one of `deliverAt`, `delayMs`, `holdMs`")
         if body.route is not None:
             raise Refused(ErrorCode.BAD_EVENT, "a scheduled message cannot have a `route`")
+        if body.wants_person:
+            raise Refused(ErrorCode.BAD_EVENT, "a scheduled message cannot have `wantsPerson`")
         now_ms = self.services.clock.now_ms()
         due_at = body.deliver_at or now_ms + (body.delay_ms or body.hold_ms or 0)
         if due_at > now_ms + MAX_DELAY_MS:

@@ -63,10 +63,13 @@ NewMessageRow = tuple[
     int | None,
     int | None,
     int,
+    int,
+    int,
+    int,
 ]
 _NEW_MESSAGE_COLUMNS = (
     "id, conversation_id, seq, author, client_id, sender, receiver, agent, msg, create_time, kind,"
-    " file, reply_to, after_seq, is_formatted"
+    " file, reply_to, after_seq, is_formatted, button_count, wants_person, is_interim"
 )
 
 
@@ -108,7 +111,7 @@ class HeadRow(msgspec.Struct, array_like=True, gc=False):
     customer_read_seq: int
     desk_read_seq: int
     updated_at: int
-    is_done: int  # this and the following fields are the arguments of `make_case`
+    is_done: int  # the fields from here to ``back_since`` are the arguments of `make_case`
     waiting_since: int | None
     assignee: str | None
     case_version: int
@@ -120,15 +123,24 @@ class HeadRow(msgspec.Struct, array_like=True, gc=False):
     snoozed_until: int | None
     reminder: str | None
     back_since: int | None  # when the latest snooze ended
+    person_asked_at: int
 
     def to_case(self) -> Case:
-        return make_case(*msgspec.structs.astuple(self)[len(SEQ_COLUMNS) :])
+        return make_case(*msgspec.structs.astuple(self)[len(SEQ_COLUMNS) : -1])
 
 
 HEAD_COLUMNS = ", ".join(HeadRow.__struct_fields__)
 # A batch writes `SEQ_COLUMNS` if the case is unchanged, and `CASE_COLUMNS` otherwise.
 SEQ_COLUMNS = ("id", "customer", "last_seq", "customer_read_seq", "desk_read_seq", "updated_at")
-CASE_COLUMNS = (*SEQ_COLUMNS, "is_done", "waiting_since", "assignee", "case_version", "team")
+CASE_COLUMNS = (
+    *SEQ_COLUMNS,
+    "is_done",
+    "waiting_since",
+    "assignee",
+    "case_version",
+    "team",
+    "person_asked_at",
+)
 
 
 class NewWait(NamedTuple):
@@ -210,6 +222,9 @@ class Statements(Protocol):
         self, cursor: Cursor, names: Sequence[str], hashes: Sequence[str]
     ) -> set[str]:
         """Return the ``names`` of disabled accounts and the ``hashes`` of erased ones."""
+
+    def is_bot(self, cursor: Cursor, name: str) -> bool:
+        """Whether an account is a bot's. This runs only if a customer has asked for a person."""
 
     def messages_by_id(self, cursor: Cursor, ids: Sequence[int]) -> list[MessageRow]:
         """Return the messages with these ids."""

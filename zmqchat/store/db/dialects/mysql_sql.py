@@ -85,6 +85,10 @@ class MysqlStatements:
         cursor.execute(" UNION ALL ".join(selects), (*names, *hashes))
         return {text for (text,) in cursor.fetchall()}
 
+    def is_bot(self, cursor: Cursor, name: str) -> bool:
+        sql = "SELECT 1 FROM user WHERE name IN ([%s]) AND (is_bot OR role = 'bot')"
+        return bool(_execute(cursor, sql, [(name,)]))
+
     def messages_by_id(self, cursor: Cursor, ids: Sequence[int]) -> list[MessageRow]:
         sql = (
             f"SELECT {MESSAGE_COLUMNS} FROM message m FORCE INDEX (PRIMARY)"  # nosec B608

@@ -41,7 +41,7 @@ from zmqchat.store.db.dialects.base import (
 from zmqchat.store.db.records import Login
 from zmqchat.store.db.rows import FILE_COLUMNS, MESSAGE_COLUMNS, FileRow, MessageRow
 
-_MAX_ROWS = 256  # per statement; uses up to 3,328 of the 32,766 parameters that SQLite allows
+_MAX_ROWS = 256  # per statement; uses up to 4,608 of the 32,766 parameters that SQLite allows
 
 _NULL: Final = math.nan  # SQLite stores NaN as NULL, and Python binds it faster than None
 
@@ -86,6 +86,10 @@ class SqliteStatements:
             (_to_json(names), _to_json(hashes)),
         )
         return {text for (text,) in cursor.fetchall()}
+
+    def is_bot(self, cursor: Cursor, name: str) -> bool:
+        sql = "SELECT 1 FROM user WHERE name IN ([?]) AND (is_bot OR role = 'bot')"
+        return bool(_execute(cursor, sql, [(name,)]))
 
     def messages_by_id(self, cursor: Cursor, ids: Sequence[int]) -> list[MessageRow]:
         sql = (
