@@ -28,6 +28,7 @@
  * @property {boolean} isOwn whether it was sent from the account `View.side`
  * @property {string} text "" for a file without a caption
  * @property {boolean} formatted
+ * @property {string[]} [buttons] the labels to list below the text, for agents
  * @property {import("./attachment.js").Attachment | null} attachment
  * @property {import("./quote.js").Quote | null} quote
  * @property {number} version incremented by each edit
@@ -101,15 +102,18 @@ const ACTION_LABELS = Object.freeze({
  */
 export function storedEntry(message, view) {
   const { side, desk, names, files, otherReadSeq } = view;
-  const { version = 0, withdrawn = false } = message;
+  const { version = 0, withdrawn = false, buttons } = message;
+  const author = message.agent !== null && isAuthor(message, view) ? t("message.you") : authorName(message, view);
+  const text = buttons ? message.msg.slice(0, message.msg.lastIndexOf("\n\n")) : getCaption(message);
   return {
     key: String(message.seq),
-    author: message.agent !== null && isAuthor(message, view) ? t("message.you") : authorName(message, view),
+    author: buttons && side !== desk ? `${author} · ${t("address.automatic")}` : author,
     account: message.sender,
     picture: names.agentPicture(message.agent),
     isFromDesk: message.sender === desk,
     isOwn: message.sender === side,
-    text: withdrawn ? t("message.withdrawn") : getCaption(message),
+    text: withdrawn ? t("message.withdrawn") : text,
+    buttons: side === desk ? buttons : undefined,
     formatted: !withdrawn && Boolean(message.formatted),
     attachment: storedAttachment(message, files),
     quote: withdrawn ? null : getQuote(message.replyTo, view),
@@ -120,7 +124,7 @@ export function storedEntry(message, view) {
     date: new Date(message.createTime),
     state: "stored",
     isRead: message.sender === side && message.seq <= otherReadSeq,
-    status: "",
+    status: message.wantsPerson && side === desk ? t("buttons.wants_person") : "",
     clientId: "",
     afterSeq: null,
   };
@@ -184,7 +188,15 @@ export function makeBubble(entry) {
   const byline = make("p", "by", make("bdi", "author"), make("time"));
   const footer = make("p", "foot", make("span", "note"));
   const attachment = entry.attachment ? [makeAttachment(entry.attachment)] : [];
-  return make("li", "message", makeAvatar(), byline, ...attachment, ...makeText(entry), footer);
+  const labels = entry.buttons ? [makeButtonLabels(entry.buttons)] : [];
+  return make("li", "message", makeAvatar(), byline, ...attachment, ...makeText(entry), ...labels, footer);
+}
+
+/** @param {string[]} labels */
+function makeButtonLabels(labels) {
+  const list = make("ul", "button-labels", ...labels.map((label) => make("li", "", make("bdi", "", label))));
+  list.setAttribute("aria-label", t("buttons.label"));
+  return list;
 }
 
 // Longer texts start collapsed: a message can have thousands of lines.
@@ -287,7 +299,7 @@ function showEdit(bubble, entry) {
   const footer = findChild(bubble, ".foot");
   if (bubble.dataset.version !== String(version)) {
     bubble.dataset.version = String(version);
-    for (const old of bubble.querySelectorAll(".text, [data-action=more], .edited")) old.remove();
+    for (const old of bubble.querySelectorAll(".text, [data-action=more], .edited, .button-labels")) old.remove();
     footer.before(...makeText(entry));
     footer.prepend(make("span", "edited"));
   }

@@ -294,11 +294,11 @@ export class Chat {
   onAck({ clientId, id, seq, createTime, msg }) {
     const unsent = this.#markStored(clientId, seq, msg);
     if (unsent === undefined) return;
-    const { conversation, sender, receiver, file, replyTo, formatted } = unsent;
+    const { conversation, sender, receiver, file, replyTo, formatted, wantsPerson } = unsent;
     const body = file ? { kind: "file", msg: unsent.msg || file.name, file } : textBody(unsent);
     if (msg) body.msg = msg;
     const envelope = { conversation, sender, receiver, replyTo, agent: this.view.agent };
-    this.#current?.merge({ id, seq, createTime, clientId, formatted, ...envelope, ...body });
+    this.#current?.merge({ id, seq, createTime, clientId, formatted, wantsPerson, ...envelope, ...body });
   }
 
   /** @param {ErrorData} error */
@@ -353,6 +353,20 @@ export class Chat {
     this.#renderNow();
     this.#attachments.clear();
     return true;
+  }
+
+  /**
+   * Send a button's label as the customer's message. The draft, its quote and its files stay.
+   * @param {string} label
+   * @param {boolean} [wantsPerson] whether only a person's answer ends the wait
+   */
+  sendChoice(label, wantsPerson) {
+    const { side, desk } = this.view;
+    this.#hasReplied = true;
+    this.#cancelPendingScroll();
+    this.#thread.scrollToEnd();
+    this.#outgoing.sendChoice({ conversation: side, sender: side, receiver: desk, wantsPerson }, label);
+    this.#renderNow();
   }
 
   /** @param {string} conversation */

@@ -10,6 +10,7 @@
  * @property {string} receiver
  * @property {number} [replyTo] seq of the quoted message
  * @property {boolean} [formatted]
+ * @property {boolean} [wantsPerson]
  */
 
 import { Drafts } from "./drafts.js";
@@ -73,6 +74,15 @@ export class Outgoing {
       if (index === 0) this.#drafts.markSent(conversation, text, clientId);
       if (file) this.#upload(clientId, conversation, file);
     }
+  }
+
+  /**
+   * Send a text that is not the draft.
+   * @param {Envelope} envelope
+   * @param {string} msg
+   */
+  sendChoice(envelope, msg) {
+    this.#unsent.add({ ...envelope, msg, file: null });
   }
 
   /**

@@ -8,6 +8,7 @@
 import { applySiteSettings } from "./appearance.js";
 import { Availability } from "./availability.js";
 import { addReceipts } from "../chat/bubble.js";
+import { BotButtons } from "../chat/buttons/bot-buttons.js";
 import { byId, metaContent, setText } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
 import { clearLocalData } from "../compose/clear-local-data.js";
@@ -239,6 +240,7 @@ function startChat({ user, displayName }, chosenName = "") {
       },
     },
     extraRows: () => {
+      botButtons.update();
       followUp.update();
       return [greeting(), ...erasedNotices, ...availability.extraRows];
     },
@@ -260,6 +262,8 @@ function startChat({ user, displayName }, chosenName = "") {
   });
   activateMessageActions(chat);
   new Intro(sendQuestion);
+  /** @type {BotButtons} */
+  const botButtons = new BotButtons(chat);
   /** @type {FollowUp} */
   const followUp = new FollowUp({ user, api, chat, availability, contactForm });
   const rating = new RatingForm((event) => connection.send(event));

@@ -99,7 +99,7 @@ export class FollowUp {
   /** Call this before each render of the conversation. */
   update() {
     const { chat, user, availability } = this.#options;
-    const messages = chat.messages.filter(({ withdrawn }) => !withdrawn);
+    const messages = chat.messages.filter(({ withdrawn, interim }) => !withdrawn && !interim);
     const newest = messages.at(-1);
     const isNew = (newest?.seq ?? 0) !== this.#newestSeq;
     const answerIndex = messages.map(({ sender }) => sender === user).lastIndexOf(false);

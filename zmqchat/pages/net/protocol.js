@@ -19,6 +19,9 @@
  * @property {FileMetadata} [file] the attachment; without a caption, `msg` is the file name
  * @property {number} [replyTo] seq of the quoted message
  * @property {boolean} [formatted] whether `msg` is formatted text
+ * @property {string[]} [buttons] their labels; `msg` ends with an empty line and one line for each
+ * @property {boolean} [wantsPerson] whether the customer pressed "Talk to a person"
+ * @property {boolean} [interim] whether a bot wrote it while the customer waited for a person
  * @property {number} [version] incremented by each edit; the highest one wins
  * @property {string} [editTime] ISO 8601
  * @property {boolean} [withdrawn]
