@@ -15,7 +15,7 @@ from typing import Literal, NamedTuple
 from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.text_direction import directed_html
 
-_FENCE = re.compile(r"```[A-Za-z0-9+#-]* *")
+FENCE = re.compile(r"```[A-Za-z0-9+#-]* *")
 _ITEM = re.compile(r"(?:[-*]|([0-9]{1,3})\.) +(?=\S)")
 _TOKEN = re.compile(
     r"`(?P<code>[^`]+)`(?![A-Za-z0-9])"
@@ -61,7 +61,7 @@ def parse(text: str) -> list[Line]:
     last_fence = max((index for index, row in enumerate(rows) if row == "```"), default=0)
     index = 0
     while index < len(rows):
-        if index < last_fence and _FENCE.fullmatch(rows[index]):
+        if index < last_fence and FENCE.fullmatch(rows[index]):
             end = rows.index("```", index + 1)
             lines += (Line("code", [Span(row)]) for row in rows[index + 1 : end])
             index = end + 1
@@ -186,18 +186,18 @@ def _blocks_to_html(lines: list[Line]) -> Iterator[str]:
             code = html.escape("\n".join(line.spans[0].text for line in group))
             yield f'<pre dir="ltr" style="margin:4px 0;white-space:pre-wrap">{code}</pre>'
         elif kind == "text":
-            for markup in map(_line_to_html, group):
+            for markup in map(line_to_html, group):
                 yield PARAGRAPH_GAP if markup == "<br>" else f'<div dir="auto">{markup}</div>'
         else:
             tag = "ul" if kind == "bullet" else "ol"
             yield f'<{tag} dir="auto" style="margin:4px 0;padding:0 28px">'
             for line in group:
                 value = f' value="{line.number}"' if line.number else ""
-                yield f"<li{value}>{_line_to_html(line)}</li>"
+                yield f"<li{value}>{line_to_html(line)}</li>"
             yield f"</{tag}>"
 
 
-def _line_to_html(line: Line) -> str:
+def line_to_html(line: Line) -> str:
     return "".join(map(_span_to_html, line.spans)) or "<br>"
 
 
