@@ -113,6 +113,7 @@ async def test_old_nodes_and_programs_keep_other_languages(cluster: ClusterProce
     assert await save(new, "b", insteadOf="b", texts=german) == {"b": german}
     for body in ({"name": "b", "en": "taken"}, {"name": "d", "texts": {"no tag!": "x"}}):
         assert error_of(await ask(new, admin, body)) == (400, "bad_argument")
+    assert error_of(await ask(new, admin, {"name": "b", "public": True})) == (409, "old_nodes")
     assert await save(new, "b", en="", zh="") == {}
 
 

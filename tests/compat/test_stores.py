@@ -181,7 +181,7 @@ async def test_records_introduced_by_0_2_are_readable(old: Old) -> None:
             assert await store.read(customer_profile.is_unsubscribed, key) is is_stopped
         saved = await store.read(replies.read)
         en, zh = "Hello, how can I help?", "您好！"
-        assert saved == [replies.Reply("Hello", en, zh, {"en": en, "zh": zh})]
+        assert saved == [replies.Reply.from_texts("Hello", {"en": en, "zh": zh})]
         ((said, to),) = await store.read(announcements.list_unseen, [])
         assert (said.msg, to) == ("We close at five.", Recipients.CUSTOMERS)
         assert await store.read(absence.list_absent) == {"ben": False, "helper": True}

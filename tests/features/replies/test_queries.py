@@ -4,9 +4,14 @@ from __future__ import annotations
 
 import pytest
 
+from tests.compat import releases
+from tests.features.privacy.copies import TEXT, erase, places
 from tests.store.stores import TempDatabase, opened
 from zmqchat.errors import Refused
+from zmqchat.features.replies import library
 from zmqchat.features.replies import queries as replies
+from zmqchat.protocol.client_events import Role
+from zmqchat.store.accounts import accounts, pictures
 
 
 async def test_a_full_list_can_be_edited_but_not_extended(
@@ -20,3 +25,74 @@ async def test_a_full_list_can_be_edited_but_not_extended(
             await store.write(replies.save, "third", {"en": "Hello"})
         second = await store.write(replies.save, "salut", {"fr": "Bonjour"}, replaces="Hi")
         assert await store.read(replies.read) == [first, second]
+
+
+async def test_the_library_follows_changes_but_not_uses(db, monkeypatch):
+    async with opened(db) as store:
+        cache = library.Library(store)
+        assert await cache.articles("shop") == []
+        private = await store.write(replies.save, "a", {"de": "x", "pt-br": "y"}, questions=[TEXT])
+        common = await store.write(replies.save, "b", {"en": "x"}, public=True)
+        own = await store.write(replies.save, "b!", {"en": "x"}, public=True, sites=["shop"])
+        assert (common.slug, own.slug) == ("b", "b-2")
+        assert await cache.articles("shop") == [common, own]
+        assert await cache.articles("blog") == await cache.articles(None) == [common]
+        assert library.pick_language(private, None, "fr", "pt") == "pt-br"
+        assert library.pick_language(private, "fr") == "de"
+
+        monkeypatch.setattr(library, "MAX_AGE_S", 0)
+        await store.write(replies.save, "b", None, public=False)
+        assert await cache.articles("shop") == [own]
+        before = await cache.read()
+        await store.write(replies.count_use, private.key)
+        assert await cache.read() is before
+        assert (await store.write(replies.save, "c", None, replaces="a")).uses == 1
+        await store.write(replies.save, "c", {})
+    assert not places(db, TEXT)
+
+
+async def test_a_picture_is_retained_while_a_reply_uses_it(db, monkeypatch):
+    monkeypatch.setattr(pictures, "GRACE_MS", -60_000)
+    monkeypatch.setattr(pictures, "MAX_PER_UPLOADER", 1)
+    picture = pictures.Picture("image/png", b"x")
+    async with opened(db) as store:
+        await store.write(accounts.add_user, "annika", role=Role.AGENT, password=None)
+        url = await store.write(pictures.add, picture, "annika")
+        await store.write(replies.save, "map", {"de": f"![]({url})"})
+        await store.write(pictures.add, picture, "annika")
+        assert await store.write(pictures.delete_unused) == 1
+        erase(db, "annika")
+        assert await store.read(pictures.find, pictures.key_from_url(url)) == picture
+        await store.write(replies.save, "map", {})
+        assert await store.write(pictures.delete_unused) == 1
+
+
+@pytest.mark.long
+async def test_release_0_3_loses_no_details_and_publishes_nothing(db, tmp_path):
+    releases.unpack(releases.V0_3, tmp_path / "old")
+    script = """
+import sys
+from zmqchat.store.replies import save
+from zmqchat.store.transactions import open_database
+with open_database(sys.argv[1]) as old:
+    save(old, "edited", {"en": "internal"}, replaces="edited")
+    save(old, "moved", {"en": "renamed"}, replaces="renamed")
+    save(old, "deleted", {})
+    save(old, "new", {"en": "new"})
+"""
+    async with opened(db) as store:
+        before = [
+            await store.write(replies.save, name, {"en": name}, public=True, questions=[name])
+            for name in ("edited", "renamed", "untouched", "deleted")
+        ]
+        releases.run(tmp_path / "old", "-c", script, db.url)
+        edited, moved, new, untouched = await store.read(replies.read)
+        assert untouched == before[2]
+        for old, now in zip(before, (edited, moved), strict=False):
+            assert (now.key, now.slug, now.questions) == (old.key, old.slug, old.questions)
+            assert not now.public
+        await store.write(replies.count_use, new.key)
+        newer = await store.write(replies.save, "newer", None, replaces="new")
+        assert (newer.key, newer.uses) == (new.key, 1)
+        assert await store.read(replies.read) == [edited, moved, newer, untouched]
+    assert "reply_details.details" not in places(db, "deleted")

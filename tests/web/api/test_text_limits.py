@@ -6,7 +6,7 @@ from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES
 from zmqchat.web.api.desk import MAX_TEXT_CHARS
 
 
-async def test_edits_notes_reminders_and_replies_at_their_limits(tmp_path):
+async def test_edits_notes_and_reminders_at_their_limits(tmp_path):
     async with two_teams(tmp_path) as here:
         await start_conversation(here, "ben", "support")
         path, longest = f"/api/conversations/{here['ben'].user}", "é" * (MAX_MESSAGE_BYTES // 2)
@@ -16,7 +16,6 @@ async def test_edits_notes_reminders_and_replies_at_their_limits(tmp_path):
         for url, fields, key in (
             (f"{path}/entries", {}, "msg"),
             (f"{path}/case", {"act": "snooze"}, "msg"),
-            ("/api/replies", {"name": "long"}, "zh"),
         ):
             await call(here, "sam", url, fields | {key: "退" * MAX_TEXT_CHARS})
             refused = await request(here, "sam", url, fields | {key: "x" * (MAX_TEXT_CHARS + 1)})

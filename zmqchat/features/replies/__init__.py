@@ -1,1 +1,1 @@
-"""Saved replies."""
+"""Saved replies, and help articles: the replies that customers can read."""

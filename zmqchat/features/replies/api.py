@@ -1,4 +1,4 @@
-"""REST API for saved replies."""
+"""REST API for saved replies and articles."""
 
 from __future__ import annotations
 
@@ -6,47 +6,59 @@ from typing import Annotated
 
 import msgspec
 
-from zmqchat.config.formats import LANGUAGE
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.features.replies import queries
+from zmqchat.features.replies import queries, rules, sections
+from zmqchat.features.replies.records import (
+    DETAILS,
+    Reply,
+    ReplyAuthor,
+    ReplyFields,
+    Section,
+    SectionChange,
+    Texts,
+)
+from zmqchat.features.replies.rules import MAX_LANGUAGES
+from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import parse_name
-from zmqchat.web.api.desk import check_length
+from zmqchat.web.api.pictures import UploadedPicture, store_upload
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
 
-MAX_LANGUAGES = 30  # maximum translations per saved reply
 
-
-class ReplyChange(msgspec.Struct, rename="camel"):
+class ReplyChange(ReplyFields, kw_only=True):
     """A new or changed saved reply."""
 
-    name: str
     en: str | msgspec.UnsetType | None = msgspec.UNSET
     zh: str | msgspec.UnsetType = msgspec.UNSET
     previous_name: str | None = msgspec.field(default=None, name="insteadOf")
-    texts: Annotated[queries.Texts, msgspec.Meta(max_length=MAX_LANGUAGES)] | None = None
+    texts: Annotated[Texts, msgspec.Meta(max_length=MAX_LANGUAGES)] | None = None
+    version: int | None = None
 
 
-def _reply_texts(body: ReplyChange) -> queries.Texts:
-    texts = {"en": "", "zh": ""}
-    for tag, text in (body.texts or {}).items():
-        if not LANGUAGE.is_valid(language := LANGUAGE.normalize(tag)):
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"texts: expected {LANGUAGE.expected}")
-        texts[language] = text.strip()
+def _reply_texts(body: ReplyChange) -> Texts | None:
+    """Return the new texts, or None if the request changes only other fields."""
     # `en` and `zh` take precedence, because older clients send `texts` back unchanged.
-    for language, value in (("en", body.en), ("zh", body.zh)):
-        if isinstance(value, str):
-            texts[language] = value.strip()
-    for text in texts.values():
-        check_length(text)
-    return texts
+    columns = {
+        tag: text for tag, text in (("en", body.en), ("zh", body.zh)) if isinstance(text, str)
+    }
+    if body.texts is not None:
+        return rules.parse_languages("texts", body.texts) | columns
+    if not columns and any(getattr(body, name) is not None for name in DETAILS):
+        return None
+    return {"en": "", "zh": ""} | columns
+
+
+def get_author(handler: ApiHandler) -> ReplyAuthor:
+    caller = handler.caller
+    address = handler.services.access.proxies.client_address(handler.request)
+    return ReplyAuthor(caller.user, address, caller.role is Role.ADMIN or caller.is_team_lead)
 
 
 class RepliesHandler(ApiHandler):
     """Saved replies."""
 
-    @operation("/api/replies", Right.AGENT, "List the saved replies", response=list[queries.Reply])
+    @operation("/api/replies", Right.AGENT, "List the saved replies", response=list[Reply])
     async def get(self) -> None:
         await self.respond_large(await self.services.store.read(queries.read))
 
@@ -55,7 +67,7 @@ class RepliesHandler(ApiHandler):
         Right.AGENT,
         "Save, rename or delete a reply",
         request=ReplyChange,
-        response=queries.Reply,
+        response=Reply,
     )
     async def post(self) -> None:
         """To rename a reply, send its old name as `insteadOf`. To delete it, send no text.
@@ -63,16 +75,77 @@ class RepliesHandler(ApiHandler):
         `texts` maps language tags to texts, and replaces all languages. A request with `en` or `zh`
         sets these two and keeps the others.
 
+        `titles`, `public`, `slug`, `section`, `sites` and `questions` are unchanged if omitted. A
+        request with one of them and without `texts`, `en` and `zh` leaves the texts unchanged.
+        If `version` is not the stored one, the request fails with `setting_conflict`.
+
+        A `public` reply is an article. Only team leads and admins can publish, change or delete
+        one, and it cannot contain placeholders or blanks. A `slug` that is in use gets a number.
+
         During an upgrade, send `en: null` along with `texts`. Current nodes ignore the null. Nodes
         too old to support `texts` reject the request with `bad_json` instead of losing the texts.
         """
         body = self.parse_body(ReplyChange)
-        store = self.services.store
-        reply = await store.write(
+        if body.sites:
+            await self._check_sites(body.sites)
+        reply = await self.services.store.write(
             queries.save,
             parse_name(body.name),
-            {language: store.mask(text) for language, text in _reply_texts(body).items()},
+            _reply_texts(body),
             replaces=body.previous_name,
             keep_other_languages=body.texts is None,
+            version=body.version,
+            author=get_author(self),
+            **{name: getattr(body, name) for name in DETAILS},
         )
         self.respond(reply)
+
+    async def _check_sites(self, sites: list[str]) -> None:
+        """Reject unknown sites, except for deleted ones that replies still list."""
+        if unknown := {site for site in sites if not self.services.config.find_site(site)}:
+            replies = await self.services.store.read(queries.read)
+            if unknown := unknown.difference(*(reply.sites for reply in replies)):
+                raise Refused(ErrorCode.BAD_ARGUMENT, f"there is no site {min(unknown)[:64]!r}")
+
+
+class ReplySectionsHandler(ApiHandler):
+    """The sections of the help centre."""
+
+    @operation("/api/replies/sections", Right.AGENT, "List the sections", response=list[Section])
+    async def get(self) -> None:
+        self.respond(await self.services.store.read(queries.read_sections))
+
+    @operation(
+        "/api/replies/sections",
+        Right.LEAD,
+        "Add, change, move or delete a section",
+        request=SectionChange,
+        response=list[Section],
+    )
+    async def post(self) -> None:
+        """Without `key`, a section is added. `position` counts from 0.
+
+        The articles of a deleted section stay public. The response lists all sections in order.
+        """
+        change = self.parse_body(SectionChange)
+        self.respond(await self.services.store.write(sections.save, change, get_author(self)))
+
+
+class ReplyPictureHandler(ApiHandler):
+    """Stores a picture for a reply."""
+
+    @operation(
+        "/api/replies/pictures",
+        Right.AGENT,
+        "Upload a picture for a reply or an article",
+        request=bytes,
+        response=UploadedPicture,
+        accounts_only=True,
+    )
+    async def post(self) -> None:
+        """The body is a PNG, JPEG, WebP or GIF of at most 200 KiB.
+
+        Use the `url` in a reply within an hour; unused pictures are deleted. Anyone who knows it
+        can see the picture.
+        """
+        self.respond(await store_upload(self, rules.MAX_PICTURE_BYTES))

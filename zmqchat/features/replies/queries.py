@@ -1,101 +1,192 @@
-"""The agents' saved replies and their translations.
-
-The ``saved_reply`` table holds the English and Chinese texts. Upgrade from 0.2: its nodes replace
-that row when they save. The other languages are therefore in ``reply_translation``, along with a
-copy of the English and Chinese texts. If an older node renames a reply, that copy is used to match
-the reply to its translations.
-"""
+"""Reads and changes replies."""
 
 from __future__ import annotations
+
+import contextlib
+import functools
+import secrets
+from collections.abc import Iterator
+from typing import Any
 
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.replies import rows, rules
+from zmqchat.features.replies.article_text import picture_keys
+from zmqchat.features.replies.records import COMMAND_LINE, ReplyAuthor, ReplyFields, Section, Texts
+from zmqchat.features.replies.records import Reply as Reply  # noqa: PLC0414 - a re-export
+from zmqchat.features.replies.rules import InvalidReply
+from zmqchat.protocol.client_events import iso_time
+from zmqchat.store.accounts import pictures
+from zmqchat.store.db import audit_log, key_values, nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.models import ReplyTranslationTable, SavedReplyTable, fetch_rows
+from zmqchat.store.models import fetch_rows
+from zmqchat.store.models.replies import ReplySectionTable
 
-MAX_REPLIES = 200  # kept small, because the browser loads all replies
-
-Texts = dict[str, str]  # language tag -> text
-
-
-class Reply(msgspec.Struct, frozen=True):
-    """A saved reply. ``en`` and ``zh`` mirror those entries in ``texts``, or are empty."""
-
-    name: str
-    en: str
-    zh: str
-    texts: Texts
-
-    @classmethod
-    def from_texts(cls, name: str, texts: Texts) -> Reply:
-        texts = {language: text for language, text in texts.items() if text}
-        return cls(name, texts.get("en", ""), texts.get("zh", ""), texts)
+MAX_REPLIES = 1000
+MAX_TOTAL_BYTES = 5_000_000  # the browser loads all replies
+MAX_PICTURES = 400  # a settings file contains them all
 
 
 def read(database: Database) -> list[Reply]:
-    return sorted(
-        _read_by_translation_name(database).values(), key=lambda reply: reply.name.casefold()
-    )
+    while True:  # the tables are read one after another, and a reply may be saved in between
+        revision = key_values.get(database, rows.REVISION)
+        replies = rows.read(database)
+        if key_values.get(database, rows.REVISION) == revision:
+            return replies
 
 
-def _read_by_translation_name(database: Database) -> dict[str, Reply]:
-    """Read all replies, keyed by the name under which their translations are stored."""
-    query = SavedReplyTable.select(SavedReplyTable.name, SavedReplyTable.en, SavedReplyTable.zh)
-    rows = fetch_rows(database, query.order_by(SavedReplyTable.id))
-    stored = ReplyTranslationTable.select(ReplyTranslationTable.name, ReplyTranslationTable.texts)
-    translations = {
-        name: msgspec.json.decode(texts, type=Texts) for name, texts in fetch_rows(database, stored)
-    }
-    orphans = sorted(translations.keys() - {name for name, _, _ in rows})
-    replies: dict[str, Reply] = {}
-    for name, en, zh in rows:
-        columns, translation_name = {"en": en, "zh": zh}, name
-        if name not in translations:
-            matching = (old for old in orphans if translations[old].items() & columns.items())
-            translation_name = next((old for old in matching if old not in replies), name)
-        replies[translation_name] = Reply.from_texts(
-            name, translations.get(translation_name, {}) | columns
-        )
-    return replies
+def read_sections(database: Database) -> list[Section]:
+    table = ReplySectionTable
+    query = table.select(table.key, table.titles).order_by(table.position)
+    return [
+        Section(key, msgspec.json.decode(titles, type=Texts))
+        for key, titles in fetch_rows(database, query)
+    ]
 
 
 def save(
     transactions: Transactions,
     name: str,
-    texts: Texts,
+    texts: Texts | None,
     *,
     replaces: str | None = None,
     keep_other_languages: bool = False,
+    version: int | None = None,
+    author: ReplyAuthor = COMMAND_LINE,
+    **details: Any,
 ) -> Reply:
-    """Save a reply, or delete it if it has no text. Set ``replaces`` to overwrite a reply."""
+    """Save a reply, or delete it if ``texts`` is empty. Set ``replaces`` to overwrite a reply.
+
+    ``details`` are further `ReplyFields`.
+    """
+    with editing(transactions, author) as edit:
+        if texts is not None and keep_other_languages and replaces in edit.replies:
+            texts = edit.replies[replaces].texts | texts
+        is_deletion = texts is not None and not any(text.strip() for text in texts.values())
+        if is_deletion or (texts is None and replaces is None):
+            replaces = name
+        old = edit.replies.get(replaces or "")
+        if replaces and version is not None and (old is None or old.version != version):
+            raise Refused(ErrorCode.SETTING_CONFLICT, "the reply has changed since it was loaded")
+        if not is_deletion:
+            return edit.save(old, ReplyFields(name=name, texts=texts, **details))
+        if old:
+            edit.delete(old)
+        return Reply.from_texts(name, {}, key=old.key if old else "")
+
+
+def count_use(transactions: Transactions, key: str, count: int = 1) -> None:
     database = transactions.database
-    with transactions.write():
-        stored = _read_by_translation_name(database)
-        current = {reply.name: reply for reply in stored.values()}
-        if keep_other_languages and replaces in current:
-            texts = current[replaces].texts | texts
-        reply = Reply.from_texts(name, texts)
-        replaced = replaces if reply.texts else name
-        others = current.keys() - {replaced}
-        if name in others:
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"saved reply {name!r} already exists")
-        if reply.texts and len(others) >= MAX_REPLIES:
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"too many saved replies; at most {MAX_REPLIES}")
-        _rename_translations(database, stored)
-        SavedReplyTable.delete().where(SavedReplyTable.name == replaced).execute(database)
-        obsolete = ReplyTranslationTable.name.in_([name, replaced])
-        ReplyTranslationTable.delete().where(obsolete).execute(database)
-        if reply.texts:
-            SavedReplyTable.insert(name=name, en=reply.en, zh=reply.zh).execute(database)
-            encoded = msgspec.json.encode(reply.texts).decode()
-            ReplyTranslationTable.insert(name=name, texts=encoded).execute(database)
-    return reply
+    with transactions.serialized():
+        if not rows.add_uses(database, key, count):
+            rows.reconcile(database)
+            rows.add_uses(database, key, count)
 
 
-def _rename_translations(database: Database, stored: dict[str, Reply]) -> None:
-    for translation_name, reply in stored.items():
-        if translation_name != reply.name:
-            rename = ReplyTranslationTable.update(name=reply.name)
-            rename.where(ReplyTranslationTable.name == translation_name).execute(database)
+@contextlib.contextmanager
+def editing(transactions: Transactions, author: ReplyAuthor) -> Iterator[LibraryEdit]:
+    with transactions.serialized() as now_ms:
+        yield LibraryEdit(transactions, author, now_ms)
+        rows.mark_changed(transactions.database)
+
+
+class LibraryEdit:
+    """Changes replies within one transaction. A refused change writes nothing."""
+
+    def __init__(self, transactions: Transactions, author: ReplyAuthor, now_ms: int) -> None:
+        self.transactions = transactions
+        self.database = transactions.database
+        self.author = author
+        self.now_ms = now_ms
+        self.replies = {reply.name: reply for reply in rows.reconcile(self.database)}
+        self.sections = {section.key: section for section in read_sections(self.database)}
+        self._bytes = sum(map(rules.size, self.replies.values()))
+
+    def save(self, old: Reply | None, fields: ReplyFields) -> Reply:
+        """Change ``old``, or add a reply if it is None."""
+        old = old or Reply.from_texts("", {}, key=secrets.token_hex(16))
+        reply = self._with_slug(old, rules.apply(old, fields, self.transactions.mask))
+        if reply == old:
+            return old
+        self._check(old, reply)
+        self._check_room(old, reply)
+        self._check_pictures(old, reply)
+        reply = rules.as_next_version(old, reply, iso_time(self.now_ms))
+        if old.texts:
+            self._remove(old)
+        rows.insert(self.database, reply)
+        self.replies[reply.name] = reply
+        self._bytes += rules.size(reply)
+        if reply.public:
+            self.audit("article_changed" if old.public else "article_published", reply.slug)
+        elif old.public:
+            self.audit("article_unpublished", old.slug)
+        return reply
+
+    def delete(self, reply: Reply) -> None:
+        if reply.public:
+            self._check_may_publish()
+            self.audit("article_deleted", reply.slug)
+        self._remove(reply)
+
+    def audit(self, action: str, detail: str) -> None:
+        audit_log.add(self.transactions, self.now_ms, self.author.audit_entry(action, detail))
+
+    def _remove(self, reply: Reply) -> None:
+        rows.delete(self.database, reply)
+        del self.replies[reply.name]
+        self._bytes -= rules.size(reply)
+
+    def _with_slug(self, old: Reply, reply: Reply) -> Reply:
+        slug = reply.slug
+        if reply.public and not slug:
+            slug = rules.to_slug(reply.title(next(iter(reply.texts), ""))) or "article"
+        if slug != old.slug:
+            taken = {other.slug for other in self.replies.values() if other is not old}
+            slug = rules.unused_slug(slug, taken)
+        return msgspec.structs.replace(reply, slug=slug)
+
+    def _check(self, old: Reply, reply: Reply) -> None:
+        if old.public or reply.public:
+            self._check_may_publish()
+        if not reply.texts:
+            raise Refused(ErrorCode.BAD_ARGUMENT, f"saved reply {reply.name!r} needs a text")
+        if reply.name != old.name and reply.name in self.replies:
+            raise InvalidReply("exists", f"saved reply {reply.name!r} already exists")
+        if reply.section and reply.section not in self.sections:
+            raise InvalidReply("section", f"there is no section {reply.section[:80]!r}")
+        if reply.public and not old.public:
+            self._check_upgraded()
+
+    def _check_may_publish(self) -> None:
+        if not self.author.may_publish:
+            raise Refused(ErrorCode.FORBIDDEN, "only team leads and admins can change articles")
+
+    def _check_room(self, old: Reply, reply: Reply) -> None:
+        if not old.texts and len(self.replies) >= MAX_REPLIES:
+            raise InvalidReply("too_many", f"too many saved replies; at most {MAX_REPLIES}")
+        growth = rules.size(reply) - rules.size(old)
+        if growth > 0 and self._bytes + growth > MAX_TOTAL_BYTES:
+            raise InvalidReply("too_many", f"all replies can have {MAX_TOTAL_BYTES} bytes in total")
+
+    def _check_pictures(self, old: Reply, reply: Reply) -> None:
+        keys, old_keys = picture_keys(reply.texts.values()), picture_keys(old.texts.values())
+        if keys <= old_keys:
+            return
+        self._check_upgraded()
+        if missing := pictures.find_missing(self.database, keys - old_keys):
+            raise InvalidReply("picture", f"there is no picture {min(missing)}; upload it again")
+        others = (one for one in self.replies.values() if one is not old)
+        in_use = pictures.keys_in(text for one in others for text in one.texts.values())
+        rules.check_count("pictures in replies", in_use | keys, MAX_PICTURES)
+
+    def _check_upgraded(self) -> None:
+        # Upgrade from 0.3: its nodes have no help centre, and delete these pictures as unused.
+        if names := ", ".join(self._old_nodes):
+            raise Refused(ErrorCode.OLD_NODES, f"for articles and pictures, upgrade {names}")
+
+    @functools.cached_property
+    def _old_nodes(self) -> list[str]:
+        return nodes.list_outdated(self.database, nodes.CHANNELS_LEVEL)

@@ -1,7 +1,8 @@
-"""Logos and profile pictures, which are public, immutable and identified by a random key."""
+"""Logos, profile pictures and pictures in replies: public, immutable, with a random key."""
 
 from __future__ import annotations
 
+import re
 import secrets
 from collections.abc import Iterable
 from typing import NamedTuple
@@ -12,11 +13,18 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.records import PICTURE_PATH
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.models import PictureTable, ShopSettingTable, UserTable, fetch_rows
+from zmqchat.store.models import (
+    PictureTable,
+    ReplyTranslationTable,
+    ShopSettingTable,
+    UserTable,
+    fetch_rows,
+)
 
 KEY_BYTES = 16
 MAX_PER_UPLOADER = 200
 GRACE_MS = 3600 * 1000  # a new upload is retained this long, even if nothing uses it yet
+_URL = re.compile(f"{PICTURE_PATH}([0-9a-f]{{32}})")
 
 
 class Picture(NamedTuple):
@@ -31,6 +39,10 @@ def key_from_url(url: str | None) -> str | None:
     return url.removeprefix(PICTURE_PATH) if url and url.startswith(PICTURE_PATH) else None
 
 
+def keys_in(texts: Iterable[str]) -> set[str]:
+    return {key for text in texts for key in _URL.findall(text)}
+
+
 def add(transactions: Transactions, picture: Picture, uploader: str) -> str:
     """Store a picture and return its URL.
 
@@ -40,11 +52,21 @@ def add(transactions: Transactions, picture: Picture, uploader: str) -> str:
     with transactions.serialized() as now_ms:
         if transactions.erased_names.is_erased(database, uploader):
             raise Refused(ErrorCode.ERASED, repr(uploader))
-        if len(uploaded_by(database, uploader)) >= MAX_PER_UPLOADER:
+        if len(set(uploaded_by(database, uploader)) - _in_replies(database)) >= MAX_PER_UPLOADER:
             raise Refused(ErrorCode.NO_ROOM, "too many pictures; unused ones are deleted hourly")
-        row = {"key": key, "uploader": uploader, "created_at": now_ms, **picture._asdict()}
-        PictureTable.insert(row).execute(database)
+        insert(database, key, picture, uploader, now_ms)
     return PICTURE_PATH + key
+
+
+def insert(database: Database, key: str, picture: Picture, uploader: str, now_ms: int) -> None:
+    row = {"key": key, "uploader": uploader, "created_at": now_ms, **picture._asdict()}
+    PictureTable.insert(row).execute(database)
+
+
+def find_missing(database: Database, keys: set[str]) -> set[str]:
+    query = PictureTable.select(PictureTable.key)
+    queries = (query.where(PictureTable.key.in_(batch)) for batch in batched(list(keys)))
+    return keys - {key for one in queries for (key,) in fetch_rows(database, one)}
 
 
 def find(database: Database, key: str) -> Picture | None:
@@ -59,7 +81,7 @@ def uploaded_by(database: Database, name: str) -> list[str]:
 
 
 def delete_unused(transactions: Transactions, logos: Iterable[str | None] = ()) -> int:
-    """Delete pictures that no profile or stored setting uses.
+    """Delete pictures that no profile, reply or stored setting uses.
 
     ``logos`` lists the logo URLs from nodes.yaml; those pictures are retained too.
     """
@@ -70,7 +92,7 @@ def delete_unused(transactions: Transactions, logos: Iterable[str | None] = ()) 
     query = query.where(UserTable.id.is_null(), is_old)
     unused = [key for (key,) in fetch_rows(transactions.reader, query) if key not in urls]
     deleted = 0
-    for key in _except_logos(transactions.reader, unused):
+    for key in _unreferenced(transactions.reader, unused):
         with paced(), transactions.serialized():
             if fetch_rows(database, query.where(PictureTable.key == key)):
                 deleted += delete_except_logos(database, [key])
@@ -78,14 +100,22 @@ def delete_unused(transactions: Transactions, logos: Iterable[str | None] = ()) 
 
 
 def delete_except_logos(database: Database, keys: Iterable[str]) -> int:
-    """Delete pictures inside a transaction, unless a stored setting refers to them."""
+    """Delete pictures inside a transaction, unless a stored setting or a reply refers to them."""
     return sum(
         PictureTable.delete().where(PictureTable.key.in_(batch)).execute(database)
-        for batch in batched(_except_logos(database, keys))
+        for batch in batched(_unreferenced(database, keys))
     )
 
 
-def _except_logos(database: Database, keys: Iterable[str]) -> list[str]:
+def _unreferenced(database: Database, keys: Iterable[str]) -> list[str]:
     rows = fetch_rows(database, ShopSettingTable.select(ShopSettingTable.value))
     settings = " ".join(value for (value,) in rows)
-    return [key for key in keys if key not in settings]
+    keys = [key for key in keys if key not in settings]
+    in_replies = _in_replies(database) if keys else set()
+    return [key for key in keys if key not in in_replies]
+
+
+def _in_replies(database: Database) -> set[str]:
+    column = ReplyTranslationTable.texts
+    query = ReplyTranslationTable.select(column).where(column.contains(PICTURE_PATH))
+    return keys_in(texts for (texts,) in fetch_rows(database, query))

@@ -79,7 +79,7 @@ class Note(msgspec.Struct, rename="camel"):
     client_id: str | None = None
 
 
-MAX_TEXT_CHARS = 2000  # limit for notes and replies, which are loaded hundreds at a time
+MAX_TEXT_CHARS = 2000  # limit for notes, which are loaded hundreds at a time
 
 
 def check_length(text: str) -> None:

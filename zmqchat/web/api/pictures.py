@@ -46,10 +46,7 @@ class PictureUploadHandler(ApiHandler):
 
         Use the `url` in a profile or as a logo within an hour; unused pictures are deleted.
         """
-        user = self.caller.user
-        self.services.limiter.requests.check_upload(self.request, user)
-        picture = _read_picture(self.request.body)
-        self.respond(UploadedPicture(await self.services.store.write(pictures.add, picture, user)))
+        self.respond(await store_upload(self, MAX_PICTURE_BYTES))
 
 
 class PictureHandler(ApiHandler):
@@ -58,7 +55,7 @@ class PictureHandler(ApiHandler):
     @operation(
         PICTURE_PATH + "{id}",
         Right.ANYBODY,
-        "Get a logo or a profile picture",
+        "Get an uploaded picture",
         response=bytes,
         accounts_only=True,
     )
@@ -74,15 +71,22 @@ class PictureHandler(ApiHandler):
         self.finish(picture.data)
 
 
-def _read_picture(body: bytes) -> pictures.Picture:
+async def store_upload(handler: ApiHandler, max_bytes: int) -> UploadedPicture:
+    services, user = handler.services, handler.caller.user
+    services.limiter.requests.check_upload(handler.request, user)
+    picture = read_picture(handler.request.body, max_bytes)
+    return UploadedPicture(await services.store.write(pictures.add, picture, user))
+
+
+def read_picture(body: bytes, max_bytes: int) -> pictures.Picture:
     """Validate a picture and remove its metadata.
 
     Raises `Refused` if the picture is too large, corrupt or in an unsupported format.
     """
-    if len(body) > MAX_PICTURE_BYTES:
-        raise Refused(ErrorCode.FILE_TOO_LARGE, f"expected at most {MAX_PICTURE_BYTES} bytes")
+    if len(body) > max_bytes:
+        raise Refused(ErrorCode.FILE_TOO_LARGE, f"expected at most {max_bytes} bytes")
     mime = _TYPES.get(detect_format(body[:HEADER_BYTES]))
     if mime is None:
         raise Refused(ErrorCode.FILE_TYPE, "expected a PNG, JPEG, WebP or GIF picture")
-    incoming = IncomingFile(mime, "", [mime], MAX_PICTURE_BYTES)
+    incoming = IncomingFile(mime, "", [mime], max_bytes)
     return pictures.Picture(mime, b"".join([*incoming.feed(body), *incoming.finish()]))

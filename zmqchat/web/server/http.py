@@ -58,11 +58,12 @@ ACCEPT_BACKOFF_S = 1.0  # back-off after accept() fails
 HALF_OPEN_PAUSE_S = 0.01  # back-off while all half-open slots are in use
 MAX_BODY_BYTES = 64 * 1024
 # Sending and editing accept a full-size message even if all of it is \u-escaped.
-MESSAGE_PATHS = "/api/messages|/api/conversations/[^/]+/messages/"
+# Articles and their pictures have the same limit.
+MESSAGE_PATHS = "/api/messages|/api/conversations/[^/]+/messages/|/api/replies"
 MAX_MESSAGE_BODY_BYTES = 3 * MAX_MESSAGE_BYTES + 8 * 1024
 UPLOADS_PATH = "/api/files/"
 # These bodies are streamed, and their handlers set the size limit.
-STREAMED_PATHS = rf"{UPLOADS_PATH}|/api/mailboxes/[^/?]+/(mail|mime)(\?|$)"
+STREAMED_PATHS = rf"{UPLOADS_PATH}|/api/(mailboxes/[^/?]+/(mail|mime)|replies/import)(\?|$)"
 MAX_HEADER_BYTES = 16 * 1024
 MAX_HEADER_LINES = 100  # about 30 is typical; parsing thousands takes Tornado 10 ms
 MAX_ARGUMENTS = 100  # maximum query arguments; the web UI sends at most five

@@ -1,0 +1,91 @@
+"""Replies, articles and sections through the REST API."""
+
+from tornado.httpclient import AsyncHTTPClient
+
+from tests.features.replies.samples import picture_of_size
+from tests.support.accounts import data_of, error_of
+from tests.web.teams import call, request, two_teams
+from zmqchat.features.replies import rules
+from zmqchat.features.replies.csv_file import MAX_CSV_BYTES
+from zmqchat.store.db import audit_log
+
+REPLIES, SECTIONS = "/api/replies", "/api/replies/sections"
+
+
+async def upload(here, who, path, body):
+    headers = here[who].headers | {"Content-Type": "application/octet-stream"}
+    return await AsyncHTTPClient().fetch(
+        here.url + path, method="POST", body=body, headers=headers, raise_error=False
+    )
+
+
+async def test_the_life_cycle_of_an_article(tmp_path):
+    async with two_teams(tmp_path) as here:
+
+        async def error(who, **fields):
+            return error_of(await request(here, who, REPLIES, {"name": "a"} | fields))[1]
+
+        texts = {"de": "30 Tage", "en": "30 days"}
+        draft = await call(
+            here, "sam", REPLIES, {"name": "a", "texts": texts, "titles": {"DE": "Rückgabe?"}}
+        )
+        assert (draft["public"], draft["slug"]) == (False, "")
+        assert await error("sam", public=True) == "forbidden"
+        await call(here, "lea", SECTIONS, {"titles": {"en": "Orders"}})
+        listed = await call(here, "lea", SECTIONS, {"titles": {"en": "Orders"}, "position": 0})
+        assert [section["key"] for section in listed] == ["orders-2", "orders"]
+        article = await call(
+            here, "lea", REPLIES, {"name": "a", "public": True, "section": "orders"}
+        )
+        assert (article["texts"], article["slug"]) == (texts, "ruckgabe")
+        assert article["updated"] == draft["updated"]
+
+        for change in ({}, {"en": "x"}, {"name": "b", "en": "x"}, {"public": False}, {"texts": {}}):
+            assert await error("sam", insteadOf="a", **change) == "forbidden"
+        assert await error("lea", public=False, version=draft["version"]) == "setting_conflict"
+        for change in (
+            {"en": "Hi {{ First name|there }}"},
+            {"en": "Until {?when}"},
+            {"en": f"![](/api/pictures/{'0' * 32})"},
+            {"titles": {"en": "x" * (rules.MAX_TITLE_CHARS + 1)}},
+            {"questions": ["x"] * (rules.MAX_QUESTIONS + 1)},
+            {"section": "unknown"},
+            {"sites": ["unknown"]},
+        ):
+            assert await error("lea", insteadOf="a", **change) == "bad_argument", change
+        longest = "😀" * rules.MAX_TEXT_CHARS
+        assert await error("lea", insteadOf="a", en=longest + "x") == "message_too_large"
+
+        renamed = await call(here, "root", REPLIES, {"name": "b", "insteadOf": "a", "en": longest})
+        for field in ("key", "slug", "public", "section", "titles"):
+            assert renamed[field] == article[field]
+        assert renamed["updated"]["de"] == draft["updated"]["de"] < renamed["updated"]["en"]
+        await call(here, "lea", SECTIONS, {"key": "orders", "delete": True})
+        assert [one["section"] for one in await call(here, "sam", REPLIES)] == [""]
+        await call(here, "lea", REPLIES, {"name": "b"})
+        assert await call(here, "sam", REPLIES) == []
+        entries = await here.node.services.store.read(audit_log.read)
+        assert [(one.action, one.actor) for one in entries if one.detail == "ruckgabe"] == [
+            ("article_deleted", "lea"),
+            ("article_changed", "lea"),
+            ("article_changed", "root"),
+            ("article_published", "lea"),
+        ]
+
+
+async def test_uploads(tmp_path):
+    async with two_teams(tmp_path) as here:
+        path = f"{REPLIES}/import?language=de"
+        file = ("title,text\n" + "".join(f"{n},{'x' * 10_000}\n" for n in range(30))).encode()
+        assert error_of(await upload(here, "sam", path, b"x"))[1] == "forbidden"
+        too_large = await upload(here, "lea", path, bytes(MAX_CSV_BYTES + 1))
+        assert error_of(too_large)[1] == "file_too_large"
+        planned = data_of(await upload(here, "lea", f"{path}&dryRun=1", file))
+        assert await call(here, "sam", REPLIES) == []
+        assert data_of(await upload(here, "lea", path, file)) == planned
+        assert [list(one["texts"]) for one in await call(here, "sam", REPLIES)] == [["de"]] * 30
+
+        picture = picture_of_size(rules.MAX_PICTURE_BYTES - 1000)
+        url = data_of(await upload(here, "sam", f"{REPLIES}/pictures", picture))["url"]
+        await call(here, "sam", REPLIES, {"name": "map", "en": f"![Map]({url})"})
+        assert (await AsyncHTTPClient().fetch(here.url + url)).body == picture

@@ -1,0 +1,55 @@
+"""CSV files as spreadsheets save them."""
+
+import pytest
+
+from zmqchat.errors import Refused
+from zmqchat.features.replies.csv_file import read_rows
+
+FILE = 'Title,Text\nGröße,"5 €\n""net"""\n'
+
+
+@pytest.mark.parametrize(
+    "data",
+    [
+        FILE.encode("utf-8-sig"),
+        FILE.replace(",", "\t").encode("utf-16"),
+        FILE.replace(",", ";").replace("\n", "\r\n").encode("cp1252"),
+        FILE.replace("\n", "\r").encode(),
+        f"sep=,\nOur answers,\n\n{FILE},,,\n".encode(),
+        FILE.replace("Title,Text", " Frage , ANTWORT,,").encode(),
+    ],
+)
+def test_variants(data):
+    (row,) = read_rows(data, "de", None, [])
+    assert row.cells == {("title", ""): "Größe", ("text", ""): '5 €\n"net"'}
+
+
+def test_headings_and_warnings():
+    warnings = []
+    data = "ID,No.,Title (pt-BR),text_de,English,zh,fr title\n1,2,a,b,c,退货,d".encode("gbk")
+    (row,) = read_rows(data, "zh-cn", None, warnings)
+    assert [" ".join(column) for column in row.cells] == [
+        "title pt-br",
+        "text de",
+        "text en",
+        "text zh",
+        "title fr",
+    ]
+    assert [warning.split("'")[1] for warning in warnings] == ["退货", "ID", "No."]
+
+
+@pytest.mark.parametrize(
+    ("data", "encoding", "cause"),
+    [
+        (b"", None, "header row"),
+        (b"PK\x03\x04", None, "workbook"),
+        (b"title,text,answer", None, "two columns"),
+        (b"title,text\na,Hello, you", None, "line 2 has more cells"),
+        (b'title,text\na,"open\nb,c', None, "line 2: .*quotes"),
+        ("title,text\na,Возврат".encode("cp1251"), None, "line 2 is not UTF-8"),
+        (b"title,text", "unicode_escape", "cannot read"),
+    ],
+)
+def test_unreadable_files(data, encoding, cause):
+    with pytest.raises(Refused, match=cause):
+        read_rows(data, "en", encoding, [])

@@ -1,0 +1,106 @@
+"""The text of a reply: formatted text, with headings and pictures on separate lines."""
+
+from __future__ import annotations
+
+import html
+import itertools
+import re
+from collections.abc import Iterable, Iterator
+from typing import Literal
+
+import msgspec
+
+from zmqchat.protocol import formatted_text
+from zmqchat.store.db.records import PICTURE_PATH
+
+# `pages/desk/writing/placeholders.js` fills in placeholders; the agent fills in blanks.
+PLACEHOLDER = re.compile(
+    r"[{｛]\s*(?:(?:first[ _]*)?name|agent)\s*(?:[|｜][^{}｛｝]*)?[}｝]", re.IGNORECASE
+)
+BLANK = re.compile(r"\{\?[^{}\n]*\}")
+
+_HEADING = re.compile(r"## +(\S.*)")
+_PICTURE = re.compile(rf"!\[([^\[\]]*)\]\(({PICTURE_PATH}[0-9a-f]{{32}})\) *")
+
+
+class Block(msgspec.Struct, frozen=True):
+    """Formatted text, a plain heading, or a picture with its description."""
+
+    kind: Literal["text", "heading", "picture"]
+    text: str
+    url: str = ""
+
+
+def to_blocks(text: str) -> list[Block]:
+    blocks: list[Block] = []
+    for kind, rows in itertools.groupby(_read_rows(text), lambda row: row.kind):
+        if kind != "text":
+            blocks += rows
+        elif (joined := "\n".join(row.text for row in rows).strip("\n")).strip():
+            blocks.append(Block("text", joined))
+    return blocks
+
+
+def _read_rows(text: str) -> Iterator[Block]:
+    rows = re.split(r"\r?\n", text)
+    last_fence = max((index for index, row in enumerate(rows) if row == "```"), default=0)
+    in_code = False
+    for index, row in enumerate(rows):
+        if in_code:
+            in_code = row != "```"
+            yield Block("text", row)
+        elif heading := _HEADING.fullmatch(row):
+            yield Block("heading", formatted_text.to_text(heading[1].rstrip()))
+        elif picture := _PICTURE.fullmatch(row):
+            yield Block("picture", picture[1], picture[2])
+        else:
+            in_code = index < last_fence and formatted_text.FENCE.fullmatch(row) is not None
+            yield Block("text", row)
+
+
+def picture_keys(texts: Iterable[str]) -> set[str]:
+    blocks = (block for text in texts if PICTURE_PATH in text for block in to_blocks(text))
+    return {block.url.removeprefix(PICTURE_PATH) for block in blocks if block.url}
+
+
+def to_plain(text: str) -> str:
+    """Remove the markers and pictures."""
+    return "\n".join(
+        formatted_text.to_text(block.text) if block.kind == "text" else block.text
+        for block in to_blocks(text)
+        if block.kind != "picture"
+    )
+
+
+def to_html(text: str) -> str:
+    """Render a text for a page, whose policy forbids the inline styles that e-mails need."""
+    return "".join(map(_block_to_html, to_blocks(text)))
+
+
+def _block_to_html(block: Block) -> str:
+    if block.kind == "heading":
+        return f'<h2 dir="auto">{html.escape(block.text)}</h2>'
+    if block.kind == "picture":
+        return f'<img src="{block.url}" alt="{html.escape(block.text)}" loading="lazy">'
+    groups = itertools.groupby(formatted_text.parse(block.text), _element)
+    return "".join(_lines_to_html(element, lines) for element, lines in groups if element)
+
+
+def _element(line: formatted_text.Line) -> str | None:
+    if line.kind == "text":
+        return "p" if any(span.text.strip() for span in line.spans) else None
+    return {"code": "pre", "bullet": "ul", "number": "ol"}[line.kind]
+
+
+def _lines_to_html(element: str, lines: Iterable[formatted_text.Line]) -> str:
+    if element == "pre":
+        code = html.escape("\n".join(line.spans[0].text for line in lines))
+        return f'<pre dir="ltr">{code}</pre>'
+    if element == "p":
+        return f'<p dir="auto">{"<br>".join(map(formatted_text.line_to_html, lines))}</p>'
+    return f'<{element} dir="auto">{"".join(map(_item_to_html, lines))}</{element}>'
+
+
+def _item_to_html(line: formatted_text.Line) -> str:
+    value = f' value="{line.number}"' if line.number else ""
+    return f"<li{value}>{formatted_text.line_to_html(line)}</li>"

@@ -1,0 +1,201 @@
+"""Reads the rows of a CSV file with replies, as spreadsheets save it."""
+
+from __future__ import annotations
+
+import codecs
+import contextlib
+import csv
+import io
+import itertools
+import re
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from zmqchat.config import text_file
+from zmqchat.config.formats import LANGUAGE
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.i18n.catalogues import find_language, languages, matching_tags
+from zmqchat.protocol.search_text import fold_letters
+
+MAX_CSV_BYTES = 4 * 1024 * 1024
+MAX_CSV_ROWS = 10_000
+MAX_CSV_COLUMNS = 200
+_MAX_ROWS_ABOVE_HEADER = 20
+
+_HEADINGS = {
+    "name": "name shortcut shortcode nom nombre 名称",
+    "title": "title question subject titel frage titre titulo pregunta 标题 问题",
+    "text": "text answer reply response content body message antwort inhalt texte reponse texto"
+    " respuesta 内容 答案 回复",
+    "language": "language lang locale sprache langue idioma 语言",
+    "section": "section category kategorie categorie categoria 分类",
+    "public": "public published offentlich publico 公开",
+    "slug": "slug",
+    "sites": "sites site",
+    "questions": "questions examples",
+}
+_FIELDS = {word: field for field, words in _HEADINGS.items() for word in words.split()}
+TRANSLATED = ("title", "text", "section")
+_NOT_LANGUAGES = ("id", "no")  # as headings, they usually number the rows
+
+# Excel's plain "CSV" uses the code page of the system's language.
+_WESTERN = "cp1252"
+_CODE_PAGES = {
+    "cp1250": "cs hr hu pl ro sk sl",
+    "cp1251": "bg ru uk",
+    "cp1253": "el",
+    "cp1254": "tr",
+    "cp1255": "he",
+    "cp1256": "ar fa ur",
+    "cp1257": "et lt lv",
+    "cp874": "th",
+    "cp932": "ja",
+    "cp949": "ko",
+    "cp950": "zh-tw zh-hant",
+    "gb18030": "zh",
+}
+_ENCODINGS = re.compile(
+    r"utf-(8|16|32).*|cp\d+|iso8859-.*|mac-.*|gb.*|big5.*|shift_jis|euc_.*|koi8.*"
+)
+_SAVE_AS = 'save it as "CSV UTF-8"'
+
+
+class CsvColumn(NamedTuple):
+    """The meaning of a column."""
+
+    field: str
+    language: str = ""
+
+
+class CsvRow(NamedTuple):
+    """The cells of a row that are not empty."""
+
+    line: int
+    cells: dict[CsvColumn, str]
+
+
+def read_rows(
+    data: bytes, language: str, encoding: str | None, warnings: list[str]
+) -> list[CsvRow]:
+    """Return the rows below the header. Raises `Refused` if the file is unreadable."""
+    if len(data) > MAX_CSV_BYTES:
+        raise too_large_error()
+    text = re.sub(r"\r\r\n|\r\n?", "\n", _decode(data, language, encoding, warnings))
+    header, records = _find_header(text.lstrip("\ufeff").rstrip("\x1a"))
+    columns = list(map(_parse_heading, header))
+    for heading, column in zip(header, columns, strict=True):
+        if column is None and heading:
+            warnings.append(f"the column {heading[:40]!r} is ignored")
+        elif column and columns.count(column) > 1:
+            raise _error(f"two columns have the meaning of {heading[:40]!r}; rename one")
+    rows = []
+    for line, cells in itertools.islice(records, MAX_CSV_ROWS):
+        if len(cells) > len(header):
+            raise _error(f"line {line} has more cells than the header; put texts in quotes")
+        known = {one: cell for one, cell in zip(columns, cells, strict=False) if one and cell}
+        if known and cells != header:
+            rows.append(CsvRow(line, known))
+    if next(records, None):
+        raise _error(f"the file has more than {MAX_CSV_ROWS} rows")
+    return rows
+
+
+def too_large_error() -> Refused:
+    return Refused(ErrorCode.FILE_TOO_LARGE, f"expected at most {MAX_CSV_BYTES} bytes")
+
+
+def _error(detail: str) -> Refused:
+    return Refused(ErrorCode.BAD_ARGUMENT, detail)
+
+
+def _decode(data: bytes, language: str, encoding: str | None, warnings: list[str]) -> str:
+    if data.startswith((b"PK\x03\x04", b"\xd0\xcf\x11\xe0")):
+        raise _error(f"the file is a workbook or an archive; {_SAVE_AS}")
+    if encoding:
+        text = _decode_as(data, encoding)
+    else:
+        try:
+            text = text_file.decode(data)
+        except ValueError as error:
+            if not (text := _guess_code_page(data, language, warnings)):
+                raise _error(str(error)) from None
+    if "\0" in text:
+        raise _error(f"the file is not text in a known encoding; {_SAVE_AS}")
+    return text
+
+
+def _decode_as(data: bytes, encoding: str) -> str:
+    with contextlib.suppress(LookupError, ValueError):
+        if _ENCODINGS.fullmatch(codecs.lookup(encoding[:40]).name):
+            return data.decode(encoding)
+    raise _error(f"cannot read the file as {encoding[:40]!r}; {_SAVE_AS}")
+
+
+def _guess_code_page(data: bytes, language: str, warnings: list[str]) -> str:
+    """Decode with the code page of ``language``; return "" if the result is implausible."""
+    by_tag = {tag: page for page, tags in _CODE_PAGES.items() for tag in tags.split()}
+    page = next(filter(None, map(by_tag.get, matching_tags(language))), _WESTERN)
+    text = data.decode(page, "replace")
+    # Another script, or a file that is partly UTF-8.
+    is_garbled = page == _WESTERN and re.search(rb"[\x80-\xff]{4}|\xc3[\x80-\xbf]", data)
+    sample = re.search(r"[A-Za-z]{0,12}[^\0-\x7f]\w{0,12}", text)
+    if is_garbled or "\ufffd" in text or sample is None:
+        return ""
+    warnings.append(f"the file was read as {page}; if {sample[0]!r} is wrong, {_SAVE_AS}")
+    return text
+
+
+_Records = Iterator[tuple[int, list[str]]]
+
+
+def _find_header(text: str) -> tuple[list[str], _Records]:
+    """Find the separator, and skip any titles above the header."""
+    for separator in ",;\t|":
+        records = _read_records(text, separator)
+        with contextlib.suppress(Refused):
+            for _, cells in itertools.islice(records, _MAX_ROWS_ABOVE_HEADER):
+                columns = map(_parse_heading, cells[:MAX_CSV_COLUMNS])
+                fields = {column.field for column in columns if column}
+                if "text" in fields and fields & {"name", "title"}:
+                    return cells[:MAX_CSV_COLUMNS], records
+    raise _error('expected a header row with the columns "title" (or "name") and "text"')
+
+
+def _read_records(text: str, separator: str) -> _Records:
+    reader = csv.reader(io.StringIO(text), delimiter=separator, skipinitialspace=True, strict=True)
+    line = 1
+    try:
+        for record in reader:
+            cells = [cell.strip() for cell in record]
+            while cells and not cells[-1]:
+                cells.pop()
+            if cells:
+                yield line, cells
+            line = reader.line_num + 1
+    except csv.Error as error:
+        raise _error(f"line {line}: {error}; check the quotes") from None
+
+
+def _parse_heading(heading: str) -> CsvColumn | None:
+    """Understand ``Text``, ``text_de``, ``Title (pt-BR)``, and a language alone as its text."""
+    words = re.findall(r"[^\W_]+", fold_letters(heading[:60]))
+    if field := _FIELDS.get("".join(words)):
+        return CsvColumn(field)
+    if not words or words[0] in _NOT_LANGUAGES:
+        return None
+    field = _FIELDS.get(words[0], "")
+    if field in TRANSLATED:
+        tag = parse_language(" ".join(words[1:]))
+        return CsvColumn(field, tag) if tag and (field, tag) != ("section", "id") else None
+    if (field := _FIELDS.get(words[-1], "")) in TRANSLATED:
+        words.pop()
+    tag = parse_language(" ".join(words))
+    return CsvColumn(field or "text", tag) if tag and find_language(tag) else None
+
+
+def parse_language(text: str) -> str | None:
+    """Return the tag for a tag, or for the name of a language in that language."""
+    name = fold_letters(text[:60])
+    if LANGUAGE.is_valid(tag := LANGUAGE.normalize(name.replace(" ", "-"))):
+        return str(tag)
+    return next((tag for tag, one in languages().items() if fold_letters(one.name) == name), None)

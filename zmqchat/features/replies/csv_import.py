@@ -1,0 +1,180 @@
+"""Adds and updates replies from a CSV file: all of them, or none."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Collection, Iterator
+from typing import NamedTuple
+
+import msgspec
+
+from zmqchat.config.formats import LANGUAGE
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.replies import queries, rules, sections
+from zmqchat.features.replies.csv_file import (
+    TRANSLATED,
+    CsvColumn,
+    CsvRow,
+    parse_language,
+    read_rows,
+)
+from zmqchat.features.replies.records import ReplyAuthor, ReplyFields, Texts
+from zmqchat.protocol.names import clean_name, name_key, parse_name
+from zmqchat.protocol.search_text import fold_letters
+from zmqchat.store.db.transactions import Transactions
+
+MAX_PROBLEMS = 50
+
+# Spreadsheets translate TRUE and FALSE.
+_YES = "yes y true 1 x ja wahr oui vrai si verdadero vero sim verdadeiro waar да истина 是"
+_NO = "no n false 0 nein falsch non faux falso nao nee onwaar нет ложь 否"
+_BOOLEANS = dict.fromkeys(_YES.split(), True) | dict.fromkeys(_NO.split(), False)
+
+
+class CsvOptions(NamedTuple):
+    """How a file is imported."""
+
+    sites: Collection[str]  # all that exist
+    language: str = "en"  # of texts for which the file names none
+    encoding: str | None = None
+    dry_run: bool = False
+
+
+class CsvProblem(msgspec.Struct):
+    """Why a row cannot be imported."""
+
+    line: int
+    message: str
+
+
+class CsvReport(msgspec.Struct):
+    """The names of the imported replies. If there are ``problems``, nothing was stored."""
+
+    added: list[str] = []
+    changed: list[str] = []
+    unchanged: list[str] = []
+    articles: int = 0  # how many of the added and changed replies are public
+    warnings: list[str] = []
+    problems: list[CsvProblem] = []
+
+
+class _RollbackError(Exception):
+    pass
+
+
+def import_csv(
+    transactions: Transactions, data: bytes, options: CsvOptions, author: ReplyAuthor
+) -> CsvReport:
+    """Import a file. Raises `Refused` if it is unreadable."""
+    report, language = CsvReport(), _parse_language(options.language)
+    replies: dict[str, CsvRow] = {}
+    for row in read_rows(data, language, options.encoding, report.warnings):
+        with _reporting(report, row):
+            _merge(replies, _with_languages(row, language))
+    rules.check_count("saved replies", replies, queries.MAX_REPLIES)
+    with contextlib.suppress(_RollbackError), queries.editing(transactions, author) as edit:
+        for name, row in replies.items():
+            with _reporting(report, row):
+                _save(edit, _to_fields(edit, name, row, options), report)
+        if options.dry_run or report.problems:
+            raise _RollbackError
+    report.problems = sorted(report.problems, key=lambda problem: problem.line)[:MAX_PROBLEMS]
+    return report
+
+
+@contextlib.contextmanager
+def _reporting(report: CsvReport, row: CsvRow) -> Iterator[None]:
+    try:
+        yield
+    except Refused as error:
+        report.problems.append(CsvProblem(row.line, error.detail))
+
+
+def _invalid(field: str, expected: str, value: str) -> Refused:
+    return Refused(ErrorCode.BAD_ARGUMENT, f"{field}: expected {expected}, got {value[:40]!r}")
+
+
+def _parse_language(text: str) -> str:
+    if (tag := parse_language(text)) is None:
+        raise _invalid("language", LANGUAGE.expected, text)
+    return tag
+
+
+def _with_languages(row: CsvRow, default: str) -> CsvRow:
+    """Give every title, text and section of a row its language."""
+    language = _parse_language(row.cells.pop(CsvColumn("language"), default))
+    texts = _translations(row, "text")
+    if texts and not texts.keys() & {"", language}:
+        language = next(iter(texts))
+    for field in TRANSLATED:
+        cell = row.cells.get(CsvColumn(field))
+        if cell and row.cells.get(CsvColumn(field, language), cell) != cell:
+            detail = f"two columns have a {field} in {language}; add the language to both headings"
+            raise Refused(ErrorCode.BAD_ARGUMENT, detail)
+    renamed = {CsvColumn(one): CsvColumn(one, language) for one in TRANSLATED}
+    return CsvRow(row.line, {renamed.get(one, one): cell for one, cell in row.cells.items()})
+
+
+def _translations(row: CsvRow, field: str) -> Texts:
+    return {column.language: cell for column, cell in row.cells.items() if column.field == field}
+
+
+def _merge(replies: dict[str, CsvRow], row: CsvRow) -> None:
+    """Add a row to its reply, which can have one row per language."""
+    title = next(iter(_translations(row, "title").values()), "")
+    if not (name := row.cells.pop(CsvColumn("name"), "") or clean_name(title[:1000])):
+        raise Refused(ErrorCode.BAD_ARGUMENT, "the row has no title or name")
+    first = replies.setdefault(parse_name(name), CsvRow(row.line, {}))
+    for column, cell in row.cells.items():
+        if first.cells.setdefault(column, cell) == cell:
+            continue
+        if column.field != "questions":
+            detail = f"line {first.line} has the same name, {name!r}, and another {column.field}"
+            raise Refused(ErrorCode.BAD_ARGUMENT, detail)
+        first.cells[column] += f"\n{cell}"
+
+
+def _to_fields(
+    edit: queries.LibraryEdit, name: str, row: CsvRow, options: CsvOptions
+) -> ReplyFields:
+    old = edit.replies.get(name)
+    fields = ReplyFields(
+        name=name,
+        titles=(old.titles if old else {}) | _translations(row, "title"),
+        texts=(old.texts if old else {}) | _translations(row, "text"),
+        slug=row.cells.get(CsvColumn("slug")),
+    )
+    if public := row.cells.get(CsvColumn("public")):
+        fields.public = _BOOLEANS.get(fold_letters(public[:40]))
+        if fields.public is None:
+            raise _invalid("public", "yes or no", public)
+    if sites := row.cells.get(CsvColumn("sites")):
+        fields.sites = re.findall(r"[^\s,;|]+", sites)
+        if unknown := set(fields.sites).difference(options.sites):
+            raise _invalid("sites", "the name of a site", min(unknown))
+    if questions := row.cells.get(CsvColumn("questions")):
+        fields.questions = re.findall(r"[^\n|]+", questions)
+    if titles := _translations(row, "section"):
+        fields.section = _find_or_add_section(edit, titles)
+    return fields
+
+
+def _find_or_add_section(edit: queries.LibraryEdit, titles: Texts) -> str:
+    titles = rules.parse_titles(titles, edit.transactions.mask)
+    wanted = set(map(name_key, titles.values()))
+    for section in edit.sections.values():
+        if wanted & {section.key, *map(name_key, section.titles.values())}:
+            if titles.keys() - section.titles.keys():
+                sections.put(edit, section.key, titles | section.titles)
+            return section.key
+    return sections.put(edit, None, titles).key
+
+
+def _save(edit: queries.LibraryEdit, fields: ReplyFields, report: CsvReport) -> None:
+    old = edit.replies.get(fields.name)
+    if (reply := edit.save(old, fields)) is old:
+        report.unchanged.append(reply.name)
+    else:
+        (report.changed if old else report.added).append(reply.name)
+        report.articles += reply.public

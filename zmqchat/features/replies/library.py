@@ -1,0 +1,74 @@
+"""A node's cache of all replies and sections."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Sequence
+
+import msgspec
+
+from zmqchat.features.replies import queries, rows
+from zmqchat.features.replies.records import Reply, Section
+from zmqchat.i18n.catalogues import closest_tags
+from zmqchat.store.database import Store
+from zmqchat.store.db import key_values
+
+MAX_AGE_S = 30.0  # Upgrade from 0.3: its nodes save replies without changing the revision.
+
+
+class Library:
+    """Checks the revision on every call, so no node shows an article after it was unpublished.
+
+    Results are the same objects until something changes. A new count of uses is not a change.
+    """
+
+    def __init__(self, store: Store) -> None:
+        self._store = store
+        self._lock = asyncio.Lock()
+        self._revision: str | None = None
+        self._expires_at = 0.0
+        self._replies: Sequence[Reply] = []
+        self._sections: Sequence[Section] = []
+        self._articles: dict[str, Sequence[Reply]] = {"": []}
+
+    async def read(self) -> Sequence[Reply]:
+        await self._refresh()
+        return self._replies
+
+    async def articles(self, site: str | None) -> Sequence[Reply]:
+        """Return the replies that the customers of a site may read."""
+        await self._refresh()
+        return self._articles.get(site or "", self._articles[""])
+
+    async def sections(self) -> Sequence[Section]:
+        await self._refresh()
+        return self._sections
+
+    async def _refresh(self) -> None:
+        revision = await self._store.read(key_values.get, rows.REVISION)
+        async with self._lock:
+            if revision == self._revision and time.monotonic() < self._expires_at:
+                return
+            replies = await self._store.read(queries.read)
+            if (sections := await self._store.read(queries.read_sections)) != self._sections:
+                self._sections = sections
+            if _without_uses(replies) != _without_uses(self._replies):
+                self._replies, self._articles = replies, _articles_by_site(replies)
+            self._revision, self._expires_at = revision, time.monotonic() + MAX_AGE_S
+
+
+def _without_uses(replies: Sequence[Reply]) -> list[Reply]:
+    return [msgspec.structs.replace(reply, uses=0) for reply in replies]
+
+
+def _articles_by_site(replies: Sequence[Reply]) -> dict[str, Sequence[Reply]]:
+    articles = [reply for reply in replies if reply.public]
+    sites = {"", *(site for article in articles for site in article.sites)}
+    return {site: [one for one in articles if not one.sites or site in one.sites] for site in sites}
+
+
+def pick_language(reply: Reply, *wanted: str | None) -> str:
+    """Return the reply's best language: one of ``wanted``, else English, else its first."""
+    matches = (match for tag in (*wanted, "en") if tag for match in closest_tags(reply.texts, tag))
+    return next(matches, next(iter(reply.texts), "en"))

@@ -1,0 +1,137 @@
+"""How a reply is stored in three tables.
+
+``saved_reply`` holds the English and Chinese texts. Upgrade from 0.2: its nodes replace that row
+when they save. The other languages are therefore in ``reply_translation``, along with a copy of
+the English and Chinese texts. If an older node renames a reply, that copy is used to match the
+reply to its translations.
+
+Upgrade from 0.3: its nodes replace both rows. Everything else is therefore in ``reply_details``,
+with digests of the texts. They match a renamed reply to its details, and reveal an edit by an older
+node, which makes an article private, since any agent could have made it.
+"""
+
+from __future__ import annotations
+
+import secrets
+
+import msgspec
+
+from zmqchat.features.replies.records import Reply, Texts, digest
+from zmqchat.store.db import key_values
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.models import ReplyTranslationTable, SavedReplyTable, fetch_rows
+from zmqchat.store.models.replies import ReplyDetailsTable
+
+REVISION = "replies_revision"  # a random value that changes with every reply and section
+
+
+def mark_changed(database: Database) -> None:
+    key_values.put(database, REVISION, secrets.token_hex(8))
+
+
+def read(database: Database) -> list[Reply]:
+    plain = _read_by_translation_name(database).values()
+    details = _read_details(database)
+    keys = {one.key for one in details.values()}
+    orphans = sorted(details.keys() - {reply.name for reply in plain})
+    replies = []
+    for reply in plain:
+        digests = _digests(reply)
+        renamed = (details[name] for name in orphans if name in details)
+        matching = (old for old in renamed if old.texts.items() & digests.items())
+        if stored := details.get(reply.name) or next(matching, None):
+            del details[stored.name]
+            if (stored.name, stored.texts) != (reply.name, digests):
+                changes = {"name": reply.name, "public": False, "version": stored.version + 1}
+                stored = msgspec.structs.replace(stored, **changes)
+            replies.append(stored.with_texts(reply.texts))
+        else:
+            replies.append(_with_unused_key(reply, keys))
+    return sorted(replies, key=lambda reply: reply.name.casefold())
+
+
+def _with_unused_key(reply: Reply, keys: set[str]) -> Reply:
+    key = reply.key
+    while key in keys:  # another reply had this name before
+        key = digest(key)
+    keys.add(key)
+    return msgspec.structs.replace(reply, key=key)
+
+
+def _digests(reply: Reply) -> Texts:
+    return {language: digest(text) for language, text in reply.texts.items()}
+
+
+def _read_details(database: Database) -> dict[str, Reply]:
+    """Read the replies by name, with digests in place of their texts."""
+    query = ReplyDetailsTable.select(ReplyDetailsTable.details, ReplyDetailsTable.uses)
+    replies = (
+        msgspec.structs.replace(msgspec.json.decode(details, type=Reply), uses=uses)
+        for details, uses in fetch_rows(database, query.order_by(ReplyDetailsTable.id))
+    )
+    return {reply.name: reply for reply in replies}
+
+
+def _read_by_translation_name(database: Database) -> dict[str, Reply]:
+    """Read all replies, keyed by the name under which their translations are stored."""
+    query = SavedReplyTable.select(SavedReplyTable.name, SavedReplyTable.en, SavedReplyTable.zh)
+    rows = fetch_rows(database, query.order_by(SavedReplyTable.id))
+    stored = ReplyTranslationTable.select(ReplyTranslationTable.name, ReplyTranslationTable.texts)
+    translations = {
+        name: msgspec.json.decode(texts, type=Texts) for name, texts in fetch_rows(database, stored)
+    }
+    orphans = sorted(translations.keys() - {name for name, _, _ in rows})
+    replies: dict[str, Reply] = {}
+    for name, en, zh in rows:
+        columns, translation_name = {"en": en, "zh": zh}, name
+        if name not in translations:
+            matching = (old for old in orphans if translations[old].items() & columns.items())
+            translation_name = next((old for old in matching if old not in replies), name)
+        replies[translation_name] = Reply.from_texts(
+            name, translations.get(translation_name, {}) | columns
+        )
+    return replies
+
+
+def reconcile(database: Database) -> list[Reply]:
+    """Complete the changes that older nodes have made, and return all replies."""
+    replies, details = read(database), _read_details(database)
+    for translation_name, reply in _read_by_translation_name(database).items():
+        if translation_name != reply.name:
+            rename = ReplyTranslationTable.update(name=reply.name)
+            rename.where(ReplyTranslationTable.name == translation_name).execute(database)
+    versions = {stored.key: stored.version for stored in details.values()}
+    for reply in replies:
+        if versions.pop(reply.key, None) != reply.version:
+            _delete_details(database, reply.key)
+            _insert_details(database, reply)
+    for key in versions:
+        _delete_details(database, key)
+    return replies
+
+
+def delete(database: Database, reply: Reply) -> None:
+    for table in (SavedReplyTable, ReplyTranslationTable):
+        table.delete().where(table.name == reply.name).execute(database)
+    _delete_details(database, reply.key)
+
+
+def insert(database: Database, reply: Reply) -> None:
+    SavedReplyTable.insert(name=reply.name, en=reply.en, zh=reply.zh).execute(database)
+    texts = msgspec.json.encode(reply.texts).decode()
+    ReplyTranslationTable.replace(name=reply.name, texts=texts).execute(database)
+    _insert_details(database, reply)
+
+
+def _delete_details(database: Database, key: str) -> None:
+    ReplyDetailsTable.delete().where(ReplyDetailsTable.key == key).execute(database)
+
+
+def _insert_details(database: Database, reply: Reply) -> None:
+    details = msgspec.json.encode(reply.with_texts(_digests(reply))).decode()
+    ReplyDetailsTable.insert(key=reply.key, details=details, uses=reply.uses).execute(database)
+
+
+def add_uses(database: Database, key: str, count: int) -> bool:
+    update = ReplyDetailsTable.update(uses=ReplyDetailsTable.uses + count)
+    return bool(update.where(ReplyDetailsTable.key == key).execute(database))

@@ -1,0 +1,139 @@
+"""Searches replies by their words, in any script, tolerating word endings and one typo."""
+
+from __future__ import annotations
+
+import bisect
+import functools
+import math
+import re
+import threading
+import unicodedata
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Sequence
+from os.path import commonprefix
+
+from zmqchat.features.replies.article_text import BLANK, PLACEHOLDER, to_plain
+from zmqchat.features.replies.records import Reply
+from zmqchat.protocol.search_text import fold_letters
+
+MAX_QUERY_CHARS = 500
+MAX_QUERY_TERMS = 40
+_MAX_INDEXES = 16  # one for the team, and one for each site with its own articles
+_MAX_SIMILAR = 200  # terms that one term of a query is compared with, on either side
+_MIN_STEM = 4
+_MIN_TYPO_CHARS = 5
+
+# Scripts without spaces between words, and Korean, which attaches particles to them.
+_UNSPACED = "\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u3040-\u30ff\u3400-\u9fff\uac00-\ud7af"
+_RUN = re.compile(f"([{_UNSPACED}]+)|([^ {_UNSPACED}]+)")
+_IDEOGRAPH = re.compile("[\u3400-\u9fff]")
+_NOT_ALPHANUMERIC = re.compile(r"[^\w ]|_")
+_ARABIC_ARTICLE = re.compile("^(?:[وبف]?ال|لل)(?=...)")
+
+
+def split(text: str) -> list[str]:
+    """Return the normalized words; for scripts without spaces, pairs of characters.
+
+    >>> split("Größe: XL的退货")
+    ['grosse', 'xl', '的退', '退货']
+    """
+    terms = []
+    for run, word in _RUN.findall(_NOT_ALPHANUMERIC.sub(_keep_mark, fold_letters(text))):
+        if word:
+            terms.append(word if word.isascii() else _ARABIC_ARTICLE.sub("", word))
+        else:
+            terms += [run[start : start + 2] for start in range(max(len(run) - 1, 1))]
+    return terms
+
+
+def _keep_mark(match: re.Match[str]) -> str:
+    return match[0] if unicodedata.category(match[0])[0] == "M" else " "
+
+
+def rank(replies: Sequence[Reply], query: str) -> list[tuple[Reply, float]]:
+    """Return the matching replies, best first. Blocking, when it builds an index.
+
+    The score is the share of the query that a reply contains, from 0 to 1. Rare words count more,
+    and so do words in titles and example questions.
+    """
+    terms = list(dict.fromkeys(split(query[:MAX_QUERY_CHARS])))[:MAX_QUERY_TERMS]
+    if not terms or not replies:
+        return []
+    with _index_lock:
+        index = _build_index(tuple(map(_searched_texts, replies)))
+    scores: dict[int, float] = defaultdict(float)
+    total = 0.0
+    for term in terms:
+        matches = index.find(term)
+        rarity = math.log(1 + len(replies) / max(len(matches), 1))
+        total += rarity
+        for number, weight in matches.items():
+            scores[number] += rarity * weight
+    best = sorted(scores, key=lambda number: (-scores[number], number))
+    return [(replies[number], scores[number] / total) for number in best]
+
+
+_Searched = tuple[tuple[str, ...], tuple[str, ...]]  # titles and questions; texts
+
+
+def _searched_texts(reply: Reply) -> _Searched:
+    names = [] if reply.public else [reply.name]
+    return (*names, *map(reply.title, reply.texts), *reply.questions), (*reply.texts.values(),)
+
+
+def _weigh_terms(titles: Sequence[str], texts: Sequence[str]) -> dict[str, float]:
+    text = BLANK.sub(" ", PLACEHOLDER.sub(" ", "\n".join(map(to_plain, texts))))
+    counts = Counter(split(text) + _IDEOGRAPH.findall(text))
+    title = "\n".join(titles)
+    weights = {term: 0.6 if count == 1 else 0.7 for term, count in counts.items()}
+    return weights | dict.fromkeys(split(title) + _IDEOGRAPH.findall(title), 1.0)
+
+
+class _ReplyIndex:
+    def __init__(self, replies: tuple[_Searched, ...]) -> None:
+        self._postings: dict[str, dict[int, float]] = defaultdict(dict)
+        for number, (titles, texts) in enumerate(replies):
+            for term, weight in _weigh_terms(titles, texts).items():
+                self._postings[term][number] = weight
+        # A word with one typo shares its first or its second half with the correct word.
+        self._forwards = sorted(self._postings)
+        self._backwards = sorted(term[::-1] for term in self._postings)
+
+    def find(self, term: str) -> dict[int, float]:
+        """Return the weight of a term in each reply that contains it or a similar one."""
+        found = dict(self._postings.get(term, {}))
+        if len(term) < 3 or term.isdigit():
+            return found
+        by_ending = (other[::-1] for other in _neighbours(self._backwards, term[::-1]))
+        for other in {*_neighbours(self._forwards, term), *by_ending}:
+            if similarity := _similarity(term, other, may_be_typo=term not in self._postings):
+                for number, weight in self._postings[other].items():
+                    found[number] = max(found.get(number, 0), weight * similarity)
+        return found
+
+
+_build_index = functools.lru_cache(_MAX_INDEXES)(_ReplyIndex)
+_index_lock = threading.Lock()
+
+
+def _neighbours(terms: list[str], term: str) -> Iterator[str]:
+    start = term[: min(max((len(term) - 1) // 2, 2), _MIN_STEM)]
+    middle = bisect.bisect_left(terms, term)
+    nearby = terms[max(middle - _MAX_SIMILAR, 0) : middle + _MAX_SIMILAR]
+    return (other for other in nearby if other.startswith(start))
+
+
+def _similarity(term: str, other: str, *, may_be_typo: bool) -> float:
+    shared = len(commonprefix([term, other]))  # noqa: RUF071 - words, not paths
+    shorter = min(len(term), len(other))
+    if shared == len(term):
+        return 0.85 if shared >= _MIN_STEM else 0.5
+    if shared >= _MIN_STEM and shared >= 0.7 * shorter:  # another ending
+        return 0.7
+    if shorter >= _MIN_TYPO_CHARS and (other.endswith(term) or term.endswith(other)):  # a compound
+        return 0.6
+    if not may_be_typo or max(len(term), len(other)) < _MIN_TYPO_CHARS:
+        return 0
+    typed, right = term[shared:], other[shared:]
+    is_typo = right in (typed[1:], typed[1::-1] + typed[2:]) or right[1:] in (typed, typed[1:])
+    return 0.7 if is_typo else 0
