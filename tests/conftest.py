@@ -34,11 +34,13 @@ from tests.support import mail_servers as mail
 from tests.support import mysql
 from tests.support.cluster_processes import shared_pids
 from tests.support.databases import MISSING, MariaServer, MysqlServer, Server, is_installed
+from tests.support.model import model_dir, with_model
 from tests.support.processes import PATIENCE_S, read_thread_files
 from tests.support.scheduling import prefer_throughput
 from zmqchat.node import GC_THRESHOLDS
 
-__all__ = ["db", "make_db", "reused_mysql", "run", "unmigrated_db"]  # fixtures for all folders
+# Fixtures for all folders.
+__all__ = ["db", "make_db", "model_dir", "reused_mysql", "run", "unmigrated_db", "with_model"]
 
 T = TypeVar("T")
 
@@ -181,8 +183,8 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def pytest_itemcollected(item: pytest.Function) -> None:
-    """Mark tests that start a browser, nodes or a database server as long, except smoke tests."""
-    is_slow = "browser" in item.fixturenames or item.get_closest_marker("cluster")
+    """Mark tests with a browser, nodes, the model or a database server as long, unless smoke."""
+    is_slow = {"browser", "model_dir"} & set(item.fixturenames) or item.get_closest_marker("cluster")
     if (is_slow or _needs_server(item)) and not item.get_closest_marker("smoke"):
         item.add_marker(pytest.mark.long)
 

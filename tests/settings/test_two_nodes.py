@@ -101,6 +101,7 @@ TEAM_SETTINGS = {
     },
     "auth/-": {"require_second_factor": ["auditor"]},
     "masking/-": {"card_numbers": True},
+    "suggestions/-": {"enabled": True},
     "read_log/-": {"enabled": True, "days": 7},
     "channel/chat": {"name": "Support", "enabled": False, "teams": ["sales"]},
     "desk/-": {

@@ -35,6 +35,7 @@ from zmqchat.cli.config import config_commands
 from zmqchat.cli.db import db_commands
 from zmqchat.cli.doctor import doctor
 from zmqchat.cli.mail import mail_commands
+from zmqchat.cli.model import model_commands
 from zmqchat.cli.ops import ops_commands
 from zmqchat.cli.privacy import privacy_commands
 from zmqchat.cli.settings import settings_commands
@@ -123,6 +124,7 @@ for command in (
     user_commands,
     token_commands,
     mail_commands,
+    model_commands,
     *ops_commands,
     *backup_commands,
     *privacy_commands,

@@ -36,6 +36,8 @@ _ADVICE = {
     "sso": "check the identity provider, then test it at /settings/sign-in, and sign in with it;"
     " zmqchat user link NAME signs a user in without it",
     "job": "the log of a node has the traceback; the job is retried within 10 minutes",
+    "model": "run zmqchat model download on that node's machine, which also replaces a damaged"
+    " file; until then, the node suggests answers by words",
 }
 
 

@@ -26,6 +26,7 @@ from zmqchat.config.sections.mailboxes import MailboxConfig
 from zmqchat.config.sections.outbound import Mail, Webhook
 from zmqchat.config.sections.sites import Site
 from zmqchat.config.sections.sso import SsoConfig
+from zmqchat.config.sections.suggestions import SuggestionsConfig
 from zmqchat.config.sections.support import Support
 from zmqchat.config.sections.teams import ReadLog, Routing, TeamConfig
 
@@ -52,6 +53,7 @@ DEFAULTS: dict[str, msgspec.Struct] = {
     "alerts": Alerts(),
     "desk": DeskConfig(),
     "masking": Masking(),
+    "suggestions": SuggestionsConfig(),
 }
 LIST_SECTIONS = ("site", "webhook", "team", GROUP_CHAT_SECTION, "mailbox")
 SINGLETON_SECTIONS = tuple(section for section in DEFAULTS if section not in LIST_SECTIONS)

@@ -93,6 +93,7 @@ def _build_config(
     ]
     secret_file = _resolve_path(path, config.sso.secret_file)
     sso = msgspec.structs.replace(config.sso, secret_file=secret_file)
+    model_dir = _resolve_path(path, config.suggestions.model_dir)
     log = effective_log(config.log, environ)
     config = msgspec.structs.replace(
         config,
@@ -104,6 +105,7 @@ def _build_config(
         mail=mail,
         mailboxes=mailboxes,
         sso=sso,
+        suggestions=msgspec.structs.replace(config.suggestions, model_dir=model_dir),
         log=log,
     )
     _raise_if_any(rule_violations(config))

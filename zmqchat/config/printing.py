@@ -87,6 +87,7 @@ def _format_file(header: str, names: Iterable[str]) -> str:
 # Sections that may differ between nodes, and are therefore not hashed.
 _PER_NODE_SECTIONS = frozenset(
     {"nodes", "database", "tls", "trusted_proxies", "operators", "outgoing_proxy", "log"}
+    | {"suggestions"}  # a small machine can do without the model
 )
 # Upgrade from 0.3: it hashes the keys that 0.2 did not have only when they are set. All releases
 # must compute the same hashes for the same file.

@@ -29,6 +29,7 @@ from zmqchat.config.sections.network import Forwarder, Mesh, Node, Tls
 from zmqchat.config.sections.outbound import Mail, OutgoingProxy, Webhook
 from zmqchat.config.sections.sites import Site
 from zmqchat.config.sections.sso import SsoConfig
+from zmqchat.config.sections.suggestions import SuggestionsConfig
 from zmqchat.config.sections.support import Support
 from zmqchat.config.sections.teams import ReadLog, Routing, TeamConfig
 from zmqchat.config.sections.texts import CustomText, custom_phrases
@@ -94,6 +95,7 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     read_log: ReadLog = ReadLog()
     alerts: Alerts = Alerts()
     desk: DeskConfig = DeskConfig()
+    suggestions: SuggestionsConfig = SuggestionsConfig()
     texts: Annotated[
         list[CustomText], "Replacements for built-in texts; see docs/owners/languages.md."
     ] = []

@@ -16,7 +16,7 @@ from zmqchat.settings.encryption import SecretCipher
 from zmqchat.settings.mail_accounts import MailAccount
 from zmqchat.settings.merging import Card, MergedSettings, SecretState
 from zmqchat.store.accounts.devices import Device
-from zmqchat.store.db.health import MAX_ITEM_CHARS, ServiceId, ServiceKind
+from zmqchat.store.db.health import INTERNAL_KINDS, MAX_ITEM_CHARS, ServiceId, ServiceKind
 from zmqchat.store.notifications import notifications
 from zmqchat.store.notifications.notifications import Medium
 from zmqchat.store.outbound import deliveries
@@ -46,7 +46,7 @@ class Service(NamedTuple):
 
     @property
     def can_be_probed(self) -> bool:
-        return self.id.kind not in (ServiceKind.JOB, ServiceKind.MAILBOX) and not (
+        return self.id.kind not in (*INTERNAL_KINDS, ServiceKind.MAILBOX) and not (
             self.is_paused or self.has_unreadable_secret or self.problem
         )
 

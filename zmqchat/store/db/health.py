@@ -42,6 +42,11 @@ class ServiceKind(enum.StrEnum):
     GROUP_CHAT = "group_chat"  # the id in the settings
     SSO = "sso"
     JOB = "job"  # the name of a timed job
+    MODEL = "model"  # the name of the node that runs the suggestion model
+
+
+# These run inside the nodes, and are listed only while they fail.
+INTERNAL_KINDS = (ServiceKind.JOB, ServiceKind.MODEL)
 
 
 class ServiceId(NamedTuple):
@@ -197,7 +202,7 @@ def _store_results(transactions: Transactions, results: Sequence[_Result]) -> No
     results = [
         result
         for result in results
-        if result.service.kind != ServiceKind.JOB or result.service in recorded
+        if result.service.kind not in INTERNAL_KINDS or result.service in recorded
     ]
     if not results:
         return

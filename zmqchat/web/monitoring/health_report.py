@@ -147,13 +147,17 @@ def read_report(
 
 
 _Records = Mapping[tuple[ServiceId, str], HealthRecord]
+_INTERNAL_NAMES: dict[str, str] = {
+    ServiceKind.JOB: "job '{}'",
+    ServiceKind.MODEL: "suggestion model on {}",
+}
 
 
 def _list_failing_jobs(records: _Records, now_ms: int) -> list[Service]:
     return [
-        Service(service, f"job '{service.item}'")
+        Service(service, _INTERNAL_NAMES[service.kind].format(service.item))
         for (service, _), record in sorted(records.items())
-        if service.kind == ServiceKind.JOB
+        if service.kind in health.INTERNAL_KINDS
         and record.failing_since is not None
         and now_ms < (record.failed_at or 0) + JOB_FAILURE_TTL_MS
     ]

@@ -1,0 +1,53 @@
+"""The real suggestion model, which ``scripts/test`` downloads once."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from collections.abc import AsyncIterator
+from pathlib import Path
+
+import pytest
+
+from tests.support.client import until
+from zmqchat.config.sections.suggestions import SuggestionsConfig
+from zmqchat.features.suggestions.model.embedder import Embedder
+from zmqchat.features.suggestions.model.files import has_extra, model_file
+
+FOLDER = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "zmqchat/models"
+
+
+@pytest.fixture(scope="session")
+def model_dir() -> Path:
+    """The folder with the converted model. Do not write to it. Tests that use it are long."""
+    if not has_extra():
+        pytest.skip("onnxruntime")
+    if not model_file(FOLDER).exists():
+        pytest.skip("the suggestion model")
+    return FOLDER
+
+
+@pytest.fixture(scope="session")
+def with_model(model_dir: Path) -> SuggestionsConfig:
+    """The ``suggestions`` section for a node that runs the model."""
+    return SuggestionsConfig(enabled=True, model_dir=str(model_dir))
+
+
+async def model_ready(node) -> Embedder:
+    """Wait until a node in this process has loaded the model."""
+    embedder = node.services.component(Embedder)
+    await until("the model", lambda: embedder.is_ready or embedder.failure, lambda: "not loaded")
+    assert embedder.is_ready, embedder.failure
+    return embedder
+
+
+@contextlib.asynccontextmanager
+async def loaded_embedder(folder: Path = FOLDER) -> AsyncIterator[Embedder]:
+    """Run the model without a node."""
+    embedder = Embedder()
+    try:
+        await embedder.load(model_file(folder))
+        assert embedder.is_ready, embedder.failure
+        yield embedder
+    finally:
+        await embedder.close()
