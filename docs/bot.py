@@ -3,12 +3,14 @@
     zmqchat token create faq --display-name "Quick answers" > faq.token
     python docs/bot.py http://127.0.0.1:8001 faq.token
 
+Further arguments, such as "Delivery" "Returns", become buttons below each answer.
 To use a language model, call it in `answer`.
 """
 
 import asyncio
 import re
 import sys
+from collections.abc import Sequence
 from pathlib import Path
 
 import yaml
@@ -66,22 +68,23 @@ async def is_escalated(bot: Client, customer: str) -> bool:
     )
 
 
-async def serve(bot: Client, question: Message) -> None:
+async def serve(bot: Client, question: Message, buttons: Sequence[str] = ()) -> None:
     customer = question.conversation
     try:
         if await is_escalated(bot, customer):
             return
-        text = await answer([*await bot.history(customer, before=question.seq), question])
+        conversation = [*await bot.history(customer, before=question.seq), question]
+        text = None if question.wants_person else await answer(conversation)
         if await is_escalated(bot, customer):  # an agent took over meanwhile
             return
-        await bot.send(text or ESCALATION_TEXT, to=customer)
+        await bot.send(text or ESCALATION_TEXT, to=customer, buttons=buttons if text else ())
         if text is None:
             await bot.act(CaseAction.WAIT, on=customer)
     except (Refused, Unanswered, Unreachable) as error:
         print(f"cannot answer {customer}: {error}", file=sys.stderr)
 
 
-async def main(node: str, token: str) -> None:
+async def main(node: str, token: str, buttons: Sequence[str] = ()) -> None:
     async with Client.connect(node, Token(token)) as bot, asyncio.TaskGroup() as tasks:
         print(bot.welcome.display_name, "is here", flush=True)
         async for event in bot:
@@ -89,8 +92,8 @@ async def main(node: str, token: str) -> None:
                 staff.clear()
                 staff.update({*event.here, *event.gone} - {bot.welcome.user})
             elif isinstance(event, Message) and event.sender == event.conversation:
-                tasks.create_task(serve(bot, event))
+                tasks.create_task(serve(bot, event, buttons))
 
 
 if __name__ == "__main__":
-    asyncio.run(main(sys.argv[1], Path(sys.argv[2]).read_text()))
+    asyncio.run(main(sys.argv[1], Path(sys.argv[2]).read_text(), sys.argv[3:]))

@@ -12,7 +12,7 @@ import contextlib
 import datetime
 import secrets
 import time
-from collections.abc import AsyncIterator, Callable, Iterable
+from collections.abc import AsyncIterator, Callable, Iterable, Sequence
 from ssl import SSLContext
 from typing import Self, TypedDict, TypeVar, Unpack, cast, overload
 from urllib.parse import quote
@@ -63,6 +63,8 @@ class Options(TypedDict, total=False):
     client_id: str | None
     reply_to: int | None
     formatted: bool
+    buttons: Sequence[str]
+    wants_person: bool
 
 
 class Client:
@@ -193,14 +195,17 @@ class Client:
         client_id: str | None = None,
         reply_to: int | None = None,
         formatted: bool = False,
+        buttons: Sequence[str] = (),
+        wants_person: bool = False,
         **when: Unpack[DeliveryTime],
     ) -> Message | Receipt:
         """Send a message. Return the stored message, or a receipt if it was scheduled.
 
         Agents must specify the customer in ``to``. Messages with the same ``client_id`` are stored
         once. ``reply_to`` is the seq of a message to quote. With ``formatted``, an agent's or
-        bot's text is read as a subset of Markdown. Raise `Refused` with the node's error code, or
-        `Unanswered`.
+        bot's text is read as a subset of Markdown; ``buttons`` are the labels to offer below it.
+        With ``wants_person``, no bot can end the customer's wait. Raise `Refused` with the node's
+        error code, or `Unanswered`.
         """
         return await self._enqueue(
             text,
@@ -209,6 +214,8 @@ class Client:
             schedule_fields(when),
             reply_to,
             formatted=formatted,
+            buttons=buttons,
+            wants_person=wants_person,
         )
 
     def send_soon(
@@ -220,6 +227,8 @@ class Client:
         client_id: str | None = None,
         reply_to: int | None = None,
         formatted: bool = False,
+        buttons: Sequence[str] = (),
+        wants_person: bool = False,
         **when: Unpack[DeliveryTime],
     ) -> None:
         """Send a message in the background; ``on_done`` gets what `send` returns or raises."""
@@ -235,6 +244,8 @@ class Client:
             schedule_fields(when),
             reply_to,
             formatted=formatted,
+            buttons=buttons,
+            wants_person=wants_person,
         )
         outcome.add_done_callback(report_outcome)
 
@@ -247,7 +258,7 @@ class Client:
     async def edit(self, message: Message, text: str, *, formatted: bool | None = None) -> Message:
         """Replace the text of this user's message; raise `Refused` if it is too late to edit.
 
-        By default, the message stays formatted or unformatted.
+        By default, the message stays formatted or unformatted. It loses its buttons.
         """
         return await self._post_action(
             _message_path(message), _MESSAGE_DECODER, act="edit", msg=text, formatted=formatted
@@ -383,21 +394,30 @@ class Client:
         reply_to: int | None = None,
         *,
         formatted: bool = False,
+        buttons: Sequence[str] = (),
+        wants_person: bool = False,
     ) -> asyncio.Future[Message | Receipt]:
         sender, desk = self._sender, self.welcome.desk
         if sender != desk:
             if to not in (None, desk):
                 raise ValueError(f"to: customers can only write to {desk!r}, got {to!r}")
-            return self._send_queue.put(
-                sender,
-                Send(text, sender, desk, client_id, reply_to=reply_to, formatted=formatted),
-                schedule,
-            )
+            to = desk
         if to is None:
             raise ValueError("to: expected the name of a customer")
-        return self._send_queue.put(
-            to, Send(text, sender, to, client_id, reply_to=reply_to, formatted=formatted), schedule
+        labels = tuple(buttons)
+        if isinstance(buttons, str) or not all(isinstance(label, str) for label in labels):
+            raise ValueError("buttons: expected a list of strings")
+        request = Send(
+            text,
+            sender,
+            to,
+            client_id,
+            reply_to=reply_to,
+            formatted=formatted,
+            buttons=labels,
+            wants_person=wants_person,
         )
+        return self._send_queue.put(to if sender == desk else sender, request, schedule)
 
 
 def _conversation_path(conversation: str) -> str:

@@ -11,7 +11,9 @@ from zmqchat.client.reconnecting import Reconnector
 from zmqchat.client.rest import RestResponse
 from zmqchat.client.scheduling import ScheduleFields
 from zmqchat.errors import Refused, Unreachable
+from zmqchat.protocol.buttons import read_labels
 from zmqchat.protocol.client_events import Message, Send
+from zmqchat.protocol.event_decoder import list_buttons
 from zmqchat.protocol.server_events import Ack, Receipt
 
 RECEIPT_DECODER = Decoder(RestResponse[Receipt])
@@ -28,6 +30,8 @@ class Transmitter:
         self, request: Send, schedule: ScheduleFields | None
     ) -> Message | Receipt | None:
         """Make one attempt to send a message. If disconnected, wait for a reconnect."""
+        if request.buttons:  # an older node then still stores them as text
+            request = list_buttons(request)
         if schedule is not None:
             await self._reconnector.session()  # raises if the client is closed
             body = msgspec.to_builtins(request) | schedule
@@ -75,4 +79,6 @@ class Transmitter:
             kind="text",
             reply_to=request.reply_to,
             formatted=request.formatted,
+            buttons=read_labels(ack.msg or request.msg, len(request.buttons)),
+            wants_person=request.wants_person,
         )

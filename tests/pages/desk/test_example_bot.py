@@ -11,6 +11,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.pages.team.rows import open_menu
+from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.pages import Windows
 from tests.support.browser.staff import Staff
 from tests.support.processes import ROOT, ZMQCHAT, Process
@@ -24,13 +25,13 @@ CALLING = "I will call a colleague, who answers you here."
 
 
 @pytest.fixture
-def _bot(staff: Staff, tmp_path: Path) -> Iterator[None]:
+def _bot(staff: Staff, tmp_path: Path, labels: list[str]) -> Iterator[None]:
     """Run the bot as its docstring describes."""
     create = (*ZMQCHAT, "token", "create", "faq", "--display-name", NAME)
     argv = [*create, "--config", str(staff.cluster.config_file)]
     token = tmp_path / "faq.token"
     token.write_bytes(subprocess.run(argv, cwd=ROOT, check=True, capture_output=True).stdout)
-    bot = [sys.executable, str(ROOT / "docs" / "bot.py"), staff.urls[0], str(token)]
+    bot = [sys.executable, str(ROOT / "docs" / "bot.py"), staff.urls[0], str(token), *labels]
     with Process(tmp_path / "bot.log", bot) as process:
         process.expect(f"{NAME} is here")
         yield
@@ -38,6 +39,7 @@ def _bot(staff: Staff, tmp_path: Path) -> Iterator[None]:
 
 
 @pytest.mark.usefixtures("_bot")
+@pytest.mark.parametrize("labels", [[]])
 def test_a_bot_answers_until_a_person_does(windows: Windows, staff: Staff) -> None:
     """It hands over when it has no answer, and is silent while an agent has the conversation."""
     vera = windows.named_customer(staff.urls[0], "Verena")
@@ -72,3 +74,33 @@ def test_a_bot_answers_until_a_person_does(windows: Windows, staff: Staff) -> No
     expect(row.locator(".role")).to_have_text("Bot")
     expect(row.locator(".state")).to_have_text("Available")
     expect(open_menu(row)).to_have_text(["Edit", "Disable"])
+
+
+@pytest.mark.usefixtures("_bot")
+@pytest.mark.parametrize("labels", [["Opening hours", "Delivery", "Returns"]])
+def test_buttons_lead_to_answers_and_to_a_person(windows: Windows, staff: Staff) -> None:
+    nora = windows.named_customer(staff.urls[0], "Nora")
+    page = nora.page
+    page.set_viewport_size({"width": 360, "height": 640})
+    buttons = page.get_by_role("group", name="Choices").get_by_role("button")
+    nora.say("How long is shipping?")
+    expect(buttons).to_have_text(["Opening hours", "Delivery", "Returns", "Talk to a person"])
+    page.locator("#text").fill("A draft")
+    buttons.first.press("Enter")
+    nora.sees(HOURS)
+    expect(page.locator("#log")).to_be_focused()
+    expect(nora.bubble(HOURS).locator(".author")).to_have_text(f"{NAME} · Automatic")
+    page.reload()
+    expect(buttons.last).to_be_in_viewport()
+    expect(page.locator("#text")).to_have_value("A draft")
+    is_accessible(page)
+    buttons.last.dblclick()
+    nora.sees(CALLING)
+    expect(buttons).to_have_count(0)
+    assert nora.texts().count("Talk to a person") == 1
+
+    desk = staff.desk(windows, staff.hire("Ole"))
+    desk.open_tab("Waiting")
+    desk.select("Nora")
+    expect(desk.bubble(HOURS).get_by_role("listitem")).to_have_count(3)
+    expect(desk.bubble("Talk to a person")).to_contain_text("Asked for a person")

@@ -70,6 +70,10 @@ def _message_record(database: Database, row: MessageRow) -> Record:
         record["replyTo"] = message.reply_to
     if message.formatted:
         record["formatted"] = True
+    if message.buttons:
+        record["buttons"] = list(message.buttons)
+    if message.wants_person:
+        record["wantsPerson"] = True
     if message.version:
         earlier = earlier_texts.read(database, [row.id]).get(row.id, [])
         record |= {"withdrawn": message.withdrawn, "earlierTexts": msgspec.to_builtins(earlier)}
