@@ -184,7 +184,9 @@ def pytest_configure(config: pytest.Config) -> None:
 
 def pytest_itemcollected(item: pytest.Function) -> None:
     """Mark tests with a browser, nodes, the model or a database server as long, unless smoke."""
-    is_slow = {"browser", "model_dir"} & set(item.fixturenames) or item.get_closest_marker("cluster")
+    is_slow = {"browser", "model_dir"} & set(item.fixturenames) or item.get_closest_marker(
+        "cluster"
+    )
     if (is_slow or _needs_server(item)) and not item.get_closest_marker("smoke"):
         item.add_marker(pytest.mark.long)
 

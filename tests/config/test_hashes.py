@@ -39,6 +39,11 @@ def test_all_file_types_of_the_previous_release_hash_like_the_default(tmp_path):
     assert shared_hashes(load_text(tmp_path, f"{FILE}files: {{types: {types[1:]}}}")) != RELEASED
 
 
+def test_nodes_may_differ_in_their_use_of_the_model(tmp_path):
+    text = FILE + "suggestions: {enabled: true, model_dir: models}"
+    assert shared_hashes(load_text(tmp_path, text)) == RELEASED
+
+
 def test_new_keys_count_when_they_are_set(tmp_path):
     text = FILE.replace("blog", "blog, language: de") + "retention: {files_days: 30}"
     hashes = shared_hashes(load_text(tmp_path, text))

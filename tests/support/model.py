@@ -1,9 +1,10 @@
-"""The real suggestion model, which ``scripts/test`` downloads once."""
+"""The real suggestion model, which ``scripts/test`` downloads once by running this module."""
 
 from __future__ import annotations
 
 import contextlib
 import os
+import tempfile
 from collections.abc import AsyncIterator
 from pathlib import Path
 
@@ -11,10 +12,13 @@ import pytest
 
 from tests.support.client import until
 from zmqchat.config.sections.suggestions import SuggestionsConfig
+from zmqchat.features.suggestions.model.download import download
 from zmqchat.features.suggestions.model.embedder import Embedder
-from zmqchat.features.suggestions.model.files import has_extra, model_file
+from zmqchat.features.suggestions.model.files import PUBLISHED, has_extra, model_file
+from zmqchat.features.suggestions.model.installation import install
 
 FOLDER = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "zmqchat/models"
+SOURCE = FOLDER.with_name("published-model")  # for the tests of the conversion
 
 
 @pytest.fixture(scope="session")
@@ -51,3 +55,18 @@ async def loaded_embedder(folder: Path = FOLDER) -> AsyncIterator[Embedder]:
         yield embedder
     finally:
         await embedder.close()
+
+
+def _fill_cache() -> None:
+    SOURCE.mkdir(parents=True, exist_ok=True)
+    for file in PUBLISHED:
+        if not (SOURCE / file.name).exists():
+            print(f"test: downloading {file.name} to {SOURCE}")
+            with tempfile.TemporaryDirectory(dir=SOURCE) as work:
+                download(file, Path(work), None, lambda _: None)
+                Path(work, file.name).replace(SOURCE / file.name)
+    install(FOLDER, lambda _: None, source=SOURCE)
+
+
+if __name__ == "__main__":
+    _fill_cache()
