@@ -73,7 +73,7 @@ def test_formats_change_the_selection(page):
         const parts = [text.slice(0, from), text.slice(from, to), text.slice(to)];
         return value.slice(0, start) + parts.join("|") + value.slice(end);
     }"""
-    results = call_each(page, "desk/writing/format-bar.js", apply, list(map(list, examples)))
+    results = call_each(page, "shell/writing/formats.js", apply, list(map(list, examples)))
     assert results == [expected for _, _, expected in examples]
 
 

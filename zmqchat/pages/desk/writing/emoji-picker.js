@@ -9,7 +9,7 @@ import { make } from "../../ui/dom.js";
 import { watchComposition } from "../../ui/ime.js";
 import { Listbox } from "../../ui/listbox.js";
 import { EMOJI } from "./emoji.js";
-import { replaceRange, watchSelection } from "./field-edits.js";
+import { replaceRange, watchSelection } from "../../shell/writing/field-edits.js";
 
 const QUERY = /(?:^|[\s(\p{Extended_Pictographic}\ufe0f])[:：]([a-z][a-z_]+|\+1)$/iu;
 const MAX_QUERY_CHARS = 32;
