@@ -23,8 +23,8 @@
 import { icon, make, setText } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
 import { isPicture, isPlayable, formatSize } from "../compose/file-kinds.js";
-import { isExpired, makePicture, updatePicture } from "./picture.js";
-import { Player } from "./player.js";
+import { isExpired, makePicture, updatePicture } from "./media/picture.js";
+import { Player } from "./media/player.js";
 import { saveBlob } from "../compose/download.js";
 import { t } from "../ui/i18n.js";
 

@@ -2,7 +2,7 @@
  * Plays a voice message or a video. Nothing is loaded until the user presses Play. If the browser
  * cannot decode the file, only its card remains, from which it can be saved.
  *
- * @typedef {import("../net/protocol.js").FileMetadata} FileMetadata
+ * @typedef {import("../../net/protocol.js").FileMetadata} FileMetadata
  *
  * @typedef {object} PlayerSource
  * @property {() => Promise<string>} getUrl returns a short-lived URL of the file
@@ -10,11 +10,11 @@
  * @property {() => void} onExpired called if the file has been deleted
  */
 
-import { icon, make, setText } from "../ui/dom.js";
-import { describeError } from "../net/failures.js";
-import { formatSize } from "../compose/file-kinds.js";
+import { icon, make, setText } from "../../ui/dom.js";
+import { describeError } from "../../net/failures.js";
+import { formatSize } from "../../compose/file-kinds.js";
 import { isExpired } from "./picture.js";
-import { currentLocale, t } from "../ui/i18n.js";
+import { currentLocale, t } from "../../ui/i18n.js";
 
 const SPEEDS = [1, 1.5, 2];
 const RETRY_INTERVAL_MS = 10_000; // a second error within this time is not caused by an old URL

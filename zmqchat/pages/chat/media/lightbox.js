@@ -2,10 +2,10 @@
  * Shows a picture in a modal dialog, as large as the window allows.
  */
 
-import { make } from "../ui/dom.js";
-import { saveBlob } from "../compose/download.js";
-import { t } from "../ui/i18n.js";
-import { openDialog } from "../ui/dialog.js";
+import { make } from "../../ui/dom.js";
+import { saveBlob } from "../../compose/download.js";
+import { t } from "../../ui/i18n.js";
+import { openDialog } from "../../ui/dialog.js";
 
 /**
  * @param {Blob} blob

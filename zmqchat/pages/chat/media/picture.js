@@ -2,14 +2,14 @@
  * An inline picture, loaded as it approaches the viewport and unloaded once it is far away. Its
  * space is always reserved to avoid layout shifts. A click opens the lightbox.
  *
- * @typedef {import("./attachment.js").Attachment} Attachment
+ * @typedef {import("../attachment.js").Attachment} Attachment
  */
 
-import { make, setText } from "../ui/dom.js";
-import { describeError } from "../net/failures.js";
-import { Refused } from "../net/rest.js";
+import { make, setText } from "../../ui/dom.js";
+import { describeError } from "../../net/failures.js";
+import { Refused } from "../../net/rest.js";
 import { openLightbox } from "./lightbox.js";
-import { t } from "../ui/i18n.js";
+import { t } from "../../ui/i18n.js";
 
 const PRELOAD_MARGIN = "600px";
 
