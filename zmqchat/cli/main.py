@@ -38,6 +38,7 @@ from zmqchat.cli.mail import mail_commands
 from zmqchat.cli.model import model_commands
 from zmqchat.cli.ops import ops_commands
 from zmqchat.cli.privacy import privacy_commands
+from zmqchat.cli.replies import replies_commands
 from zmqchat.cli.settings import settings_commands
 from zmqchat.cli.token import token_commands
 from zmqchat.cli.trace import trace
@@ -120,6 +121,7 @@ def commands() -> None:
 for command in (
     config_commands,
     settings_commands,
+    replies_commands,
     db_commands,
     user_commands,
     token_commands,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -25,15 +26,18 @@ def settings_commands() -> None:
 @settings_commands.command("export")
 @with_config
 def export_settings(config: Config) -> None:
-    """Print the stored settings as YAML, without secrets."""
+    """Print the stored settings and replies as YAML, without secrets."""
+    from zmqchat.features.replies import transfer as replies
     from zmqchat.settings import merging, transfer
 
     _require_accounts_mode(config)
     with open_database(config) as transactions:
         settings = merging.read_settings(transactions, config)
+        with transactions.database.connection_context():
+            library = replies.to_document(transactions.database)
     for problem in settings.problems:
         click.echo(f"warning: {problem}", err=True)
-    click.echo(transfer.to_yaml(settings), nl=False)
+    click.echo(transfer.to_yaml(settings, library), nl=False)
 
 
 @settings_commands.command("import")
@@ -43,23 +47,28 @@ def export_settings(config: Config) -> None:
 def import_settings(config: Config, source: Path, yes: bool) -> int:
     """Import the settings from FILE in a single transaction.
 
-    Settings not listed in FILE are left unchanged. No restart is needed.
+    Settings and replies not listed in FILE are left unchanged. No restart is needed.
     """
+    from zmqchat.features.replies import transfer as replies
     from zmqchat.settings import editing, merging, transfer
 
     _require_accounts_mode(config)
-    document, warnings = read_document(source, is_import=True)
+    document, warnings = read_document(source, is_import=True, max_bytes=replies.MAX_SETTINGS_BYTES)
     for warning in warnings:
         click.echo(f"warning: {warning}", err=True)
     with open_database(config, may_create=True) as transactions:
         editor = editing.Editor(merging.read_sources(transactions, config))
         current = merging.read_settings(transactions, config)
+        transactions.masks_card_numbers = current.config.masking.card_numbers
         try:
+            store_replies = functools.partial(
+                replies.store, transactions, replies.take_from(document)
+            )
             cards = transfer.from_document(document, current)
             periods = transfer.shortened_retention(cards, current)
             if not _confirm_deletion(transactions, periods, yes=yes):
                 return ERROR
-            skipped = editing.change_all(transactions, editor, cards)
+            skipped = editing.change_all(transactions, editor, cards, store_replies)
         except Refused as error:
             raise ConfigError(f"{source}: {error.detail}") from None
     for note in skipped:

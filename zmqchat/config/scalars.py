@@ -15,6 +15,7 @@ from zmqchat.config import formats
 from zmqchat.config.key_specs import KeySpec, section_keys
 from zmqchat.config.schema import Config
 from zmqchat.config.sections import group_chats
+from zmqchat.config.text_file import MAX_FILE_BYTES
 from zmqchat.config.values import LANGUAGE_TAG, format_value, is_valid, normalize
 from zmqchat.config.yaml_file import Scalar, find_typo_in_line, read_yaml
 from zmqchat.errors import ConfigError
@@ -35,14 +36,18 @@ class Document(NamedTuple):
     warnings: list[str]
 
 
-def read_document(file: Path, *, is_import: bool = False) -> Document:
+def read_document(
+    file: Path, *, is_import: bool = False, max_bytes: int = MAX_FILE_BYTES
+) -> Document:
     """Read a file in the layout of nodes.yaml; raise `ConfigError` if it is not valid YAML.
 
     In an import, an empty value is an error, since it would reset a setting, and a leading zero
     has no effect.
     """
     converter = _Converter(file, is_import=is_import)
-    return Document(converter.convert(read_yaml(file), KeySpec(Config), ""), converter.warnings)
+    return Document(
+        converter.convert(read_yaml(file, max_bytes), KeySpec(Config), ""), converter.warnings
+    )
 
 
 class _Converter:

@@ -9,7 +9,7 @@ import codecs
 import errno
 from pathlib import Path
 
-MAX_FILE_BYTES = 10 * 1024 * 1024  # for configuration, settings and secret files
+MAX_FILE_BYTES = 10 * 1024 * 1024  # for configuration and secret files
 
 _BOMS = (
     (codecs.BOM_UTF8, "utf-8"),
@@ -18,12 +18,12 @@ _BOMS = (
 )
 
 
-def read_limited(path: Path) -> bytes:
+def read_limited(path: Path, max_bytes: int = MAX_FILE_BYTES) -> bytes:
     """Read a file or a pipe; raise `OSError` if it is unreadable or too large."""
     with path.open("rb") as file:
-        data = file.read(MAX_FILE_BYTES + 1)
-    if len(data) > MAX_FILE_BYTES:
-        raise OSError(errno.EFBIG, f"larger than {MAX_FILE_BYTES // 2**20} MiB")
+        data = file.read(max_bytes + 1)
+    if len(data) > max_bytes:
+        raise OSError(errno.EFBIG, f"larger than {max_bytes // 2**20} MiB")
     return data
 
 

@@ -72,6 +72,9 @@ class _Loader(yaml.SafeLoader):
     def __init__(self, text: str) -> None:
         super().__init__(text)
         self._text = text
+        # The limits are meant for aliases. A large export can exceed them without any.
+        self._max_values = max(MAX_VALUES, 2 * min(text.count("\n"), 2 * MAX_VALUES))
+        self._max_chars = max(MAX_FILE_BYTES, len(text))
         self._depth = self._deepest = self._values = self._chars = 0
         self._anchor_sizes: dict[str, _Size] = {}
 
@@ -103,10 +106,10 @@ class _Loader(yaml.SafeLoader):
         self._deepest = max(self._deepest, self._depth + size.depth)
         if self._deepest > MAX_DEPTH:
             raise _error(f"nested more than {MAX_DEPTH} levels deep", mark)
-        if self._values > MAX_VALUES:
-            raise _error(f"more than {MAX_VALUES:,} keys and values, counting aliases", mark)
-        if self._chars > MAX_FILE_BYTES:
-            raise _error(f"more than {MAX_FILE_BYTES:,} characters, counting aliases", mark)
+        if self._values > self._max_values:
+            raise _error(f"more than {self._max_values:,} keys and values, counting aliases", mark)
+        if self._chars > self._max_chars:
+            raise _error(f"more than {self._max_chars:,} characters, counting aliases", mark)
 
     def construct_object(self, node: yaml.Node, deep: bool = False) -> Any:
         if not isinstance(node, yaml.ScalarNode):
@@ -145,11 +148,11 @@ def _error(problem: str, mark: Any) -> yaml.MarkedYAMLError:
     return yaml.MarkedYAMLError(problem=problem, problem_mark=mark)
 
 
-def read_yaml(path: Path) -> object:
+def read_yaml(path: Path, max_bytes: int = MAX_FILE_BYTES) -> object:
     """Return a file's mappings, lists and scalars; raise `ConfigError` with line and cause."""
     try:
         # A comment may be in any code page; a value that cannot be decoded is rejected.
-        text = decode(read_limited(path), errors="replace")
+        text = decode(read_limited(path, max_bytes), errors="replace")
     except OSError as error:
         raise ConfigError(f"{path}: cannot be read: {describe_os_error(error)}") from error
     try:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import ipaddress
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
@@ -100,9 +100,15 @@ def change(
 
 
 def change_all(
-    transactions: Transactions, editor: Editor, raw_values: Mapping[CardId, Mapping[str, Any]]
+    transactions: Transactions,
+    editor: Editor,
+    raw_values: Mapping[CardId, Mapping[str, Any]],
+    also: Callable[[int], None] = lambda _: None,
 ) -> list[str]:
-    """Change these cards atomically; return a note for each value that was skipped."""
+    """Change these cards atomically; return a note for each value that was skipped.
+
+    ``also`` runs in the same transaction, and receives its time.
+    """
     parsed = {card_id: parse_changes(card_id, values) for card_id, values in raw_values.items()}
     skipped = []
     with _edit_transaction(transactions, editor) as edit:
@@ -114,6 +120,7 @@ def change_all(
                 skipped.append(f"{card_id}: {_LOGO_PATH}: the picture is not in this database")
                 del values[_LOGO_PATH]
             edit.change(card, {path: values[path] for path in values if path not in card.locked})
+        also(edit.now_ms)
     return skipped
 
 
@@ -226,7 +233,7 @@ class _Edit:
         self._transactions = transactions
         self._database = transactions.database
         self._editor = editor
-        self._now_ms = now_ms
+        self.now_ms = now_ms
         self.reload()
 
     def reload(self) -> None:
@@ -277,7 +284,7 @@ class _Edit:
         stored = (decode_values(card.row) or {}) | card.stored
         values = {path: value for path, value in stored.items() if path not in changes}
         text = msgspec.json.encode(values | without_defaults(card.id.section, changes)).decode()
-        row = CardRow(text, card.row.version + 1, self._now_ms, self._editor.account)
+        row = CardRow(text, card.row.version + 1, self.now_ms, self._editor.account)
         stored_settings.save(self._database, card.id, row)
 
     def set_secret(self, card: Card, secret: str) -> None:
@@ -296,7 +303,7 @@ class _Edit:
             before=_redact(card.id, before),
             after=_redact(card.id, after),
         )
-        audit_log.add(self._transactions, self._now_ms, entry)
+        audit_log.add(self._transactions, self.now_ms, entry)
 
     def _team_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         if card.id.section == "team" and not (card.config.name or "name" in changes):

@@ -29,7 +29,8 @@ _HEADER = (
 _LIST_KEYS = {"team": "teams", GROUP_CHAT_SECTION: group_chats.OLD_KEY, "mailbox": "mailboxes"}
 
 
-def to_yaml(settings: MergedSettings) -> str:
+def to_yaml(settings: MergedSettings, appended: dict[str, Any] | None = None) -> str:
+    """Write the settings with sorted keys, and then ``appended`` in its own order."""
     document: dict[str, Any] = {}
     for (section, item_id), card in settings.cards.items():
         if section == "mailbox" and item_id not in settings.mail_accounts:
@@ -46,7 +47,10 @@ def to_yaml(settings: MergedSettings) -> str:
             document.setdefault(_LIST_KEYS[section], []).append({"id": item_id} | values)
         elif values:
             document.setdefault(section, {}).update(values)
-    return _HEADER + yaml.safe_dump(document, allow_unicode=True)
+    text = yaml.safe_dump(document, allow_unicode=True) if document or not appended else ""
+    if appended:
+        text += yaml.safe_dump(appended, allow_unicode=True, sort_keys=False)
+    return _HEADER + text
 
 
 def _nest(values: Values) -> dict[str, Any]:

@@ -88,6 +88,8 @@ def read_rows(
             warnings.append(f"the column {heading[:40]!r} is ignored")
         elif column and columns.count(column) > 1:
             raise _error(f"two columns have the meaning of {heading[:40]!r}; rename one")
+    if tag := re.search("</(?:p|div|a|b|strong|li)>|<br ?/?>", text):
+        warnings.append(f"HTML, such as {tag[0]}, is not converted and will appear as text")
     rows = []
     for line, cells in itertools.islice(records, MAX_CSV_ROWS):
         if len(cells) > len(header):

@@ -48,6 +48,7 @@ def read_sections(database: Database) -> list[Section]:
 
 def save(
     transactions: Transactions,
+    /,
     name: str,
     texts: Texts | None,
     *,

@@ -37,7 +37,8 @@ class Reply(msgspec.Struct, frozen=True):
 
     @classmethod
     def from_texts(cls, name: str, texts: Texts, **details: Any) -> Reply:
-        return cls(name, "", "", {}, **{"key": digest(name)} | details).with_texts(texts)
+        details.setdefault("key", digest(name))
+        return cls(name, "", "", {}, **details).with_texts(texts)
 
     def with_texts(self, texts: Texts) -> Reply:
         texts = {language: text for language, text in texts.items() if text}

@@ -119,7 +119,9 @@ def delete(database: Database, reply: Reply) -> None:
 def insert(database: Database, reply: Reply) -> None:
     SavedReplyTable.insert(name=reply.name, en=reply.en, zh=reply.zh).execute(database)
     texts = msgspec.json.encode(reply.texts).decode()
-    ReplyTranslationTable.replace(name=reply.name, texts=texts).execute(database)
+    # A node of 0.2 leaves the translations of a reply that it deletes.
+    ReplyTranslationTable.delete().where(ReplyTranslationTable.name == reply.name).execute(database)
+    ReplyTranslationTable.insert(name=reply.name, texts=texts).execute(database)
     _insert_details(database, reply)
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import contextlib
 import re
 from collections.abc import Iterator
+from typing import Any
 
 import msgspec
-import yaml
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.replies import queries, rows, rules, sections
@@ -34,8 +34,7 @@ class LibraryFile(msgspec.Struct, omit_defaults=True):
     reply_pictures: dict[str, bytes] = {}
 
 
-def to_yaml(database: Database) -> str:
-    """Return the lines to append to the file, or "" if there is nothing to export."""
+def to_document(database: Database) -> dict[str, Any]:
     replies = queries.read(database)
     keys = sorted(picture_keys(text for reply in replies for text in reply.texts.values()))
     content = LibraryFile(
@@ -43,11 +42,9 @@ def to_yaml(database: Database) -> str:
         msgspec.convert(replies, list[_ListedReply], from_attributes=True),
         {key: picture.data for key in keys if (picture := pictures.find(database, key))},
     )
-    if not (document := msgspec.to_builtins(content)):
-        return ""
     # An import takes U+FFFD for a sign of the wrong encoding.
-    document = msgspec.json.decode(msgspec.json.encode(document).decode().replace("\ufffd", "?"))
-    return yaml.safe_dump(document, allow_unicode=True, sort_keys=False)
+    encoded = msgspec.json.encode(content).decode().replace("\ufffd", "?")
+    return msgspec.json.decode(encoded, type=dict[str, Any])
 
 
 def take_from(document: object) -> LibraryFile:

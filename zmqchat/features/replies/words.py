@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import bisect
-import functools
 import math
 import re
 import threading
@@ -18,7 +17,9 @@ from zmqchat.protocol.search_text import fold_letters
 
 MAX_QUERY_CHARS = 500
 MAX_QUERY_TERMS = 40
-_MAX_INDEXES = 16  # one for the team, and one for each site with its own articles
+# The team has one index, and so has each site with its own articles.
+_MIN_INDEXES, _MAX_INDEXES = 2, 32
+_MAX_POSTINGS = 1_000_000  # in all cached indexes
 _MAX_SIMILAR = 200  # terms that one term of a query is compared with, on either side
 _MIN_STEM = 4
 _MIN_TYPO_CHARS = 5
@@ -59,8 +60,7 @@ def rank(replies: Sequence[Reply], query: str) -> list[tuple[Reply, float]]:
     terms = list(dict.fromkeys(split(query[:MAX_QUERY_CHARS])))[:MAX_QUERY_TERMS]
     if not terms or not replies:
         return []
-    with _index_lock:
-        index = _build_index(tuple(map(_searched_texts, replies)))
+    index = _get_index(tuple(map(_searched_texts, replies)))
     scores: dict[int, float] = defaultdict(float)
     total = 0.0
     for term in terms:
@@ -95,6 +95,7 @@ class _ReplyIndex:
         for number, (titles, texts) in enumerate(replies):
             for term, weight in _weigh_terms(titles, texts).items():
                 self._postings[term][number] = weight
+        self.size = sum(map(len, self._postings.values()))
         # A word with one typo shares its first or its second half with the correct word.
         self._forwards = sorted(self._postings)
         self._backwards = sorted(term[::-1] for term in self._postings)
@@ -112,8 +113,19 @@ class _ReplyIndex:
         return found
 
 
-_build_index = functools.lru_cache(_MAX_INDEXES)(_ReplyIndex)
+_indexes: dict[tuple[_Searched, ...], _ReplyIndex] = {}  # the least recently used one first
 _index_lock = threading.Lock()
+
+
+def _get_index(replies: tuple[_Searched, ...]) -> _ReplyIndex:
+    with _index_lock:
+        index = _indexes.pop(replies) if replies in _indexes else _ReplyIndex(replies)
+        _indexes[replies] = index
+        for oldest in list(_indexes)[:-_MIN_INDEXES]:
+            size = sum(one.size for one in _indexes.values())
+            if len(_indexes) > _MAX_INDEXES or size > _MAX_POSTINGS:
+                del _indexes[oldest]
+        return index
 
 
 def _neighbours(terms: list[str], term: str) -> Iterator[str]:
