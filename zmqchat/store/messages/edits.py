@@ -31,8 +31,10 @@ from zmqchat.store.models import (
     MessageTable,
     SearchTextTable,
 )
+from zmqchat.store.models.suggestions import ReplyExampleTable
 
 MAX_EDITS = 20  # per message; withdrawing is still allowed at the limit
+_USE_REPORTED_EARLY_MS = 2000  # a reply's use can be reported before the answer is stored
 
 _CHANGED_COLUMNS = (
     "msg",
@@ -77,6 +79,7 @@ def change(
         _check_channel(transactions, old)
         new = new._replace(version=old.version + 1, edit_time=now_ms, button_count=0)
         _replace(database, old, new)
+        _delete_examples(database, row, new)
         event = _to_event(database, row, new, auto_assign=auto_assign)
         if isinstance(event, CustomerEdited) and not event.is_thanks:
             scheduled.mark_outdated(database, conversation, seq)
@@ -142,6 +145,17 @@ def _replace(database: Database, old: MessageRow, new: MessageRow) -> None:
     _reindex(database, old.id, new.msg)
     if new.file != old.file:
         files.delete_for_messages(database, [old.id])
+
+
+def _delete_examples(database: Database, row: ConversationTable, new: MessageRow) -> None:
+    """Delete what suggestions have learned from a changed question or a withdrawn answer."""
+    table = ReplyExampleTable
+    if new.author == row.customer:
+        table.delete().where(table.message == new.id).execute(database)
+    elif new.is_withdrawn:
+        is_recent = table.at >= new.create_time - _USE_REPORTED_EARLY_MS
+        is_answered = (table.conversation == row.id) & (table.message < new.id)
+        table.delete().where(is_answered, is_recent, table.reply != "").execute(database)
 
 
 def _to_event(

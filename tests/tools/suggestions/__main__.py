@@ -1,0 +1,48 @@
+"""Command line of ``scripts/suggestions``."""
+
+from __future__ import annotations
+
+import asyncio
+import tempfile
+from pathlib import Path
+
+import click
+
+from tests.support.model import FOLDER
+from tests.tools.suggestions import cost, quality
+from zmqchat.config.sections.suggestions import SuggestionsConfig
+from zmqchat.features.suggestions.examples import MAX_EXAMPLES
+from zmqchat.features.suggestions.model.files import model_file
+
+
+@click.group()
+@click.option("--model-dir", type=Path, default=FOLDER, help="The folder with the model.")
+@click.pass_context
+def main(context: click.Context, model_dir: Path) -> None:
+    """Measure suggested replies on nodes that run on this machine."""
+    if not model_file(model_dir).exists():
+        raise click.UsageError(f"no model in {model_dir}; `scripts/test --long` downloads it")
+    context.obj = model_dir.resolve()
+
+
+@main.command("quality", help=quality.__doc__)
+@click.argument("path", type=click.Path(exists=True, dir_okay=False), default=quality.GYM)
+@click.option("--rejections/--no-rejections", default=True, help="Also learn what does not fit.")
+@click.pass_obj
+def measure_quality(model_dir: Path, path: str, rejections: bool) -> None:
+    config = SuggestionsConfig(enabled=True, model_dir=str(model_dir))
+    asyncio.run(quality.measure(config, Path(path), rejections=rejections))
+
+
+@main.command("cost", help=cost.__doc__, context_settings={"show_default": True})
+@click.option("--examples", type=click.IntRange(2, MAX_EXAMPLES), default=MAX_EXAMPLES)
+@click.option("--rounds", type=click.IntRange(1, 20), default=4)
+@click.option("--seconds", type=click.FloatRange(0.1, 60), default=5.0, help="Of message load.")
+@click.pass_obj
+def measure_cost(model_dir: Path, examples: int, rounds: int, seconds: float) -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        cost.measure(Path(folder), model_dir, examples, rounds, seconds)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,1 @@
+"""Suggests saved replies and articles for a question, and learns from their use."""

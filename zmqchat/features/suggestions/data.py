@@ -1,0 +1,56 @@
+"""Examples in exports and erasures. Retention deletes an example with its message."""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Iterator
+
+from zmqchat.protocol.client_events import iso_time
+from zmqchat.store.db.bulk import RowChange
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.ids import format_id
+from zmqchat.store.declarations import (
+    ColumnSpec,
+    Dataset,
+    FeatureData,
+    PersonalData,
+    Record,
+    same_names,
+)
+from zmqchat.store.models import ConversationTable, MessageTable
+from zmqchat.store.models.suggestions import ReplyExampleTable
+from zmqchat.store.person import Person, in_own_conversation
+
+
+def _to_base64(vector: bytes) -> str:
+    return base64.b64encode(vector).decode()
+
+
+def _export(database: Database, name: str) -> Iterator[Record]:
+    query = ReplyExampleTable.select().join(ConversationTable).order_by(ReplyExampleTable.id)
+    for row in query.where(ConversationTable.customer == name).bind(database):
+        yield {
+            "message": format_id(row.message_id),
+            "reply": row.reply,
+            "model": row.model,
+            "vector": _to_base64(row.vector),
+            "createTime": iso_time(row.at),
+        }
+
+
+def _erase(database: Database, person: Person) -> Iterator[RowChange]:
+    yield RowChange(ReplyExampleTable, in_own_conversation(database, person, ReplyExampleTable))
+
+
+_FIELDS: dict[str, ColumnSpec] = {
+    **same_names("conversation", "reply", "model"),
+    "message": ("message", format_id),
+    "vector": ("vector", _to_base64),
+    "createTime": ("at", iso_time),
+}
+
+DATA = FeatureData(
+    personal_data=[PersonalData("reply example", _export, rows=_erase)],
+    datasets=[Dataset("reply-examples", ReplyExampleTable, _FIELDS)],
+    references=[(ReplyExampleTable.message, MessageTable.id)],
+)

@@ -1,0 +1,1 @@
+"""Ranking by meaning. These modules need numpy: import them only when the model is ready."""

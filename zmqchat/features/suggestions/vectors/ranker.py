@@ -1,0 +1,168 @@
+"""Ranks replies with the model. Every method may raise `ModelUnavailable`."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import time
+from collections.abc import Sequence
+from datetime import datetime
+
+import numpy as np
+
+from zmqchat.features.replies.records import Reply
+from zmqchat.features.suggestions import examples
+from zmqchat.features.suggestions.model.embedder import Embedder
+from zmqchat.features.suggestions.question_text import essence, passages
+from zmqchat.features.suggestions.questions import NO_REPLY, AskedQuestion
+from zmqchat.features.suggestions.reply_text import fixed_text
+from zmqchat.features.suggestions.vectors.index import ExampleIndex
+from zmqchat.features.suggestions.vectors.phrases import COURTESIES, SMALL_TALK
+from zmqchat.features.suggestions.vectors.scoring import (
+    NO_FIT,
+    TITLE_WEIGHT,
+    ReplyVectors,
+    Scorer,
+    Vectors,
+    pack,
+    unit,
+)
+from zmqchat.store.database import Store
+from zmqchat.store.db.visibility import Viewer
+
+MAX_LANGUAGES = 3  # per reply; translations have nearly the same vector
+MAX_PREPARE_S = 3.0  # per call, for the vectors of new replies
+COURTESY = 0.6
+OTHER_READING_WEIGHT = 0.4
+OTHER_READING_PENALTY = 0.03  # each one is another chance for a false match
+
+
+class VectorRanker:
+    """Holds the vectors of replies and examples. Those of open questions are never retained."""
+
+    def __init__(self, store: Store, embedder: Embedder, phrases: Vectors) -> None:
+        self.index = ExampleIndex()
+        self._store = store
+        self._embedder = embedder
+        self._scorer = Scorer(phrases[: len(SMALL_TALK)])
+        self._courtesies = phrases[len(SMALL_TALK) :]
+        self._replies: dict[str, tuple[Reply, ReplyVectors]] = {}
+        self._state = (0, 0)
+        self._loading = asyncio.Lock()
+        self._preparing = asyncio.Lock()
+
+    @classmethod
+    async def create(cls, store: Store, embedder: Embedder) -> VectorRanker:
+        return cls(store, embedder, await embedder.embed([*SMALL_TALK, *COURTESIES]))
+
+    async def load_examples(self) -> None:
+        """Read the pages that have changed."""
+        async with self._loading:
+            if (state := await self._store.read(examples.read_state)) == self._state:
+                return
+            states = await self._store.read(examples.read_page_states)
+            await self._embedder.run(self.index.retain, set(states))
+            for start, current in states.items():
+                if start not in self.index.pages or self.index.pages[start].state != current:
+                    rows = await self._store.read(examples.read_page, start)
+                    await self._embedder.run(self.index.put, start, current, rows)
+            self._state = state
+
+    async def load_replies(self, replies: Sequence[Reply]) -> None:
+        for key in self._replies.keys() - {reply.key for reply in replies}:
+            del self._replies[key]
+        await self._prepare(replies)
+
+    async def make_example(
+        self, asked: Sequence[AskedQuestion], reply: Reply | None
+    ) -> tuple[AskedQuestion, bytes]:
+        """Return the question that is closest to the reply, and its vector.
+
+        The vector is empty for small talk, or if the reply is a courtesy.
+        """
+        meaning = None if reply is None else (await self._vectors_of(reply)).text
+        if meaning is not None and (self._courtesies @ meaning).max() >= COURTESY:
+            return asked[-1], b""
+        choices = [
+            (question, vector)
+            for question in (asked if reply else asked[-1:])
+            for vector in await self._embed(passages(question.text), background=True)
+        ]
+        if meaning is not None:
+            choices.sort(key=lambda choice: -float(choice[1] @ meaning))
+        return (choices[0][0], pack(choices[0][1]).tobytes()) if choices else (asked[-1], b"")
+
+    async def rank(
+        self, texts: Sequence[str], among: Sequence[Reply], viewer: Viewer, *, background: bool
+    ) -> list[tuple[Reply, float]]:
+        """Return the replies that fit, in any order."""
+        if not (asked := await self._embed_question(texts, background=background)):
+            return []
+        replies, run = await self._prepare(among), self._embedder.run
+        found = await run(self.index.search, np.stack(asked), replies, viewer.visible_teams)
+        revisions = [revision for one in found.values() for revision in one.revisions]
+        confirmed = await self._store.read(examples.confirm, revisions, viewer)
+        rejected = found.pop(NO_REPLY).only(confirmed)
+
+        def score(key: str) -> float:
+            used = found[key].only(confirmed)
+            first, *others = (
+                self._scorer.score(one, replies[key], used, rejected) for one in asked
+            )
+            other = max(others, default=0) - OTHER_READING_PENALTY * len(others)
+            return (
+                first if first == NO_FIT else max(first, 0) + OTHER_READING_WEIGHT * max(other, 0)
+            )
+
+        scored = await run(lambda: [(one, score(one.key)) for one in among if one.key in found])
+        return [(reply, value) for reply, value in scored if value > 0]
+
+    async def _embed_question(self, texts: Sequence[str], *, background: bool) -> list[Vectors]:
+        """Return the readings of a question: its passages, or with and without its context."""
+        *earlier, last = texts
+        asked = await self._embed(passages(last), background=background)
+        if earlier and not asked:
+            return await self._embed_question(earlier, background=background)
+        if earlier and len(asked) == 1:
+            both = f"{essence(earlier[-1])}. {essence(last)}"
+            asked += await self._embed([both], background=background)
+        return asked
+
+    async def _embed(self, texts: Sequence[str], *, background: bool) -> list[Vectors]:
+        vectors = await self._embedder.embed(texts, background=background)
+        return [one for one in vectors if not self._scorer.is_small_talk(one)]
+
+    async def _prepare(self, replies: Sequence[Reply]) -> dict[str, ReplyVectors]:
+        deadline = time.monotonic() + MAX_PREPARE_S
+        return {
+            reply.key: known or await self._vectors_of(reply)
+            for reply in replies
+            if (known := self._find(reply)) or time.monotonic() < deadline
+        }
+
+    def _find(self, reply: Reply) -> ReplyVectors | None:
+        if reply.key not in self._replies:
+            return None
+        old, vectors = self._replies[reply.key]
+        return vectors if old is reply or _content(old) == _content(reply) else None
+
+    async def _vectors_of(self, reply: Reply) -> ReplyVectors:
+        async with self._preparing:
+            vectors = self._find(reply) or await embed_reply(self._embedder, reply)
+            self._replies[reply.key] = (reply, vectors)
+            return vectors
+
+
+def _content(reply: Reply) -> object:
+    return reply.name, reply.titles, reply.texts, reply.questions
+
+
+async def embed_reply(embedder: Embedder, reply: Reply) -> ReplyVectors:
+    tags = sorted(reply.texts, key=lambda tag: tag != "en")[:MAX_LANGUAGES]
+    name = re.sub("[-_]", " ", reply.name).capitalize()
+    titles = {tag: reply.titles.get(tag, name) for tag in tags}
+    texts = await embedder.embed([f"{titles[tag]}. {fixed_text(reply.texts[tag])}" for tag in tags])
+    texts += TITLE_WEIGHT * await embedder.embed(list(titles.values()))
+    questions = await embedder.embed([essence(one) or one for one in reply.questions])
+    times = (round(datetime.fromisoformat(at).timestamp() * 1000) for at in reply.updated.values())
+    return ReplyVectors(unit(texts.sum(axis=0)), pack(questions), max(times, default=0))
