@@ -19,6 +19,19 @@ async def upload(here, who, path, body):
     )
 
 
+async def test_a_program_can_send_back_a_reply_as_it_read_it(tmp_path):
+    async with two_teams(tmp_path) as here:
+        read = await call(here, "lea", REPLIES, {"name": "a", "en": "1", "public": True})
+        for text in "23":
+            changed = await call(here, "lea", REPLIES, read | {"en": text, "insteadOf": "a"})
+            assert (changed["en"], changed["key"], changed["slug"]) == (text, read["key"], "a")
+        for more in ({}, {"insteadOf": "b", "en": "4"}):
+            copy = await call(here, "lea", REPLIES, read | {"name": "b"} | more)
+            assert (copy["slug"], copy["key"] == read["key"]) == ("a-2", False)
+        await call(here, "lea", REPLIES, read | {"en": ""})
+        assert await call(here, "lea", REPLIES) == [copy]
+
+
 async def test_the_life_cycle_of_an_article(tmp_path):
     async with two_teams(tmp_path) as here:
 
@@ -42,7 +55,7 @@ async def test_the_life_cycle_of_an_article(tmp_path):
 
         for change in ({}, {"en": "x"}, {"name": "b", "en": "x"}, {"public": False}, {"texts": {}}):
             assert await error("sam", insteadOf="a", **change) == "forbidden"
-        assert await error("lea", public=False, version=draft["version"]) == "setting_conflict"
+        assert await error("lea", public=False, ifVersion=draft["version"]) == "setting_conflict"
         for change in (
             {"en": "Hi {{ First name|there }}"},
             {"en": "Until {?when}"},

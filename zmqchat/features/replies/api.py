@@ -33,7 +33,7 @@ class ReplyChange(ReplyFields, kw_only=True):
     zh: str | msgspec.UnsetType = msgspec.UNSET
     previous_name: str | None = msgspec.field(default=None, name="insteadOf")
     texts: Annotated[Texts, msgspec.Meta(max_length=MAX_LANGUAGES)] | None = None
-    version: int | None = None
+    if_version: int | None = msgspec.field(default=None, name="ifVersion")
 
 
 def _reply_texts(body: ReplyChange) -> Texts | None:
@@ -77,7 +77,8 @@ class RepliesHandler(ApiHandler):
 
         `titles`, `public`, `slug`, `section`, `sites` and `questions` are unchanged if omitted. A
         request with one of them and without `texts`, `en` and `zh` leaves the texts unchanged.
-        If `version` is not the stored one, the request fails with `setting_conflict`.
+        If `ifVersion` is not the stored `version`, the request fails with `setting_conflict`.
+        `key`, `version`, `uses` and `updated` are ignored.
 
         A `public` reply is an article. Only team leads and admins can publish, change or delete
         one, and it cannot contain placeholders or blanks. A `slug` that is in use gets a number.
@@ -94,7 +95,7 @@ class RepliesHandler(ApiHandler):
             _reply_texts(body),
             replaces=body.previous_name,
             keep_other_languages=body.texts is None,
-            version=body.version,
+            version=body.if_version,
             author=get_author(self),
             **{name: getattr(body, name) for name in DETAILS},
         )
