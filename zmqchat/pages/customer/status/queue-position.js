@@ -1,7 +1,7 @@
 /** Shows how many customers are ahead in the queue, while an agent is working on it. */
 
-import { byId, setText } from "../ui/dom.js";
-import { t, watchLanguage } from "../ui/i18n.js";
+import { byId, setText } from "../../ui/dom.js";
+import { t, watchLanguage } from "../../ui/i18n.js";
 
 export class QueuePosition {
   /** @type {number | null} */

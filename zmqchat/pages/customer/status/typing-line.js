@@ -1,14 +1,14 @@
 /** Shows the customer that an agent is typing, and names the agent if their profile is public. */
 
-import { TypingTracker } from "../chat/typing.js";
-import { byId } from "../ui/dom.js";
-import { t, watchLanguage } from "../ui/i18n.js";
-import { makeAgentAvatar } from "./intro.js";
+import { TypingTracker } from "../../chat/typing.js";
+import { byId } from "../../ui/dom.js";
+import { t, watchLanguage } from "../../ui/i18n.js";
+import { makeAgentAvatar } from "../intro.js";
 
 export class TypingLine {
   #user;
   #tracker;
-  /** @type {import("../chat/display-names.js").PublicProfile | undefined} */
+  /** @type {import("../../chat/display-names.js").PublicProfile | undefined} */
   #profile;
   #text = "";
 
@@ -20,15 +20,15 @@ export class TypingLine {
   }
 
   /**
-   * @param {import("../chat/typing.js").Activity
-   *   & {user: string, profile?: import("../chat/display-names.js").PublicProfile}} activity
+   * @param {import("../../chat/typing.js").Activity
+   *   & {user: string, profile?: import("../../chat/display-names.js").PublicProfile}} activity
    */
   onTyping(activity) {
     this.#profile = activity.profile;
     this.#tracker.onTyping(activity);
   }
 
-  /** @param {import("../net/protocol.js").Message} message */
+  /** @param {import("../../net/protocol.js").Message} message */
   onMessage(message) {
     this.#tracker.onMessage(message);
   }
