@@ -4,7 +4,7 @@
 
 import { closeNotifications } from "../ui/browser/notifications.js";
 import { browserStorage, tabStorage } from "../ui/browser/storage.js";
-import { Drafts, MAIL_PREFIX, NOTE_PREFIX } from "./drafts.js";
+import { Drafts, MAIL_PREFIX, NOTE_PREFIX, REPLY_PREFIX } from "./drafts.js";
 import { allowUnload } from "./unload-guard.js";
 import { UnsentStorage } from "./unsent-storage.js";
 
@@ -15,7 +15,8 @@ export const AWAY_PREFIX = "zmqchat-away/"; // see shell/away.js
  * @param {string} user
  */
 export function hasLocalData(user) {
-  return listLocalConversations(user).size > 0 || !new Drafts(user, MAIL_PREFIX).isEmpty;
+  const hasOthers = [MAIL_PREFIX, REPLY_PREFIX].some((prefix) => !new Drafts(user, prefix).isEmpty);
+  return listLocalConversations(user).size > 0 || hasOthers;
 }
 
 /**
@@ -36,6 +37,7 @@ export function clearLocalData(user) {
   new Drafts(user).clear();
   new Drafts(user, NOTE_PREFIX).clear();
   new Drafts(user, MAIL_PREFIX).clear();
+  new Drafts(user, REPLY_PREFIX).clear();
   new UnsentStorage(user).clear();
   browserStorage.set(AWAY_PREFIX + user, "");
   tabStorage.removeAll(`zmqchat-setting:${user}:`); // see settings/setting.js

@@ -29,6 +29,8 @@ import { KEY } from "../net/protocol.js";
 import { Refused, rethrowUnexpected } from "../net/rest.js";
 import { RemovalHandler } from "./removal.js";
 import { ReplyPicker } from "./writing/replies.js";
+import { editReplies } from "./writing/reply-dialog.js";
+import { Suggestions } from "./writing/suggestions.js";
 import { Roster } from "./state/roster.js";
 import { Search } from "./search/search.js";
 import { api, credentials, desk, names, startSession, usesAccounts } from "../chat/session.js";
@@ -100,6 +102,14 @@ export const entries = new CaseEntries(
   renderWithThread,
   (name) => removal.closeHidden(name),
 );
+/** @type {Suggestions} */
+export const suggestions = new Suggestions(api, {
+  onChoose: (suggestion) => {
+    noteForm.mode.switchTo(false);
+    replies.insertSuggestion(suggestion);
+  },
+  onDismissed: focusComposer,
+});
 export const replies = new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
   setText: (text) => chat.composer.replaceText(text),
   names: () => {
@@ -108,6 +118,9 @@ export const replies = new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
     return { name, agent: account?.displayName ?? desk };
   },
   customer: () => ({ message: chat.lastReceivedText, language: details.language }),
+  suggested: () => suggestions.all,
+  onInserted: (...reply) => suggestions.onInserted(chat.name ?? "", ...reply),
+  openEditor: () => editReplies(api, account).then(() => suggestions.onRepliesEdited()),
 });
 export const getMentionable = () => ({ colleagues: team?.others ?? [], teams: directory?.all ?? [] });
 export const noteForm = new NoteForm(account?.user ?? desk, api, getMentionable, onCaseChange);
@@ -176,7 +189,10 @@ const session = startSession(account?.user ?? desk, {
   agent: account?.displayName ?? desk,
   extraRows: () => entries.extraRows,
   isOwn: (message) => ownMessages.has(message),
-  addReceipts: (messages) => delivery.addReceipts(chat.name, messages),
+  addReceipts: (messages) => {
+    delivery.addReceipts(chat.name, messages);
+    if (!isReadOnly) suggestions.follow(chat.messages); // this runs whenever the thread changes
+  },
   onErased: (conversation) => removal.onErased(conversation),
   onNotFound: (conversation) => removal.closeHidden(conversation),
   beforeSend: (event) => {
@@ -294,6 +310,7 @@ export function openConversation(name, from) {
   // Do not wait for the next render: the heading must be visible to get the focus.
   byId("desk", HTMLElement).classList.remove("idle");
   panes.saveConversation(name);
+  suggestions.follow([]);
   chat.open(name, from);
   chat.composer.setVisible(!isReadOnly);
   typingReporter.open(name);
@@ -318,6 +335,7 @@ export function closeConversation() {
   panes.showLists();
   typingReporter.open(null);
   chat.close();
+  suggestions.follow([]);
   entries.open(null);
   details.close();
   person.open(null);

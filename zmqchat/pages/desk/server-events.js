@@ -4,6 +4,7 @@ import { currentAccount } from "../net/account.js";
 import { KEY } from "../net/protocol.js";
 import { desk, names, observers } from "../chat/session.js";
 import { showForRole } from "../shell/app-header.js";
+import { reloadEditorQuestions } from "./writing/reply-dialog.js";
 import {
   alerts,
   answerGuard,
@@ -30,6 +31,7 @@ import {
   roster,
   search,
   setup,
+  suggestions,
   team,
   typingReporter,
   typingTracker,
@@ -62,7 +64,8 @@ const handlers = {
     roster.onMessage(data);
     typingTracker.onMessage(data);
     alerts.onMessage(data);
-    if (!ownMessages.isFromThisPage(data)) onOtherMessage(data, answersOpenChat);
+    if (ownMessages.isFromThisPage(data)) suggestions.onSent(data);
+    else onOtherMessage(data, answersOpenChat);
     if (data.sender === desk) reportErrors(delivery.onAnswer(data.conversation, ownMessages.isFromThisPage(data)));
     else reportErrors(delivery.onQuestion(data));
     catchUp([data.conversation]);
@@ -110,6 +113,7 @@ const handlers = {
   [KEY.ERASED]: ({ data }) => {
     if (data.conversation === null) reportErrors(removal.onUnknownErased());
     else removal.onErased(data.conversation);
+    reloadEditorQuestions();
   },
 };
 

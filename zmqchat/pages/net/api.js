@@ -7,7 +7,6 @@
  * @typedef {import("./protocol.js").Case} Case
  * @typedef {import("./protocol.js").CaseEntry} CaseEntry
  * @typedef {import("./protocol.js").Colleague} Colleague
- * @typedef {import("./protocol.js").Reply} Reply
  * @typedef {import("./protocol.js").Identity} Identity
  * @typedef {import("./nodes.js").NodeList} NodeList
  * @typedef {import("./credentials.js").Credentials} Credentials
@@ -15,6 +14,19 @@
  * @typedef {import("./rest.js").Auth} Auth
  *
  * @typedef {{heads: Head[], displayNames: Names, hasMore: boolean}} HeadPage
+ * @typedef {import("./protocol.js").Reply & ReplyDetails} Reply
+ *
+ * @typedef {object} ReplyDetails
+ * @property {string} key does not change with the name
+ * @property {Record<string, string>} titles
+ * @property {boolean} public whether it is an article
+ * @property {string} slug
+ * @property {string} section
+ * @property {string[]} sites empty for all sites
+ * @property {string[]} questions
+ * @property {number} uses
+ * @property {Record<string, string>} updated times by language tag
+ * @property {number} version
  */
 
 import { storeAddressProof } from "./address-proof.js";
@@ -33,6 +45,7 @@ const HISTORY_PAGE_SIZE = 100;
 const LIST_PAGE_SIZE = 500;
 const SEARCH_PAGE_SIZE = 30;
 const SEARCH_TIMEOUT_MS = 15_000; // a node runs searches one at a time
+const REPLIES_TIMEOUT_MS = 15_000; // they can have megabytes
 
 export class Api {
   #nodes;
@@ -228,17 +241,16 @@ export class Api {
 
   /** @returns {Promise<Reply[]>} the saved replies, sorted by name */
   async replies() {
-    /** @type {Reply[]} */
-    const rows = (await this.#request({ path: "/api/replies" })).data;
-    return rows.map(({ name, texts }) => ({ name, texts }));
+    return (await this.#request({ path: "/api/replies", timeoutMs: REPLIES_TIMEOUT_MS })).data.map(withDetails);
   }
 
   /**
    * Save a reply, or delete it if it has no text.
-   * @param {Reply & {insteadOf?: string}} reply to rename it, put its old name in `insteadOf`
+   * @param {Partial<Reply> & {insteadOf?: string, ifVersion?: number}} reply to rename it, put its old
+   *   name in `insteadOf`
    */
   async saveReply(reply) {
-    await this.#request({ path: "/api/replies", body: reply });
+    return withDetails((await this.#request({ path: "/api/replies", body: reply, timeoutMs: REPLIES_TIMEOUT_MS })).data);
   }
 
   /** @returns {Promise<Colleague[]>} all team members */
@@ -395,6 +407,16 @@ export class Api {
     const isRejected = error instanceof Refused && error.code === "unauthenticated";
     return isRejected && this.#credentials.fallBackToCookie(node);
   }
+}
+
+/**
+ * Upgrade from 0.3: its nodes send only the name and the texts.
+ * @param {import("./protocol.js").Reply} reply
+ * @returns {Reply}
+ */
+function withDetails(reply) {
+  const article = { public: false, slug: "", section: "", sites: [] };
+  return { key: reply.name, titles: {}, questions: [], uses: 0, updated: {}, version: 0, ...article, ...reply };
 }
 
 /** @param {string} conversation */

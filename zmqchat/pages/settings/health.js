@@ -30,6 +30,7 @@ const KINDS = {
   push: ["health.push", "/settings/alerts"],
   group_chat: ["health.group_chat", "/settings/alerts"],
   sso: ["sso.title", "/settings/sign-in"],
+  model: ["model.title", "/settings/replies#suggestions"],
   job: ["health.job", "/ops"],
 };
 /** @type {Record<string, string>} */

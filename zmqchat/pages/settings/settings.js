@@ -45,7 +45,7 @@ const PAGES = {
   webhooks: { title: "pages.webhooks", build: makeWebhooksPage, under: CHANNELS_PATH },
   appearance: { title: "website.appearance", build: makeAppearancePage },
   hours: { title: "pages.hours", build: makeHoursPage },
-  replies: { title: "replies.title", build: makeRepliesPage },
+  replies: { title: "pages.replies", build: makeRepliesPage },
   teams: { title: "pages.team", build: makeTeamsPage, under: "/team" },
   rules: { title: "pages.rules", build: makeRulesPage },
   alerts: { title: "pages.alerts", build: makeAlertsPage },

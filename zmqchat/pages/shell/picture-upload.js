@@ -1,11 +1,12 @@
-/** Uploads a logo or a profile picture, rasterised and downscaled to fit the server's limit. */
+/** Uploads a picture, rasterised and downscaled to fit the server's limit. */
 
 import { currentAccount } from "../net/account.js";
 import { checkResponse, Refused, Unreachable } from "../net/rest.js";
 import { make } from "../ui/dom.js";
 
-const MAX_BYTES = 60 * 1024; // as in web/api/pictures.py
-const MAX_SIDE = 256; // pixels
+// The sizes are those of web/api/pictures.py and features/replies/rules.py.
+const ICON = { path: "/api/pictures", maxBytes: 60 * 1024, maxSide: 256, enlarges: true };
+export const REPLY_PICTURE = { path: "/api/replies/pictures", maxBytes: 200 * 1024, maxSide: 1400, enlarges: false };
 const SCALE_STEP = 0.8; // scale factor per attempt
 const TIMEOUT_MS = 20_000;
 
@@ -14,35 +15,48 @@ const TIMEOUT_MS = 20_000;
  * @returns {Promise<string>} the picture's path, valid on every node
  * @throws {Refused | Unreachable}
  */
-export async function uploadPicture(file) {
-  const [body, { xsrf }] = await Promise.all([rasterise(file), currentAccount()]);
+export async function uploadPicture(file, kind = ICON) {
+  return (await postFile(kind.path, await rasterise(file, kind))).url;
+}
+
+/**
+ * @param {string} path
+ * @param {Blob} body
+ * @returns {Promise<any>} the response's data
+ */
+export async function postFile(path, body) {
+  const { xsrf } = await currentAccount();
   const controller = new AbortController();
   const timer = setTimeout(() => controller.abort(), TIMEOUT_MS);
   const headers = { "X-XSRF-Token": xsrf };
   let response, result;
   try {
     const { signal } = controller;
-    response = await fetch("/api/pictures", { method: "POST", headers, body, signal });
+    response = await fetch(path, { method: "POST", headers, body, signal });
     result = await response.json();
   } catch (error) {
     throw new Unreachable(`${location.origin}: ${error}`);
   } finally {
     clearTimeout(timer);
   }
-  return checkResponse(location.origin, response.status, result, response.headers).data.url;
+  return checkResponse(location.origin, response.status, result, response.headers).data;
 }
 
-/** @param {File} file */
-async function rasterise(file) {
+/**
+ * @param {File} file
+ * @param {typeof ICON} kind
+ */
+async function rasterise(file, kind) {
   const picture = make("img");
   picture.src = URL.createObjectURL(file);
   try {
     // PNG preserves transparency. Every mail client supports both PNG and JPEG.
     const type = (await isJpeg(file)) ? "image/jpeg" : "image/png";
     await picture.decode();
-    for (let maxSide = MAX_SIDE; ; maxSide *= SCALE_STEP) {
+    const ownSide = kind.enlarges ? 0 : Math.max(picture.naturalWidth, picture.naturalHeight);
+    for (let maxSide = Math.min(kind.maxSide, ownSide || Infinity); ; maxSide *= SCALE_STEP) {
       const blob = await draw(picture, maxSide, type);
-      if (blob.size <= MAX_BYTES) return blob;
+      if (blob.size <= kind.maxBytes) return blob;
     }
   } catch (error) {
     if (!(error instanceof DOMException)) throw error;

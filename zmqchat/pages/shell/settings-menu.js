@@ -10,6 +10,7 @@ export const CHANNELS_PATH = "/settings/channels";
 const PAGE_BY_SERVICE = {
   push: "/settings/alerts",
   group_chat: "/settings/alerts",
+  model: "/settings/replies",
   sso: "/settings/sign-in",
 };
 

@@ -7,6 +7,7 @@ import re
 import pytest
 from playwright.sync_api import expect
 
+from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.pages import Windows
 from tests.support.browser.staff import Staff
 
@@ -21,25 +22,29 @@ def test_a_saved_reply_is_created_found_and_inserted(windows: Windows, staff: St
     xiu = windows.peers.customer(staff.urls[0], "Xiu", "hello")
     desk = staff.desk(windows, staff.hire("Anna"))
     desk.select("Xiu")
-    editor = desk.page.get_by_role("dialog", name="Saved replies")
+    editor = desk.page.get_by_role("dialog", name="Replies and articles")
     desk.box.press_sequentially("/\n")  # without waiting for the list
     editor.get_by_role("button", name="Close").click()
     expect(desk.page.locator("dialog[open]")).to_have_count(0)
     desk.box.press_sequentially("/")
     desk.page.get_by_role("option", name=re.compile("No saved replies yet")).click()
-    expect(editor.get_by_label("Short title")).to_be_focused()
+    expect(editor.get_by_label("Title")).to_be_focused()
     desk.page.keyboard.type("greeting")
     desk.page.keyboard.press("Escape")
-    desk.page.get_by_role("button", name="Stay").click()
+    expect(desk.page.locator("#reply-editor")).to_have_count(0)
+    desk.box.press_sequentially("/\n")
+    expect(editor.get_by_label("Title")).to_have_value("greeting")
     editor.get_by_label("English").fill("Hi {name}, I am {agent}.")
     for language, text in {"Chinese": "{name}，您好！", "Greek": "Γεια!"}.items():
+        editor.get_by_role("button", name="Another language").click()
         editor.get_by_label("Another language").select_option(label=language)
-        editor.get_by_role("button", name="Add").click()
+        editor.get_by_role("button", name="Add", exact=True).click()
         editor.get_by_role("textbox", name=language).fill(text)
+    expect(editor.get_by_role("button", name="Publish")).to_have_count(0)
     expect(editor.get_by_role("button", name="Save")).to_be_in_viewport(ratio=0.99)
     editor.get_by_role("button", name="Save").click()
-    expect(editor.get_by_label("Saved replies").locator("option")).to_have_count(2)
-    expect(editor.get_by_label("Short title")).to_have_value("greeting")
+    expect(editor).to_contain_text("Saved. Only your team")
+    is_accessible(desk.page)
     editor.get_by_role("button", name="Close").click()
     expect(desk.page.locator("dialog[open]")).to_have_count(0)  # the text box has the focus again
     desk.page.keyboard.type("/greet")
@@ -70,3 +75,15 @@ def test_a_saved_reply_is_created_found_and_inserted(windows: Windows, staff: St
     expect(desk.page.locator("#internal")).to_contain_text("no saved reply was chosen")
     desk.say("See /imprint")
     xiu.sees("See /imprint")
+
+
+def test_replies_are_edited_without_accounts(windows: Windows, urls: list[str]) -> None:
+    page = windows.desk(urls[0]).page
+    page.keyboard.press("Control+K")
+    page.keyboard.type("Edit saved")
+    page.get_by_role("option", name="Edit saved replies").click()
+    editor = page.locator("#reply-editor")
+    editor.get_by_label("Title").fill("Thanks")
+    editor.get_by_label("English").fill("Thank you!")
+    editor.get_by_role("button", name="Save").click()
+    expect(editor).to_contain_text("Saved.")

@@ -45,7 +45,9 @@ import {
   noteForm,
   panes,
   renderers,
+  replies,
   search,
+  suggestions,
   team,
 } from "../components.js";
 import { changeLabel } from "../conversation/label-picker.js";
@@ -87,6 +89,16 @@ const CONVERSATION = [
     startsTyping: true,
   },
   { text: "palette.reply", icon: "replies", keys: "/", button: "replies-open", isCommon: true },
+  {
+    text: "suggested.insert",
+    icon: "spark",
+    keys: "Alt+A",
+    button: "suggested-replies",
+    run: () => suggestions.chooseNext(),
+    when: () => suggestions.all.length > 0,
+    isCommon: true,
+  },
+  { text: "suggested.none", icon: "remove", button: "suggested-none" },
   {
     text: "labels.choose",
     icon: "tag",
@@ -155,6 +167,7 @@ const GO = [
   list("filter.title", "filter-open"),
   { text: "new_mail.title", icon: "email", run: () => writeMail(), when: canWriteMail, isCommon: true },
   { text: "set_aside.title", icon: "email", detail: () => t("route.email"), run: showSetAside, when: hasMailbox },
+  { text: "replies.edit", icon: "replies", run: () => replies.edit(), when: () => !isReadOnly },
   { text: "stats.title", icon: "chart", run: () => location.assign("/numbers"), when: isLead },
   {
     text: "settings.open",
@@ -172,7 +185,7 @@ const SETTINGS_PAGES = {
   channels: "pages.channels",
   appearance: "website.appearance",
   hours: "pages.hours",
-  replies: "replies.title",
+  replies: "pages.replies",
   rules: "pages.rules",
   alerts: "pages.alerts",
   "sign-in": "pages.sign_in",

@@ -1,5 +1,6 @@
 /** Offers the formats while text is selected in the answer field. */
 
+import { BLANK } from "../../shell/replies/reply-text.js";
 import { watchSelection } from "../../shell/writing/field-edits.js";
 import { makeFormatButtons } from "../../shell/writing/formats.js";
 import { make } from "../../ui/dom.js";
@@ -16,7 +17,8 @@ export function activateFormatBar(field) {
   field.after(bar); // Tab leads from the selection to the buttons
   const update = (/** @type {EventTarget | null} */ focused) => {
     const hasFocus = focused === field || (focused instanceof Node && bar.contains(focused));
-    bar.hidden = !hasFocus || field.selectionStart === field.selectionEnd;
+    const selected = field.value.slice(field.selectionStart, field.selectionEnd);
+    bar.hidden = !hasFocus || selected.replace(BLANK, "") === "";
   };
   watchSelection(field, () => update(document.activeElement));
   for (const element of [field, bar]) {

@@ -1,13 +1,14 @@
 /**
- * Blocks a message that is probably not meant for the customer: a "/" search for a saved reply, or
- * a mention of a colleague. Sending it anyway requires a button click, because agents may press
- * Enter twice out of habit.
+ * Blocks a message that is probably not meant for the customer: a "/" search for a saved reply, a
+ * blank, or a mention of a colleague. Sending it anyway requires a button click, because agents may
+ * press Enter twice out of habit.
  */
 
 import { byId, setText } from "../../ui/dom.js";
 import { fold } from "../../ui/search-text.js";
 import { t } from "../../ui/i18n.js";
 import { chat, getMentionable, noteForm, replies } from "../components.js";
+import { selectBlank } from "./blanks.js";
 
 const REPLY_SEARCH = /^[/／、][^/\n]{0,30}$/;
 
@@ -32,8 +33,10 @@ export class InternalTextGuard {
     const { text } = chat.composer;
     const isMention = hasMention(text);
     const isSearch = REPLY_SEARCH.test(text.trim()) || replies.endsWithSearch(text);
-    const isBlocked = text !== this.#confirmedText && (isMention || isSearch);
-    const reason = t(isMention ? "composer.is_mention" : "composer.is_command");
+    const hasBlank = selectBlank(byId("text", HTMLTextAreaElement));
+    const isBlocked = text !== this.#confirmedText && (isMention || isSearch || hasBlank);
+    const unfinished = hasBlank ? "composer.has_blank" : "composer.is_command";
+    const reason = t(isMention ? "composer.is_mention" : unfinished);
     this.#notice.hidden = !isBlocked;
     this.#noteButton.hidden = !isMention;
     setText(byId("internal-reason", HTMLElement), isBlocked ? reason : "");

@@ -1,24 +1,28 @@
 /**
  * The saved replies picker. Typing a slash in the empty composer opens it, and any text after the
  * slash filters the list. A button also toggles the picker, without changing the composer's text.
- * The chosen reply is inserted at the cursor, in the customer's language.
+ * The chosen reply is inserted at the cursor, in the customer's language. Suggested replies come first.
  *
  * @typedef {import("../../net/api.js").Api} Api
- * @typedef {import("../../net/protocol.js").Reply} Reply
+ * @typedef {import("../../net/api.js").Reply} Reply
  * @typedef {import("../../ui/listbox.js").ListOption & {reply?: Reply}} ReplyOption without a reply,
  *   it opens the editor
  */
 
-import { byId, make } from "../../ui/dom.js";
+import { byId, icon, make } from "../../ui/dom.js";
 import { rethrowUnexpected } from "../../net/rest.js";
 import { watchComposition } from "../../ui/ime.js";
 import { makeMatcher } from "../../ui/search-text.js";
 import { t } from "../../ui/i18n.js";
 import { fillPlaceholders } from "./placeholders.js";
 import { chooseLanguage } from "./reply-language.js";
-import { editReplies } from "../../shell/reply-editor.js";
+import { activateBlanks, selectBlank } from "./blanks.js";
+import { plainText } from "../../chat/formatting/parse.js";
+import { titleOf } from "../../shell/replies/library.js";
+import { toMessage } from "../../shell/replies/reply-text.js";
 import { Listbox } from "../../ui/listbox.js";
 
+const SAMPLE_CHARS = 300;
 const SLASH = /^[/／、]/; // the slash key's output varies by layout and IME
 const TRAILING_SEARCH = /\s[/／](\p{L}+)\s*$/u;
 
@@ -28,6 +32,10 @@ export class ReplyPicker {
   #setText;
   #getNames;
   #getCustomer;
+  #getSuggested;
+  #onInserted;
+  #openEditor;
+  #lastSuggestion = { name: "", value: "", start: 0, end: 0 }; // the field after it was inserted
   /** @type {Listbox<ReplyOption>} */
   #list;
   /** @type {Reply[]} */
@@ -45,13 +53,20 @@ export class ReplyPicker {
    * @param {() => {name: string, agent: string}} options.names placeholder values
    * @param {() => {message: string, language: string}} options.customer returns the customer's
    *   latest message and language
+   * @param {() => import("./suggestions.js").Suggestion[]} options.suggested
+   * @param {(name: string, text: string, replaced?: string) => void} options.onInserted
+   * @param {() => Promise<void>} options.openEditor resolves when the editor closes
    */
-  constructor(api, field, { setText, names, customer }) {
+  constructor(api, field, { setText, names, customer, suggested, onInserted, openEditor }) {
     this.#api = api;
     this.#field = field;
     this.#setText = setText;
     this.#getNames = names;
     this.#getCustomer = customer;
+    this.#getSuggested = suggested;
+    this.#onInserted = onInserted;
+    this.#openEditor = openEditor;
+    activateBlanks(field);
     this.#isComposing = watchComposition(field);
     field.addEventListener("input", () => this.#onInput());
     field.addEventListener("blur", () => this.#hide());
@@ -70,7 +85,8 @@ export class ReplyPicker {
   }
 
   async edit() {
-    await editReplies(this.#api);
+    await this.#openEditor();
+    this.#isLoaded = false;
     this.#field.focus();
     const { selectionStart, selectionEnd } = this.#field;
     this.#field.setSelectionRange(0, 0); // reset the caret, or typing has no effect
@@ -86,13 +102,27 @@ export class ReplyPicker {
     return query !== undefined && this.#replies.some(({ name }) => makeMatcher(query)(name));
   }
 
+  /**
+   * Insert a suggestion. It replaces the previous one, unless the agent has typed since then.
+   * @param {import("./suggestions.js").Suggestion} suggestion
+   */
+  insertSuggestion(suggestion) {
+    const last = this.#lastSuggestion;
+    const replaces = last.value === this.#field.value;
+    this.#hide();
+    if (SLASH.test(this.#field.value)) this.#setText("");
+    if (replaces) this.#field.setSelectionRange(last.start, last.end);
+    const range = this.#insert(suggestion, replaces ? last.name : undefined);
+    this.#lastSuggestion = { name: suggestion.name, value: this.#field.value, ...range };
+  }
+
   async #open() {
     const text = this.#field.value;
     this.#field.focus();
     if (SLASH.test(text)) return this.#onInput();
     await this.#load();
     if (document.activeElement !== this.#field || this.#field.value !== text) return;
-    this.#show(this.#replies);
+    this.#show(this.#suggestedFirst());
   }
 
   async #onInput() {
@@ -113,11 +143,23 @@ export class ReplyPicker {
     if (!SLASH.test(this.#field.value)) return this.#hide();
     const query = this.#field.value.slice(1).trim();
     const matches = makeMatcher(query);
-    const hits = this.#replies.filter(({ name, texts }) => matches(name, ...Object.values(texts)));
-    const matchesName = (/** @type {Reply} */ { name }) => matches(name);
+    const matchesName = (/** @type {Reply} */ { name, titles }) => matches(name, ...Object.values(titles));
+    const hits = this.#suggestedFirst().filter((reply) => matchesName(reply) || matches(...Object.values(reply.texts)));
     hits.sort((left, right) => Number(matchesName(right)) - Number(matchesName(left)));
     if (hits.length === 0 && query !== "") this.#hide(); // ordinary text, not a search
     else this.#show(hits);
+  }
+
+  #suggestedFirst() {
+    const suggested = this.#getSuggested().flatMap(({ name }) => this.#replies.filter((reply) => reply.name === name));
+    return [...new Set([...suggested, ...this.#replies])];
+  }
+
+  /** @param {Reply} reply */
+  #translate({ name, texts }) {
+    const suggested = this.#getSuggested().find((one) => one.name === name && one.language in texts);
+    const language = suggested?.language ?? chooseLanguage(texts, this.#getCustomer());
+    return { name, language, text: texts[language] ?? "", isSuggested: suggested !== undefined };
   }
 
   async #load() {
@@ -132,9 +174,10 @@ export class ReplyPicker {
   /** @param {Reply[]} replies */
   #show(replies) {
     const options = replies.map((reply) => {
-      const text = reply.texts[chooseLanguage(reply.texts, this.#getCustomer())] ?? "";
-      const name = make("b", "", make("bdi", "", reply.name));
-      const label = make("span", "reply-option", name, make("span", "", make("bdi", "", text)));
+      const { text, isSuggested } = this.#translate(reply);
+      const sample = plainText({ msg: toMessage(text.slice(0, SAMPLE_CHARS)), formatted: true });
+      const name = make("b", "", isSuggested ? icon("spark") : "", make("bdi", "", titleOf(reply)));
+      const label = make("span", "reply-option", name, make("span", "", make("bdi", "", sample)));
       return { key: `reply ${reply.name}`, label, reply };
     });
     const hasNoReplies = this.#isLoaded && this.#replies.length === 0;
@@ -171,15 +214,22 @@ export class ReplyPicker {
       this.edit();
       return;
     }
-    const language = chooseLanguage(reply.texts, this.#getCustomer());
-    this.#insert(fillPlaceholders(reply.texts[language] ?? "", this.#getNames(), language));
+    this.#insert(this.#translate(reply));
   }
 
-  /** @param {string} text replaces the selection, with spaces between it and adjacent words */
-  #insert(text) {
+  /**
+   * Replace the selection, with spaces between the reply and adjacent words.
+   * @param {{name: string, text: string, language: string}} reply
+   * @param {string} [replaced] the name of the reply that is selected
+   */
+  #insert({ name, text: source, language }, replaced) {
+    const text = fillPlaceholders(toMessage(source), this.#getNames(), language);
     const { value, selectionStart, selectionEnd } = this.#field;
     const start = value.slice(0, selectionStart).replace(/\S$/, "$& ") + text;
     this.#setText(start + value.slice(selectionEnd).replace(/^[\p{L}\p{N}]/u, " $&"));
     this.#field.setSelectionRange(start.length, start.length);
+    selectBlank(this.#field, selectionStart);
+    this.#onInserted(name, text, replaced);
+    return { start: selectionStart, end: start.length };
   }
 }

@@ -40,3 +40,5 @@ function chatToken(id, name) {
 }`,
   };
 }
+
+export const INSTALL_SUGGESTIONS = "pip install 'zmqchat[suggest]'";

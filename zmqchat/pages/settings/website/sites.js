@@ -22,6 +22,8 @@ const DEFAULTS = Object.freeze({
   chat_language: null,
   away_message: {},
   questions: {},
+  question_articles: [],
+  offer_articles: true,
   "look.name": null,
   "look.colour": null,
   "look.logo": null,

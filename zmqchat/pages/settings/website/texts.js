@@ -11,6 +11,7 @@ import { metaContent } from "../../ui/dom.js";
 import { knownLanguages, languageName } from "../../ui/languages.js";
 import { t } from "../../ui/i18n.js";
 import { advanced, settingField } from "../setting.js";
+import { makeArticleFields } from "./articles.js";
 import { translationsControl } from "./translations.js";
 
 const GREETING_PATH = "look.greeting";
@@ -29,6 +30,7 @@ export function makeTextCards(site, preview) {
     t("pages.texts"),
     makeTextField(GREETING_PATH, t("texts.greeting"), t("composer.greeting")),
     makeTextField(SUGGESTIONS_PATH, t("texts.suggested"), "", t("texts.suggested_hint")),
+    makeArticleFields(site),
     makeTextField(AWAY_PATH, t("texts.away"), "", t("texts.away_hint")),
   );
   const contact = makeContactCard(

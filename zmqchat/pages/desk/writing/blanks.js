@@ -1,0 +1,25 @@
+/** Blanks such as `{?order number}`, which the agent fills in after inserting a saved reply. */
+
+import { BLANK } from "../../shell/replies/reply-text.js";
+
+/**
+ * Select the next blank, so that typing replaces it.
+ * @param {HTMLTextAreaElement} field
+ * @returns {boolean} whether there is one
+ */
+export function selectBlank(field, from = 0) {
+  const match = BLANK.exec(field.value.slice(from));
+  if (match) field.setSelectionRange(from + match.index, from + match.index + match[0].length);
+  return match !== null;
+}
+
+/**
+ * Make Tab lead to the next blank. After the last one, it leaves the field as usual.
+ * @param {HTMLTextAreaElement} field
+ */
+export function activateBlanks(field) {
+  field.addEventListener("keydown", (event) => {
+    const isTab = event.key === "Tab" && !event.shiftKey && !event.isComposing && !event.defaultPrevented;
+    if (isTab && selectBlank(field, field.selectionEnd)) event.preventDefault();
+  });
+}

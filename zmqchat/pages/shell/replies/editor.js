@@ -1,0 +1,114 @@
+/**
+ * The list of replies and articles beside their form. It is a page of the settings, and a dialog at
+ * the desk. Needs editor.css.
+ */
+
+import { newClientId } from "../../compose/client-id.js";
+import { rethrowUnexpected } from "../../net/rest.js";
+import { icon, make } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
+import { button, externalLink, liveRegion } from "../forms/parts.js";
+import { importReplies } from "./csv-import.js";
+import { ReplyForm } from "./form.js";
+import { ReplyList } from "./list.js";
+import { showProblemOf } from "./problems.js";
+import { makeBanner, Proposals } from "./proposals.js";
+
+export class ReplyEditor {
+  #errorLabel = liveRegion("problem", "alert");
+  #retry = Object.assign(button(t("message.retry"), () => this.load()), { hidden: true });
+  #banner = make("div", "reply-banner");
+  #helpCentre = Object.assign(externalLink(t("replies.help_centre"), "/help"), { hidden: true });
+  #add = Object.assign(button(t("replies.add"), () => this.#choose(newId())), { disabled: true });
+  #library;
+  #proposals;
+  #list;
+  #form;
+  #panes;
+
+  /** @param {import("./library.js").Library} library */
+  constructor(library) {
+    this.#library = library;
+    this.#proposals = new Proposals(library);
+    this.#list = new ReplyList(library, this.#proposals, (id) => this.#choose(id));
+    this.#form = new ReplyForm(library, {
+      onChanged: () => this.#show(),
+      onSaved: (previousId) => this.#proposals.dismiss(previousId).then(() => this.#show(), rethrowUnexpected),
+      onRemoved: () => this.#closeDraft(),
+    });
+    const back = button(t("replies.back"), () => this.#showPane("list"), "quiet");
+    back.prepend(icon("back"));
+    const detail = make("div", "reply-detail", back, this.#banner, this.#form.element);
+    this.#panes = Object.assign(make("div", "reply-panes", this.#list.element, detail), { hidden: true });
+    this.element = make("div", "reply-editor", this.#errorLabel, this.#retry, this.#panes);
+    const startImport = () => importReplies(library.languages[0]).then(() => this.load());
+    /** Shown beside the title. */
+    this.actions = [this.#helpCentre, ...(library.mayPublish ? [button(t("csv.open"), startImport, "quiet")] : []), this.#add];
+    library.watchDrafts((id) => this.element.isConnected && this.#onOtherTab(id));
+  }
+
+  /** Load the replies, and continue with a draft if there is one. */
+  async load() {
+    this.#retry.hidden = await showProblemOf(this.#errorLabel, () => this.#library.load());
+    if (!this.#retry.hidden) return;
+    this.#panes.hidden = this.#add.disabled = false;
+    this.#open(this.#form.draft.id || (this.#library.draftIds[0] ?? newId()));
+    this.reloadCustomerTexts();
+  }
+
+  reloadCustomerTexts() {
+    this.#form.reloadExamples();
+    this.#proposals.load().then(() => this.#show());
+  }
+
+  focus() {
+    this.#form.title.focus();
+  }
+
+  /** @param {string} id */
+  #onOtherTab(id) {
+    if (id !== this.#form.draft.id) this.#show();
+    else if (this.#library.draftIds.includes(id)) this.#open(id);
+    else this.load(); // it was saved or discarded
+  }
+
+  /** @param {string} id */
+  #choose(id) {
+    if (id !== this.#form.draft.id) this.#open(id);
+    this.#showPane("form");
+  }
+
+  /** @param {string} id */
+  #open(id) {
+    this.#form.open(this.#library.openDraft(id, this.#proposals.toFields(id)));
+    this.#show();
+  }
+
+  #closeDraft() {
+    this.#open(newId());
+    this.#showPane("list");
+  }
+
+  /** @param {"list" | "form"} pane a narrow screen shows only one */
+  #showPane(pane) {
+    this.#panes.classList.toggle("shows-form", pane === "form");
+    (pane === "form" ? this : this.#list).focus();
+  }
+
+  #show() {
+    const { id } = this.#form.draft;
+    const proposal = this.#proposals.find(id);
+    this.#list.show(id);
+    this.#banner.replaceChildren(...(proposal ? makeBanner(proposal, () => this.#dismiss(id)) : []));
+    this.#helpCentre.hidden = !this.#library.replies.some((reply) => reply.public);
+  }
+
+  /** @param {string} id */
+  async #dismiss(id) {
+    if (await showProblemOf(this.#form.errorLabel, () => this.#proposals.dismiss(id))) this.#closeDraft();
+  }
+}
+
+function newId() {
+  return `new-${newClientId()}`;
+}
