@@ -100,7 +100,9 @@ class RunningNode:
         )
         jobs = [snooze_job(store, clock.now_ms, chat.cases.publish), *_add_features(self.services)]
         self._timed_worker = TimedWorker(store, f"{record.number}.{record.incarnation}", jobs)
-        self._server = Server(make_app(self.services, self._sockets, ROUTES), limiter, certificate)
+        pages = {path: handler for feature in FEATURES for path, handler in feature.pages.items()}
+        app = make_app(self.services, self._sockets, ROUTES, pages)
+        self._server = Server(app, limiter, certificate)
 
     @property
     def replaced(self) -> asyncio.Event:

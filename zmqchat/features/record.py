@@ -9,6 +9,7 @@ from types import ModuleType
 from zmqchat.store.declarations import FeatureData
 from zmqchat.store.jobs.timed_worker import TimedJob
 from zmqchat.tasks import PeriodicTask
+from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.services import Services
 
 
@@ -21,6 +22,8 @@ class Feature:
 
     # The modules with its REST handlers, by their heading in docs/reference/rest.md.
     routes: Mapping[str, Sequence[ModuleType]] = field(default_factory=dict)
+    # Public pages that it renders itself, by the regular expression for their path.
+    pages: Mapping[str, type[ApiHandler]] = field(default_factory=dict)
     # How its tables are exported, erased and purged: the ``DATA`` in its ``data.py``.
     data: FeatureData = field(default_factory=FeatureData)
     # Objects that live as long as the node. `Services.component` finds them by their class.
@@ -49,6 +52,7 @@ def join(*parts: Feature) -> Feature:
         routes={
             key: [one for part in parts for one in part.routes.get(key, ())] for key in headings
         },
+        pages={path: handler for part in parts for path, handler in part.pages.items()},
         data=FeatureData.join([part.data for part in parts]),
         components=lambda services: (one for part in parts for one in part.components(services)),
         timed_jobs=lambda services: (job for part in parts for job in part.timed_jobs(services)),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from tornado.web import Application
@@ -26,6 +27,7 @@ from zmqchat.web.assets.static import (
     PageScriptHandler,
 )
 from zmqchat.web.chat_socket import ChatSocketHandler
+from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.services import Services
 from zmqchat.web.routes import PREFIX, Routes
 from zmqchat.web.server.compression import Compression
@@ -61,7 +63,12 @@ ACCOUNTS_MODE_PAGES = {
 }
 
 
-def make_app(services: Services, sockets: OpenSockets, routes: Routes) -> Application:
+def make_app(
+    services: Services,
+    sockets: OpenSockets,
+    routes: Routes,
+    feature_pages: Mapping[str, type[ApiHandler]],
+) -> Application:
     has_accounts = services.access.sign_ins is not None
     pages = ACCOUNTS_MODE_PAGES if has_accounts else OPEN_MODE_PAGES
     versions = OtherVersions(services.cluster, services.config.tls)
@@ -91,6 +98,7 @@ def make_app(services: Services, sockets: OpenSockets, routes: Routes) -> Applic
             (r"/widget-card\.js", WidgetCardHandler, {"services": services}),
             (r"/widget-look\.js", WidgetLookHandler, {"services": services}),
             *account_routes,
+            *((path, handler, {"services": services}) for path, handler in feature_pages.items()),
             (r"/favicon\.ico", IconHandler),
             (OtherVersionMatcher(), OtherVersionHandler, {"versions": versions}),
             (CATALOGUE, CatalogueHandler),

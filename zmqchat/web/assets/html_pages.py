@@ -85,18 +85,21 @@ class NotFoundHandler(ApiHandler):
     """Any path without a route: an HTML page for browsers, JSON for programs."""
 
     async def prepare(self) -> None:
-        if self.request.method != "GET" or "text/html" not in self.request.headers.get(
-            "Accept", ""
-        ):
-            raise Refused(ErrorCode.NOT_FOUND, f"nothing at {self.request.path}")
-        await self.services.limiter.requests.check_page(self.request)
-        self.set_status(404)
-        self.set_header("Content-Type", "text/html; charset=utf-8")
-        await render_page(self, "not-found", frame_ancestors=["'none'"])
+        await respond_not_found(self)
+
+
+async def respond_not_found(handler: ApiHandler) -> None:
+    request = handler.request
+    if request.method != "GET" or "text/html" not in request.headers.get("Accept", ""):
+        raise Refused(ErrorCode.NOT_FOUND, f"nothing at {request.path}")
+    await handler.services.limiter.requests.check_page(request)
+    handler.set_status(404)
+    handler.set_header("Content-Type", "text/html; charset=utf-8")
+    await render_page(handler, "not-found", frame_ancestors=["'none'"])
 
 
 async def render_page(
-    handler: PageHandler | NotFoundHandler,
+    handler: PageHandler | ApiHandler,
     page: str,
     *,
     frame_ancestors: Sequence[str],
@@ -201,7 +204,7 @@ def _routing_json(config: Config, site: str) -> str:
     return msgspec.json.encode({"topics": offered_teams, "pageParts": parts}).decode()
 
 
-async def _asset_origin(handler: PageHandler | NotFoundHandler) -> str:
+async def _asset_origin(handler: PageHandler | ApiHandler) -> str:
     """Return the origin that a page loads its files from, or "" for the page's own origin.
 
     During an upgrade, a load balancer may route asset requests to a node running a different
@@ -214,7 +217,7 @@ async def _asset_origin(handler: PageHandler | NotFoundHandler) -> str:
     return node_origin if await versions.any_peer_differs_from(version()) else ""
 
 
-def _is_returning_visitor(handler: PageHandler | NotFoundHandler) -> bool:
+def _is_returning_visitor(handler: PageHandler | ApiHandler) -> bool:
     """Whether the browser has a cookie with a visitor's identity."""
     sign_ins = handler.services.access.sign_ins
     return (

@@ -37,11 +37,13 @@ class RequestLimiter:
 
     def charge_response(self, request: HTTPServerRequest, size: int) -> None:
         """Count a large response as several requests, in proportion to its size."""
-        if (
-            size >= RESPONSE_BYTES_PER_TOKEN
-            and (key := self._context.address_key(request)) is not None
-        ):
-            self._requests_by_address.charge(key, size / RESPONSE_BYTES_PER_TOKEN)
+        if size >= RESPONSE_BYTES_PER_TOKEN:
+            self.charge(request, size / RESPONSE_BYTES_PER_TOKEN)
+
+    def charge(self, request: HTTPServerRequest, cost: float) -> None:
+        """Count an expensive request as ``cost`` further requests."""
+        if (key := self._context.address_key(request)) is not None:
+            self._requests_by_address.charge(key, cost)
 
     async def check_page(self, request: HTTPServerRequest) -> None:
         """Throttle a page request, and raise `Limited` if it is over the limit."""
