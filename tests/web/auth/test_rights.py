@@ -98,6 +98,7 @@ def test_public_operations_are_intended() -> None:
         *("/livez", "/readyz", "/api/sign-in", "/api/sign-out", "/api/me", "/api/identity"),
         *("/api/visitor-cookie", "/api/mail/stop", "/api/mail/stop-alerts", "/api/pictures/{id}"),
         "/api/mail/rating",
+        *("/api/articles", "/api/articles/{slug}"),
         *("/api/mailboxes/{mailbox}/mail", "/api/mailboxes/{mailbox}/mime"),
         *("/api/password-reset", "/api/password-reset/check", "/api/password-reset/complete"),
         *("/api/sso/start", "/api/sso/complete", "/api/sso/logout"),
