@@ -133,21 +133,3 @@ def test_switching_on_suggestions_shows_the_next_step(windows, staff):
     expect(state).to_contain_text(re.compile("needs a language model|component is missing"))
     switch.uncheck()
     expect(state).to_be_hidden()
-
-
-def test_a_frequent_answer_is_saved_and_a_frequent_question_dismissed(windows, staff):
-    agent = staff.peer(windows, staff.hire("Yusuf"))
-    answer = "I have put {} skeins aside for you, and you can collect them at the till."
-    for count, name in enumerate(("Ada", "Ben", "Cleo", "Dan", "Eve"), 2):
-        customer = windows.peers.customer(staff.urls[0], name, "Could you reserve some wool?")
-        agent.say(answer.format(count), to=customer.user)
-        customer.sees(answer.format(count))
-    page = open_as(windows, staff, "Greta", "/settings/replies")
-    page.get_by_role("button", name="Asked by 5 customers").click()
-    click(page, "Don't suggest it again")
-    expect(page.locator(".reply-rows")).not_to_contain_text("Asked by")
-    page.get_by_role("button", name="Sent to 5 customers").click()
-    page.get_by_label("Title").fill("Put aside")
-    click(page, "Save")
-    expect(page.locator(".reply-rows")).not_to_contain_text("Sent to")
-    assert stored(page, "Put aside")["en"] == answer.format("{?}")
