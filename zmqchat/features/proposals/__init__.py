@@ -1,0 +1,1 @@
+"""Finds answers that agents often write, and questions that nothing answers."""
