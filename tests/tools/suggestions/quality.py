@@ -12,10 +12,14 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import NamedTuple
 
+import msgspec
+
+from tests.support.cluster_processes import DEFAULTS
 from tests.support.model import model_ready
 from tests.tools.suggestions.desk import RestDesk
-from tests.web.one_node import GENEROUS, one_node
+from zmqchat.config import Config
 from zmqchat.config.sections.suggestions import SuggestionsConfig
+from zmqchat.node import running
 
 FOLDS = 4
 GYM = Path(__file__).with_name("gym.txt")
@@ -55,7 +59,11 @@ async def ask_all(
     known: Sequence[Sample] = (),
 ) -> Results:
     with tempfile.TemporaryDirectory() as folder:
-        async with one_node(Path(folder), suggestions=config, limits=GENEROUS) as node:
+        nodes, database = [{"name": "n1", "http": "127.0.0.1:0"}], f"sqlite:///{folder}/chat.db"
+        file = {**DEFAULTS, "nodes": nodes, "database": database, "suggestions": config}
+        cluster = msgspec.convert(file, Config)
+        async with running(cluster, cluster.nodes[0], None) as node:
+            await node.join()
             desk = RestDesk(node.record.url)
             if config.enabled:
                 await model_ready(node)

@@ -17,7 +17,7 @@ from zmqchat.store.declarations import (
     Record,
     same_names,
 )
-from zmqchat.store.models import ConversationTable, MessageTable
+from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
 from zmqchat.store.models.suggestions import ReplyExampleTable
 from zmqchat.store.person import Person, in_own_conversation
 
@@ -27,14 +27,16 @@ def _to_base64(vector: bytes) -> str:
 
 
 def _export(database: Database, name: str) -> Iterator[Record]:
-    query = ReplyExampleTable.select().join(ConversationTable).order_by(ReplyExampleTable.id)
-    for row in query.where(ConversationTable.customer == name).bind(database):
+    table = ReplyExampleTable
+    query = table.select(table.message, table.reply, table.model, table.vector, table.at)
+    query = query.join(ConversationTable).where(ConversationTable.customer == name)
+    for message, reply, model, vector, at in fetch_rows(database, query.order_by(table.id)):
         yield {
-            "message": format_id(row.message_id),
-            "reply": row.reply,
-            "model": row.model,
-            "vector": _to_base64(row.vector),
-            "createTime": iso_time(row.at),
+            "message": format_id(message),
+            "reply": reply,
+            "model": model,
+            "vector": _to_base64(vector),
+            "createTime": iso_time(at),
         }
 
 

@@ -33,7 +33,8 @@ from zmqchat.store.db.visibility import Viewer
 MAX_LANGUAGES = 3  # per reply; translations have nearly the same vector
 MAX_PREPARE_S = 3.0  # per call, for the vectors of new replies
 COURTESY = 0.6
-OTHER_READING_WEIGHT = 0.4
+FIRST_READING_BONUS = 0.1  # the customer may have changed the subject
+OTHER_READING_WEIGHT = 0.25
 OTHER_READING_PENALTY = 0.03  # each one is another chance for a false match
 
 
@@ -110,9 +111,10 @@ class VectorRanker:
                 self._scorer.score(one, replies[key], used, rejected) for one in asked
             )
             other = max(others, default=0) - OTHER_READING_PENALTY * len(others)
-            return (
-                first if first == NO_FIT else max(first, 0) + OTHER_READING_WEIGHT * max(other, 0)
-            )
+            if first == NO_FIT:
+                return NO_FIT
+            main = first + FIRST_READING_BONUS if first > 0 else 0
+            return main + OTHER_READING_WEIGHT * max(other, 0)
 
         scored = await run(lambda: [(one, score(one.key)) for one in among if one.key in found])
         return [(reply, value) for reply, value in scored if value > 0]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -14,10 +14,10 @@ SCALE = 400  # the components of a unit vector are small enough to fit a byte af
 TITLE_WEIGHT = 0.4
 TEXT_WEIGHT = 10  # a reply's text counts as much as this many examples
 SMALL_TALK_SHARE = 0.5  # how much of the direction that all small talk shares is removed
-NO_ANSWER_WEIGHT = 0.3
-THRESHOLD = 0.327
+NO_ANSWER_WEIGHT = 0.4
+THRESHOLD = 0.305
 # Examples make a reply more similar to every question. Rejections offset that; until then, this.
-EXAMPLE_BIAS = 0.2
+EXAMPLE_BIAS = 0.15
 SIMILAR_QUESTION = 0.8  # one example this similar is enough
 SAME_QUESTION = 0.9
 NO_FIT = -1.0
@@ -38,7 +38,7 @@ class Evidence(NamedTuple):
     times: NDArray[np.int64]
 
 
-def unit(vectors: Vectors) -> Vectors:
+def unit(vectors: NDArray[np.floating[Any]]) -> Vectors:
     lengths = np.maximum(np.linalg.norm(vectors, axis=-1, keepdims=True), 1e-9)
     return np.asarray(vectors / lengths, np.float32)
 
