@@ -23,7 +23,7 @@ BUILDS_ON = {
     "welcome": {"settings"},
     "widget": {"customer"},
 }
-MAX_ENTRIES = 26
+MAX_ENTRIES = 25
 
 RELATIVE = re.compile(
     r'(?:\bfrom |\bimport[ (]|\{% (?:extends|include) )"([\w./-]+\.(?:js|css|html))"'

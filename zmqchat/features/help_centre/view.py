@@ -1,4 +1,4 @@
-"""Renders the templates in ``pages/help/templates``."""
+"""Renders the templates in ``pages/ui/templates/help-centre``."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ _SHOWN_PER_SECTION = 5
 _MAX_RELATED = 8
 _EXCERPT_CHARS = 160
 
-_templates = Loader(str(PAGES_DIR / "help/templates"))
+_templates = Loader(str(PAGES_DIR / "ui/templates/help-centre"))
 
 
 class _HelpTranslator(Translator):
