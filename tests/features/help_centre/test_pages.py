@@ -182,3 +182,18 @@ async def test_search_by_meaning_falls_back_to_words(tmp_path, with_model, monke
         monkeypatch.setattr(search, "MODEL_TIMEOUT_S", 0)
         assert await here.slugs(query) == []
         assert await here.slugs("q=yarn") == ["returns"]
+
+
+async def test_former_addresses_lead_to_the_article_while_it_is_public(tmp_path):
+    async with shop(tmp_path) as here:
+        for slug in ("refunds", "returns", "back"):
+            moved = await here.write(queries.save, "Returns", None, slug=slug)
+        assert moved.former_slugs == ["refunds", "returns"]
+        assert (await here.write(publish, "Refunds", {"en": "x"})).slug == "refunds-2"
+        for path in ("/help/shop/de/returns", "/help?article=refunds&lang=de"):
+            assert await here.page(path, 302) == "/help/shop/de/back"
+        assert data_of(await ask(f"{here.url}/api/articles/returns"))["slug"] == "back"
+        await here.write(queries.save, "Refunds", None, slug="refunds")
+        await here.page("/help/shop/en/refunds")
+        await here.write(queries.save, "Returns", None, public=False)
+        await here.page("/help/shop/en/returns", 404)

@@ -20,7 +20,8 @@ class HelpCentre:
     def __init__(self, site: Site, articles: Sequence[Reply], sections: Sequence[Section]) -> None:
         self.site = site
         self.articles = articles
-        self.by_slug = {article.slug: article for article in articles}
+        moved = {slug: article for article in articles for slug in article.former_slugs}
+        self.by_slug = moved | {article.slug: article for article in articles}
         self.languages = languages_of(articles)
         self.sections = {section.key: section for section in sections}
         groups: dict[str, list[Reply]] = {key: [] for key in (*self.sections, UNNAMED)}
@@ -57,7 +58,7 @@ class HelpCentres:
     async def sites_with_articles(self, config: Config, slug: str = "") -> list[Site]:
         """Return the sites that show any article, or the one with this slug."""
         replies = await self._library.read()
-        articles = [one for one in replies if one.public and slug in ("", one.slug)]
+        articles = [one for one in replies if one.public and slug in ("", *one.slugs)]
         names = {name for article in articles for name in article.sites or [NO_SITE]}
         sites = config.auth.sites or [_WITHOUT_SITE]
         return [site for site in sites if NO_SITE in names or site.name in names]

@@ -172,10 +172,12 @@ class HelpArticleHandler(_HelpHandler):
 
     async def get(self, site: str, language: str, slug: str) -> None:
         view = await self._open(site, language, slug)
-        if article := view.centre.by_slug.get(slug):
-            await self._send_page(view, lambda: view.article(article))
-        else:
+        if (article := view.centre.by_slug.get(slug)) is None:
             await self._send_missing(view)
+        elif article.slug != slug:
+            self.redirect(view.link(article).path)  # not permanent: the slug can be changed back
+        else:
+            await self._send_page(view, lambda: view.article(article))
 
 
 class SitemapHandler(_HelpHandler):

@@ -78,7 +78,7 @@ class RepliesHandler(ApiHandler):
         `titles`, `public`, `slug`, `section`, `sites` and `questions` are unchanged if omitted. A
         request with one of them and without `texts`, `en` and `zh` leaves the texts unchanged.
         If `ifVersion` is not the stored `version`, the request fails with `setting_conflict`.
-        `key`, `version`, `uses` and `updated` are ignored.
+        `key`, `version`, `uses`, `formerSlugs` and `updated` are ignored.
 
         A `public` reply is an article. Only team leads and admins can publish, change or delete
         one, and it cannot contain placeholders or blanks. A `slug` that is in use gets a number.

@@ -144,10 +144,15 @@ class LibraryEdit:
         slug = reply.slug
         if reply.public and not slug:
             slug = rules.to_slug(reply.title(next(iter(reply.texts), ""))) or "article"
-        if slug != old.slug:
-            taken = {other.slug for other in self.replies.values() if other is not old}
-            slug = rules.unused_slug(slug, taken)
-        return msgspec.structs.replace(reply, slug=slug)
+        if slug == old.slug:
+            return reply
+        others = [other for other in self.replies.values() if other is not old]
+        taken = {other.slug for other in others}
+        if not reply.slug:  # only a chosen slug takes over another article's former address
+            taken.update(*(other.former_slugs for other in others))
+        slug = rules.unused_slug(slug, taken)
+        former = [one for one in old.slugs if one != slug][-rules.MAX_FORMER_SLUGS :]
+        return msgspec.structs.replace(reply, slug=slug, former_slugs=former)
 
     def _check(self, old: Reply, reply: Reply) -> None:
         if old.public or reply.public:

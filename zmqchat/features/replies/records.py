@@ -14,7 +14,7 @@ from zmqchat.store.db.transactions import OPERATOR
 Texts = dict[str, str]  # language tag -> text
 
 
-class Reply(msgspec.Struct, frozen=True):
+class Reply(msgspec.Struct, frozen=True, rename="camel"):
     """A saved reply; if it is ``public``, an article.
 
     ``en`` and ``zh`` mirror those entries in ``texts``, or are empty.
@@ -34,6 +34,7 @@ class Reply(msgspec.Struct, frozen=True):
     uses: int = 0
     updated: dict[str, str] = {}  # language tag -> time, if it is known
     version: int = 0
+    former_slugs: list[str] = []  # oldest first; they still lead to the article
 
     @classmethod
     def from_texts(cls, name: str, texts: Texts, **details: Any) -> Reply:
@@ -47,6 +48,10 @@ class Reply(msgspec.Struct, frozen=True):
 
     def title(self, language: str) -> str:
         return self.titles.get(language) or self.name
+
+    @property
+    def slugs(self) -> list[str]:
+        return [*self.former_slugs, self.slug] if self.slug else []
 
 
 class ReplyFields(msgspec.Struct, kw_only=True, omit_defaults=True):

@@ -21,6 +21,7 @@
  * @property {Record<string, string>} titles
  * @property {boolean} public whether it is an article
  * @property {string} slug
+ * @property {string[]} [formerSlugs]
  * @property {string} section
  * @property {string[]} sites empty for all sites
  * @property {string[]} questions
