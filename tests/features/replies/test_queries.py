@@ -8,8 +8,9 @@ from tests.compat import releases
 from tests.features.privacy.copies import TEXT, erase, places
 from tests.store.stores import TempDatabase, opened
 from zmqchat.errors import Refused
-from zmqchat.features.replies import library
+from zmqchat.features.replies import csv_import, library
 from zmqchat.features.replies import queries as replies
+from zmqchat.features.replies.records import COMMAND_LINE
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts, pictures
 
@@ -96,3 +97,12 @@ with open_database(sys.argv[1]) as old:
         assert (newer.key, newer.uses) == (new.key, 1)
         assert await store.read(replies.read) == [edited, moved, newer, untouched]
     assert "reply_details.details" not in places(db, "deleted")
+
+
+async def test_an_imported_article_does_not_publish_a_reply_with_the_same_name(db):
+    data, options = b"title,text,public\nReturns,In 30 days,yes\n", csv_import.CsvOptions([])
+    async with opened(db) as store:
+        private = await store.write(replies.save, "Returns", {"de": "Gutschein: KULANZ50"})
+        report = await store.write(csv_import.import_csv, data, options, COMMAND_LINE)
+        assert await store.read(replies.read) == [private]
+        assert [problem.line for problem in report.problems] == [2]

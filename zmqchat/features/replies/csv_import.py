@@ -19,7 +19,7 @@ from zmqchat.features.replies.csv_file import (
     parse_language,
     read_rows,
 )
-from zmqchat.features.replies.records import ReplyAuthor, ReplyFields, Texts
+from zmqchat.features.replies.records import Reply, ReplyAuthor, ReplyFields, Texts
 from zmqchat.protocol.names import clean_name, name_key, parse_name
 from zmqchat.protocol.search_text import fold_letters
 from zmqchat.store.db.transactions import Transactions
@@ -149,6 +149,8 @@ def _to_fields(
         fields.public = _BOOLEANS.get(fold_letters(public[:40]))
         if fields.public is None:
             raise _invalid("public", "yes or no", public)
+    if fields.public and old and not old.public:
+        _check_replaces_all(old, _translations(row, "text"))
     if sites := row.cells.get(CsvColumn("sites")):
         fields.sites = re.findall(r"[^\s,;|]+", sites)
         if unknown := set(fields.sites).difference(options.sites):
@@ -158,6 +160,13 @@ def _to_fields(
     if titles := _translations(row, "section"):
         fields.section = _find_or_add_section(edit, titles)
     return fields
+
+
+def _check_replaces_all(private: Reply, texts: Texts) -> None:
+    """An article may have the name of a private reply by chance, and must not publish its texts."""
+    if texts and (tags := ", ".join(sorted(private.texts.keys() - texts.keys()))):
+        detail = f"this would publish the private reply {private.name!r} in {tags} too"
+        raise Refused(ErrorCode.BAD_ARGUMENT, f"{detail}; use another name, or publish it first")
 
 
 def _find_or_add_section(edit: queries.LibraryEdit, titles: Texts) -> str:
