@@ -124,6 +124,11 @@ def test_a_question_to_tap_is_linked_to_an_article(windows, staff):
     is_saved(page, "What a tap does")
     page.reload()
     expect(menu).to_have_value("delivery")
+    enter(page, "Questions to tap", "Is it in stock?\nWhen will it arrive?")
+    is_saved(page, "Questions to tap")
+    page.reload()
+    expect(page.get_by_role("combobox", name="When will it arrive?")).to_have_value("delivery")
+    expect(page.get_by_role("combobox", name="Is it in stock?")).to_have_value("")
 
 
 def test_switching_on_suggestions_shows_the_next_step(windows, staff):

@@ -45,14 +45,16 @@ function linksControl(site, articles) {
     if (questions.join("\n") === [...menus.keys()].join("\n")) return;
     menus = new Map(questions.map((question) => [question, makeMenu(question)]));
     element.replaceChildren(...[...menus].map(([question, menu]) => make("label", "", make("bdi", "form-hint", question), menu)));
-    set(site.values["question_articles"]);
+    set(followQuestions(site, site.unsavedValues["questions"] ?? site.values["questions"]));
   });
   return { element, set, get: () => [...menus].flatMap(([question, { value }]) => (value ? [`${value} ${question}`] : [])) };
 
   /** @param {string[]} entries */
   function set(entries) {
     for (const [question, menu] of menus) {
-      menu.value = articles.find(({ slug }) => entries.includes(`${slug} ${question}`))?.slug ?? "";
+      const linked = findSlug(entries, question);
+      const moved = articles.find(({ formerSlugs }) => formerSlugs?.includes(linked));
+      menu.value = (articles.find(({ slug }) => slug === linked) ?? moved)?.slug ?? "";
     }
   }
 
@@ -67,6 +69,47 @@ function linksControl(site, articles) {
 
 /** @param {Card} site */
 function listQuestions({ values, unsavedValues }) {
-  const lines = Object.values(unsavedValues["questions"] ?? values["questions"]).join("\n").split("\n");
-  return [...new Set(lines.map((line) => line.trim()))].filter(Boolean);
+  return toLines(Object.values(unsavedValues["questions"] ?? values["questions"]).join("\n"));
+}
+
+function toLines(text = "") {
+  return [...new Set(text.split("\n").map((line) => line.trim()))].filter(Boolean);
+}
+
+/**
+ * @param {string[]} entries
+ * @param {string} question
+ */
+function findSlug(entries, question) {
+  return entries.find((entry) => entry.slice(entry.indexOf(" ") + 1) === question)?.split(" ")[0] ?? "";
+}
+
+/**
+ * Return the entries for edited questions. A new line in place of a removed one inherits its article.
+ * @param {Card} site
+ * @param {Record<string, string>} questions by language
+ * @returns {string[]}
+ */
+function followQuestions({ values, locked }, questions) {
+  const stored = values["question_articles"] ?? [];
+  if (locked.includes("question_articles")) return stored;
+  const entries = Object.entries(questions).flatMap(([tag, text]) => {
+    const [before, after] = [toLines(values["questions"][tag]), toLines(text)];
+    return after.flatMap((question, index) => {
+      const isReworded = before.length === after.length && !before.includes(question) && !after.includes(before[index]);
+      const slug = findSlug(stored, question) || (isReworded && findSlug(stored, before[index]));
+      return slug ? [`${slug} ${question}`] : [];
+    });
+  });
+  return [...new Set(entries)];
+}
+
+/**
+ * Return the changes to save along with the questions.
+ * @param {Card} site
+ * @param {Record<string, string>} questions
+ */
+export function getLinkChanges(site, questions) {
+  const entries = followQuestions(site, questions);
+  return String(entries) === String(site.values["question_articles"] ?? []) ? {} : { question_articles: entries };
 }

@@ -11,7 +11,7 @@ import { metaContent } from "../../ui/dom.js";
 import { knownLanguages, languageName } from "../../ui/languages.js";
 import { t } from "../../ui/i18n.js";
 import { advanced, settingField } from "../setting.js";
-import { makeArticleFields } from "./articles.js";
+import { getLinkChanges, makeArticleFields } from "./articles.js";
 import { translationsControl } from "./translations.js";
 
 const GREETING_PATH = "look.greeting";
@@ -65,7 +65,10 @@ export function makeTextCards(site, preview) {
       const language = /** @type {HTMLElement} */ (target).lang;
       preview.show({ language, away: path === AWAY_PATH, contact: path === CONTACT_PROMPT_PATH });
     });
-    return settingField(site, path, label, control, { help });
+    return settingField(site, path, label, control, {
+      help,
+      relatedChanges: (value) => (path === SUGGESTIONS_PATH ? getLinkChanges(site, value) : {}),
+    });
   }
 }
 
