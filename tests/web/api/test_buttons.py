@@ -1,11 +1,14 @@
 """Buttons by WebSocket, REST and the Python client."""
 
+import msgspec
 import pytest
 
+from tests.outbound.hooks import Hook
 from tests.support.accounts import ask, data_of, error_of
-from tests.support.client import DESK
+from tests.support.client import DESK, until
 from tests.web.one_node import one_node
 from zmqchat.client import Client, Name, Refused
+from zmqchat.config import Webhook
 from zmqchat.config.sections.data import Masking
 from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES
 
@@ -67,3 +70,17 @@ async def test_invalid_buttons_are_refused(tmp_path):
         ):
             response = await ask(f"{node.record.url}/api/messages", body=BODY | change)
             assert error_of(response)[1] == code, change
+
+
+async def test_webhooks_have_the_buttons_and_the_request_for_a_person(tmp_path):
+    hook = Hook(tmp_path)
+    webhook = msgspec.convert(hook.settings(events=["message"]), Webhook)
+    request = {"msg": "A person", "sender": "zoe", "receiver": DESK, "wantsPerson": True}
+    async with hook.serving(), one_node(tmp_path, webhooks=[webhook]) as node:
+        for body in (BODY, request):
+            data_of(await ask(f"{node.record.url}/api/messages", body=body))
+        await until("both events", lambda: len(hook.taken) == 2, lambda: hook.taken)
+    offer, pressed = (event["message"] for event in hook.taken)
+    assert (offer["msg"], offer["buttons"]) == (LISTED, [*SIZES])
+    assert pressed["wantsPerson"]
+    assert "buttons" not in pressed

@@ -190,3 +190,13 @@ async def test_a_letter_bounces_and_never_goes_to_the_shop(tmp_path, mail_server
         assert await shop.is_waiting()
         await shop.call(f"/api/customers/{shop.customer}", {"email": shop.account.address}, "ann")
         await shop.await_states("failed refused")
+
+
+async def test_buttons_are_mailed_as_a_list(tmp_path, mail_servers):
+    async with open_shop(tmp_path, mail_servers) as shop:
+        await shop.question()
+        await shop.answer("Which size?", buttons=["Small", "<b>Large"])
+        await shop.await_states("sent")
+        (mail,) = await inbox(shop.ann)
+    assert {"• Small", "• <b>Large"} <= set(text_of(mail).splitlines())
+    assert "• &lt;b&gt;Large" in mail.get_body(("html",)).get_content()

@@ -17,7 +17,8 @@ export class ButtonGroup {
 
   /** @param {"pills" | "rows"} layout */
   constructor(layout) {
-    this.element = make("div", `button-group as-${layout}`);
+    this.element = make("div", "button-group");
+    this.element.classList.add(`as-${layout}`);
     this.element.setAttribute("role", "group");
     this.element.hidden = true;
   }
@@ -46,8 +47,9 @@ export class ButtonGroup {
    * @param {number} index
    */
   #makeButton(choice, index) {
-    const button = make("button", choice.isQuiet ? "light declines" : "light", make("bdi", "", choice.label));
+    const button = make("button", "light", make("bdi", "", choice.label));
     button.type = "button";
+    if (choice.isQuiet) button.classList.add("declines");
     if (choice.icon) button.prepend(icon(choice.icon));
     // The second click of a double click may hit a button of the next group.
     button.addEventListener("click", ({ detail }) => detail < 2 && this.#choices[index].onPress());
