@@ -83,6 +83,7 @@ def count(
             waiting += record.is_waiting
             ongoing += [now_ms - record.since_ms] if record.since_ms else []
         ratings += [rating.kind for rating in record.ratings if is_counted(rating.agent)]
+    helped = sum(wait.closed_as == "helped" for one in records.values() for wait in one.waits)
     durations = sorted([ms for _, ms in answered] + ongoing)
 
     def quantile(share: float) -> int | None:
@@ -91,6 +92,7 @@ def count(
     return {
         "waiting": waiting,
         "unanswered": unanswered,
+        "helped": helped if is_counted(None) else 0,
         "answers": len(answered),
         "conversations": len({customer for customer, _ in answered}),
         "good": ratings.count("good"),

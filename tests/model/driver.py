@@ -28,6 +28,7 @@ from zmqchat.features.email.answers import sent_mails
 from zmqchat.features.email.reading.mail import Mail, MailKind
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy.retention import retention_job
+from zmqchat.features.self_service import queries as self_service
 from zmqchat.features.statistics import report as statistics
 from zmqchat.features.statistics.sources import ReportScope, days_between
 from zmqchat.protocol.cases import Rating, Route, Status
@@ -148,6 +149,14 @@ class Driver:
     def ask_for_person(self, customer: str) -> int:
         request = Send("A person", customer, DESK, route=Route(team="sales"), wants_person=True)
         return self._run(self._node.scheduled.send(request, self._identity(customer))).message.seq
+
+    def offer_article(self, customer: str) -> None:
+        if asked := self._read(self_service.read_questions, customer):
+            self._write(self_service.record_offer, customer, asked, ["Tracking"])
+
+    def report_help(self, customer: str, *, fits: bool) -> None:
+        asked = self._read(self_service.read_questions, customer) if fits else None
+        self._write(self_service.record_help, customer, "Tracking", asked)
 
     def is_interim(self, customer: str, seq: int) -> bool:
         return bool(self._read(earlier_texts.get_message, customer, seq).is_interim)

@@ -150,6 +150,21 @@ class CaseMachine(Shop, RuleBasedStateMachine):
         record.ask(self.now_ms)
         record.person_asked_ms = self.now_ms
 
+    @event(1, customer=customers)
+    def article_is_offered(self, customer):
+        self.product.offer_article(customer)
+
+    @event(4, when=lambda record: record.is_waiting, customer=customers, misses_question=seldom)
+    def article_helps(self, customer, misses_question=False):
+        """In doubt, the product may keep the customer waiting."""
+        self.product.report_help(customer, fits=not misses_question)
+        record, view = self.records[customer], self.product.views()[customer]
+        if record.is_waiting and not view.is_waiting:
+            is_queued = any(ms >= record.since_ms for ms in record.queued_ms)
+            is_owed = misses_question or is_queued or record.wants_person or record.scheduled
+            require(not is_owed, "an article replaced a person", record)
+            record.solve_by_article(self.now_ms, closes=view.is_done)
+
     @event(4, customer=customers, kind=message_kinds | st.none(), age=st.integers(0, 1))
     def customer_edits(self, customer, kind, age):
         """Change a message to a question or to thanks, or withdraw it."""

@@ -34,7 +34,7 @@ class Wait:
     since_ms: int
     ended_ms: int
     answer: Message | None = None
-    closed_as: str = ""  # "done", "thanks" or "blocked"
+    closed_as: str = ""  # "done", "thanks", "helped" or "blocked"
     closed_by: str | None = None
 
 
@@ -203,7 +203,7 @@ class Record:
                 wait.answer, wait.ended_ms = other, other.sent_ms
                 return
         self.waits.remove(wait)
-        is_only_closed = all(later.closed_as in ("done", "thanks") for later in following)
+        is_only_closed = all(later.closed_as in ("done", "thanks", "helped") for later in following)
         has_other = any(
             answer.seq < other.seq and not self._first_missed_ms(other)
             for other in self.standing("answer")
@@ -218,6 +218,14 @@ class Record:
             self.waits.append(Wait(wait.since_ms, wait.ended_ms, closed_as="blocked"))
         else:
             self.start_wait(wait.since_ms)
+
+    def solve_by_article(self, now_ms: int, *, closes: bool) -> None:
+        """Earlier open questions were closed by a person, or `check_not_forgotten` had failed."""
+        for question in self.open_questions():
+            question.kind = "waived"
+        self._end_wait(now_ms, closed_as="helped")
+        if closes:
+            self.close(now_ms, None)
 
     # Actions.
 

@@ -82,7 +82,11 @@ RATE = step("customer_rates", kind="good")
 LATER = Step("time_passes", {"ms": 11 * MINUTE_MS, "jobs": JOBS})
 PERSON = step("customer_asks_for_person")
 BY_BOT = step("answer", by="bot")
+HELPED = step("article_helps")
 STORIES = {
+    "an article helps": [step("article_is_offered"), HELPED, THANKS, LATER, PERSON, HELPED],
+    "an answer before the article is withdrawn": [ANSWER, MAIL, HELPED, WITHDRAW, HELPED],
+    "an article helps before a scheduled answer": [SCHEDULE, CLOSE, MAIL, HELPED, LATER],
     "bot ignores the request for a person": [BY_BOT, PERSON, BY_BOT, ANSWER, WITHDRAW, BY_BOT],
     "request for a person is snoozed": [PERSON, SNOOZE, BY_BOT, LATER, BY_BOT, ANSWER],
     "author disabled": [

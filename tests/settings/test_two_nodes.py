@@ -131,6 +131,7 @@ BACKGROUND = {
     "mail/-": ["server", "security", *MAIL],
     "webhook/crm": ["url", "events", "paused", "teams"],
     "retention/-": RETENTION,
+    "site/shop": ["question_articles", "offer_articles"],  # see tests/features/self_service
     **TEAM_SETTINGS,
 }
 

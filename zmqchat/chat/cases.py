@@ -19,7 +19,7 @@ from zmqchat.chat.sessions.hub import Hub, Session
 from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.mesh.bus import Bus
-from zmqchat.protocol.cases import NOTE, Case, ClosingReason, Entry, Rating, Status
+from zmqchat.protocol.cases import NOTE, ArticleReason, Case, ClosingReason, Entry, Rating, Status
 from zmqchat.protocol.client_events import Rate
 from zmqchat.protocol.client_frames import encode_case, error_frame, rate_frame, text_frame
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
@@ -140,10 +140,14 @@ class Cases:
                 return
             if state.updated_at_ms < time.time() * 1000 - cases.WEEK_MS:
                 return  # the case is too old to ask for a rating
-            entry = await self._store.read(cases.find_rating, session.user)
+            entry = await self._store.read(cases.find_rating_or_closing, session.user)
         except StoreUnavailable:
             return  # asking for a rating is optional
-        rating, msg = (None, "") if entry is None else (entry.kind, entry.msg)
+        if entry and entry.reason == ArticleReason.HELPED:
+            return  # there is no answer to rate
+        rating, msg = (
+            (entry.kind, entry.msg) if entry and entry.kind in list(Rating) else (None, "")
+        )
         session.push(rate_frame(may_rate=True, rating=rating, msg=msg))
 
     def rate(self, session: Session, event: Rate) -> None:
@@ -186,11 +190,11 @@ class Cases:
                 if session.v1 and not session.is_agent:
                     self.offer_rating(session)
             return
-        if entry is None or entry.kind == NOTE:
+        if entry is None or (entry.kind == NOTE and entry.reason != ArticleReason.HELPED):
             return
         is_rating = entry.kind in list(Rating)
         event = rate_frame(
-            may_rate=data.case.status is Status.DONE,
+            may_rate=data.case.status is Status.DONE and entry.reason != ArticleReason.HELPED,
             rating=entry.kind if is_rating else None,
             msg=entry.msg if is_rating else "",
         )

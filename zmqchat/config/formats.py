@@ -233,6 +233,11 @@ QUESTIONS = ValueFormat(
     ),
     normalize=lambda text: "\n".join(filter(None, map(str.strip, text.splitlines()))),
 )
+QUESTION_ARTICLE = ValueFormat(
+    "an article's address, a space and a question, such as 'returns Can I send it back?'",
+    lambda text: re.fullmatch(rf"[^\s/]+ .{{1,{MAX_QUESTION_CHARS}}}", text) is not None,
+    normalize=lambda text: " ".join(text.strip().split(maxsplit=1)),
+)
 LANGUAGE = ValueFormat(
     "a language tag, such as en, de or pt-br",
     lambda text: _LANGUAGE.fullmatch(text) is not None,

@@ -90,6 +90,13 @@ class RequeueReason(enum.StrEnum):
     NOT_SENT = "not_sent"  # the scheduled answer failed; set on a note that holds its text
 
 
+class ArticleReason(enum.StrEnum):
+    """Used as `Entry.reason` if `Entry.msg` has the titles of help articles."""
+
+    OFFERED = "offered"  # set on a note
+    HELPED = "helped"  # set on a ``done`` entry, or on a note if the case stays open
+
+
 NOTE = "note"  # `Entry.kind` for an agent's internal note
 
 

@@ -15,6 +15,7 @@ from zmqchat.config.formats import (
     LANGUAGE,
     LINK_URL,
     ORIGIN,
+    QUESTION_ARTICLE,
     QUESTIONS,
     TITLE,
 )
@@ -104,3 +105,12 @@ class Site(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         EDITABLE,
         "The privacy notice. The chat links it until the first message, and with the contact form.",
     ] = None
+    question_articles: Annotated[
+        list[Annotated[str, QUESTION_ARTICLE]],
+        EDITABLE,
+        "Questions to tap that open a help article. Each entry is the last part of the article's"
+        " address, a space and the question.",
+    ] = []
+    offer_articles: Annotated[
+        bool, EDITABLE, "Offer help articles that fit a question while no agent is available."
+    ] = True

@@ -11,9 +11,11 @@ import itertools
 import unicodedata
 from typing import Any
 
+from peewee import fn
+
 from zmqchat.features.search.records import FoundNote
 from zmqchat.features.search.word_index import WordSource, has_prefix
-from zmqchat.protocol.cases import NOTE, CaseAction
+from zmqchat.protocol.cases import NOTE, ArticleReason, CaseAction
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.ngrams import SearchQuery, split_runs
 from zmqchat.protocol.search_text import fold
@@ -101,6 +103,7 @@ def _read_notes(database: Database, viewer: Viewer, *conditions: Any) -> list[Fo
         )
         .join(ConversationTable)
         .where(*conditions, visible(viewer))
+        .where(fn.COALESCE(entry.added_reason, "").not_in(list(map(str, ArticleReason))))
         .order_by(entry.id.desc())
         .limit(MAX_CANDIDATES)
     )

@@ -224,9 +224,9 @@ class ListingHandler(_ReportHandler):
     async def get(self) -> None:
         """The filters are those of `/api/numbers`. `offset` skips that many rows.
 
-        `figure=conversations`, the default, and `busy` list each conversation once; `unanswered`
-        and `wait` list each wait, and `ratings` each rating. The longest waits and the bad ratings
-        come first, and otherwise the newest.
+        `figure=conversations`, the default, and `busy` list each conversation once; `unanswered`,
+        `helped` and `wait` list each wait, and `ratings` each rating. The longest waits and the bad
+        ratings come first, and otherwise the newest.
 
         `by` and `key` select a row of `/api/numbers/groups`. `weekday`, from 0 for Monday to 6, and
         `hour`, from 0 to 23, select one of the busy hours.

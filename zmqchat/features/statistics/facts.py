@@ -41,12 +41,13 @@ class FactKind(enum.IntEnum):
     ANSWERED = enum.auto()
     WAITING = enum.auto()
     UNANSWERED = enum.auto()
+    HELPED = enum.auto()
     GOOD = enum.auto()
     BAD = enum.auto()
 
 
 TIMED = frozenset({FactKind.ANSWERED, FactKind.WAITING})  # these make up the usual wait
-QUESTIONS = TIMED | {FactKind.UNANSWERED}
+QUESTIONS = TIMED | {FactKind.UNANSWERED, FactKind.HELPED}
 RATINGS = frozenset({FactKind.GOOD, FactKind.BAD})
 
 
@@ -104,6 +105,7 @@ def read(
     past = {
         FactKind.ANSWERED: (answers, wait.id, wait.since, fn.COALESCE(wait.agent, "") != ""),
         FactKind.UNANSWERED: (sources.unanswered_waits(), wait.id, wait.since, SQL("1 = 1")),
+        FactKind.HELPED: (sources.helped_waits(), wait.id, wait.since, SQL("1 = 1")),
         FactKind.GOOD: (ratings, entry.id, entry.create_time, kind == str(Rating.GOOD)),
         FactKind.BAD: (ratings, entry.id, entry.create_time, kind == str(Rating.BAD)),
     }

@@ -24,13 +24,14 @@ from zmqchat.store.accounts import accounts
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models import CaseEntryTable, ConversationTable, MessageTable, fetch_rows
 
-Figure = Literal["conversations", "unanswered", "wait", "ratings", "busy"]
+Figure = Literal["conversations", "unanswered", "helped", "wait", "ratings", "busy"]
 
 MAX_EXCERPT_CHARS = 200
 
 _KINDS: dict[Figure, frozenset[FactKind]] = {
     "conversations": frozenset({FactKind.ANSWERED}),
     "unanswered": frozenset({FactKind.UNANSWERED}),
+    "helped": frozenset({FactKind.HELPED}),
     "wait": TIMED,
     "ratings": RATINGS,
     "busy": QUESTIONS,

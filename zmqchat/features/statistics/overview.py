@@ -29,6 +29,7 @@ class Summary(msgspec.Struct, rename="camel"):
     usual_wait_ms: int | None  # the median wait in opening hours, including ongoing waits
     good: int  # the number of good ratings
     bad: int
+    helped: int  # waits that ended because the customer said that an article helped
 
 
 class BusyHour(msgspec.Struct, rename="camel"):
@@ -72,6 +73,7 @@ class _Tally:
             usual_wait_ms=waits[(len(waits) - 1) // 2] if waits else None,
             good=counts[FactKind.GOOD],
             bad=counts[FactKind.BAD],
+            helped=counts[FactKind.HELPED],
         )
 
 
@@ -119,6 +121,8 @@ def read_groups(database: Database, period: Period, by: Grouping) -> list[Summar
     """Return the figures of each group that has any, the one with most conversations first."""
     tallies: dict[str, _Tally] = collections.defaultdict(_Tally)
     for fact in facts.read(database, period, by=by):
+        if by == "agent" and fact.kind is FactKind.HELPED:
+            continue
         tallies[fact.group_key].add(fact, period.waited_ms(fact) if fact.kind in TIMED else None)
     names: dict[str, str] = {}
     if by == "agent":

@@ -56,6 +56,7 @@ class StatisticsReport(msgspec.Struct, rename="camel"):
     median_ms: int | None  # this field and the next are copied from ``total``
     p90_ms: int | None = msgspec.field(name="mostMs")
     unanswered: int  # waits that ended without an answer, because the case was closed
+    helped: int  # waits that ended because the customer said that an article helped
     total: Figures
     per_agent: bool  # false if per-agent statistics are disabled
     agents: list[Figures]
@@ -87,6 +88,7 @@ def read(
         longest_ms=None if oldest is None else max(0, now_ms - oldest),
         median_ms=total.median_ms,
         p90_ms=total.p90_ms,
+        helped=sources.helped_waits().select(scope, days).count(database),
         unanswered=sources.unanswered_waits().select(scope, days).count(database),
         total=total,
         per_agent=scope.per_agent,

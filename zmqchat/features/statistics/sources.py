@@ -141,6 +141,12 @@ def unanswered_waits() -> ReportSource:
     )
 
 
+def helped_waits() -> ReportSource:
+    """Select the waits that ended because an article helped."""
+    source = ended_waits()
+    return source._replace(query=source.query.where(EndedWaitTable.reason == str(WaitEnd.HELPED)))
+
+
 def queued_cases(now_ms: int) -> ReportSource:
     """Select the cases in the queue, which count as if the assignee had answered just now."""
     return _cases(

@@ -8,7 +8,7 @@ import peewee
 from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.cases import NOTE, Case, CaseAction, Entry, RequeueReason
+from zmqchat.protocol.cases import NOTE, ArticleReason, Case, CaseAction, Entry, RequeueReason
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.cases import topics
 from zmqchat.store.cases.case_state import NewEntry
@@ -38,6 +38,7 @@ _ADDED_REASONS = (
     RequeueReason.CANCELLED,
     RequeueReason.UNDELIVERED,
     RequeueReason.NOT_SENT,
+    *ArticleReason,
 )
 
 MAX_ENTRIES = 500  # a query returns at most this many entries, the newest ones

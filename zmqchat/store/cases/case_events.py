@@ -82,6 +82,23 @@ class Rated(Event, frozen=True):
     replaces: int | None  # the id of the customer's earlier rating of this topic
 
 
+# Help articles.
+
+
+class ArticlesOffered(Event, frozen=True):
+    """The chat showed articles to a waiting customer."""
+
+    titles: str
+
+
+class ArticleHelped(Event, frozen=True):
+    """The customer said that an article helped."""
+
+    title: str
+    covers_wait: bool  # it fits every open question, and the team owes nothing else
+    has_answers: bool  # the team has written in this topic, and may have promised more
+
+
 # Scheduled answers.
 
 

@@ -1,13 +1,16 @@
 """The rules of a case. `decide` is the only code that changes one; it uses no I/O and no clock.
 
 **The invariant.** If the customer's last question has no answer that stands, the customer is in
-the queue, or the case is snoozed until a set time, or a person has closed it.
+the queue, or the case is snoozed until a set time, or a person has closed it, or the customer has
+said that an article helped.
 
     event                        status  the customer waits              assignee
     the customer writes          open    yes                             (1)
       only thanks (2)            -       -                               -
       asks for a person          open    yes                             none, if a bot
     the customer edits           open    yes, unless it is only thanks   (1)
+    articles are offered         -       -                               -
+    an article helped (7)        done    no                              -
     an agent writes              -       no                              the agent, if none
     a bot writes                 -       no                              -
       a person is wanted (6)     -       -                               -
@@ -40,6 +43,7 @@ the queue, or the case is snoozed until a set time, or a person has closed it.
 4. An unanswered question is snoozed for `UNANSWERED_SNOOZE_MS` if the agent sets no time.
 5. A question, or a person's decision to queue the customer.
 6. See `wants_person`. The message is *interim*, and the bot cannot take, snooze or close the case.
+7. Only noted if the customer waits for anything else. A topic that has an answer stays open.
 
 An action that conflicts with a colleague's, or with a newer message, raises `Refused`. A timer's
 decision has no effect if the case has changed since, or while an agent is typing in it.
@@ -57,6 +61,7 @@ from msgspec.structs import replace
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import (
     NOTE,
+    ArticleReason,
     AssignmentReason,
     CaseAction,
     ClosingReason,
@@ -179,6 +184,25 @@ def _rated(case: CaseState, event: events.Rated, _now_ms: int) -> Change:
     needs_reading = event.rating is Rating.BAD or bool(event.comment)
     recipients = [agent or event.closed_by] if needs_reading else []
     return Change(case, entry, _notify(recipients, NotificationKind.RATING))
+
+
+# Help articles.
+
+
+def _articles_offered(case: CaseState, event: events.ArticlesOffered, _now_ms: int) -> Change:
+    entry = NewEntry(NOTE, SYSTEM_AUTHOR, msg=event.titles, reason=ArticleReason.OFFERED)
+    return Change(case, entry)
+
+
+def _article_helped(case: CaseState, event: events.ArticleHelped, now_ms: int) -> Change:
+    entry = NewEntry(NOTE, SYSTEM_AUTHOR, msg=event.title, reason=ArticleReason.HELPED)
+    needs_person = wants_person(case.person_asked_at, case.waiting_since, has_snooze=False)
+    is_attended = case.is_urgent or case.snooze is not None or is_typing(case.typed_at, now_ms)
+    if needs_person or is_attended or not event.covers_wait:
+        return Change(case, entry)
+    if event.has_answers:
+        return Change(waits.end(case, now_ms, WaitEnd.HELPED), entry)
+    return Change(_closed(case, now_ms, WaitEnd.HELPED), replace(entry, kind=CaseAction.DONE))
 
 
 # Scheduled answers.
@@ -378,6 +402,8 @@ _RULES: Final[dict[type[events.Event], Callable[[CaseState, Any, int], Change]]]
     events.AnswerFailed: _answer_failed,
     events.AnswerResent: _answer_resent,
     events.Rated: _rated,
+    events.ArticlesOffered: _articles_offered,
+    events.ArticleHelped: _article_helped,
     events.ScheduledAnswerSent: _scheduled_answer_sent,
     events.ScheduledAnswerFailed: _scheduled_answer_failed,
     events.ScheduledAnswerCancelled: _scheduled_answer_cancelled,
@@ -412,9 +438,9 @@ def _closed(case: CaseState, now_ms: int, reason: WaitEnd) -> CaseState:
 
 def _reopened(case: CaseState, now_ms: int) -> CaseState:
     """Open the case, and queue the customer again if the last wait had no answer."""
-    if case.late_answer and case.waits[-1].reason is not WaitEnd.THANKS:
+    if case.late_answer and case.waits[-1].reason not in (WaitEnd.THANKS, WaitEnd.HELPED):
         case = waits.answer_last(case, case.late_answer)
-    if waits.last_end(case) in (None, _ANSWERED):
+    if waits.last_end(case) in (None, _ANSWERED, WaitEnd.HELPED):
         return replace(case, is_done=False)
     return waits.resume(case, now_ms)
 

@@ -19,6 +19,7 @@ class WaitEnd(enum.StrEnum):
     ANSWERED = "answered"
     CLOSED = "closed"  # without an answer
     THANKS = "thanks"  # closed, because the message needed no answer
+    HELPED = "helped"  # the customer said that an article helped
     BLOCKED = "blocked"
     SNOOZED = "snoozed"  # only paused: the wait continues when the snooze ends
 

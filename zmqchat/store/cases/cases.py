@@ -242,6 +242,12 @@ def awaits_rating(database: Database, customer: str, seq: int) -> bool:
 
 def find_rating(database: Database, customer: str) -> Entry | None:
     """Return the rating given after the case was last closed, if there is one."""
+    latest = find_rating_or_closing(database, customer)
+    return latest if latest and latest.kind != CaseAction.DONE else None
+
+
+def find_rating_or_closing(database: Database, customer: str) -> Entry | None:
+    """Return the entry that last closed the case, or the rating that followed it."""
     kinds = [*Rating, CaseAction.DONE]
     # Closing a case again after a thank-you message does not start a new rating.
     is_thanks_closure = fn.COALESCE(CaseEntryTable.reason, "") == str(ClosingReason.THANKS)
@@ -251,7 +257,7 @@ def find_rating(database: Database, customer: str) -> Entry | None:
         CaseEntryTable.kind.in_([str(kind) for kind in kinds]) & ~is_thanks_closure,
         1,
     )
-    return latest[0] if latest and latest[0].kind != CaseAction.DONE else None
+    return latest[0] if latest else None
 
 
 def mark_waiting(transactions: Transactions) -> int:

@@ -130,7 +130,8 @@ def take_back(case: CaseState, answer: Answer, next_answer: Answer | None) -> Ca
     if next_answer and (next_wait_at is None or next_answer.at < next_wait_at):
         return replace(case, waits=(*earlier, answered(wait, next_answer), *later))
     # A person who closed the later waits believed that this answer stood.
-    is_only_closed = all(one.reason in (WaitEnd.CLOSED, WaitEnd.THANKS) for one in later)
+    closings = (WaitEnd.CLOSED, WaitEnd.THANKS, WaitEnd.HELPED)
+    is_only_closed = all(one.reason in closings for one in later)
     if later and (next_answer or case.waiting_since is not None or not is_only_closed):
         return replace(case, waits=(*earlier, replace(later[0], since=wait.since), *later[1:]))
     if case.is_blocked and case.is_done:

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 import msgspec
 from peewee import fn
 
-from zmqchat.protocol.cases import NOTE, RequeueReason
+from zmqchat.protocol.cases import NOTE, ArticleReason, RequeueReason
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.delivery import DeliveryReport, DeliveryState
 from zmqchat.protocol.names import get_customer_channel
@@ -148,7 +148,7 @@ def _resent_event(database: Database, row: ConversationTable, seq: int) -> Answe
     entry, message = CaseEntryTable, MessageTable
     is_decision = (
         (entry.kind != NOTE) | entry.reason.is_null(False) | entry.added_reason.is_null(False)
-    )
+    ) & fn.COALESCE(entry.added_reason, "").not_in(list(map(str, ArticleReason)))
     entries = entry.select(entry.added_reason).where(entry.conversation == row.id, is_decision)
     if entries.order_by(entry.id.desc()).limit(1).scalar(database) != RequeueReason.UNDELIVERED:
         return None

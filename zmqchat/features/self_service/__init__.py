@@ -1,0 +1,1 @@
+"""Offers articles in the chat while no agent is available."""
