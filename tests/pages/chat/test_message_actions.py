@@ -123,7 +123,7 @@ def test_a_customer_on_a_phone_replies_and_withdraws(staff, windows):
     act(first, "Withdraw")
     dialog.get_by_role("button", name="Withdraw").tap()
     expect(first.locator(".text")).to_have_text("Message withdrawn")
-    expect(page.locator("dialog")).to_have_count(0)
+    expect(page.locator("dialog[open]")).to_have_count(0)
 
     page.clock.set_fixed_time(page.evaluate("Date.now() / 1000") + 3600)
     reply.dispatch_event("pointerdown", {"pointerType": "touch"})

@@ -6,6 +6,8 @@
  */
 
 import { applySiteSettings } from "./appearance.js";
+import { Articles } from "./articles/articles.js";
+import { ArticleOffer } from "./articles/offer.js";
 import { Availability } from "./availability.js";
 import { addReceipts } from "../chat/bubble.js";
 import { BotButtons } from "../chat/buttons/bot-buttons.js";
@@ -86,8 +88,9 @@ form.addEventListener("submit", async (event) => {
 if (signIn instanceof VisitorSignIn) await signIn.restore();
 const returningUser = signIn.current;
 // The element with the id "elsewhere" asks visitors to open the chat from its site instead.
-if (returningUser && lacksSite(returningUser.user)) location.replace(chatUrl(returningUser.user));
-else if (returningUser) await resumeChat(returningUser);
+if (returningUser && lacksSite(returningUser.user)) {
+  location.replace(chatUrl(returningUser.user).href + location.hash);
+} else if (returningUser) await resumeChat(returningUser);
 else if (usesAccounts && identityMode === "required") byId("elsewhere", HTMLElement).hidden = false;
 else if (usesAccounts) await startAnonymously();
 else askForName();
@@ -206,6 +209,7 @@ function startChat({ user, displayName }, chosenName = "") {
         routing.connected();
         alerts.connected(data.time);
         availability.connected();
+        articles.load();
         setAvailable(data.deskHere);
         visit.report();
       },
@@ -221,6 +225,7 @@ function startChat({ user, displayName }, chosenName = "") {
         alerts.onMessage(data);
         unread.add(data);
         showTitle();
+        if (data.sender === desk) dialog.element.close(); // it would hide an answer that counts as read
         if (data.sender !== user) return;
         rating.close();
         contactForm.onCustomerMessage();
@@ -241,6 +246,7 @@ function startChat({ user, displayName }, chosenName = "") {
     },
     extraRows: () => {
       botButtons.update();
+      offer.update();
       followUp.update();
       return [greeting(), ...erasedNotices, ...availability.extraRows];
     },
@@ -261,11 +267,17 @@ function startChat({ user, displayName }, chosenName = "") {
     },
   });
   activateMessageActions(chat);
-  new Intro(sendQuestion);
+  new Intro((question) => articles.openQuestion(question, sendQuestion));
+  /** @type {Articles} */
+  const articles = new Articles(api, user, chat);
   /** @type {BotButtons} */
   const botButtons = new BotButtons(chat);
+  const { requests, dialog } = articles;
+  const onHelped = () => followUp.refresh();
+  /** @type {ArticleOffer} */
+  const offer = new ArticleOffer({ user, chat, availability, requests, dialog, onHelped });
   /** @type {FollowUp} */
-  const followUp = new FollowUp({ user, api, chat, availability, contactForm });
+  const followUp = new FollowUp({ user, api, chat, availability, contactForm, offer });
   const rating = new RatingForm((event) => connection.send(event));
   const typingReporter = new TypingReporter({
     send: (event) => connection.send(event),
@@ -332,6 +344,8 @@ function startChat({ user, displayName }, chosenName = "") {
     resetAndReload(user, false);
   });
   chat.open(user);
+  articles.load();
+  articles.takeAskedText();
   chat.composer.focus();
 }
 

@@ -60,6 +60,7 @@ export class FollowUp {
    * @param {import("../chat/chat.js").Chat} options.chat
    * @param {import("./availability.js").Availability} options.availability
    * @param {import("./contact-form.js").ContactForm} options.contactForm
+   * @param {import("./articles/offer.js").ArticleOffer} options.offer
    */
   constructor(options) {
     const { chat, contactForm } = options;
@@ -250,7 +251,8 @@ export class FollowUp {
     const { email, unsubscribed } = this.#contact;
     const hadFocus = this.#root.contains(document.activeElement);
     const isDeclined = Date.now() < Number(browserStorage.get(DECLINED_KEY)) + DECLINED_MS;
-    const isFree = this.#isShown && !contactForm.isOpen; // one question at a time
+    const isVisible = this.#isShown && (!this.#options.offer.isHolding || this.#form.hasInput);
+    const isFree = isVisible && !contactForm.isOpen; // one question at a time
     const lacksAddress = isFree && this.#mayAsk && !email;
     const isAsking = isFree && (this.#isEditing || (lacksAddress && !isDeclined));
     const hasCard = this.#mailWorks && email !== "" && !isAsking;
@@ -267,7 +269,7 @@ export class FollowUp {
     setText(byId("address-skip", HTMLElement), t(email ? "message.cancel" : "contact.skip"));
     byId("address-card", HTMLElement).classList.toggle("promised", isPromised);
     const parts = {
-      "follow-up": this.#isShown,
+      "follow-up": isVisible,
       "address-card": hasCard,
       "address-change": isFree,
       "address-name": isFree && contactForm.lacksName,
@@ -299,7 +301,7 @@ export class FollowUp {
   #recoverFocus(isFinished) {
     const focused = document.activeElement;
     if (focused !== document.body && !focused?.closest("[hidden]")) return;
-    const place = this.#isShown ? this.#root : this.#log;
+    const place = this.#root.hidden ? this.#log : this.#root;
     if (isFinished || hasTouchKeyboard()) place.focus({ preventScroll: true });
     else this.#options.chat.composer.focus();
   }

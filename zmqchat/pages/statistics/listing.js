@@ -41,6 +41,7 @@ const TITLES = /** @type {const} */ ({
   conversations: "listing.conversations",
   busy: "listing.conversations",
   unanswered: "listing.unanswered",
+  helped: "listing.helped",
   wait: "listing.waits",
   ratings: "listing.ratings",
 });

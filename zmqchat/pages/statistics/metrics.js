@@ -1,5 +1,5 @@
 /**
- * The four main metrics: how each is named, formatted and compared.
+ * The main metrics: how each is named, formatted and compared.
  *
  * @typedef {import("./requests.js").Summary} Summary
  * @typedef {import("../ui/i18n.js").Key} Key
@@ -32,6 +32,14 @@ export const UNANSWERED = {
   getValue: ({ unanswered }) => unanswered,
   format: formatCount,
   isLowerBetter: true,
+};
+
+/** @type {Metric} */
+export const HELPED = {
+  figure: "helped",
+  name: "metric.helped",
+  getValue: ({ helped }) => helped,
+  format: formatCount,
 };
 
 /** @type {Metric} */

@@ -15,6 +15,7 @@ import {
   CONVERSATIONS,
   describeChange,
   formatMetric,
+  HELPED,
   SATISFACTION,
   UNANSWERED,
   USUAL_WAIT,
@@ -52,6 +53,7 @@ function load() {
 function show([current, previous]) {
   allowAgentFilter(current.perAgent); // per-agent statistics can be turned off
   const metrics = [CONVERSATIONS, UNANSWERED, USUAL_WAIT, SATISFACTION];
+  if (current.total.helped || previous.total.helped) metrics.push(HELPED);
   totals.replaceChildren(...metrics.map((metric) => makeTile(metric, current, previous)));
   charts.hidden = false;
   byId("save", HTMLElement).title = t("trend.export");

@@ -8,6 +8,7 @@
  * @property {string} name
  * @property {number} conversations
  * @property {number} unanswered
+ * @property {number} helped
  * @property {number | null} usualWaitMs
  * @property {number} good
  * @property {number} bad

@@ -56,10 +56,13 @@ const REASON_LABELS = Object.freeze({
   not_sent: "entry.not_sent",
   inactive: "entry.inactive",
   thanks: "entry.thanks",
+  offered: "entry.offered",
+  helped: "entry.helped",
 });
 
 /** @param {CaseEntry} entry */
-function isNote({ kind, msg }) {
+function isNote({ kind, msg, reason }) {
+  if (reason === "offered" || reason === "helped") return false;
   return msg !== "" && ["note", "give", "wait"].includes(kind);
 }
 

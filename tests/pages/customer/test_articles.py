@@ -1,0 +1,133 @@
+"""Help articles in the customer's chat, while the shop is closed."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime, timedelta
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.pages.mail.server import mail_section, trusted_mail_server
+from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.pages import CustomerPage
+from tests.support.browser.sites import open_page, shop_server
+from tests.support.browser.staff import Staff
+from tests.support.cluster_processes import ClusterProcesses
+from zmqchat.features.replies import queries
+from zmqchat.protocol.client_events import Role
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+TITLE, QUESTION = "Returns and <b>exchanges</b>", "Can I return yarn?"
+TEXT = "You can return yarn within **30 days**.\n\n## How it works\n1. Pack it.\n2. Post it."
+
+
+@pytest.fixture(scope="module")
+def website(tmp_path_factory):
+    with shop_server(tmp_path_factory.mktemp("website")) as website:
+        yield website
+
+
+@pytest.fixture(scope="module")
+def shop(tmp_path_factory, website):
+    folder, today = tmp_path_factory.mktemp("shop"), datetime.now(UTC).date()
+    closed = [f"{today}..{today + timedelta(days=2)}"]
+    site = {
+        "name": "shop",
+        "origins": [website.origin],
+        "hours": {"weekdays": "9:00-17:00", "time_zone": "UTC", "closed": closed},
+        "questions": {"en": "Send it back?"},
+        "question_articles": ["returns Send it back?"],
+    }
+    auth = {"mode": "accounts", "sites": [site]}
+    with (
+        trusted_mail_server(folder) as server,
+        ClusterProcesses(folder, nodes=1, auth=auth, mail=mail_section(server, folder)) as cluster,
+    ):
+        staff = Staff(cluster)
+        website.nodes, website.chat = cluster.urls, cluster.urls[0]
+        with staff.transactions() as transactions:
+            details = {"public": True, "slug": "returns", "titles": {"en": TITLE}}
+            queries.save(transactions, "returns", {"en": TEXT}, **details)
+        yield staff
+
+
+def press(page, name):
+    page.get_by_role("button", name=name, exact=True).click()
+
+
+def test_an_offered_article_solves_the_question(windows, shop, website):
+    widget = open_page(windows, website.origin + website.page())
+    frame = widget.frame
+    widget.launcher.click()
+    widget.say(QUESTION)
+    expect(frame.locator("#offer")).to_contain_text("We're closed until")
+    expect(frame.locator("#follow-up")).to_be_hidden()
+    press(frame, TITLE)
+    expect(frame.get_by_role("heading", name="How it works")).to_be_visible()
+    press(frame, "Yes")
+    expect(frame.locator("#offer")).to_contain_text("Write again")
+    expect(frame.locator("#log")).to_be_focused()
+
+    admin = shop.hire("Greta", role=Role.ADMIN)
+    page = shop.page(windows, admin, "/numbers?period=week")
+    page.get_by_role("button", name="Solved by an article 1").click()
+    page.locator("#listing").get_by_text(QUESTION).click()
+    expect(page.locator("#log")).to_contain_text("Articles offered automatically")
+    expect(page.locator("#log")).to_contain_text("this article helped")
+    expect(page.locator("#log").get_by_text(TITLE)).to_have_count(2)
+    expect(frame.locator("#rating:visible, #follow-up:visible")).to_have_count(0)
+
+    widget.say("And can I return yarn?")
+    press(frame, TITLE)
+    press(frame, "No, I need a person")
+    expect(frame.locator("#address")).to_be_focused()
+
+
+def test_the_question_for_an_address_follows_the_offer(windows, shop):
+    page = windows.page(f"{shop.urls[0]}/?site=shop", prepare=lambda page: page.clock.install())
+    visitor, offer, address = CustomerPage(page), page.locator("#offer"), page.locator("#address")
+    visitor.say("Do you ship to Peru?")
+    expect(address).to_be_focused()
+    expect(offer).to_be_hidden()
+    visitor.say(QUESTION)
+    expect(offer).to_contain_text(TITLE)
+    expect(address).to_be_hidden()
+    page.clock.fast_forward(20_000)
+    expect(address).to_be_visible()
+    is_accessible(page)
+    press(page, "None of these")
+    with page.expect_response("**/articles/offer?*"):
+        page.reload()
+    expect(address).to_be_visible()
+    expect(offer).to_be_hidden()
+
+
+def test_a_visitor_finds_an_article_without_writing(windows, shop):
+    windows.context = {"viewport": {"width": 360, "height": 640}, "color_scheme": "dark"}
+    page = windows.page(f"{shop.urls[0]}/?site=shop#ask=Gr%C3%B6%C3%9Fe%20%26%201%2B1")
+    field, search = page.locator("#text"), page.get_by_role("searchbox")
+    expect(field).to_have_value("Größe & 1+1")
+    assert "#" not in page.url
+    press(page, "Search help articles")
+    press(page, TITLE)
+    expect(page.locator("#help-article")).to_be_focused()
+    is_accessible(page)
+    press(page, "Back")
+    expect(page.get_by_role("button", name=TITLE)).to_be_focused()
+    search.fill("quokka")
+    expect(page.locator("#help-status")).not_to_be_empty()
+    press(page, "Ask us this")
+    expect(field).to_have_value("quokka\nGröße & 1+1")
+
+    field.fill("")
+    press(page, "Send it back?")
+    expect(page.locator("#help-article")).to_contain_text("within 30 days")
+    press(page, "No, I need a person")
+    expect(field).to_have_value("Send it back?")
+    expect(page.locator("#log .message")).to_have_count(0)
+
+    press(page, "Search help articles")
+    agent = shop.peer(windows, shop.hire("Anna"))
+    agent.say("Can I help?", to=CustomerPage(page).identity["user"])
+    expect(search).to_be_hidden()

@@ -1,0 +1,128 @@
+/**
+ * The automatic message that offers articles while no agent is available. It precedes the question
+ * for an address, and is no answer: the customer waits until they say that an article helped.
+ */
+
+import { ButtonGroup } from "../../chat/buttons/button-group.js";
+import { rethrowUnexpected } from "../../net/rest.js";
+import { tabStorage } from "../../ui/browser/storage.js";
+import { byId, setText } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
+import { toChoices } from "./help-dialog.js";
+
+const BOT_DELAY_MS = 500; // a bot may answer first
+const LOADING_HOLD_MS = 3000;
+const READING_HOLD_MS = 20_000;
+const FINISHED_KEY = "zmqchat-offer-finished"; // the start of the wait that gets no more offers
+
+export class ArticleOffer {
+  /** Whether the question for an address must wait. */
+  isHolding = false;
+  #root = byId("offer", HTMLElement);
+  #buttons = new ButtonGroup("rows");
+  #options;
+  /** @type {import("./requests.js").Offer | null} */
+  #offer = null;
+  /** @type {import("../../ui/i18n.js").Key | null} the response to "Yes" */
+  #thanks = null;
+  #questionsKey = ""; // identifies the unanswered messages and their texts
+  #requestedKey = "";
+  #holdTimer = 0;
+  #loadTimer = 0;
+
+  /**
+   * @param {object} options
+   * @param {string} options.user
+   * @param {import("../../chat/chat.js").Chat} options.chat
+   * @param {import("../availability.js").Availability} options.availability
+   * @param {import("./requests.js").ArticleRequests} options.requests
+   * @param {import("./help-dialog.js").HelpDialog} options.dialog
+   * @param {() => void} options.onHelped
+   */
+  constructor(options) {
+    this.#options = options;
+    this.#root.append(this.#buttons.element);
+    byId("log", HTMLElement).append(this.#root);
+    options.dialog.element.addEventListener("close", () => {
+      if (this.isHolding) this.#hold(this.#offer ? READING_HOLD_MS : LOADING_HOLD_MS);
+    });
+  }
+
+  /** Call this before each render of the conversation. */
+  update() {
+    const { chat, user, availability, requests } = this.#options;
+    if (requests.setup?.makesOffers === false) return;
+    const messages = chat.messages.filter(({ withdrawn, interim }) => !withdrawn && !interim);
+    const answerIndex = messages.map(({ sender }) => sender === user).lastIndexOf(false);
+    const key = messages.slice(answerIndex + 1).map(({ seq, msg }) => `${seq} ${msg}`).join("\n");
+    if (key !== this.#questionsKey) {
+      const isFirst = this.#questionsKey === "" || this.#thanks === "offer.solved";
+      [this.#questionsKey, this.#thanks] = [key, null];
+      clearTimeout(this.#loadTimer);
+      if (!key || !availability.isAway) [this.#offer, this.isHolding] = [null, false];
+      else if (isFirst) this.#hold(LOADING_HOLD_MS);
+    }
+    if (key && key !== this.#requestedKey && availability.isAway) {
+      this.#requestedKey = key;
+      this.#loadTimer = setTimeout(() => this.#load(key), requests.setup ? BOT_DELAY_MS : 0);
+    }
+    this.#render();
+  }
+
+  /** @param {string} key */
+  async #load(key) {
+    const offer = await this.#options.requests.offer().catch(rethrowUnexpected);
+    if (key !== this.#questionsKey) return;
+    const hadOffer = this.#offer !== null;
+    const isDue = offer && offer.articles.length > 0 && offer.waitingSince !== tabStorage.get(FINISHED_KEY);
+    this.#offer = isDue ? offer : null;
+    if (!isDue) this.isHolding = false;
+    else if (!hadOffer) this.#hold(READING_HOLD_MS);
+    this.#options.chat.extraRowsChanged();
+  }
+
+  /** @param {number} durationMs */
+  #hold(durationMs) {
+    const { chat, dialog } = this.#options;
+    this.isHolding = true;
+    clearTimeout(this.#holdTimer);
+    this.#holdTimer = setTimeout(() => {
+      if (!dialog.element.open) this.isHolding = false;
+      chat.extraRowsChanged();
+    }, durationMs);
+  }
+
+  /**
+   * @param {import("./requests.js").Offer} offer
+   * @param {string} slug
+   */
+  #open(offer, slug) {
+    const { dialog, requests, onHelped } = this.#options;
+    const yes = async () => {
+      const { needsAnswer } = await requests.reportHelp(slug, offer.seq);
+      this.#thanks = needsAnswer ? "offer.still_waiting" : "offer.solved";
+      this.#finish(offer);
+      if (!needsAnswer) this.#hold(LOADING_HOLD_MS); // until `onHelped` has withdrawn the question
+      onHelped();
+    };
+    dialog.openArticle(slug, { yes, no: () => this.#finish(offer) });
+  }
+
+  /** @param {import("./requests.js").Offer} offer */
+  #finish({ waitingSince }) {
+    tabStorage.set(FINISHED_KEY, waitingSince ?? "");
+    [this.#offer, this.isHolding] = [null, false];
+    this.#options.chat.extraRowsChanged();
+  }
+
+  #render() {
+    const [offer, { availability }] = [this.#offer, this.#options];
+    const choices = offer ? toChoices(offer.articles, (slug) => this.#open(offer, slug)) : [];
+    if (offer) choices.push({ label: t("offer.none"), isQuiet: true, onPress: () => this.#finish(offer) });
+    this.#buttons.show(choices, t("help.title"));
+    this.#root.hidden = !offer && !this.#thanks;
+    const wait = offer && this.isHolding && availability.isAway ? availability.describeWait() : "";
+    const text = `${wait} ${t(this.#thanks ?? "offer.question")}`.trim();
+    setText(byId("offer-text", HTMLElement), this.#root.hidden ? "" : text);
+  }
+}
