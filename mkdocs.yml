@@ -43,6 +43,10 @@ nav:
       - docs/owners/first-start.md
       - docs/owners/settings.md
       - docs/owners/teams.md
+      - docs/owners/replies.md
+      - docs/owners/suggestions.md
+      - docs/owners/help-centre.md
+      - docs/owners/articles-in-chat.md
       - docs/owners/closing.md
       - docs/owners/masking.md
       - docs/owners/languages.md
@@ -65,6 +69,7 @@ nav:
       - docs/developers/webhooks.md
       - docs/developers/client.md
       - docs/developers/formatted-text.md
+      - docs/developers/buttons.md
       - docs/developers/raw-mail.md
   - Operators:
       - docs/operators/deploy.md
@@ -73,6 +78,7 @@ nav:
       - docs/operators/operating.md
       - docs/operators/commands.md
       - docs/operators/incoming-mail.md
+      - docs/operators/model.md
       - docs/operators/monitoring.md
       - docs/operators/troubleshooting.md
       - docs/operators/backup.md

@@ -11,14 +11,20 @@ from zmqchat.features.email.answers import channel as replies_by_mail
 from zmqchat.features.email.intake import content, storing
 from zmqchat.features.email.mailboxes import posted_mail
 from zmqchat.features.email.reading import limits as mail
+from zmqchat.features.help_centre import search as help_search
 from zmqchat.features.labels import queries as labels
 from zmqchat.features.persons import graph
+from zmqchat.features.replies import csv_file, sections, transfer
 from zmqchat.features.replies import queries as replies
-from zmqchat.features.replies.api import MAX_LANGUAGES
+from zmqchat.features.replies import rules as reply
+from zmqchat.features.self_service import matcher
 from zmqchat.features.statistics import api as statistics
+from zmqchat.features.suggestions import examples
+from zmqchat.features.suggestions.model import files as model
 from zmqchat.i18n import language_files
 from zmqchat.outbound import letter
 from zmqchat.protocol import (
+    buttons,
     channels,
     client_events,
     customer_profile,
@@ -94,6 +100,7 @@ SECTIONS = {
         "files attached to an e-mail, together": f"{letter.MAX_ATTACHED_BYTES // 10**6} MB;"
         " further ones are linked",
         "message in an e-mail": f"{_chars(letter.MAX_CHARS)}; a longer one is shortened",
+        "buttons of a message": f"{buttons.MAX_BUTTONS} of {_chars(buttons.MAX_LABEL_CHARS)}",
         "comment of a rating": _size(client_events.MAX_RATING_BYTES),
         "announcement": _size(announcements.MAX_BYTES),
     },
@@ -130,9 +137,6 @@ SECTIONS = {
         "linked conversations of one person": f"{graph.MAX_CONVERSATIONS}",
         "note, also with a handover": _chars(desk.MAX_TEXT_CHARS),
         "mentions in a note": f"{mentions.MAX_MENTIONS}; further ones notify no one",
-        "saved replies": f"{replies.MAX_REPLIES}",
-        "languages of a saved reply": f"{MAX_LANGUAGES}",
-        "text of a saved reply, per language": _chars(desk.MAX_TEXT_CHARS),
         "labels": f"{labels.MAX_LABELS}",
         "labels of a topic": f"{labels.MAX_PER_TOPIC}",
         "name of a label": _chars(labels.MAX_CHARS),
@@ -140,6 +144,26 @@ SECTIONS = {
         "search query": _chars(ngrams.MAX_CHARS),
         "range of a report": f"{statistics.MAX_DAYS:,} days",
         "conversations skipped in the list behind a figure": f"{statistics.MAX_OFFSET:,}",
+    },
+    "Replies and articles": {
+        "saved replies": f"{replies.MAX_REPLIES:,}, with {_size(replies.MAX_TOTAL_BYTES)} in all",
+        "languages of a reply": f"{reply.MAX_LANGUAGES}",
+        "text": f"{_chars(reply.MAX_TEXT_CHARS)} per language, and"
+        f" {_size(reply.MAX_REPLY_BYTES)} per reply",
+        "title of a reply or a section": _chars(reply.MAX_TITLE_CHARS),
+        "address of an article": f"{_chars(reply.MAX_SLUG_CHARS)}; a longer one is shortened",
+        "sites of an article": f"{reply.MAX_SITES}",
+        "sections": f"{sections.MAX_SECTIONS}",
+        "pictures in all replies": f"{replies.MAX_PICTURES} of {_size(reply.MAX_PICTURE_BYTES)};"
+        " the editor scales them down",
+        "typed questions of a reply": f"{reply.MAX_QUESTIONS} of"
+        f" {_chars(reply.MAX_QUESTION_CHARS)}",
+        "learned questions": f"{examples.MAX_EXAMPLES:,}; the oldest are deleted",
+        "text that the model reads": f"{model.MAX_TOKENS} word pieces; the rest is ignored",
+        "CSV file": f"{_size(csv_file.MAX_CSV_BYTES)}, {csv_file.MAX_CSV_ROWS:,} rows and"
+        f" {csv_file.MAX_CSV_COLUMNS} columns",
+        "search in the help centre": _chars(help_search.MAX_QUERY_CHARS),
+        "a customer's requests for offered articles": f"{matcher.REQUESTS_PER_MIN} per minute",
     },
     "Accounts and customers": {
         "user name, display name, name of a saved reply, client id": _chars(names.MAX_NAME_CHARS),
@@ -164,8 +188,10 @@ SECTIONS = {
         " shortens it",
     },
     "Files and settings": {
-        "`nodes.yaml`, an imported settings file, a secret file": _size(text_file.MAX_FILE_BYTES),
-        "keys and values in a YAML file": f"{yaml_file.MAX_VALUES:,}; an alias counts as a copy",
+        "`nodes.yaml`, a secret file": _size(text_file.MAX_FILE_BYTES),
+        "imported settings file": _size(transfer.MAX_SETTINGS_BYTES),
+        "keys and values in a YAML file": f"{yaml_file.MAX_VALUES:,}, or two per line up to"
+        f" {4 * yaml_file.MAX_VALUES:,}; an alias counts as a copy",
         "nesting in a YAML file": f"{yaml_file.MAX_DEPTH} levels",
         "language file": _size(language_files.MAX_FILE_BYTES),
         "nodes in a cluster": f"{mesh_frames.MAX_NODE:,}",
@@ -186,7 +212,7 @@ SECTIONS = {
         "request headers": f"{_size(http.MAX_HEADER_BYTES)} in {http.MAX_HEADER_LINES} lines",
         "query arguments": f"{http.MAX_ARGUMENTS}",
         "JSON body": _size(http.MAX_BODY_BYTES),
-        "JSON body with a message": _size(http.MAX_MESSAGE_BODY_BYTES),
+        "JSON body with a message or a saved reply": _size(http.MAX_MESSAGE_BODY_BYTES),
         "WebSocket message": _size(mesh_codec.MAX_FRAME_BYTES),
     },
 }

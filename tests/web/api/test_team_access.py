@@ -1,12 +1,14 @@
 """Every declared REST operation, for restricted agents, leads and auditors."""
 
 import asyncio
+import collections
 import itertools
 import typing
 from urllib.parse import urlencode
 
 import pytest
 
+from tests.features.email.intake.shop import open_shop
 from tests.features.search.searching import index_customers
 from tests.support.accounts import connected, error_of
 from tests.support.client import PATIENCE_S
@@ -17,7 +19,6 @@ from zmqchat.store.messages import conversations
 from zmqchat.store.models import ScheduledMessageTable
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.operations import Only
-from zmqchat.web.routes import PARAMETER
 
 pytestmark = pytest.mark.long
 
@@ -37,6 +38,9 @@ def bodies_for(operation, user):
         return [None]
     message = {"msg": "hi", "receiver": user}
     bodies = {
+        "postArticleHelped": [{"slug": "returns", "seq": 1}],
+        "postArticleOffer": [{}],
+        "postSuggestions": [{"act": "none"}],
         "postCaseActs": [{"act": act} for act in ("take", "done", "block")],
         "postCaseEntries": [{"msg": "a note"}],
         "postConversationChannel": [{"active": False}],
@@ -64,13 +68,15 @@ def queries_for(operation, user):
             yield "?" + urlencode({name: value})
 
 
-async def sweep(here, who, user, file="0" * 32):
+async def sweep(here, who, user, file="0" * 32, reply="0" * 32):
     """Call every operation on a customer; yield each with a label and its response."""
-    values = {"user": user, "id": file, "team": "sales"}
     for operation in ROUTES.operations:
         if operation.id == "postSignOut":
             continue
-        path = PARAMETER.sub(lambda match: values.get(match[1], "1"), operation.path)
+        values = collections.defaultdict(lambda: "1", user=user, team="sales")
+        values["id"] = reply if operation.path.startswith("/api/replies/") else file
+        values["mail"] = "2" if operation.path.startswith("/api/set-aside/") else "1"
+        path = operation.path.format_map(values)
         variants = itertools.product(queries_for(operation, user), bodies_for(operation, user))
         for query, body in variants:
             response = await request(here, who, path + query, body)
@@ -144,11 +150,16 @@ async def test_access_follows_team_and_assignee(tmp_path):
 
 async def test_auditor_reads_everything_and_changes_nothing(tmp_path):
     readable = (Right.SIGNED_IN, Right.AGENT, Right.LEAD, Right.AUDITOR)
-    async with two_teams(tmp_path) as here:
-        file = await start_conversation(here, "ben", "support")
+    async with open_shop(tmp_path) as shop:
+        here = shop.here
+        file = await start_conversation(here, "ann", "support")
+        ann = await shop.chat(is_verified=True)
+        await shop.reply(await shop.sent_key(ann), "By e-mail")
+        await shop.receive(Auto_Submitted="auto-replied")
+        reply = await call(here, "root", "/api/replies", {"name": "hi", "en": "Hi."})
         await call(here, "audrey", "/api/push/key")  # the cluster creates its key on first use
         before = await asyncio.to_thread(rows_of, here)
-        async for operation, label, response in sweep(here, "audrey", here["ben"].user, file):
+        async for operation, label, response in sweep(here, "audrey", ann, file, reply["key"]):
             if operation.right in PUBLIC or operation.path in OWN_ACCOUNT:
                 continue
             is_read = operation.method == "GET" and operation.right in readable
