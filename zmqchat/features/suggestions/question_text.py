@@ -10,6 +10,7 @@ MAX_READ_CHARS = 6000
 MAX_QUESTION_BYTES = 240  # bytes are a better measure of the model's work than characters
 MAX_PASSAGES = 4
 _MAX_PASSAGE_BYTES = 160
+_SENTENCES_PER_END = 30  # the middle of a longer message is skipped
 
 _HELLO = (
     "hi|hello|hey|good (?:morning|afternoon|evening|day)|hallo|moin|servus|grüezi"
@@ -37,7 +38,7 @@ _FILLER = re.compile(
     r"|订单号是?(?=\W*\d)|[\W\d_])*+",
     re.IGNORECASE,
 )
-_ADDRESS = re.compile(r"https?://[!-~]+|[a-z0-9._+-]{1,64}@[a-z0-9.-]+", re.IGNORECASE)
+_ADDRESS = re.compile(r"https?://[!-~]+|(?<![a-z0-9._+-])[a-z0-9._+-]++@[a-z0-9.-]+", re.IGNORECASE)
 _SENTENCE_END = re.compile(r"(?<=[.!?؟।])\s+|(?<=[。！？])|\n\n+")
 _ASKS = re.compile(
     r"[?？؟请吗]|\b(?:please|could you|would like|wonder|need|bitte|möchte|voudrais|souhaite"
@@ -69,7 +70,9 @@ def essence(text: str) -> str:
 
 def passages(text: str) -> list[str]:
     """Return a short message whole, and of a long one the likeliest sentences, best first."""
-    sentences = [" ".join(one.split()) for one in _SENTENCE_END.split(_body(text))]
+    sentences = _SENTENCE_END.split(_body(text))
+    del sentences[_SENTENCES_PER_END:-_SENTENCES_PER_END]
+    sentences = [" ".join(one.split()) for one in sentences]
     sentences = [one for one in sentences if not (_FILLER.fullmatch(one) or is_thanks(one))]
     if len((whole := " ".join(sentences)).encode()) <= MAX_QUESTION_BYTES:
         return [whole] if whole else []

@@ -39,6 +39,7 @@ class Suggester:
         self._embedder = embedder
         self._ranker: VectorRanker | None = None
         self._starting = asyncio.Lock()
+        self._one_thread = asyncio.Lock()  # sign-ins use the same thread pool
 
     async def for_conversation(self, customer: str, among: Sequence[Reply]) -> list[Reply]:
         asked = await self._store.read(questions.read_open, customer)
@@ -70,7 +71,8 @@ class Suggester:
         try:
             scored = await (await self.ranker()).rank(texts, among, viewer, background=background)
         except ModelUnavailable:
-            scored = await asyncio.to_thread(_rank_by_words, texts, among)
+            async with self._one_thread:
+                scored = await asyncio.to_thread(_rank_by_words, texts, among)
         best = sorted(scored, key=lambda one: -one[1])[:MAX_SUGGESTIONS]
         return [(reply, score) for reply, score in best if score >= best[0][1] - MAX_GAP]
 
