@@ -14,10 +14,10 @@ SCALE = 400  # the components of a unit vector are small enough to fit a byte af
 TITLE_WEIGHT = 0.4
 TEXT_WEIGHT = 10  # a reply's text counts as much as this many examples
 SMALL_TALK_SHARE = 0.5  # how much of the direction that all small talk shares is removed
-NO_ANSWER_WEIGHT = 0.4
-THRESHOLD = 0.305
+NO_ANSWER_WEIGHT = 0.3
+THRESHOLD = 0.327
 # Examples make a reply more similar to every question. Rejections offset that; until then, this.
-EXAMPLE_BIAS = 0.15
+EXAMPLE_BIAS = 0.3
 SIMILAR_QUESTION = 0.8  # one example this similar is enough
 SAME_QUESTION = 0.9
 NO_FIT = -1.0
