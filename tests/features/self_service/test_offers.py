@@ -71,8 +71,10 @@ async def test_a_customer_waits_until_an_article_of_the_site_has_helped(tmp_path
         assert (await call(here, "root", "/api/numbers"))["waiting"] == 1
         assert "returns" not in str(await call(here, "root", "/api/search?q=returns"))
 
+        assert await zoe.at_desk("suggestions")
         for _ in range(2):
             assert await zoe.is_solved(2)
+        assert await zoe.at_desk("suggestions") == []
         assert await zoe.history() == [("note", "offered"), ("done", "helped")]
         assert await zoe.offered() == []
         report = await call(here, "root", "/api/numbers")
@@ -81,6 +83,7 @@ async def test_a_customer_waits_until_an_article_of_the_site_has_helped(tmp_path
 
         await zoe.say(QUESTION)
         assert not await zoe.is_solved(2)
+        assert await zoe.at_desk("suggestions")
 
 
 async def test_an_article_ends_no_wait_for_anything_else(tmp_path):

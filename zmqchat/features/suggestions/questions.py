@@ -7,11 +7,12 @@ from typing import Any, NamedTuple
 from peewee import fn
 
 from zmqchat.features.suggestions.question_text import MAX_READ_CHARS, essence
+from zmqchat.protocol.cases import ArticleReason
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.rows import decode_file
-from zmqchat.store.models import ConversationTable, MessageTable
+from zmqchat.store.models import CaseEntryTable, ConversationTable, MessageTable
 from zmqchat.store.models.suggestions import ReplyExampleTable
 
 MAX_MESSAGES = 10  # how far back a question is searched
@@ -32,8 +33,10 @@ class AskedQuestion(NamedTuple):
 
 
 def read_open(database: Database, customer: str) -> list[AskedQuestion]:
-    """Return the questions after the last answer, oldest first."""
-    return _read(database, customer, MAX_NUMBER, may_be_answered=False)
+    """Return the questions after the last answer or helpful article, oldest first."""
+    asked = _read(database, customer, MAX_NUMBER, may_be_answered=False)
+    ((helped_seq,),) = _select_helped_seq(database, customer)
+    return [one for one in asked if one.seq > (helped_seq or 0)]
 
 
 def read_last(database: Database, customer: str, seq: int | None) -> list[AskedQuestion]:
@@ -74,4 +77,16 @@ def _select_recent(customer: str, seq: int) -> Any:
         .where(~message.is_withdrawn, ~message.is_interim)
         .order_by(message.seq.desc())
         .limit(MAX_MESSAGES)
+    )
+
+
+@PreparedQuery
+def _select_helped_seq(customer: str) -> Any:
+    """Select where an article last helped, unless the customer has been waiting since before."""
+    entry, head = CaseEntryTable, ConversationTable
+    return (
+        entry.select(fn.MAX(entry.seq))
+        .join(head)
+        .where(head.customer == customer, entry.added_reason == str(ArticleReason.HELPED))
+        .where(head.waiting_since.is_null() | (head.waiting_since > entry.create_time))
     )
