@@ -20,6 +20,7 @@ from tests.features.email.mailboxes.shop import (
     open_shop,
 )
 from tests.support.client import until
+from zmqchat.errors import StoreUnavailable
 from zmqchat.features.email.intake.intake import Intake
 from zmqchat.features.email.mailboxes import imap, reader, readers, unread
 from zmqchat.features.email.reading import limits
@@ -196,6 +197,25 @@ async def test_a_mail_that_the_server_cannot_read_blocks_nothing(tmp_path, box, 
         box.files()[1].chmod(0o644)
         await shop.expect(*"acb")
         await eventually(shop.failure, lambda cause: not cause)
+
+
+@pytest.mark.long
+async def test_a_mail_that_the_database_refuses_blocks_nothing(tmp_path, box, monkeypatch):
+    receive = Intake.receive
+
+    async def refuse_one(self, mailbox, raw, **options):
+        if b"\nb\r" in raw:
+            raise StoreUnavailable("the packet is too large")
+        return await receive(self, mailbox, raw, **options)
+
+    monkeypatch.setattr(Intake, "receive", refuse_one)
+    monkeypatch.setattr(reader, "MAX_RETRY_S", 0.01)
+    for text in "abc":
+        box.put(make_mail(text))
+    async with open_shop(tmp_path) as shop:
+        await shop.add(box, since="2020-01-01")
+        await shop.expect(*"ac")
+        await eventually(shop.failure, lambda cause: "UID 2" in cause)
 
 
 @pytest.mark.long

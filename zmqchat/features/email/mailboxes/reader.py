@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import logging
 import time
+from collections import Counter
 from collections.abc import Sequence
 
 from msgspec.structs import replace
@@ -36,6 +37,7 @@ RETRY_S = 0.5  # doubles with each failure
 MAX_RETRY_S = 15.0
 MAX_SIGN_IN_RETRY_S = 300.0  # providers lock accounts after many wrong passwords
 MAX_ATTEMPTS = 3  # a mail is then postponed, so that later ones are read
+MAX_STORE_ATTEMPTS = 10  # likewise for failures of the node, which are seldom due to the mail
 POSTPONE_S = 300.0
 
 
@@ -51,7 +53,7 @@ class MailboxReader:
         self._failures = 0  # since the last progress
         self._retry_now = asyncio.Event()
         self._failed_uids: Sequence[int] = ()  # of the last request that failed
-        self._attempts = 0  # of that request
+        self._attempts = Counter[int]()  # of that request, by the limit that applies
         self._retry_postponed_at = 0.0  # monotonic time
 
     def retry_now(self) -> None:
@@ -120,8 +122,8 @@ class MailboxReader:
                     await self._receive(imap, mail)
                 self._position = self._position.after(mail)
         except Exception as error:
-            if isinstance(error, MailboxError) or not _is_expected(error):
-                await self._count_attempt(current)
+            is_ours = _is_expected(error) and not isinstance(error, MailboxError)
+            await self._count_attempt(current, MAX_STORE_ATTEMPTS if is_ours else MAX_ATTEMPTS)
             raise
         await self._store_position(self._position)
         self._report_progress()
@@ -134,12 +136,14 @@ class MailboxReader:
             await intake.receive(self.mailbox, raw, size=size, position=position)
             self._report_progress()
 
-    async def _count_attempt(self, uids: Sequence[int]) -> None:
+    async def _count_attempt(self, uids: Sequence[int], limit: int) -> None:
         """Postpone a mail that fails repeatedly. If too many do, reading waits for them."""
-        self._attempts = self._attempts + 1 if uids == self._failed_uids else 1
+        if uids != self._failed_uids:
+            self._attempts.clear()
+        self._attempts[limit] += 1
         self._failed_uids = uids
         uid, postponed = uids[0], self._position.postponed
-        is_stuck = len(uids) == 1 and self._attempts >= MAX_ATTEMPTS
+        is_stuck = len(uids) == 1 and self._attempts[limit] >= limit
         if uid in postponed or (is_stuck and len(postponed) < MAX_POSTPONED):
             log.warning("cannot read UID %d of mailbox %s, will retry later", uid, self.mailbox.id)
             self._retry_postponed_at = time.monotonic() + POSTPONE_S
