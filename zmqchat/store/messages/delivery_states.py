@@ -14,10 +14,10 @@ from peewee import fn
 from zmqchat.protocol.cases import NOTE, RequeueReason
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.delivery import DeliveryReport, DeliveryState
-from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.cases import case_history, cases, topics
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.case_events import AnswerFailed, AnswerResent
+from zmqchat.store.channels import routes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages.delivery_rules import Progress, advance, next_attempt
@@ -136,7 +136,7 @@ def _failure_event(database: Database, row: ConversationTable, seq: int) -> Answ
     answer = case_history.find_any_answer(database, row, message.seq == seq)
     if answer is None or (answer.by_bot and _has_failed_before(database, row, seq, answer.author)):
         return None
-    if get_customer_channel(row.customer):  # a later answer links to no chat that shows this one
+    if routes.find_for_answers(database, row.customer, [seq]):  # no later reply links to it
         return AnswerFailed(answer, None)
     return AnswerFailed(answer, case_history.find_answer(database, row, message.seq > seq))
 

@@ -9,7 +9,9 @@ from tests.support.accounts import error_of
 from tests.support.mail_servers.accounts import text_of
 from zmqchat.config import Mail
 from zmqchat.features.email.answers import channel
+from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.store.messages import customer_profile
+from zmqchat.store.messages.delivery_states import DeliveryResult, record
 
 INDEX = base64.b64encode(bytes([1, 220, *range(20)])).decode()
 
@@ -175,6 +177,12 @@ async def test_from_the_chat_to_e_mail_and_back(tmp_path, mail_servers):
         overview = await shop.await_states("sent", "sent")
         assert [sent["isReply"] for sent in overview["sent"]] == [False, True]
         assert "#open=" not in text_of((await inbox(shop.ann, 2))[1])
+
+        await shop.answer("Anything else?")  # it has no link by which to read the failed one
+        await shop.await_states("sent", "sent", "sent")
+        failure = DeliveryResult(4, DeliveryState.FAILED, "too_large", attempt=1)
+        await shop.store.write(record, shop.customer, "email", [failure])
+        assert await shop.is_waiting()
 
         await shop.call("/api/messages", {"msg": "Here again"}, "ann")
         assert not (await shop.call("delivery"))["channel"]["active"]
