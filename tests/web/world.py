@@ -61,7 +61,7 @@ async def world(
     site = Site("shop", str(folder / "shop.secret"), ["https://shop.example"])
     rules = Auth(**{"mode": "accounts", "sites": [site], **auth})
     async with one_node(folder, auth=rules, **{"operators": [], **(settings or {})}) as node:
-        database = f"sqlite:///{folder}/chat.db"
+        database = (settings or {}).get("database", f"sqlite:///{folder}/chat.db")
         await asyncio.to_thread(add_people, database)
         url = node.record.url
         tokens = Tokens(await node.services.store.write(nodes.cluster_secret), "zmqchat")

@@ -2,6 +2,7 @@
 
 from tests.features.email.answers.shop import Shop
 from tests.features.email.intake.shop import ANN, open_shop
+from tests.web.teams import configure, request
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Give
 
@@ -20,3 +21,11 @@ async def test_hidden_mailboxes_and_conversations_are_refused(tmp_path):
         give = Give(("sam", "Sam"), to=None, team="billing", seen="sam")
         await shop.store.write(cases.act, customer, give)
         assert (await shop.ask("/api/mails", body)).code == 403
+
+
+async def test_a_paused_mailbox_is_no_recipient(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await configure(shop.here, "mailbox/sales", enabled=False)
+        body = {"mailbox": "support", "subject": "Hi", "msg": "Hi", "clientId": "1"}
+        body["to"] = "Sales+a+b@shop.example"
+        assert (await request(shop.here, "root", "/api/mails", body)).code == 400

@@ -82,3 +82,35 @@ async def test_mailbox_sets_site_and_team_and_a_new_thread_has_no_copies(tmp_pat
         assert head["conversation"] == await shop.customer(ANN, SALES)
         assert head["case"]["team"] == "billing"
         assert head["case"]["waitingSince"]
+
+
+async def test_naming_an_address_does_not_capture_its_mail(tmp_path):
+    """Eve names Tom, and passes her reply address on to him. He never got a copy."""
+    async with open_shop(tmp_path) as shop:
+        await shop.receive(From=EVE, Cc=TOM)
+        eve = await shop.customer(EVE)
+        key = await shop.sent_key(eve, EVE)
+        await shop.reply(key, "Only for the shop", **verified(TOM))
+        await shop.reply(key, "For both", From=TOM, Cc=EVE)
+        assert ((await shop.texts(eve))[1:], await shop.linked(eve)) == (["For both"], [])
+        assert (await shop.route(await shop.customer(TOM))).to == TOM
+
+
+async def test_a_removed_copy_does_not_return_with_an_old_key(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await shop.receive(Cc=TOM, **verified())
+        key = await shop.sent_key(await shop.customer(), copies=(TOM,))
+        await shop.get(f"/api/conversations/{await shop.customer()}/channel", {"copies": []})
+        await shop.receive(Subject="Another thread")
+        for sender in (TOM, ANN):
+            await shop.reply(key, "Any news?", Cc=TOM, **verified(sender))
+            route = await shop.route()
+            assert (route.copies, route.offered_copies) == ((), (TOM,))
+
+
+async def test_similar_addresses_are_different_customers(tmp_path, db):
+    senders = (ANN, "änn@home.example", "ann@höme.example")
+    async with open_shop(tmp_path, database=db.url) as shop:
+        for sender in senders:
+            await shop.receive("⛺🏕", From=sender)
+        assert len({await shop.customer(sender) for sender in senders} - {None}) == len(senders)

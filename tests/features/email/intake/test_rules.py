@@ -4,12 +4,13 @@ import pytest
 
 from tests.features.email.intake.shop import ANN, EVE, TOM, verified
 from tests.features.email.reading.mails import LINK, mail
+from zmqchat.features.email.answers.own_addresses import OwnAddresses
 from zmqchat.features.email.intake import rules
 from zmqchat.features.email.reading.parsing import parse_mail
 from zmqchat.protocol.channels import MAX_COPIES, ReplyRoute
 
 SHOP = "support@shop.example"
-OWN = rules.OwnAddresses({SHOP})
+OWN = OwnAddresses({SHOP})
 
 
 def route(previous=(), offered=(), **headers):

@@ -2,21 +2,24 @@
 
 import asyncio
 
+from msgspec.structs import replace
+
 from tests.features.email.intake.shop import ANN, SALES, SUPPORT, TOM, open_shop
 from tests.features.email.reading.mails import file, multipart, part
 from tests.features.privacy.copies import erase, places, run_retention
-from tests.store.stores import TempSqlite, opened
+from tests.store.stores import opened
 from tests.web.teams import request
 from zmqchat.config import Retention
 from zmqchat.features.email.intake import set_aside
+from zmqchat.features.email.reading.mail import MailProblem
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
 
 AWAY = {"Auto_Submitted": "auto-replied"}
 
 
-async def test_automatic_mail_is_listed_until_it_is_taken_or_old(tmp_path):
-    async with open_shop(tmp_path) as shop:
+async def test_automatic_mail_is_listed_until_it_is_taken_or_old(tmp_path, db):
+    async with open_shop(tmp_path, database=db.url) as shop:
         await shop.receive(From=SUPPORT.address)
         assert await shop.receive(From=SUPPORT.address, X_Zmqchat_Mail="team") == "ignored"
         with_file = multipart("mixed", part("Away"), file(b"42", "text/plain", "a.txt"))
@@ -68,34 +71,50 @@ async def test_blocked_sender_reaches_no_mailbox(tmp_path):
         assert await shop.texts() == ["My order\n\none", "My order\n\nthree"]
 
 
-async def test_erased_mail_is_nowhere_and_does_not_return(tmp_path):
+async def test_erased_mail_is_nowhere_and_does_not_return(tmp_path, db):
     def export(transactions, name):
         return str(list(privacy.export(transactions, DATA, name)))
 
-    database = TempSqlite(tmp_path)
-    async with open_shop(tmp_path) as shop:
+    async with open_shop(tmp_path, database=db.url) as shop:
         await shop.receive("quokka", Message_ID="<1@x>", Cc=TOM)
         await shop.receive("wombat", **AWAY)
         customer, visitor = await shop.customer(), await shop.chat(ANN)
+        await shop.sent_key(customer, copies=(TOM,))
+        assert {"sent_mail.recipient", "sent_mail.copies"} <= places(db, ANN, TOM)
         assert "wombat" in await shop.store.write(export, customer)
         assert "wombat" not in await shop.store.write(export, visitor)
         for name in (visitor, customer):
-            await asyncio.to_thread(erase, database, name)
+            await asyncio.to_thread(erase, db, name)
         assert await shop.receive("quokka", Message_ID="<1@x>", Cc=TOM) == "duplicate"
-        assert places(database, "quokka", "wombat", "My order", ANN, TOM, customer) == set()
+        assert places(db, "quokka", "wombat", "My order", ANN, TOM, customer) == set()
         assert await shop.receive("Hello again") == "stored"
 
 
-async def test_retention_deletes_originals_with_files_and_the_rest_with_texts(tmp_path):
-    database = TempSqlite(tmp_path)
-    async with open_shop(tmp_path) as shop:
+async def test_retention_deletes_originals_with_files_and_the_rest_with_texts(tmp_path, db):
+    async with open_shop(tmp_path, database=db.url) as shop:
         await shop.receive("quokka", Cc=TOM)
         await shop.receive("quokka", **AWAY)
+        await shop.sent_key(await shop.customer(), copies=(TOM,))
         await shop.get(f"/api/conversations/{await shop.customer()}/case", {"act": "done"})
         later_ms = await shop.store.time_ms() + set_aside.KEPT_MS // 2
-    async with opened(database, clock=lambda: later_ms) as store:
-        before = places(database, "quokka")
+    async with opened(db, clock=lambda: later_ms) as store:
+        before = places(db, "quokka")
         await run_retention(store, Retention(files_days=7))
-        assert before - places(database, "quokka") == {"mail_chunk.data"}
+        assert before - places(db, "quokka") == {"mail_chunk.data"}
         await run_retention(store, Retention(conversations_days=7))
-    assert places(database, "quokka", "My order", ANN, TOM) == set()
+    assert places(db, "quokka", "My order", ANN, TOM) == set()
+
+
+async def test_an_original_that_was_not_cleaned_stays_with_admins_when_taken(tmp_path, monkeypatch):
+    async def run_out_of_time(raw, **options):
+        return replace(await parse(raw, **options), problem=MailProblem.TOO_COMPLEX)
+
+    async with open_shop(tmp_path) as shop:
+        parse = shop.intake.parser.parse
+        with monkeypatch.context() as patch:
+            patch.setattr(shop.intake.parser, "parse", run_out_of_time)
+            await shop.receive(**AWAY)
+        (listed,) = await shop.set_aside()
+        await shop.get(f"/api/set-aside/{listed['id']}/take", {}, "anna")
+        path = f"/api/conversations/{await shop.customer()}/mails/{listed['id']}/original"
+        assert (await request(shop.here, "anna", path)).code == 403

@@ -12,6 +12,7 @@ from tests.web.teams import configure, request
 from zmqchat.errors import StoreUnavailable
 from zmqchat.features.email.intake import intake, storing
 from zmqchat.features.email.reading.limits import MAX_MAIL_BYTES, MAX_PARTS
+from zmqchat.store.cases import case_entries
 from zmqchat.store.channels import receipts
 from zmqchat.store.messages import files
 from zmqchat.store.models import table_name, tables
@@ -54,27 +55,27 @@ async def test_key_messages_and_position_commit_together_and_once(tmp_path, monk
         assert await shop.store.read(receipts.read_position, SUPPORT.channel) == "7"
 
 
-async def test_files_pass_the_checks_of_uploads_and_logos_are_not_repeated(tmp_path):
+async def test_files_pass_the_checks_of_uploads_and_logos_are_not_repeated(tmp_path, db):
     large, logo = b"line\n" * 120_000, file(GIF, "image/gif")
     program = file(b"MZ\x90\x00" * 9, "application/pdf", "bill.pdf")
-    async with open_shop(tmp_path) as shop:
+    async with open_shop(tmp_path, database=db.url) as shop:
         text_file = file(large, "text/plain", "log.txt")
         await shop.receive(multipart("mixed", part("See"), text_file, program, logo))
         await shop.receive(multipart("mixed", part("And?"), logo))
-        _, log, placeholder, picture, _ = await shop.messages()
+        picture, _, log, placeholder, _ = await shop.messages()
         assert await shop.store.read(files.read_whole, log.conversation, log.file.id) == large
         assert placeholder.msg.startswith("[bill.pdf, 36 bytes: ")
         first, _ = await shop.mails()
         assert (first["seq"], first["lastSeq"], first["foldedSeqs"]) == (1, 4, [picture.seq])
-        refused = {"seq": 3, "name": "bill.pdf", "bytes": 36, "reason": "file_type"}
+        refused = {"seq": 4, "name": "bill.pdf", "bytes": 36, "reason": "file_type"}
         assert first["refusedFiles"] == [refused]
         path = f"/api/conversations/{log.conversation}/mails/{first['id']}/original"
         assert len((await request(shop.here, "anna", path)).body) == first["originalBytes"]
 
 
-async def test_long_and_empty_texts(tmp_path):
+async def test_long_and_empty_texts(tmp_path, db):
     words = [f"wörd{number}" for number in range(12_000)]
-    async with open_shop(tmp_path) as shop:
+    async with open_shop(tmp_path, database=db.url) as shop:
         await shop.receive("")
         await shop.receive("", Subject=None)
         await shop.receive(" ".join(words), Subject=None)
@@ -119,3 +120,22 @@ async def test_bad_mail_becomes_a_placeholder_that_only_admins_download(tmp_path
         path = f"/api/conversations/{await shop.customer(ANN)}/mails/{mails[0]['id']}/original"
         assert (await request(shop.here, "anna", path)).code == 403
         assert (await request(shop.here, "root", path)).body == raw
+
+
+async def test_thanks_stay_done_unless_the_subject_or_the_text_says_more(tmp_path):
+    cases = [
+        ("Re: My order", "Thanks!", False),
+        ("AW: [External] Re: My order", "Thanks!\n\n-- \nAnn Lee, 555 0100", False),
+        ("Re: My order", "Thanks!\n\nAnn Lee, 555 0100", True),
+        ("Re: My order - please cancel it", "Thanks!", True),
+        ("Send me the invoice", "Thanks!", True),
+    ]
+    async with open_shop(tmp_path) as shop:
+        await configure(shop.here, "desk/-", keep_done_on_thanks=True)
+        await shop.receive(Message_ID="<first@x>")
+        customer = await shop.customer()
+        for subject, text, waits in cases:
+            await shop.get(f"/api/conversations/{customer}/case", {"act": "done"})
+            await shop.receive(text, Subject=subject, References="<first@x>")
+            case = await shop.store.read(case_entries.read_case, customer)
+            assert bool(case.waiting_since) is waits, (subject, text)

@@ -37,6 +37,9 @@ class MailAccounts:
         account = self.snapshot(mailbox_id)
         return None if account is None else account.config
 
+    def list_all(self) -> list[MailboxConfig]:
+        return [account.config for account in self._settings.merged.mail_accounts.values()]
+
     def is_internal(self, mailbox_id: str) -> bool:
         """Whether its servers may be on this machine or in a private network."""
         account = self.snapshot(mailbox_id)

@@ -68,7 +68,7 @@ class MailboxChannel:
     def check_address(self, text: str) -> str:
         if not (address := to_stored(check_email(text))):
             raise Refused(ErrorCode.BAD_ARGUMENT, "email: expected an address, got none")
-        if is_own_address(self._services.config, address):
+        if is_own_address(self._services, address):
             raise Refused(ErrorCode.BAD_ARGUMENT, f"email: {address!r} is one of the mailboxes")
         return address
 
@@ -98,7 +98,7 @@ class MailboxChannel:
             return FailureReason.CHANNEL_OFF
         if not can_send_to(first.route.to):
             return FailureReason.NO_SUCH_ADDRESS
-        if is_own_address(self._services.config, first.route.to):
+        if is_own_address(self._services, first.route.to):
             return FailureReason.REFUSED
         if _file_bytes(first) > MAX_FILE_BYTES:
             return FailureReason.TOO_LARGE

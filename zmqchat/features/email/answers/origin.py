@@ -44,7 +44,7 @@ class MailboxOrigin(MailOrigin):
         self._marked = SentMail("", "", mailbox.id, "")
 
     def refuses(self, to: str, /) -> bool:
-        return is_own_address(self._services.config, to)
+        return is_own_address(self._services, to)
 
     def mark(self, mail: EmailMessage, event: str, to: str, answers: Sequence[Message]) -> None:
         customer, sender = answers[0].conversation, self.gateway.server.sender

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-import re
+from collections.abc import Iterable
 
-from zmqchat.config import Config
+from zmqchat.features.email.accounts.accounts import MailAccounts
 from zmqchat.protocol.customer_profile import clean_email, is_email
+from zmqchat.web.rest.services import Services
 
 
 def can_send_to(address: str) -> bool:
@@ -19,8 +20,25 @@ def to_stored(address: str) -> str:
     return clean_email(plain) if is_email(plain) else plain
 
 
-def is_own_address(config: Config, address: str) -> bool:
-    """Whether mail to an address arrives in one of the mailboxes, also with a ``+suffix``."""
-    stored = to_stored(address)
-    spellings = {stored, re.sub(r"\+[^@]*@", "@", stored), re.sub(r"\+[^+@]*@", "@", stored)}
-    return any(to_stored(mailbox.address) in spellings for mailbox in config.mailboxes)
+class OwnAddresses:
+    """The shop's addresses, also with a ``+`` and any text before the ``@``."""
+
+    def __init__(self, addresses: Iterable[str]) -> None:
+        self._addresses = {to_stored(address) for address in addresses if address}
+
+    def __contains__(self, address: str) -> bool:
+        """``address`` is spelled as in a parsed `Mail`."""
+        local, _, domain = address.rpartition("@")
+        tags = local.split("+")
+        bases = ("+".join(tags[: count + 1]) for count in range(len(tags)))
+        return any(f"{base}@{domain}" in self._addresses for base in bases)
+
+
+def get_own_addresses(services: Services, *others: str) -> OwnAddresses:
+    """Return the addresses of all mailboxes, including paused ones, and ``others``."""
+    mailboxes = services.component(MailAccounts).list_all()
+    return OwnAddresses((*(mailbox.address for mailbox in mailboxes), *others))
+
+
+def is_own_address(services: Services, address: str) -> bool:
+    return to_stored(address) in get_own_addresses(services)

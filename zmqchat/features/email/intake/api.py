@@ -7,8 +7,9 @@ from typing import Any
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.email.accounts.accounts import MailAccounts
 from zmqchat.features.email.intake import originals, queries, set_aside
-from zmqchat.features.email.intake.intake import Intake, list_mailboxes
+from zmqchat.features.email.intake.intake import Intake
 from zmqchat.features.email.intake.records import MailText, ReceivedMail, SetAsideMail
 from zmqchat.protocol.client_events import MAX_NUMBER, Role
 from zmqchat.store.accounts.read_log import ReadKind
@@ -34,7 +35,7 @@ class TakenMail(msgspec.Struct):
 class _MailHandler(AttachmentHandler):
     @property
     def visible_set_aside(self) -> Any:
-        return set_aside.visible_to(self.viewer, list_mailboxes(self.services))
+        return set_aside.visible_to(self.viewer, self.services.component(MailAccounts).list_all())
 
     async def read_mail(self, mail_id: str, where: Any) -> queries.StoredMail:
         return await self.services.store.read(queries.get, int(mail_id), where)
@@ -157,7 +158,7 @@ class TakeMailHandler(_MailHandler):
     async def post(self, mail_id: str) -> None:
         """It is `forbidden` while its sender is blocked."""
         services, mail = self.services, await self.read_mail(mail_id, self.visible_set_aside)
-        mailbox = next((one for one in list_mailboxes(services) if one.id == mail.mailbox), None)
+        mailbox = services.component(MailAccounts).find(mail.mailbox)
         if mailbox is None:
             raise Refused(ErrorCode.NOT_FOUND, "its mailbox was removed")
         try:

@@ -10,7 +10,6 @@ from collections.abc import Collection
 from zmqchat.config import Config
 from zmqchat.errors import Refused
 from zmqchat.features.email.intake.records import RefusedFile
-from zmqchat.features.email.reading.automatic import REPLY_SUBJECT
 from zmqchat.features.email.reading.limits import describe_problem
 from zmqchat.features.email.reading.mail import Mail
 from zmqchat.protocol.client_events import File
@@ -32,12 +31,12 @@ class Content:
     refused: list[RefusedFile] = dataclasses.field(default_factory=list)
 
 
-def make_content(mail: Mail, *, continues_thread: bool) -> Content:
+def make_content(mail: Mail, *, has_new_subject: bool) -> Content:
     """Start with the text. A new subject is part of it, for search, lists and programs."""
     text = f"[not read: {describe_problem(mail.problem)}]" if mail.problem else mail.text
     if is_blank(text[:1000]) and len(text) <= 1000:
         text = mail.subject or "[no text]"
-    elif not (continues_thread and REPLY_SUBJECT.match(mail.subject)):
+    elif has_new_subject:
         text = f"{mail.subject}\n\n{text}"
     pieces = split_text(text)
     content = Content([*itertools.islice(pieces, MAX_TEXT_MESSAGES)] or ["[no text]"])
@@ -54,21 +53,25 @@ async def add_files(
     customer: str,
     known_logos: Collection[str],
 ) -> None:
-    """Upload the attachments. A logo that the conversation already has is left out."""
-    for file in mail.attachments:
+    """Upload the attachments. A logo that the conversation already has is left out.
+
+    Logos go before the text, since lists and alerts show the last message.
+    """
+    logos = [file for file in mail.attachments if file.is_inline and mail.text]
+    logos = [file for file in logos if len(file.content) <= MAX_LOGO_BYTES]
+    for file in sorted(mail.attachments, key=lambda file: file not in logos):
         seq, size = len(content.parts), len(file.content)
-        if file.is_inline and size <= MAX_LOGO_BYTES and mail.text:
-            digest = hashlib.sha256(file.content).hexdigest()[:16]
+        if file in logos:
+            seq, digest = len(content.logos), hashlib.sha256(file.content).hexdigest()[:16]
             if digest in known_logos or digest in content.logos.values():
                 continue
             content.logos[seq] = digest
         try:
-            content.parts.append(
-                await store_received_file(
-                    store, config, customer, file.name, file.mime, file.content
-                )
+            part: str | File = await store_received_file(
+                store, config, customer, file.name, file.mime, file.content
             )
         except Refused as refused:
             name = one_line(store.mask(file.name))
-            content.parts.append(f"[{name}, {size:,} bytes: {refused.code.text}]")
+            part = f"[{name}, {size:,} bytes: {refused.code.text}]"
             content.refused.append(RefusedFile(seq, name, size, refused.code))
+        content.parts.insert(seq, part)

@@ -12,11 +12,11 @@ from msgspec.structs import replace
 from zmqchat.config.sections.mailboxes import MailboxConfig
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.features.email.answers import sent_mails
+from zmqchat.features.email.answers.own_addresses import get_own_addresses
 from zmqchat.features.email.intake import originals, queries, rules, storing
 from zmqchat.features.email.intake.content import add_files, make_content
 from zmqchat.features.email.intake.placement import Arrival, Aside, Placement, place
 from zmqchat.features.email.intake.storing import Committed, Prepared, Receipt
-from zmqchat.features.email.reading.headers import normalize_address
 from zmqchat.features.email.reading.mail import MailProblem
 from zmqchat.features.email.reading.worker import MailParser
 from zmqchat.store.channels import receipts
@@ -25,12 +25,6 @@ from zmqchat.web.rest.services import Services
 __all__ = ["Intake", "Receipt"]
 
 log = logging.getLogger(__name__)
-
-
-def list_mailboxes(services: Services) -> list[MailboxConfig]:
-    """List all mailboxes, including paused ones."""
-    cards = services.settings.merged.cards.values()
-    return [card.config for card in cards if isinstance(card.config, MailboxConfig)]
 
 
 class Intake:
@@ -69,6 +63,8 @@ class Intake:
             arrival = await self._parse(mailbox, raw)
             # Its row prevents a duplicate, since its key is already stored.
             mail = replace(arrival.mail, original=raw, identity=secrets.token_hex(32))
+            # The problem restricts the stored original, even if parsing has succeeded this time.
+            mail = replace(mail, problem=aside.envelope.problem or mail.problem)
             arrival = arrival._replace(mail=mail, is_taken=True)
             placement = await self._store.read(place, arrival)
             if isinstance(placement, Placement):
@@ -86,9 +82,7 @@ class Intake:
         mail = await self.parser.parse(raw, mask_cards=mask_cards, hosts=hosts, size=size)
         if mail.problem not in (None, MailProblem.TOO_LARGE):
             mail = replace(mail, original=raw)  # it is not cleaned, so only admins get it
-        senders = (config.mail.sender, *(one.address for one in list_mailboxes(services)))
-        own = rules.OwnAddresses({normalize_address(one) for one in senders if one})
-        return Arrival(mail, mailbox, own)
+        return Arrival(mail, mailbox, get_own_addresses(services, config.mail.sender or ""))
 
     async def _store_or_replace(self, arrival: Arrival) -> Committed:
         """Store a mail, or its placeholder if a bug prevents that: it must not block the rest."""
@@ -119,7 +113,7 @@ class Intake:
         if placement.sent is not None and mail.body:
             texts = await store.read(sent_mails.read_texts, placement.sent)
             mail = await self.parser.fold_again(mail, texts)
-        content = make_content(mail, continues_thread=placement.continues_thread)
+        content = make_content(mail, has_new_subject=placement.has_new_subject)
         if mail.attachments:
             customer = placement.customer or await store.write(storing.create_customer, placement)
             logos = await store.read(queries.list_logo_hashes, customer)

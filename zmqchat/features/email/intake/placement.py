@@ -6,9 +6,10 @@ from typing import Any, NamedTuple
 
 from zmqchat.config.sections.mailboxes import MailboxConfig
 from zmqchat.features.email.answers import sent_mails
+from zmqchat.features.email.answers.own_addresses import OwnAddresses
 from zmqchat.features.email.answers.sent_mails import SentMail
 from zmqchat.features.email.intake import rules
-from zmqchat.features.email.intake.rules import AsideReason, Origin, OwnAddresses, Relation
+from zmqchat.features.email.intake.rules import AsideReason, Origin, Relation
 from zmqchat.features.email.reading.headers import normalize_address
 from zmqchat.features.email.reading.mail import Mail, MailAddress
 from zmqchat.protocol.channels import ReplyRoute
@@ -58,7 +59,7 @@ class Placement(NamedTuple):
     customer: str | None  # None if the writer needs a new conversation
     team: str | None  # of a new conversation
     route: ReplyRoute
-    continues_thread: bool
+    has_new_subject: bool
 
 
 def place(database: Database, arrival: Arrival) -> Aside | Placement:
@@ -96,7 +97,13 @@ def _find_conversation(
     recent = routes.list_recent(database, customer, RECENT_ROUTES) if customer else []
     thread = rules.find_thread(mail, [route for route in recent if route.to == previous.to])
     if thread is not None:
-        previous = ReplyRoute(previous.channel, previous.to, thread.copies, thread.offered_copies)
+        copies, offered = thread.copies, thread.offered_copies
+    else:
+        offered = tuple(one for one in previous.copies if rules.is_left_out(one, recent))
+        copies = tuple(one for one in previous.copies if one not in offered)
+    previous = ReplyRoute(previous.channel, previous.to, copies, offered)
+    is_in_route = thread is not None or (sent is not None and sent.is_reply)  # a letter has none
+    subjects = [route.subject for route in recent if route.subject] if is_in_route else []
     return Placement(
         Contact(EMAIL_CHANNEL, mailbox.channel, address, writer.name, mailbox.site, address),
         sent,
@@ -104,15 +111,17 @@ def _find_conversation(
         customer,
         team,
         rules.make_route(mail, address, previous, arrival.own, is_verified=is_verified),
-        continues_thread=sent is not None or thread is not None,
+        has_new_subject=not (sent or thread) or rules.has_new_subject(mail, subjects),
     )
 
 
 def _read_origin(database: Database, sent: SentMail) -> Origin:
-    copies = set(sent.copies)
+    copies, offered = set(sent.copies), set[str]()
     for route in routes.list_recent(database, sent.customer, RECENT_ROUTES):
-        copies.update(route.copies, route.offered_copies)
-    return Origin(sent.customer, sent.to, sent.to in list_owned(database, sent.customer), copies)
+        copies.update(route.copies)
+        offered.update(route.offered_copies)
+    is_verified = sent.to in list_owned(database, sent.customer)
+    return Origin(sent.customer, sent.to, is_verified, copies, offered)
 
 
 def list_owned(database: Database, customer: str) -> list[str]:

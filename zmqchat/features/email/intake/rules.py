@@ -10,6 +10,8 @@ import enum
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
+from zmqchat.features.email.answers.own_addresses import OwnAddresses
+from zmqchat.features.email.reading.automatic import REPLY_SUBJECT
 from zmqchat.features.email.reading.mail import Mail, MailAddress, MailKind
 from zmqchat.protocol.channels import MAX_COPIES, ReplyRoute
 from zmqchat.protocol.customer_profile import is_email
@@ -32,19 +34,6 @@ class AsideReason(enum.StrEnum):
     NO_SENDER = "no_sender"
 
 
-class OwnAddresses:
-    """The addresses that we send from, also with a ``+`` and any text before the ``@``."""
-
-    def __init__(self, addresses: Collection[str]) -> None:
-        self._addresses = addresses
-
-    def __contains__(self, address: str) -> bool:
-        local, _, domain = address.rpartition("@")
-        tags = local.split("+")
-        bases = ("+".join(tags[: count + 1]) for count in range(len(tags)))
-        return any(f"{base}@{domain}" in self._addresses for base in bases)
-
-
 class Origin(NamedTuple):
     """The conversation of the mail of ours whose reply key a mail contains."""
 
@@ -52,6 +41,7 @@ class Origin(NamedTuple):
     to: str  # the recipient of our mail
     is_verified: bool  # whether ``to`` is known to be the customer's address
     copies: Collection[str]  # all addresses that have been in copy
+    offered: Collection[str]  # those that a mail has only named
 
 
 class Relation(enum.Enum):
@@ -104,10 +94,12 @@ def relate(mail: Mail, writer: str, origin: Origin, *, is_verified: bool, is_new
     is_chat = not get_customer_channel(origin.customer)
     if writer == origin.to:
         return Relation.LINK if is_chat and not origin.is_verified else Relation.JOIN
-    if writer in origin.copies:
-        # A browser reads the chat, so only a mail that its owner has received may go there.
+    if writer in origin.copies and not is_chat:
+        return Relation.JOIN
+    if writer in origin.copies or writer in origin.offered:
+        # A browser reads a chat, and anyone can name an address: the customer must have the mail.
         may_read = origin.is_verified and origin.to in list_recipients(mail)
-        return Relation.OFFER if is_chat and not may_read else Relation.JOIN
+        return Relation.JOIN if may_read else Relation.OFFER
     # Probably the customer's other address. A key alone must not link a forged one.
     return Relation.LINK if is_verified and is_new else Relation.OFFER
 
@@ -120,6 +112,25 @@ def find_thread(mail: Mail, routes: Sequence[ReplyRoute]) -> ReplyRoute | None:
     """Return the first of the ``routes`` whose thread a mail continues."""
     ids = {*mail.references, *mail.in_reply_to}
     return next((route for route in routes if not ids.isdisjoint(route.references)), None)
+
+
+def has_new_subject(mail: Mail, known: Collection[str]) -> bool:
+    """Whether a reply's subject says something new. If ours is unknown, ``Re:`` decides."""
+    if not REPLY_SUBJECT.match(mail.subject):
+        return True
+    return bool(known) and _strip_prefixes(mail.subject) not in map(_strip_prefixes, known)
+
+
+def _strip_prefixes(subject: str) -> str:
+    while prefix := REPLY_SUBJECT.match(subject):
+        subject = subject[prefix.end() :]
+    return subject.strip()
+
+
+def is_left_out(address: str, routes: Sequence[ReplyRoute]) -> bool:
+    """Whether the first of the ``routes`` that names an address only offers it."""
+    naming = (route for route in routes if address in (*route.copies, *route.offered_copies))
+    return next((address in route.offered_copies for route in naming), False)
 
 
 def make_route(
