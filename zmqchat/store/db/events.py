@@ -27,7 +27,7 @@ class AnswerRouter(Protocol):
     def take(self, answers: Sequence[MessageJob], now_ms: int) -> Collection[int]:
         """Queue those of the new answers that go to a channel, and return their ids."""
 
-    def has_taken(self, message: MessageRow) -> bool:
+    def has_taken(self, customer: str, seq: int) -> bool:
         """Whether a message is an answer that went to a channel."""
 
 
@@ -69,8 +69,8 @@ class Events:
     def has_channels(self) -> bool:
         return self._router is not None and self._router.is_used
 
-    def is_channel_answer(self, message: MessageRow) -> bool:
-        return self._router is not None and self._router.has_taken(message)
+    def is_channel_answer(self, customer: str, seq: int) -> bool:
+        return self._router is not None and self._router.has_taken(customer, seq)
 
     def lock_heads(self, cursor: Cursor, customers: Sequence[str]) -> dict[str, HeadRow]:
         """Lock conversations that are about to change, and return their current rows (heads).
@@ -133,7 +133,7 @@ class Events:
     def add_edit(self, cursor: Cursor, message: MessageRow, now_ms: int) -> None:
         """Queue an edit event. If an agent's reply was edited, queue its letter again too."""
         is_answer = message.author != message.conversation and not message.is_withdrawn
-        has_letter = is_answer and not self.is_channel_answer(message)
+        has_letter = is_answer and not self.is_channel_answer(message.conversation, message.seq)
         for kind in (EventKind.EDITED, EventKind.ANSWER) if has_letter else (EventKind.EDITED,):
             self._add(cursor, kind, message.conversation, message.id, now_ms)
 

@@ -17,7 +17,6 @@ from zmqchat.protocol.delivery import DeliveryReport, DeliveryState
 from zmqchat.store.cases import case_history, cases, topics
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.case_events import AnswerFailed, AnswerResent
-from zmqchat.store.channels import routes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages.delivery_rules import Progress, advance, next_attempt
@@ -75,7 +74,7 @@ def apply(
         if (row := topics.find_conversation(database, conversation)) is None:
             break
         is_failed = result.state is DeliveryState.FAILED
-        event = _failure_event(database, row, result.seq) if is_failed else None
+        event = _failure_event(transactions, row, result.seq) if is_failed else None
         state = _store(transactions, now_ms, row, channel, result)
         has_changed |= state is not None
         if state is DeliveryState.FAILED and event is not None:
@@ -128,15 +127,17 @@ def _store(
     return after.state
 
 
-def _failure_event(database: Database, row: ConversationTable, seq: int) -> AnswerFailed | None:
+def _failure_event(
+    transactions: Transactions, row: ConversationTable, seq: int
+) -> AnswerFailed | None:
     """Return the event for an answer that still stands, unless its failure needs no attention."""
-    message = MessageTable
+    database, message = transactions.database, MessageTable
     if seq <= row.customer_read_seq:
         return None
     answer = case_history.find_any_answer(database, row, message.seq == seq)
     if answer is None or (answer.by_bot and _has_failed_before(database, row, seq, answer.author)):
         return None
-    if routes.find_for_answers(database, row.customer, [seq]):  # no later reply links to it
+    if transactions.events.is_channel_answer(row.customer, seq):  # no later reply links to it
         return AnswerFailed(answer, None)
     return AnswerFailed(answer, case_history.find_answer(database, row, message.seq > seq))
 

@@ -101,7 +101,8 @@ def _check_channel(transactions: Transactions, row: MessageRow) -> None:
     if events.has_channels and is_received and row.author == row.conversation:
         raise Refused(ErrorCode.NOT_EDITABLE, "the message came by e-mail")
     failed = MessageTable.select().where(MessageTable.id == row.id, case_history.has_failed())
-    if events.is_channel_answer(row) and not failed.exists(transactions.database):
+    is_channel_answer = events.is_channel_answer(row.conversation, row.seq)
+    if is_channel_answer and not failed.exists(transactions.database):
         raise Refused(ErrorCode.NOT_EDITABLE, "the answer went to a channel that cannot change it")
 
 

@@ -25,7 +25,6 @@ from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.queue import MessageJob
-from zmqchat.store.db.rows import MessageRow
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.jobs import leases
@@ -97,11 +96,10 @@ class ChannelRouter:
             taken.append(answer.id)
         return taken
 
-    def has_taken(self, message: MessageRow) -> bool:
-        customer = message.conversation
+    def has_taken(self, customer: str, seq: int) -> bool:
         if not (self.is_used or get_customer_channel(customer)):
             return False
-        return bool(routes.find_for_answers(self._database, customer, [message.seq]))
+        return bool(routes.find_for_answers(self._database, customer, [seq]))
 
 
 class _RoutedAnswer(NamedTuple):
