@@ -11,7 +11,7 @@ from zmqchat.outbound.channel_transport import ChannelTransport
 from zmqchat.outbound.sender import SenderContext
 from zmqchat.protocol.channels import Capabilities, ChannelOutlook, ChannelStatus, SentAnswers
 from zmqchat.protocol.names import get_customer_channel
-from zmqchat.store.channels import routes
+from zmqchat.store.channels import routes, threads
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.jobs import restore_hold
@@ -93,6 +93,7 @@ class Channels:
             subject=route.subject,
             capabilities=channel.capabilities if channel else Capabilities(),
             seqs=sorted(await self._store.read(routes.find_for_answers, customer, seqs)),
+            threads=await self._store.read(threads.list_recent, customer),
         )
 
     async def read_sent(self, customer: str) -> list[SentAnswers]:
@@ -100,7 +101,13 @@ class Channels:
         return await kind.read_sent(customer) if kind and self._router.is_used else []
 
     async def change_route(
-        self, customer: str, viewer: Viewer, *, active: bool | None, copies: Sequence[str] | None
+        self,
+        customer: str,
+        viewer: Viewer,
+        *,
+        active: bool | None,
+        copies: Sequence[str] | None,
+        reply_route: int | None = None,
     ) -> None:
         checked = None
         if copies is not None:
@@ -108,7 +115,9 @@ class Channels:
             if channel is None or not channel.capabilities.copies:
                 raise Refused(ErrorCode.BAD_ARGUMENT, "copies: this conversation cannot have any")
             checked = tuple(map(channel.check_address, copies))
-        await self._store.write(routes.change, customer, viewer, active=active, copies=checked)
+        await self._store.write(
+            routes.change, customer, viewer, active=active, copies=checked, reply_route=reply_route
+        )
 
     async def send_again(self, customer: str, viewer: Viewer, seqs: Sequence[int] | None) -> bool:
         """Retry answers that failed or were not confirmed; return whether there were any."""

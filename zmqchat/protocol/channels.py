@@ -19,6 +19,8 @@ class ReplyRoute(msgspec.Struct, frozen=True, omit_defaults=True):
     subject: str = ""
     references: tuple[str, ...] = ()  # outside ids in the thread; the last one is answered
     thread: str = ""  # the outside service's own name for the thread
+    first_seq: int = 0  # of the thread, which it identifies within the conversation
+    question_seqs: tuple[int, ...] = ()  # the messages that arrived with this route
 
 
 class Capabilities(msgspec.Struct, frozen=True, rename="camel"):
@@ -38,6 +40,18 @@ class ChannelStatus(enum.StrEnum):
     OFF = "off"  # answers fail
 
 
+class ChannelThread(msgspec.Struct, frozen=True, rename="camel"):
+    """Where an answer goes that quotes one of `seqs`."""
+
+    reply_route: int  # an answer that names it gets exactly these recipients
+    to: str
+    copies: tuple[str, ...]
+    offered_copies: tuple[str, ...]
+    subject: str
+    seqs: list[int]
+    unanswered_seq: int | None
+
+
 class ChannelOutlook(msgspec.Struct, frozen=True, rename="camel"):
     """Where the next answer of a conversation goes."""
 
@@ -52,6 +66,7 @@ class ChannelOutlook(msgspec.Struct, frozen=True, rename="camel"):
     subject: str
     capabilities: Capabilities
     seqs: list[int]  # the recent answers that went to a channel, whatever their state
+    threads: list[ChannelThread]  # the current one first
 
 
 class SentAnswers(msgspec.Struct, frozen=True, rename="camel"):

@@ -138,6 +138,7 @@ class Send(msgspec.Struct, frozen=True, rename="camel", gc=False):
     route: Route | None = None  # selects the team if this message creates the conversation
     reply_to: Seq | None = None
     formatted: bool = False  # only for agents and bots
+    reply_route: Number | None = None  # of the `ChannelThread` that the agent saw; 0 for none
 
 
 class MarkRead(msgspec.Struct, frozen=True, gc=False):

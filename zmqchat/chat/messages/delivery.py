@@ -204,6 +204,7 @@ def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -
         route=send.route,
         reply_to=send.reply_to,
         formatted=send.formatted,
+        reply_route=send.reply_route,
     )
 
 

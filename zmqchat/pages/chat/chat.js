@@ -21,6 +21,7 @@
  * @property {() => boolean} hasOlder
  * @property {() => void} loadOlder
  * @property {(message: Message) => boolean} mayEdit
+ * @property {() => number | undefined} getReplyRoute
  */
 
 import { addReceipts, storedEntry, unsentEntry } from "./bubble.js";
@@ -348,7 +349,7 @@ export class Chat {
     const replyTo = this.replyBar.seq;
     const formatted = (side === desk && hasFormatting(text)) || undefined;
     const envelope = { conversation: this.name, sender: side, receiver, replyTo, formatted };
-    this.#outgoing.send(envelope, text, files);
+    this.#outgoing.send({ ...envelope, replyRoute: this.hooks?.getReplyRoute() }, text, files);
     this.replyBar.show(undefined);
     this.#renderNow();
     this.#attachments.clear();

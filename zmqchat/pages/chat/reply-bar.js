@@ -5,6 +5,7 @@ import { t } from "../ui/i18n.js";
 import { getQuote, makeQuote, updateQuote } from "./quote.js";
 
 export class ReplyBar {
+  onChanged = () => {};
   #quote = makeQuote("span");
   #cancel = make("button", "quiet", icon("remove"));
   #bar = make("div", "reply-bar", this.#quote, this.#cancel);
@@ -50,6 +51,7 @@ export class ReplyBar {
   show(seq, conversation = this.#chat.name) {
     this.#quotedSeqs.set(conversation, seq);
     this.render();
+    if (conversation === this.#chat.name) this.onChanged();
   }
 
   render() {

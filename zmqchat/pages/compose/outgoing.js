@@ -10,6 +10,7 @@
  * @property {string} receiver
  * @property {number} [replyTo] seq of the quoted message
  * @property {boolean} [formatted]
+ * @property {number} [replyRoute] the recipients that the agent saw
  */
 
 import { Drafts } from "./drafts.js";

@@ -13,6 +13,7 @@
  * @property {import("../net/protocol.js").FileMetadata | null} file the attachment
  * @property {number} [replyTo] seq of the quoted message
  * @property {boolean} [formatted]
+ * @property {number} [replyRoute] the recipients that the agent saw
  * @property {number} writtenAt milliseconds since 1970
  * @property {number | null} [after] seq of the preceding message; null to show this message last
  * @property {string} refusal the error code if a node permanently rejected the message, or ""
@@ -40,9 +41,9 @@ export class UnsentStorage {
 
   /** @param {SavedMessage} message */
   put({ clientId, conversation, sender, receiver, msg, file, writtenAt, after, ...rest }) {
-    const { replyTo, formatted, refusal, refusalText } = rest;
+    const { replyTo, replyRoute, formatted, refusal, refusalText } = rest;
     const message = { clientId, conversation, sender, receiver, msg, file, writtenAt, after };
-    const saved = JSON.stringify({ ...message, replyTo, formatted, refusal, refusalText });
+    const saved = JSON.stringify({ ...message, replyTo, replyRoute, formatted, refusal, refusalText });
     const isUploading = file !== null && file.id === "";
     const key = this.#prefix + clientId;
     const endsWithTab = isUploading || hasTabIdentity();

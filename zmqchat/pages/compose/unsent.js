@@ -316,8 +316,8 @@ export class UnsentMessages {
 
   /** @param {Unsent} unsent */
   #trySend(unsent) {
-    const { msg, sender, receiver, clientId, file, replyTo, formatted } = unsent;
-    const data = { msg, sender, receiver, clientId, replyTo, formatted, file: file?.id };
+    const { msg, sender, receiver, clientId, file, replyTo, replyRoute, formatted } = unsent;
+    const data = { msg, sender, receiver, clientId, replyTo, replyRoute, formatted, file: file?.id };
     const isSent = this.#send({ key: KEY.MESSAGE, data });
     this.#setState(unsent, isSent ? "sending" : "waiting");
     if (isSent) unsent.ackTimer = setTimeout(() => this.#retryLater(unsent, 0), ACK_TIMEOUT_MS);

@@ -13,6 +13,7 @@ import { describeError } from "../net/failures.js";
 import { clearLocalData } from "../compose/clear-local-data.js";
 import { ContactForm, GENERATED_NAME, resetContactForm } from "./contact-form.js";
 import { FollowUp, resetFollowUp } from "./follow-up.js";
+import { nameMailSenders } from "../chat/formatting/mail-senders.js";
 import { OpenModeSignIn } from "./open-mode.js";
 import { MessageAlerts } from "../chat/notices.js";
 import { KEY } from "../net/protocol.js";
@@ -243,9 +244,11 @@ function startChat({ user, displayName }, chosenName = "") {
       return [greeting(), ...erasedNotices, ...availability.extraRows];
     },
     addReceipts: (entries) => {
+      nameMailSenders(entries, chat.messages);
       addReceipts(entries);
       const [newest, note] = [entries.at(-1), followUp.note];
       if (note && newest?.isOwn && !newest.withdrawn) newest.status += ` · ${note}`;
+      if (newest?.seq === followUp.mailedSeq) newest.status = t("address.continues");
     },
     onRead: (_conversation, seq) => markRead(seq),
     beforeSend: (event) => routing.addRoute(event),

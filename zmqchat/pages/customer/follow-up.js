@@ -24,6 +24,7 @@ import { isPageVisible } from "../ui/browser/visibility.js";
 const PATIENCE_MS = 120_000;
 const TYPING_DELAY_MS = 15_000; // an agent is typing, so the answer is near
 const HANDOVER_MS = 3000; // a bot may pass the customer on after its message
+const LIVE_MS = 10_000; // an answer that arrives later may have been e-mailed
 const FOCUS_DELAY_MS = 1000; // lets the customer begin another message
 const DECLINED_MS = 24 * 3600_000; // how long "No, thanks" applies
 const DECLINED_KEY = "zmqchat-address-declined"; // holds the time
@@ -35,6 +36,8 @@ export function resetFollowUp() {
 }
 
 export class FollowUp {
+  mailedSeq = 0; // the last answer that went out in an e-mail to which one can reply
+  #bouncedEmail = "";
   #root = byId("follow-up", HTMLElement);
   #log = byId("log", HTMLElement);
   #options;
@@ -104,8 +107,10 @@ export class FollowUp {
     const isNew = (newest?.seq ?? 0) !== this.#newestSeq;
     const answerIndex = messages.map(({ sender }) => sender === user).lastIndexOf(false);
     this.#unanswered = messages.slice(answerIndex + 1);
+    const isMissed = newest && (this.#newestSeq === 0 || serverNow() - Date.parse(newest.createTime) > LIVE_MS);
     if (isNew) this.#onNewest(newest);
     if (isNew || availability.isAway !== this.#wasAway) this.#schedule();
+    if (isNew && isMissed && sendsMail && this.#unanswered.length === 0) this.#load(false);
     this.#wasAway = availability.isAway;
     this.#render();
     queueMicrotask(() => this.#form.keepInView()); // after the conversation has scrolled
@@ -195,11 +200,14 @@ export class FollowUp {
     if (status) {
       this.#mailWorks = status.mailWorks;
       this.#contact = status;
+      this.#bouncedEmail = status.bounced ? status.email : "";
+      this.mailedSeq = status.mailedSeq ?? 0;
       contactForm.setEmail(status);
     }
-    const isPromised = status?.needsAnswer && status.mailWorks && !status.unsubscribed;
+    const isPromised = status?.needsAnswer && status.mailWorks && !status.unsubscribed && !status.bounced;
     this.#promisedSeq = isPromised ? this.#newestSeq : -1;
-    if (mayShow) this.#setShown(status?.needsAnswer ?? this.#unanswered.length > 0);
+    const mustAsk = status?.bounced && this.#unanswered.length > 0;
+    if (mayShow || mustAsk) this.#setShown(status?.needsAnswer ?? this.#unanswered.length > 0);
     this.#changed();
   }
 
@@ -223,7 +231,7 @@ export class FollowUp {
   }
 
   #skip() {
-    if (!this.#contact.email) this.decline();
+    if (!this.#usableEmail) this.decline();
     this.#isEditing = false;
     this.#form.fill("");
     this.#changed();
@@ -241,13 +249,17 @@ export class FollowUp {
     this.#options.chat.extraRowsChanged();
   }
 
+  get #usableEmail() {
+    return this.#contact.email === this.#bouncedEmail ? "" : this.#contact.email;
+  }
+
   get #mayAsk() {
     return this.#mailWorks && site.contact.ask !== "off";
   }
 
   #render() {
     const { availability, contactForm } = this.#options;
-    const { email, unsubscribed } = this.#contact;
+    const [email, { unsubscribed }] = [this.#usableEmail, this.#contact];
     const hadFocus = this.#root.contains(document.activeElement);
     const isDeclined = Date.now() < Number(browserStorage.get(DECLINED_KEY)) + DECLINED_MS;
     const isFree = this.#isShown && !contactForm.isOpen; // one question at a time
@@ -258,6 +270,7 @@ export class FollowUp {
     const isThanked = isPromised && this.#isJustSaved && isFree;
 
     const sentences = [availability.describeWait()];
+    if (email !== this.#contact.email) sentences.push(t("address.bounced", { email: this.#bouncedEmail }));
     if (isAsking || (isPromised && this.#isJustSaved)) sentences.push(t("contact.away"));
     else if (!isPromised && isFree) sentences.push(t("address.in_chat"));
     setText(byId("follow-up-text", HTMLElement), sentences.join(" "));

@@ -60,5 +60,7 @@ function showSelected(name) {
   showChatHeading(name, caseState, isLoading);
   showCustomer(isLoading ? null : name, presence.people.has(name ?? ""));
   reportErrors(delivery.follow(name, presence.people.has(name ?? "")));
-  if (name !== null && !isLoading && presence.isLoaded) delivery.showOutlook(names.get(name), details);
+  if (name !== null && !isLoading && presence.isLoaded) {
+    delivery.showOutlook(names.get(name), details, chat.replyBar.seq);
+  }
 }

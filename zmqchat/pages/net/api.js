@@ -100,7 +100,7 @@ export class Api {
   /**
    * @param {string} user
    * @returns {Promise<{email: string, unsubscribed: boolean, mailWorks: boolean,
-   *   needsAnswer: boolean}>}
+   *   needsAnswer: boolean, bounced?: boolean, mailedSeq?: number}>}
    */
   async getContactStatus(user) {
     return (await this.#request({ path: `/api/customers/${encodeURIComponent(user)}/contact` })).data;

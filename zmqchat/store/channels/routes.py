@@ -2,10 +2,13 @@
 
 In a chat conversation, a route ends with the customer's next message. A message that comes through
 a channel therefore adds a route for its own seq.
+
+An answer that is scheduled, has a quote or names a route is *pinned*: it has a row of its own.
 """
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Collection
 from typing import Any, NamedTuple
 
@@ -26,6 +29,7 @@ from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
 from zmqchat.store.models.channels import ReplyRouteTable
 
 NO_CHANNEL = "no-channel"  # no channel has this id, so the answers fail
+RECENT = 200  # routes that are searched for a thread
 _AFTER_ALL = 2**62  # a seq
 _decode = msgspec.json.Decoder(ReplyRoute).decode
 
@@ -37,18 +41,69 @@ class CurrentRoute(NamedTuple):
     is_active: bool  # otherwise the next answer stays in the chat
 
 
+class RouteRow(NamedTuple):
+    """A route with the id by which an answer can name it."""
+
+    id: int
+    route: ReplyRoute
+
+
 def add(database: Database, now_ms: int, customer: str, seq: int, route: ReplyRoute) -> None:
     """Set the route of the answers after message ``seq``, in an open transaction."""
-    encoded = msgspec.json.encode(route).decode()
-    ReplyRouteTable.insert(customer=customer, seq=seq, route=encoded, at=now_ms).execute(database)
+    _insert(database, route, customer=customer, answer="", seq=seq, at=now_ms)
+
+
+def _insert(database: Database, route: ReplyRoute, **columns: Any) -> None:
+    ReplyRouteTable.insert(route=msgspec.json.encode(route).decode(), **columns).execute(database)
+
+
+def answer_key(author: str, client_id: str | None, message_id: int = 0) -> str:
+    """Identify an answer. A scheduled one has a client id, but no message id yet."""
+    return hashlib.sha256(msgspec.json.encode((author, client_id or message_id))).hexdigest()[:32]
+
+
+def pin(database: Database, at_ms: int, customer: str, key: str, route: ReplyRoute) -> None:
+    """Set the route of one answer, unless it has one. Retention counts from ``at_ms``."""
+    if not _select_pinned(database, customer, [key]):
+        _insert(database, route, customer=customer, answer=key, seq=0, at=at_ms)
+
+
+def unpin(database: Database, customer: str, key: str) -> None:
+    table = ReplyRouteTable
+    table.delete().where(table.customer == customer, table.answer == key).execute(database)
+
+
+@PreparedQuery
+def _select_pinned(customer: str, keys: list[str]) -> Any:
+    table = ReplyRouteTable
+    query = table.select(table.answer, table.route)
+    return query.where(table.customer == customer, table.answer.in_(keys))
+
+
+def find(database: Database, customer: str, row: int) -> ReplyRoute | None:
+    table = ReplyRouteTable
+    query = table.select(table.route).where(table.customer == customer, table.id == row)
+    return next((_decode(route) for (route,) in fetch_rows(database, query)), None)
+
+
+def list_rows(database: Database, customer: str, limit: int) -> list[RouteRow]:
+    """Return a conversation's routes, newest first."""
+    table = ReplyRouteTable
+    query = table.select(table.id, table.route).where(
+        table.customer == customer, table.answer == ""
+    )
+    rows = fetch_rows(database, query.order_by(table.seq.desc(), table.id.desc()).limit(limit))
+    return [RouteRow(row, _decode(route)) for row, route in rows]
 
 
 def list_recent(database: Database, customer: str, limit: int) -> list[ReplyRoute]:
-    """Return a conversation's routes, newest first."""
-    table = ReplyRouteTable
-    query = table.select(table.route).where(table.customer == customer)
-    rows = fetch_rows(database, query.order_by(table.seq.desc(), table.id.desc()).limit(limit))
-    return [_decode(route) for (route,) in rows]
+    return [row.route for row in list_rows(database, customer, limit)]
+
+
+def find_newest(database: Database, customer: str, route: ReplyRoute) -> ReplyRoute:
+    """Return the newest route of the same thread."""
+    recent = list_recent(database, customer, RECENT)
+    return next((one for one in recent if one.channel and one.first_seq == route.first_seq), route)
 
 
 def has_any(database: Database) -> bool:
@@ -73,15 +128,19 @@ def find_for_answers(
     database: Database, customer: str, seqs: Collection[int]
 ) -> dict[int, ReplyRoute]:
     """Return, by seq, the routes of those answers that go to a channel."""
-    written_after = dict(_select_written_after(database, customer, list(seqs)))
-    found = _find_after(database, customer, set(written_after.values()))
-    return {seq: found[after] for seq, after in written_after.items() if after in found}
+    rows = _select_written_after(database, customer, list(seqs))
+    usual = _find_after(database, customer, {after for _, after, *_ in rows})
+    found = {seq: usual[after] for seq, after, *_ in rows if after in usual}
+    by_key = {answer_key(*identity): seq for seq, _, *identity in rows}
+    for key, encoded in _select_pinned(database, customer, list(by_key)):
+        found[by_key[key]] = _decode(encoded)
+    return {seq: route for seq, route in found.items() if route.channel}
 
 
 @PreparedQuery
 def _select_written_after(customer: str, seqs: list[int]) -> Any:
-    seq = MessageTable.seq
-    query = MessageTable.select(seq, fn.COALESCE(MessageTable.after_seq, seq - 1))
+    seq, identity = MessageTable.seq, (MessageTable.author, MessageTable.client_id, MessageTable.id)
+    query = MessageTable.select(seq, fn.COALESCE(MessageTable.after_seq, seq - 1), *identity)
     return query.join(ConversationTable).where(
         ConversationTable.customer == customer, seq.in_(seqs), MessageTable.author != customer
     )
@@ -106,7 +165,7 @@ def _select_routes(customer: str, first_seq: int, last_seq: int) -> Any:
     """Select the routes for a range, newest first, each with the customer's next message."""
     table, other, message = ReplyRouteTable, ReplyRouteTable.alias(), MessageTable
     start = other.select(fn.MAX(other.seq)).where(
-        other.customer == customer, other.seq <= first_seq
+        other.customer == customer, other.answer == "", other.seq <= first_seq
     )
     later = message.select(message.seq).join(ConversationTable)
     later = later.where(
@@ -114,7 +173,7 @@ def _select_routes(customer: str, first_seq: int, last_seq: int) -> Any:
     )
     query = table.select(table.seq, table.route, later.order_by(message.seq).limit(1))
     in_range = (table.seq >= fn.COALESCE(start, 0)) & (table.seq <= last_seq)
-    query = query.where(table.customer == customer, in_range)
+    query = query.where(table.customer == customer, table.answer == "", in_range)
     return query.order_by(table.seq.desc(), table.id.desc())
 
 
@@ -139,8 +198,9 @@ def change(
     *,
     active: bool | None,
     copies: tuple[str, ...] | None,
+    reply_route: int | None = None,
 ) -> None:
-    """Apply an agent's choice between the channel and the chat, or of the copies."""
+    """Apply an agent's choice between the channel and the chat, or of a thread's copies."""
     database = transactions.database
     with transactions.write() as now_ms:
         last_seq = cases.lock(database, customer, viewer).last_seq
@@ -149,9 +209,15 @@ def change(
         is_active = current.is_active if active is None else active
         if not is_active and get_customer_channel(customer):
             raise Refused(ErrorCode.BAD_ARGUMENT, "active: this customer has no chat")
-        route = current.route if copies is None else _with_copies(current.route, copies)
-        if CurrentRoute(route, is_active) != current:
+        seen = find(database, customer, reply_route) if reply_route else current.route
+        if seen is None or not seen.channel:
+            raise Refused(ErrorCode.BAD_ARGUMENT, "replyRoute: no such route")
+        before = find_newest(database, customer, seen)
+        route = before if copies is None else _with_copies(before, copies)
+        if (route, is_active) != (before, current.is_active):
             add(database, now_ms, customer, last_seq, route)
+            if route.first_seq != current.route.first_seq:  # the current thread stays the same
+                add(database, now_ms, customer, last_seq, current.route)
             if not is_active:
                 add(database, now_ms, customer, last_seq, ReplyRoute())
 

@@ -41,6 +41,7 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
     after_seq: int | None = None  # for a scheduled answer, the last seq when it was written
     formatted: bool = False
     team: str | None = None  # if set, it overrides the routing rules for a new conversation
+    reply_route: int | None = None  # see `Send`
 
 
 class Stored(msgspec.Struct, frozen=True, gc=False):

@@ -36,11 +36,12 @@ def up(migrator: Any, db: Any) -> None:  # noqa: ARG001 - the runner passes it
 
     class ReplyRoute(Table):
         customer = peewee.CharField(64)
+        answer = peewee.CharField(32)
         seq = peewee.BigIntegerField()
         route = peewee.TextField()
         at = peewee.BigIntegerField(index=True)
 
         class Meta:
-            indexes = ((("customer", "seq"), False),)
+            indexes = ((("customer", "answer", "seq"), False),)
 
     make_tables(db, ChannelAddress, ChannelKey, ChannelPosition, ReplyRoute)

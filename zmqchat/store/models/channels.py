@@ -41,9 +41,10 @@ class ReplyRouteTable(Table):
 
     id = peewee.BigAutoField()
     customer = peewee.CharField(64)  # by name, since an agent may write first
+    answer = no_names(peewee.CharField(32))  # "", or the key of the only answer that it is for
     seq = peewee.BigIntegerField()
     route = free_text(peewee.TextField())  # a `ReplyRoute` in JSON
     at = peewee.BigIntegerField(index=True)
 
     class Meta:
-        indexes = ((("customer", "seq"), False),)
+        indexes = ((("customer", "answer", "seq"), False),)

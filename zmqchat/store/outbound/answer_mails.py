@@ -80,6 +80,15 @@ def has_bad_address(database: Database, customer: str) -> bool:
     return bool(reason == FailureReason.NO_SUCH_ADDRESS)
 
 
+def has_bounced_since(database: Database, customer: str, since_ms: int) -> bool:
+    """Whether the last attempt since then found no such address, even if the answer is read."""
+    table = DeliveryStateTable
+    query = table.select(table.reason).join(MessageTable).join(ConversationTable)
+    query = query.where(ConversationTable.customer == customer, _IS_MAIL, table.at >= since_ms)
+    reason = query.order_by(MessageTable.seq.desc()).limit(1).scalar(database)
+    return bool(reason == FailureReason.NO_SUCH_ADDRESS)
+
+
 def queue_again(
     transactions: Transactions, customer: str, delay_ms: int, *, had_address: bool
 ) -> Recorded:

@@ -20,7 +20,7 @@ from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
-from zmqchat.store.channels import routes
+from zmqchat.store.channels import routes, threads
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
@@ -76,9 +76,19 @@ class ChannelRouter:
         self.is_used = True
         taken = set()
         for customer in routes.filter_customers(self._database, customers):
-            for ids in batched(job.id for job in answers if job.draft.conversation == customer):
+            jobs = [job for job in answers if job.draft.conversation == customer]
+            for job in jobs:
+                self._pin(job, now_ms)
+            for ids in batched(job.id for job in jobs):
                 taken.update(self._queue(customer, ids, now_ms))
         return taken
+
+    def _pin(self, job: MessageJob, now_ms: int) -> None:
+        database, draft = self._database, job.draft
+        if draft.after_seq is None and (draft.reply_to or draft.reply_route is not None):
+            key = routes.answer_key(draft.author, draft.client_id, job.id)
+            route = threads.choose_route(database, draft)
+            routes.pin(database, now_ms, draft.conversation, key, route)
 
     def _queue(self, customer: str, ids: Sequence[int], now_ms: int) -> list[int]:
         database, taken = self._database, []

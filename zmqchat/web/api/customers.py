@@ -30,6 +30,7 @@ from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.messages import customer_edits, customer_profile, delivery_states
 from zmqchat.store.messages.customer_edits import CustomerEdit
+from zmqchat.store.outbound import answer_mails
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import Only, operation
@@ -67,13 +68,15 @@ class ProfileUpdateResult(msgspec.Struct, omit_defaults=True):
     address_proof: str = msgspec.field(default="", name="addressProof")
 
 
-class ContactStatus(msgspec.Struct, rename="camel"):
+class ContactStatus(msgspec.Struct, rename="camel", omit_defaults=True):
     """Whether a customer is owed an answer, and whether it can be e-mailed."""
 
     needs_answer: bool
     mail_works: bool
     email: str  # "" if there is none
     unsubscribed: bool
+    bounced: bool = False
+    mailed_seq: int = 0
 
 
 async def _is_unsubscribed(
@@ -103,18 +106,26 @@ class ContactStatusHandler(ApiHandler):
         `needsAnswer` is false after an answer, after closing, and for a thank-you. `mailWorks` is
         true if a mail server is set up, sending is not paused, and the last attempt did not fail.
         `email` is where e-mails go; it is `""` for an address that only an agent has entered.
+
+        `bounced` is present if the last e-mail found no such address. `mailedSeq` is the last
+        unread answer that was e-mailed from a mailbox; it does not say whether anyone replied.
         """
         name, store = await self.checked_conversation(user), self.services.store
         details, edits = await store.read(customer_profile.find_with_edits, name)
         email = email_for_customer(details, edits)
         if email.lower() != details.preferred_email.lower():
             email = ""
+        has_bounced = await store.read(answer_mails.has_bounced_since, name, edits.links_revoked_at)
+        sent = await self.services.outbound.channels.read_sent(name)
+        mailed = (seq for one in sent if not one.is_reply for seq in one.seqs)
         self.respond(
             ContactStatus(
                 await store.read(cases.needs_answer, name),
                 await self._mail_works(),
                 email,
                 await _is_unsubscribed(self.services, name, email, edits),
+                bounced=bool(email) and has_bounced,
+                mailed_seq=0 if has_bounced else max(mailed, default=0),
             )
         )
 

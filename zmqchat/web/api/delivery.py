@@ -8,7 +8,7 @@ import msgspec
 
 from zmqchat.errors import Refused
 from zmqchat.protocol.channels import MAX_COPIES, ChannelOutlook, SentAnswers
-from zmqchat.protocol.client_events import Seq
+from zmqchat.protocol.client_events import Number, Seq
 from zmqchat.protocol.delivery import DeliveryReport, MailOutlook
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.accounts import accounts
@@ -36,11 +36,12 @@ class SendNow(msgspec.Struct):
     seqs: Annotated[list[Seq], msgspec.Meta(max_length=BATCH_EVENTS)] | None = None
 
 
-class ChannelChange(msgspec.Struct):
+class ChannelChange(msgspec.Struct, rename="camel"):
     """Changes to where the next answers go; fields that are None are left unchanged."""
 
     active: bool | None = None
     copies: Annotated[list[str], msgspec.Meta(max_length=MAX_COPIES)] | None = None
+    reply_route: Number | None = None
 
 
 async def _read_overview(services: Services, name: str) -> DeliveryOverview:
@@ -111,13 +112,14 @@ class ConversationChannelHandler(ApiHandler):
     async def post(self, user: str) -> None:
         """With `active: false`, answers stay in the chat; this needs `channel.canUseChat`.
 
-        `copies` replaces the addresses that get a copy, at most 10. Agents get a CUSTOMER event.
+        `copies` replaces the addresses that get a copy, at most 10, in the current thread or in
+        that of `replyRoute`. Agents get a CUSTOMER event.
         """
         name, services = await self.checked_conversation(user), self.services
         body = self.parse_body(ChannelChange)
         services.limiter.events.check(self.caller.user, len(self.request.body), agent=True)
         await services.outbound.channels.change_route(
-            name, self.viewer, active=body.active, copies=body.copies
+            name, self.viewer, active=body.active, copies=body.copies, reply_route=body.reply_route
         )
         account = await services.store.read(accounts.find, name)
         services.chat.typing.notify_customer_changed(

@@ -41,6 +41,7 @@ class NewMessage(msgspec.Struct, rename="camel"):
     file: str | None = None
     route: Route | None = None  # selects the team if this message creates the conversation
     reply_to: Seq | None = None
+    reply_route: Number | None = None
     formatted: bool = False  # only for agents and bots
     deliver_at: Number | None = None  # milliseconds since 1970, by the database's clock
     delay_ms: Number | None = None
@@ -114,6 +115,7 @@ class MessagesHandler(SenderHandler):
             body.route,
             body.reply_to,
             body.formatted,
+            body.reply_route,
         )
         return await self.services.chat.scheduled.send(
             validate_send(event, self.services.limiter.limits.message_bytes),

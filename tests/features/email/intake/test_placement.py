@@ -67,7 +67,7 @@ async def test_reply_of_a_copy_has_its_real_sender(tmp_path):
         key = await shop.sent_key(visitor, copies=(TOM,))
         await shop.reply(key, "To all", From=TOM, Cc=ANN)
         await shop.reply(key, "Not for Ann", From=TOM)
-        assert await shop.texts(visitor) == ["Hello", "To all"]
+        assert await shop.texts(visitor) == ["Hello", f"[from {TOM}]\n\nTo all"]
         assert await shop.texts(await shop.customer(TOM)) == ["Not for Ann"]
 
 
@@ -92,7 +92,10 @@ async def test_naming_an_address_does_not_capture_its_mail(tmp_path):
         key = await shop.sent_key(eve, EVE)
         await shop.reply(key, "Only for the shop", **verified(TOM))
         await shop.reply(key, "For both", From=TOM, Cc=EVE)
-        assert ((await shop.texts(eve))[1:], await shop.linked(eve)) == (["For both"], [])
+        assert ((await shop.texts(eve))[1:], await shop.linked(eve)) == (
+            [f"[from {TOM}]\n\nFor both"],
+            [],
+        )
         assert (await shop.route(await shop.customer(TOM))).to == TOM
 
 

@@ -7,12 +7,16 @@ from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.attachments import png
+from tests.support.browser.pages import CustomerPage
 from tests.support.browser.phones import SMALL_PHONE, fits
 from tests.support.browser.staff import Staff
 from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import wait_until
 from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.channels import routes
+from zmqchat.store.messages import customer_profile
+from zmqchat.store.models import MessageTable
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -35,6 +39,7 @@ def mailbox(shared_mail_servers):
 @pytest.fixture(scope="module")
 def staff(tmp_path_factory, mailbox):
     keys = {"auth": {"mode": "accounts"}, "mailboxes": [mailbox.settings(since="2020-01-01")]}
+    keys["mail"] = {"after_s": 1}
     with ClusterProcesses(tmp_path_factory.mktemp("mailbox"), nodes=1, **keys) as cluster:
         yield Staff(cluster)
 
@@ -75,7 +80,7 @@ def test_mails_in_the_thread(windows, staff, mailbox, mail_servers):
     expect(first.locator(".mail-head")).to_have_text(
         f"Re: Dye lotsFrom {paula.address} · Cc tom@mail.example"
     )
-    expect(desk.log).to_contain_text(re.compile("by e-mail · sent .*2025.* · sender not checked"))
+    expect(desk.log).to_contain_text(re.compile("by e-mail · sent .*2025.* · sender not verified"))
     expect(page.locator(".refused-file")).to_have_text(re.compile("tool.exe.*type is not allowed"))
     expect(desk.log.locator(".picture")).to_be_hidden()
     first.get_by_role("button", name="1 small picture").click()
@@ -112,10 +117,10 @@ def test_recipients_never_change_silently(windows, staff, mailbox, mail_servers)
     rita.send(mailbox.address, "Is it sent?", from_=f"Rita <{rita.address}>", cc=tom.address)
     desk = open_desk(windows, staff, "Rita")
     page, outlook = desk.page, desk.page.locator("#outlook")
-    expect(outlook).to_have_text(f"Goes at once to {rita.address}")
+    expect(outlook).to_contain_text(f"Goes at once to {rita.address} · ")
     desk.box.fill("It leaves today.")
     page.get_by_role("button", name="Add…").click()
-    page.get_by_role("checkbox", name=tom.address).check()
+    expect(page.get_by_role("checkbox", name=tom.address)).to_be_checked()
     page.get_by_label("Another address").fill("no address")
     page.keyboard.press("Enter")
     expect(page.get_by_role("dialog")).to_contain_text("Enter an address such as")
@@ -130,6 +135,7 @@ def test_recipients_never_change_silently(windows, staff, mailbox, mail_servers)
 
     tom.reply(tom.await_mails(2)[1], "I will collect it.", from_=f"Rita <{tom.address}>")
     expect(desk.bubble("I will collect it.").locator(".author")).to_have_text(tom.address)
+    expect(desk.log).not_to_contain_text("[from")
     desk.box.fill("The code is 4711.")
     name = desk.person("Rita").get_attribute("data-name")
     colleague = staff.peer(windows, staff.hire("Ben"))
@@ -142,6 +148,82 @@ def test_recipients_never_change_silently(windows, staff, mailbox, mail_servers)
     desk.box.press("Enter")
     expect(notice).to_be_hidden()
     assert rita.await_mails(2)[1]["Cc"] is None
+
+
+def test_two_threads_at_once(windows, staff, mailbox, mail_servers):
+    cara, bob = mail_servers.account("cara"), mail_servers.account("bob")
+    sender = f"Cara <{cara.address}>"
+    mailbox.put(cara.compose(mailbox.address, "Wrap it", from_=sender, subject="Gift"))
+    mailbox.put(cara.compose(mailbox.address, "When?", subject="Tent", cc=bob.address))
+    desk = open_desk(windows, staff, "Cara")
+    page, outlook = desk.page, desk.page.locator("#outlook")
+    page.get_by_role("button", name="Add…").click()
+    page.get_by_role("dialog").get_by_role("button", name="Save").click()
+    expect(outlook).to_contain_text(f"{bob.address} · Tent")
+    actions_of(desk.bubble("Wrap it")).click()
+    expect(outlook).to_have_text(f"Goes at once to {cara.address} · Gift")
+    files = [{"name": f"{n}.txt", "mimeType": "text/plain", "buffer": b"x"} for n in "ab"]
+    page.locator("#picker").set_input_files(files)  # only the first one has the quote
+    expect(page.locator("#tray li")).to_have_count(2)
+    desk.say("Wrapped")
+    expect(desk.log.locator('[data-seq="4"]')).to_contain_text("E-mailed")
+    assert {(one["Subject"], one["Cc"]) for one in cara.await_mails(1)} == {("Re: Gift", None)}
+    expect(desk.log).not_to_contain_text(f"to {bob.address}")
+    expect(desk.log.locator('[data-seq="3"]')).to_contain_text("Subject: Gift")
+
+    expect(desk.bubble("When?")).to_contain_text("Not answered yet")
+    page.locator("#case-done").click()
+    expect(page.locator("#answered-first")).to_contain_text("“Tent” has no answer yet")
+    page.get_by_role("button", name="Answer there").click()
+    desk.say("Today")
+    assert [one["Subject"] for one in bob.await_mails(1)] == ["Re: Tent"]
+    expect(desk.log).not_to_contain_text("Not answered yet")
+
+
+def test_what_the_chat_says_about_e_mails(windows, staff, mail_servers):
+    inbox, agent = mail_servers.account("dan"), staff.peer(windows, staff.hire("Ben"))
+    dan = CustomerPage(windows.page(staff.urls[0]))
+    page = dan.page
+    expect(dan.status).to_have_attribute("data-state", "online")
+    dan.say("Any pegs?")
+    dan.sees("Any pegs?")
+    with staff.transactions() as transactions:
+        asked = MessageTable.select(MessageTable.author).where(MessageTable.msg == "Any pegs?")
+        name = asked.scalar(transactions.database)
+
+    def answer_while_away(text, *expected):
+        page.goto("about:blank")
+        agent.request("/api/messages", {"msg": text, "receiver": name})
+        path = f"/api/conversations/{name}/delivery"
+        wait_until(
+            lambda: tuple(one["state"] for one in agent.request(path)["states"]) == expected,
+            text,
+            state=lambda: str(agent.request(path)),
+        )
+        page.goto(staff.urls[0])
+        dan.sees(text)
+
+    agent.request(f"/api/customers/{name}", {"email": "nobody@home.example"})
+    answer_while_away("Yes", "failed")
+    dan.say("How many?")
+    expect(page.locator("#follow-up")).to_contain_text("nobody@home.example could not be delivered")
+    expect(page.locator("#address-card")).to_be_hidden()
+    page.locator("#address").fill(inbox.address)
+    page.keyboard.press("Enter")
+    expect(page.locator("#address-card")).to_contain_text(inbox.address)
+    answer_while_away("Twelve", "failed", "sent")
+    expect(dan.bubble("Twelve").get_by_text("we continue by e-mail")).to_be_visible()
+
+    with staff.transactions() as transactions:  # Dan has a verified address, and Tom is in copy
+        key = customer_profile.entered_address_key(
+            transactions.erased_names.hash_name, inbox.address
+        )
+        customer_profile.verify_email(transactions, name, key)
+    tom, (letter,) = mail_servers.account("tom"), inbox.await_mails(1)
+    inbox.reply(letter, "Tom collects them", cc=tom.address)
+    dan.sees("Tom collects them")
+    tom.reply(letter, "On Monday", cc=inbox.address)
+    expect(dan.bubble("On Monday").locator(".author")).to_have_text(tom.address)
 
 
 def test_a_failed_answer_can_be_retried_or_withdrawn(windows, staff, mailbox):
@@ -197,7 +279,7 @@ def test_one_history(windows, start_cluster, mail_servers):
     page, name = desk.page, desk.person("Ina Peak").get_attribute("data-name")
     link = {"act": "link", "conversation": ina.user}
     colleague.request(f"/api/conversations/{name}/person", link)
-    expect(desk.bubble("First, in the chat")).to_contain_text("in the chat · address not proved")
+    expect(desk.bubble("First, in the chat")).to_contain_text("in the chat · address not verified")
     desk.sees("Second, by mail")
     ina.say("Third")
     desk.sees("Third")

@@ -44,6 +44,8 @@ def add(transactions: Transactions, store: Store, viewer: Viewer, mail: FirstMai
         draft = replace(mail.make_draft(customer), team=mailbox.team)
         (stored,) = store.append_in_transaction(now_ms, [draft])
         if not stored.duplicate:
-            route = ReplyRoute(mailbox.channel, to, subject=mail.subject)
+            route = ReplyRoute(
+                mailbox.channel, to, subject=mail.subject, first_seq=stored.message.seq
+            )
             routes.add(database, now_ms, customer, stored.message.seq - 1, route)
         return stored

@@ -33,13 +33,18 @@ class MailboxOrigin(MailOrigin):
     reads_replies = True
 
     def __init__(
-        self, services: Services, mailbox: MailboxConfig, handover: Handover | None = None
+        self,
+        services: Services,
+        mailbox: MailboxConfig,
+        handover: Handover | None = None,
+        earlier: Sequence[SentMail] = (),
     ) -> None:
         super().__init__(services.outbound.mailer.gateway.for_mailbox(mailbox.id))
         self._services = services
         self._store = services.store
         self._mailbox = mailbox
         self._handover = handover
+        self._earlier = earlier  # the mails before a letter, oldest first
         self._route = handover.answers[0].route if handover else ReplyRoute()
         self._marked = SentMail("", "", mailbox.id, "")
 
@@ -55,6 +60,11 @@ class MailboxOrigin(MailOrigin):
         # Mails that answer none share an invented parent, and so form one thread.
         parent = reply_keys.make_key(self._store.name_hash, f"{customer}\n{self._route.subject}")
         thread = threads.list_references(self._route) or [f"thread.{parent}@{domain}"]
+        for last in [one for one in self._earlier if one.to == to_stored(to) and one.key != key][
+            -1:
+        ]:
+            thread.append(f"{reply_keys.to_message_id(last.key)}@{last.sender.rpartition('@')[2]}")
+            mail.set_raw("In-Reply-To", f"<{thread[-1]}>")
         threads.set_references(mail, thread, reply_keys.to_reference(key, sender))
         if self._mailbox.plus_addressing and (address := reply_keys.to_address(key, sender)):
             mail.set_raw("Reply-To", address)
@@ -106,7 +116,10 @@ async def find_for_letter(services: Services, customer: str) -> MailOrigin:
     row = await store.read(topics.find_conversation, customer)
     site, team = get_customer_site(customer) or visit.site, row.team if row else None
     mailbox = choose_mailbox(usable, site, team, to_stored(gateway.server.sender))
-    return MailboxOrigin(services, mailbox) if mailbox else MailOrigin(gateway)
+    if mailbox is None:
+        return MailOrigin(gateway)
+    earlier = await store.read(sent_mails.list_for, customer, 2)  # a retry finds itself too
+    return MailboxOrigin(services, mailbox, earlier=[one for one in earlier if not one.is_reply])
 
 
 def choose_mailbox(

@@ -7,7 +7,7 @@ programs drop References, and not every server delivers addresses with a plus si
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 
 KEY_CHARS = 24
 _MAX_LOCAL_CHARS = 64  # RFC 5321
@@ -34,6 +34,11 @@ def to_address(key: str, sender: str) -> str:
     local, _, domain = sender.rpartition("@")
     fits = len(local) + 1 + len(key) <= _MAX_LOCAL_CHARS and '"' not in local
     return f"{local}+{key}@{domain}" if fits else ""
+
+
+def rank_references(references: Sequence[str]) -> list[str]:
+    """Sort the newest first, but a letter's own id before that of its parent, which follows it."""
+    return sorted(references[::-1], key=lambda one: not one.startswith("zr."))
 
 
 def find_keys(ids_and_addresses: Iterable[str]) -> list[str]:

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from zmqchat.features.email.answers.reply_keys import find_keys
+from zmqchat.features.email.answers.reply_keys import find_keys, rank_references
 from zmqchat.features.email.reading.mail import Mail, MailKind, MailReport
 from zmqchat.protocol import formatted_text
 from zmqchat.protocol.channels import SentAnswers
@@ -103,9 +103,9 @@ def count_since(database: Database, to: str, since_ms: int, *, only_automatic: b
 def find_for(database: Database, mail: Mail) -> SentMail | None:
     """Return our e-mail that an incoming one answers, reports on, or is a copy of."""
     report = mail.report or MailReport()
-    returned = (report.message_id, *report.reply_to, *reversed(report.references))
+    returned = (report.message_id, *report.reply_to, *rank_references(report.references))
     recipients = (*(one.address for one in (*mail.to, *mail.cc)), *mail.delivered_to)
-    thread = (*mail.in_reply_to, *reversed(mail.references))
+    thread = (*mail.in_reply_to, *rank_references(mail.references))
     if not (keys := find_keys((*returned, mail.message_id, *recipients, *thread))):
         return None
     found = _read(database, SentMailTable.reply_key.in_(keys))

@@ -31,14 +31,14 @@ class Content:
     refused: list[RefusedFile] = dataclasses.field(default_factory=list)
 
 
-def make_content(mail: Mail, *, has_new_subject: bool) -> Content:
-    """Start with the text. A new subject is part of it, for search, lists and programs."""
+def make_content(mail: Mail, other_sender: str, *, has_new_subject: bool) -> Content:
+    """Start with the text. It names another sender and a new subject, for search and programs."""
     text = f"[not read: {describe_problem(mail.problem)}]" if mail.problem else mail.text
     if is_blank(text[:1000]) and len(text) <= 1000:
         text = mail.subject or "[no text]"
     elif has_new_subject:
         text = f"{mail.subject}\n\n{text}"
-    pieces = split_text(text)
+    pieces = split_text(f"[from {other_sender}]\n\n{text}" if other_sender else text)
     content = Content([*itertools.islice(pieces, MAX_TEXT_MESSAGES)] or ["[no text]"])
     if next(pieces, None):
         content.parts.append("[the text continues in the original]")

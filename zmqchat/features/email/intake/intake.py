@@ -113,7 +113,9 @@ class Intake:
         if placement.sent is not None and mail.body:
             texts = await store.read(sent_mails.read_texts, placement.sent)
             mail = await self.parser.fold_again(mail, texts)
-        content = make_content(mail, has_new_subject=placement.has_new_subject)
+        content = make_content(
+            mail, placement.other_sender, has_new_subject=placement.has_new_subject
+        )
         if mail.attachments:
             customer = placement.customer or await store.write(storing.create_customer, placement)
             logos = await store.read(queries.list_logo_hashes, customer)

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
+from msgspec.structs import replace
+
 from zmqchat.config.sections.mailboxes import MailboxConfig
 from zmqchat.features.email.answers import sent_mails
 from zmqchat.features.email.answers.own_addresses import OwnAddresses
@@ -61,6 +63,11 @@ class Placement(NamedTuple):
     route: ReplyRoute
     has_new_subject: bool
 
+    @property
+    def other_sender(self) -> str:
+        """The writer's address, unless it is the customer's."""
+        return "" if self.contact.address == self.route.to else self.contact.address
+
 
 def place(database: Database, arrival: Arrival) -> Aside | Placement:
     mail, writer = arrival.mail, arrival.writer
@@ -104,13 +111,14 @@ def _find_conversation(
     previous = ReplyRoute(previous.channel, previous.to, copies, offered)
     is_in_route = thread is not None or (sent is not None and sent.is_reply)  # a letter has none
     subjects = [route.subject for route in recent if route.subject] if is_in_route else []
+    route = rules.make_route(mail, address, previous, arrival.own, is_verified=is_verified)
     return Placement(
         Contact(EMAIL_CHANNEL, mailbox.channel, address, writer.name, mailbox.site, address),
         sent,
         relation,
         customer,
         team,
-        rules.make_route(mail, address, previous, arrival.own, is_verified=is_verified),
+        replace(route, first_seq=rules.find_first_seq(mail, recent, answers_us=sent is not None)),
         has_new_subject=not (sent or thread) or rules.has_new_subject(mail, subjects),
     )
 

@@ -114,6 +114,15 @@ def find_thread(mail: Mail, routes: Sequence[ReplyRoute]) -> ReplyRoute | None:
     return next((route for route in routes if not ids.isdisjoint(route.references)), None)
 
 
+def find_first_seq(mail: Mail, routes: Sequence[ReplyRoute], *, answers_us: bool) -> int:
+    """Return where a mail's thread starts, or 0. A changed subject starts a new thread."""
+    subject = _strip_prefixes(mail.subject)
+    alike = [route for route in routes if _strip_prefixes(route.subject) == subject]
+    ours = (route for route in alike if answers_us and not route.question_seqs)
+    thread = find_thread(mail, alike) or next(ours, None)
+    return thread.first_seq if thread else 0
+
+
 def has_new_subject(mail: Mail, known: Collection[str]) -> bool:
     """Whether a reply's subject says something new. If ours is unknown, ``Re:`` decides."""
     if not REPLY_SUBJECT.match(mail.subject):

@@ -92,14 +92,19 @@ def commit(transactions: Transactions, store: Store, desk: str, prepared: Prepar
         first, last = stored[0].message, stored[-1].message
         envelope = replace(
             _make_envelope(arrival),
-            from_customer=placement.contact.address == placement.route.to,
+            from_customer=not placement.other_sender,
             folded_seqs=[first.seq + index for index in content.logos],
             logo_hashes=list(content.logos.values()),
             refused_files=[replace(one, seq=first.seq + one.seq) for one in content.refused],
         )
         messages = {"message": int(first.id, 16), "seq": first.seq, "last_seq": last.seq}
         _complete_row(transactions, now_ms, prepared, envelope, customer=customer, **messages)
-        routes.add(database, now_ms, customer, last.seq, placement.route)
+        route = replace(
+            placement.route,
+            first_seq=placement.route.first_seq or first.seq,
+            question_seqs=tuple(one.message.seq for one in stored),
+        )
+        routes.add(database, now_ms, customer, last.seq, route)
         if placement.relation is not Relation.JOIN:
             _link(transactions, now_ms, arrival, placement, customer)
         return Committed(Receipt.STORED, customer, stored)
@@ -173,6 +178,8 @@ def _complete_row(
         "body": _shorten(arrival.mail.body),
         "folded": _shorten(arrival.mail.folded),
     }
+    if not arrival.is_taken:
+        values["key_hash"] = arrival.mail.identity
     update = table.update(values | place).where(row.where, table.expires_at > now_ms)
     if not update.execute(database):  # it has expired, or a colleague has taken it
         raise originals.deleted_error()

@@ -31,6 +31,7 @@ import {
   team,
 } from "../components.js";
 import { askForLabel } from "../conversation/labels.js";
+import { findForgotten } from "../mail/threads.js";
 import { isUnanswered } from "../state/queue.js";
 import { openAssignPanel } from "./assign-panel.js";
 import { openSnoozePanel } from "./snooze-panel.js";
@@ -123,7 +124,12 @@ export async function markDone() {
  */
 function closingWarning(conversation, isOwed) {
   if (chat.composer.hasContent || noteForm.text.trim()) return t("composer.done_with_draft");
-  return isOwed ? t("composer.done_unanswered", { name: names.get(conversation) }) : "";
+  return isOwed ? t("composer.done_unanswered", { name: names.get(conversation) }) : describeForgotten();
+}
+
+function describeForgotten() {
+  const mail = findForgotten();
+  return mail ? t("route.done_unanswered", { subject: mail.subject }) : "";
 }
 
 /**
@@ -144,6 +150,8 @@ function lacksAnswer(conversation) {
 
 export async function sendAndDone() {
   const target = snapshot();
+  const warning = describeForgotten();
+  if (warning && !answerGuard.mayClose(target, warning)) return actionPause.start();
   if ((await askForLabel()) && chat.name === target.conversation) await sendAnswerThen(target, { act: "done" });
 }
 

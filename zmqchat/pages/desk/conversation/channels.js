@@ -3,6 +3,15 @@
  *
  * @typedef {import("../../ui/i18n.js").Key} Key
  *
+ * @typedef {object} ChannelThread
+ * @property {number} replyRoute
+ * @property {string} to
+ * @property {string[]} copies
+ * @property {string[]} offeredCopies
+ * @property {string} subject
+ * @property {number[]} seqs its messages
+ * @property {number | null} unansweredSeq
+ *
  * @typedef {object} Channel Where a conversation's answers go, or can go, outside the chat.
  * @property {string} kind
  * @property {string} name the shop's address on it
@@ -13,6 +22,9 @@
  * @property {string[]} copies
  * @property {string[]} offeredCopies these get a copy only if an agent adds them
  * @property {number[]} seqs the recent answers that took this channel
+ * @property {string} subject
+ * @property {ChannelThread[]} threads the current one first
+ * @property {number} [replyRoute] that of the chosen thread
  * @property {{edits: boolean, formatting: boolean, copies: boolean, maxFileBytes: number}} capabilities
  */
 

@@ -32,7 +32,7 @@
  */
 
 import { serverNow } from "../../ui/browser/clock.js";
-import { byId, make } from "../../ui/dom.js";
+import { byId, make, truncate } from "../../ui/dom.js";
 import { conversationPath } from "../../net/api.js";
 import { CoalescedLoad } from "../../net/coalesced-load.js";
 import { describeError } from "../../net/failures.js";
@@ -60,6 +60,8 @@ const REASONS = Object.freeze({
   too_large: "delivery.too_large",
 });
 
+const RECHECK_MS = 5000; // no event reports that a channel works again
+const MAX_SUBJECT_CHARS = 80;
 const MAX_RETRIED = 20; // answers in one request
 const SENDING_STATUSES = ["ready", "bad_address", "failing"];
 
@@ -122,6 +124,7 @@ export class DeliveryStatus {
   #ownChanges = 0;
   /** @type {Set<string>} the conversations whose answers are e-mailed without the delay */
   #atOnce = new Set();
+  #recheckTimer = 0;
   #editAddress = () => {};
   #loader = new CoalescedLoad(() => this.#load());
 
@@ -194,14 +197,20 @@ export class DeliveryStatus {
     return conversation === this.#conversation && this.#loadedVersion === this.#routeVersion;
   }
 
-  /** @param {string | null} conversation */
-  getChannel(conversation) {
-    return conversation === this.#conversation ? this.#channel : null;
+  /**
+   * @param {string | null} conversation
+   * @param {number} [quotedSeq] chooses the thread
+   * @returns {Channel | null}
+   */
+  getChannel(conversation, quotedSeq = 0) {
+    if (conversation !== this.#conversation || this.#channel === null) return null;
+    const { threads, seqs } = this.#channel;
+    return { ...this.#channel, ...(threads.find((one) => one.seqs.includes(quotedSeq)) ?? threads[0]), seqs };
   }
 
   /**
    * @param {string} conversation
-   * @param {{active?: boolean, copies?: string[]}} body
+   * @param {{active?: boolean, copies?: string[], replyRoute?: number}} body
    */
   async changeChannel(conversation, body) {
     const version = (this.#routeVersion += 1);
@@ -233,10 +242,12 @@ export class DeliveryStatus {
   /**
    * @param {string} name the customer's display name
    * @param {CustomerDetails} details
+   * @param {number} [quotedSeq]
    */
-  showOutlook(name, details) {
+  showOutlook(name, details, quotedSeq) {
+    const channel = this.getChannel(this.#conversation, quotedSeq);
     this.#editAddress = () => details.editEmail();
-    const line = make("span", "", ...this.#describeOutlook(name, details));
+    const line = make("span", "", ...(channel?.active ? describeChannel(channel) : this.#describeOutlook(name, details)));
     if (!line.isEqualNode(this.#line.firstChild)) this.#line.replaceChildren(line);
   }
 
@@ -269,7 +280,6 @@ export class DeliveryStatus {
    * @returns {(string | Node)[]}
    */
   #describeOutlook(name, details) {
-    if (this.#channel?.active) return describeChannel(this.#channel);
     if (getCustomerChannel(this.#conversation) !== "") return [];
     if (this.#isOnline) return [t("delivery.here", { name })];
     if (this.#mail === null) return [];
@@ -383,19 +393,24 @@ export class DeliveryStatus {
     this.#loadedVersion = version;
     this.#mail = overview?.mail ?? null;
     this.#channel = overview?.channel ?? null;
+    clearTimeout(this.#recheckTimer);
+    if (this.#channel?.status === "failing") {
+      this.#recheckTimer = setTimeout(() => this.#loader.request().catch(rethrowUnexpected), RECHECK_MS);
+    }
     this.#reports = new Map(overview?.states.map((report) => [report.seq, report]));
     this.#sent = new Map(overview?.sent?.flatMap((sent) => sent.seqs.map((seq) => [seq, sent])));
   }
 }
 
 /** @param {Channel} channel */
-function describeChannel({ status, name, to: email, copies }) {
+function describeChannel({ status, name, to: email, copies, subject }) {
+  const about = subject ? [" · ", make("bdi", "", truncate(subject, MAX_SUBJECT_CHARS))] : [];
   if (status === "off") return [make("strong", "", t("route.off")), " ", t("route.undeliverable")];
   if (status === "failing") {
     const delayed = t("route.delayed", { email: formatList([email, ...copies]) });
-    return [make("strong", "", t("route.failing", { address: name })), " ", delayed];
+    return [make("strong", "", t("route.failing", { address: name })), " ", delayed, ...about];
   }
-  return [t(copies.length > 0 ? "route.with_copies" : "delivery.at_once", { email, copies: formatList(copies) })];
+  return [t(copies.length > 0 ? "route.with_copies" : "delivery.at_once", { email, copies: formatList(copies) }), ...about];
 }
 
 /**

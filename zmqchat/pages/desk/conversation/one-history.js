@@ -11,6 +11,7 @@ import { t } from "../../ui/i18n.js";
 import { chat, delivery, person, renderers, reportErrors } from "../components.js";
 import { Envelopes } from "../mail/envelopes.js";
 import { showAsMails } from "../mail/mail-bubble.js";
+import { getReplyRoute, markThreads } from "../mail/threads.js";
 import { LinkedHistory } from "../persons/history.js";
 import { describeKind, getCustomerChannel, isUnproven, joinParts } from "./channels.js";
 
@@ -24,6 +25,7 @@ let envelopes = new Envelopes("", renderThread);
 export function activateOneHistory() {
   chat.hooks = {
     arrange,
+    getReplyRoute,
     hasOlder: () => [...histories.values()].some(({ hasOlder }) => hasOlder),
     loadOlder: () => histories.forEach((history) => history.loadOlder()),
     mayEdit: ({ conversation, seq }) => delivery.allowsEdit(conversation, seq),
@@ -65,6 +67,7 @@ function arrange(own, { isLoaded, hasOlder }) {
   followConversation();
   reportErrors(envelopes.loadFor(chat.messages));
   showAsMails(own, envelopes);
+  markThreads(own);
   if (!isLoaded || (histories.size === 0 && envelopes.isEmpty)) return own;
   const via = t(describeKind(getCustomerChannel(conversation)).via);
   const labels = new Map(own.map((entry) => [entry, entry.isOwn ? "" : via])); // answers have receipts

@@ -41,11 +41,13 @@ const renderKeys = new WeakMap();
 export function showAsMails(entries, envelopes) {
   /** @type {MailEnvelope | undefined} */
   let previous;
+  const senders = new Set();
   for (const entry of entries) {
     const mail = envelopes.find(entry.seq);
     if (mail === undefined) continue;
     const path = `${envelopes.path}/${mail.id}`;
     const isFirst = mail.id !== previous?.id && !mail.foldedSeqs.includes(entry.seq);
+    if (isFirst && !mail.fromCustomer) entry.text = entry.text.replace(/^\[from .*\]\n\n/, "");
     const head = isFirst ? describeChanges(entry, mail, previous) : { subject: "", addresses: "" };
     const part = { entry, mail, envelopes, path, isFirst, ...head };
     entry.group = path;
@@ -53,7 +55,8 @@ export function showAsMails(entries, envelopes) {
     // The sender chooses the name, so only the address distinguishes another person.
     if (mail.sender && !mail.fromCustomer) entry.author = entry.account = mail.sender.address;
     if (entry.seq === mail.lastSeq) {
-      entry.status = describeArrival(mail, entry.date);
+      entry.status = describeArrival(mail, entry.date, !senders.has(mail.sender?.address));
+      senders.add(mail.sender?.address);
       entry.remedy = { action: "view-original", label: t("email.original") };
     }
     if (isFirst) previous = mail;
@@ -76,12 +79,13 @@ function describeChanges({ text }, mail, previous) {
 /**
  * @param {MailEnvelope} mail
  * @param {Date} storedAt
+ * @param {boolean} isNewSender if the mailbox checks no senders, only their first mail says so
  */
-function describeArrival({ verified, sentTime }, storedAt) {
+function describeArrival({ verified, sentTime }, storedAt, isNewSender) {
   return joinParts(
     t("route.via_email"),
     sentTime && +storedAt - Date.parse(sentTime) > LATE_MS && describeSentTime(sentTime),
-    !verified && t(verified === null ? "email.unchecked" : "email.unverified"),
+    (verified === null ? isNewSender : !verified) && t("email.unverified"),
   );
 }
 

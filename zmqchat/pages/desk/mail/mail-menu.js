@@ -42,7 +42,7 @@ export function writeMail(fields) {
 }
 
 export function showSetAside() {
-  openSetAside({ api, onOpen });
+  openSetAside({ api, onOpen, isAdmin: account?.role === "admin" });
 }
 
 /** @param {string} conversation */

@@ -8,6 +8,8 @@ import { byId, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { chat, delivery } from "../components.js";
 import { getChannelHint, getCustomerChannel } from "../conversation/channels.js";
+import { bareSubject } from "../mail/headers.js";
+import { getDraftChannel } from "../mail/threads.js";
 
 const notice = byId("route-changed", HTMLElement);
 /** @type {Map<string | null, string>} the route that each conversation's draft was written for */
@@ -49,8 +51,8 @@ function mayUseChannel() {
 /** @returns {string | null} "" for the chat; null until loaded */
 function currentRoute() {
   if (!delivery.isLoaded(chat.name)) return null;
-  const channel = delivery.getChannel(chat.name);
-  return channel?.active ? [channel.kind, channel.to, ...[...channel.copies].sort()].join("\n") : "";
+  const channel = getDraftChannel();
+  return channel?.active ? [channel.kind, bareSubject(channel.subject), channel.to, ...[...channel.copies].sort()].join("\n") : "";
 }
 
 function hasChanged() {

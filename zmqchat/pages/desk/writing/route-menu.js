@@ -11,8 +11,9 @@ import { byId, icon, make, setText } from "../../ui/dom.js";
 import { formatList, isolate, t } from "../../ui/i18n.js";
 import { Menu, makeMenuItem } from "../../ui/menu.js";
 import { showError } from "../../ui/toasts.js";
-import { chat, delivery, navigation, person, presence, renderers, roster } from "../components.js";
+import { chat, delivery, navigation, person, presence, render as renderDesk, renderers, roster } from "../components.js";
 import { describeKind, getCustomerChannel, isUnproven, joinParts } from "../conversation/channels.js";
+import { findForgotten, getDraftChannel } from "../mail/threads.js";
 import { openCopiesPanel } from "./copies-panel.js";
 import { acceptRoute, watchRoute } from "./route-guard.js";
 
@@ -26,23 +27,35 @@ export function activateRouteMenu() {
     list.replaceChildren(...makeItems());
   });
   renderers.push(render, watchRoute, () => conversation !== chat.name && menu.element.open && menu.close());
-  byId("route-add-copies", HTMLElement).onclick = changeCopies;
+  byId("route-add-copies", HTMLElement).onclick = () => openCopies(true);
+  chat.replyBar.onChanged = () => {
+    if (getDraftChannel() === null) return;
+    if (chat.replyBar.seq) acceptRoute(chat.name); // but a quote is easily removed by mistake
+    renderDesk();
+  };
 }
 
 export function canChangeCopies() {
-  const channel = delivery.getChannel(chat.name);
+  const channel = getDraftChannel();
   return Boolean(channel?.active && channel.capabilities.copies);
 }
 
 export function changeCopies() {
-  const [conversation, channel] = [chat.name, delivery.getChannel(chat.name)];
+  openCopies(false);
+}
+
+/** @param {boolean} addsOffered whether the offered addresses are ticked */
+function openCopies(addsOffered) {
+  const [conversation, channel] = [chat.name, getDraftChannel()];
   if (conversation === null || channel === null) return;
   chat.composer.focus(); // the focus returns here when the panel closes
-  openCopiesPanel(opener, channel, (copies) => changeRoute(conversation, { copies }));
+  const { replyRoute, offeredCopies } = channel;
+  const ticked = [...channel.copies, ...(addsOffered ? offeredCopies : [])];
+  openCopiesPanel(opener, { ...channel, copies: ticked }, (copies) => changeRoute(conversation, { copies, replyRoute }));
 }
 
 function render() {
-  const channel = delivery.getChannel(chat.name);
+  const channel = getDraftChannel();
   const active = channel?.active ? channel : null;
   const kind = active?.kind ?? getCustomerChannel(chat.name);
   const { icon: iconName, name } = describeKind(kind);
@@ -58,7 +71,18 @@ function render() {
   showHint("route-offered", offered.length > 0 ? t("route.offered", { copies: formatList(offered) }) : "");
   const email = person.unprovenAddress;
   setText(byId("route-unproven", HTMLElement), email && t("route.unproven", { email }));
-  showLatestElsewhere();
+  const forgotten = findForgotten();
+  if (forgotten) showForgotten(forgotten);
+  else showLatestElsewhere();
+}
+
+/** @param {{seq: number, subject: string}} mail */
+function showForgotten({ seq, subject }) {
+  showHint("route-elsewhere", t("route.unanswered", { subject }));
+  byId("route-answer-there", HTMLElement).onclick = () => {
+    chat.replyBar.set(seq);
+    chat.composer.focus();
+  };
 }
 
 /** Answers belong where the customer wrote last, which may be a linked conversation. */
@@ -83,7 +107,7 @@ function showHint(id, text) {
 }
 
 function makeItems() {
-  const [name, channel] = [chat.name ?? "", delivery.getChannel(chat.name)];
+  const [name, channel] = [chat.name ?? "", getDraftChannel()];
   const use = (/** @type {boolean} */ active) => () => {
     chat.composer.focus();
     if (channel && active !== channel.active) changeRoute(name, { active }).catch((e) => showError(describeError(e)));
@@ -132,7 +156,7 @@ function makeChoice(kind, detail, isChosen, action) {
 
 /**
  * @param {string} conversation
- * @param {{active?: boolean, copies?: string[]}} change
+ * @param {{active?: boolean, copies?: string[], replyRoute?: number}} change
  */
 async function changeRoute(conversation, change) {
   await delivery.changeChannel(conversation, change);

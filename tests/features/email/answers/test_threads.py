@@ -1,0 +1,72 @@
+"""Several threads in one conversation."""
+
+from tests.features.email.answers.shop import inbox, open_shop
+from tests.features.email.answers.test_replies import ask_in_chat
+from zmqchat.config import Mail
+from zmqchat.features.email.answers.reply_keys import rank_references
+from zmqchat.store.channels import routes
+
+BOB = "bob@home.example"
+
+
+async def read_threads(shop):
+    return (await shop.call("delivery"))["channel"]["threads"]
+
+
+async def route_of(shop, receipt):
+    seq = receipt["message"]["seq"]
+    route = (await shop.store.read(routes.find_for_answers, shop.customer, [seq]))[seq]
+    return route.subject, *route.copies
+
+
+async def test_an_answer_takes_the_thread_that_it_quotes_or_names(tmp_path, mail_servers):
+    async with open_shop(tmp_path, mail_servers) as shop:
+        first = await shop.question(subject="Gift")
+        seen = (await read_threads(shop))[0]["replyRoute"]
+        second = await shop.question(subject="Re: Gift", references=first["Message-ID"])
+        await shop.question(subject="Tent", references=first["Message-ID"])
+        await shop.call("channel", {"copies": [BOB]})
+        assert await route_of(shop, await shop.answer(replyTo=1)) == ("Re: Gift",)
+        assert (await inbox(shop.ann))[0]["In-Reply-To"] == second["Message-ID"]
+        threads = [(one["seqs"], one["unansweredSeq"]) for one in await read_threads(shop)]
+        assert threads == [([3], 3), ([1, 2, 4], None)]
+        await shop.call("case", {"act": "done", "seen": "anna"})
+        assert (await read_threads(shop))[0]["unansweredSeq"] is None
+
+        await shop.call("channel", {"copies": ["tom@home.example"], "replyRoute": seen})
+        for fields, expected in (
+            ({"replyTo": 4}, ("Re: Gift", "tom@home.example")),
+            ({"replyRoute": seen}, ("Gift",)),
+            ({"replyRoute": 0}, ("Tent",)),
+            ({}, ("Tent", BOB)),
+        ):
+            assert await route_of(shop, await shop.answer(**fields)) == expected
+        await shop.question(from_="eve@home.example", subject="Other")
+        assert await route_of(shop, await shop.answer(replyRoute=seen)) == ("Other",)
+
+
+async def test_a_new_mail_does_not_change_a_scheduled_answer(tmp_path, mail_servers):
+    async with open_shop(tmp_path, mail_servers) as shop:
+        await shop.question(subject="Gift")
+        await shop.answer(clientId="later", deliverAt=shop.services.clock.now_ms() + 3_600_000)
+        mail = {"mailbox": "support", "to": shop.ann.address, "subject": "Sale", "msg": "Now"}
+        await shop.call("/api/mails", mail | {"clientId": "new"})
+        receipt = await shop.call("/api/messages/scheduled/later", {"act": "deliver"})
+        assert await route_of(shop, receipt) == ("Gift",)
+
+
+async def test_a_letter_answers_the_one_before(tmp_path, mail_servers):
+    async with open_shop(tmp_path, mail_servers, {"mail": Mail(after_s=0)}) as shop:
+        await ask_in_chat(shop, shop.ann.address)
+        await shop.await_states("sent")
+        await shop.answer("And the pegs.")
+        first, second = await inbox(shop.ann, 2)
+        assert second["In-Reply-To"] == second["References"].split()[-1] == first["Message-ID"]
+        own = rank_references([one.strip("<>") for one in second["References"].split()])[0]
+        assert own.removeprefix("zr") in second["Message-ID"]
+
+        path = f"/api/customers/{shop.customer}/contact"
+        before = await shop.call(path, who="ann")
+        await shop.receive(shop.ann.compose_reply(second, "Which pegs?"))
+        assert before["mailedSeq"] == 3
+        assert await shop.call(path, who="ann") == before  # the visitor may be a stranger

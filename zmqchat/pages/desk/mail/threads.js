@@ -1,0 +1,55 @@
+/** The e-mail threads of the open conversation: which one the draft answers, and which still wait. */
+
+import { t } from "../../ui/i18n.js";
+import { chat, delivery } from "../components.js";
+import { getCustomerChannel, joinParts } from "../conversation/channels.js";
+import { hasMailbox } from "./mail-menu.js";
+
+/** Return the channel, with the recipients and the subject of the draft's thread. */
+export function getDraftChannel() {
+  return delivery.getChannel(chat.name, chat.replyBar.seq);
+}
+
+/** Return the route that the composer shows. An answer names it, however late it is stored. */
+export function getReplyRoute() {
+  const channel = getDraftChannel();
+  if (channel?.active) return channel.replyRoute ?? 0;
+  return channel || hasMailbox() || getCustomerChannel(chat.name) ? 0 : undefined;
+}
+
+/** List the threads without an answer, oldest first. For a single one, "Waiting" says enough. */
+function listUnanswered() {
+  const channel = delivery.getChannel(chat.name);
+  const threads = channel?.active ? channel.threads : [];
+  const lastSeq = Math.max(...threads.flatMap(({ seqs }) => seqs));
+  const open = threads.filter(({ unansweredSeq }) => unansweredSeq !== null).reverse();
+  if (threads.length === 1 || open.every(({ unansweredSeq }) => unansweredSeq === lastSeq)) return [];
+  return open.map(({ replyRoute, unansweredSeq, subject }) => {
+    return { replyRoute, seq: unansweredSeq ?? 0, subject: subject || t("email.no_subject") };
+  });
+}
+
+/** Return a thread that neither the draft nor an unsent message answers. */
+export function findForgotten() {
+  const answered = chat.unsent.filter(({ refusal }) => !refusal).map(({ replyRoute }) => replyRoute);
+  if (chat.composer.hasContent || chat.replyBar.seq) answered.push(getReplyRoute());
+  return listUnanswered().find(({ replyRoute }) => !answered.includes(replyRoute));
+}
+
+/**
+ * Mark the unanswered mails, and name the subject of an answer that starts or changes the thread.
+ * @param {import("../../chat/bubble.js").Entry[]} entries changed in place
+ */
+export function markThreads(entries) {
+  const threads = delivery.getChannel(chat.name)?.threads ?? [];
+  const bySeq = new Map(threads.flatMap((thread) => thread.seqs.map((seq) => [seq, thread])));
+  const unanswered = new Set(listUnanswered().map(({ seq }) => seq));
+  for (const entry of entries) {
+    const thread = bySeq.get(entry.seq);
+    if (unanswered.has(entry.seq)) {
+      Object.assign(entry, { status: joinParts(t("email.unanswered"), entry.status), tone: "warning" });
+    } else if (entry.isOwn && thread?.subject && thread !== bySeq.get(entry.seq - 1)) {
+      entry.status = joinParts(t("email.subject", { subject: thread.subject }), entry.status);
+    }
+  }
+}
