@@ -21,6 +21,7 @@ def up(migrator: Any, db: Any) -> None:  # noqa: ARG001 - the runner passes it
     class IncomingMail(Table):
         id = peewee.BigAutoField()
         key = peewee.CharField(32)
+        key_hash = peewee.CharField(64, null=True)
         mailbox = peewee.CharField(32)
         customer = peewee.CharField(64, null=True)
         message = peewee.ForeignKeyField(Message, null=True, on_delete="CASCADE")

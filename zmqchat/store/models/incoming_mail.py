@@ -13,6 +13,8 @@ class IncomingMailTable(Table):
 
     id = peewee.BigAutoField()
     key = no_names(peewee.CharField(32))  # random, because SQLite reuses the ids of deleted rows
+    # Its row in ``channel_key``. A restore takes a key without a mail for that of an erased one.
+    key_hash = no_names(peewee.CharField(64, null=True))
     mailbox = no_names(peewee.CharField(32))
     # Its conversation. For a mail that was set aside, the conversation that it responds to.
     customer = peewee.CharField(64, null=True)
