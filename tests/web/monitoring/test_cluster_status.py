@@ -70,7 +70,7 @@ def test_node_with_another_secret_is_reported() -> None:
 def test_old_node_beside_a_mailbox_is_reported() -> None:
     for state, expected in (("working", ["old"]), ("paused", [])):
         services = [ServiceHealth("mailbox", "support", "mailbox support (receiving)", state)]
-        new = msgspec.structs.replace(HEALTHY, services=services, feature_level=5)
+        new = msgspec.structs.replace(HEALTHY, services=services, feature_level=3, channels=True)
         old = msgspec.structs.replace(HEALTHY, feature_level=3)
         problems = find_problems({"new": new, "old": old})
         assert [one.subject for one in problems if one.kind == "channels"] == expected

@@ -6,6 +6,8 @@ import msgspec
 
 from zmqchat.config import Config
 from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.delivery import EMAIL_CHANNEL
+from zmqchat.protocol.names import VISITOR_PREFIX
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db import key_values, nodes
 from zmqchat.store.db.dialects.base import Database
@@ -44,15 +46,17 @@ def read(
 ) -> SetupStatus:
     hours = [config.support.hours, *(site.hours for site in config.auth.sites)]
     people = [account for account in accounts.list_agents(database) if account.role is not Role.BOT]
+    conversations = ConversationTable.select().where(visible(viewer))
+    is_chat = ~ConversationTable.customer.startswith(f"{VISITOR_PREFIX}{EMAIL_CHANNEL}-")
     steps = SetupSteps(
-        tried_chat=ConversationTable.select().where(visible(viewer)).bind(database).exists(),
+        tried_chat=conversations.where(is_chat).exists(database),
         installed_widget=WidgetLoadTable.select().bind(database).exists(),
         set_hours=any(any(schedule.week) for schedule in hours),
         invited_colleague=len(people) > 1,
         enabled_alerts=_has_alert_target(database, config),
         set_up_mail=can_send_mail,
     )
-    is_in_use = config.auth.sites or steps.set_hours or steps.tried_chat
+    is_in_use = config.auth.sites or steps.set_hours or conversations.exists(database)
     is_new = not is_in_use and key_values.get(database, _FINISHED_KEY) is None
     return SetupStatus(
         restore_hold.is_held(database),

@@ -14,7 +14,6 @@ import msgspec
 from zmqchat.config import Config
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.db.health import ServiceKind
-from zmqchat.store.db.nodes import CHANNELS_LEVEL
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.db.secret_fingerprints import is_compatible
 from zmqchat.store.jobs.maintenance import MAX_CLOCK_SKEW_MS, describe_skew
@@ -265,7 +264,7 @@ def _find_mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem
         for one in status.services or ()
     )
     for name, status in nodes.items():
-        if has_mailbox and status.feature_level < CHANNELS_LEVEL:
+        if has_mailbox and not status.channels:
             yield ClusterProblem.create(ProblemKind.CHANNELS, name, "")
         if is_masking and status.masking is None:
             yield ClusterProblem.create(ProblemKind.MASKING, name, "")

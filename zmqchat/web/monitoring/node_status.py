@@ -74,6 +74,7 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     feature_level: int = 0
     restricted: bool | None = None  # whether visibility is limited by team; None on older nodes
     masking: bool | None = None  # whether card numbers are masked; None on older nodes
+    channels: bool = False  # whether it can send answers through a mailbox
     compiled: bool = False  # whether the node runs the compiled build
     services: list[ServiceHealth] | None = None  # None on older nodes
     setting_problems: list[str] = []  # stored settings that the node cannot use
@@ -214,6 +215,7 @@ class NodeMonitor:
             feature_level=nodes.LEVEL_OF_0_3,
             restricted=self._settings.teams.restricted,
             masking=self._settings.config.masking.card_numbers,
+            channels=True,
             services=report.health,
             setting_problems=self.setting_problems,
             secret_fingerprints=self._settings.sources.cipher.fingerprints,
