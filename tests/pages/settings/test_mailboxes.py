@@ -16,6 +16,9 @@ from tests.support import browser
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.phones import SMALL_PHONE
 from tests.support.processes import wait_until
+from zmqchat.store.db.health import ServiceId
+from zmqchat.store.models import ServiceHealthTable
+from zmqchat.store.notifications import service_notifications
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
@@ -41,6 +44,16 @@ def confirm(page, name):
 
 def mailbox_id(page):
     return parse_qs(urlsplit(page.url).query)["id"][0]
+
+
+def let_the_failure_last(staff, page, shop):
+    with staff.transactions() as transactions:
+        problems = {ServiceId("mailbox", mailbox_id(page)): shop.address}
+        with transactions.write() as now_ms:
+            table = ServiceHealthTable
+            table.update(failing_since=table.failing_since - 300_000).execute(transactions.database)
+        changes = service_notifications.plan(transactions.database, problems, now_ms)
+        service_notifications.apply(transactions, changes)
 
 
 def fits_a_phone(page):
@@ -77,8 +90,8 @@ def test_a_mailbox_is_turned_on_only_after_its_test_has_passed(windows, mail_ser
     click(page, "Test again")
     expect(page.get_by_role("heading", name="The test passed")).to_be_focused()
     values = stored(page, "mailbox", mailbox_id(page))
-    assert (values["enabled"], values["plus_addressing"], values["team"]) == (False, True, "sales")
-    click(page, "Turn on e-mail")
+    assert (values["enabled"], values["plus_addressing"], values["team"]) == (True, True, "sales")
+    click(page, "Close")
     expect(page.locator(".channel-status")).to_have_text(["Working", "Working"])
     url = f"{staff.urls[0]}/api/set-aside"
     wait_until(lambda: page.request.get(url).json()["data"]["mails"], "old mail", state=shop.files)
@@ -87,8 +100,11 @@ def test_a_mailbox_is_turned_on_only_after_its_test_has_passed(windows, mail_ser
     fits_a_phone(page)
 
     confirm(page, "Pause")
+    expect(page.get_by_role("button", name="Test and turn on")).to_be_visible()
+    page.goto(f"{staff.urls[0]}/settings/mailbox")  # the link "Set up e-mail"
     click(page, "Test and turn on")
-    click(page, "Turn on e-mail")
+    expect(test).to_contain_text("The mailbox is on")
+    click(page, "Close")
     click(page, "Change the mailbox")
     enter(page, SENDING, f"localhost:{mail_servers.ports.submission}")
     click(page, "Save and test")
@@ -98,8 +114,17 @@ def test_a_mailbox_is_turned_on_only_after_its_test_has_passed(windows, mail_ser
     shop.kick()
     go_to(page, "Channels")
     row = page.locator(".channels li", has_text="E-mail")  # only one: the mistyped one is gone
-    expect(row).to_contain_text("E-mails can't be fetched")
+    expect(row).to_contain_text("didn't accept the sign-in")
+    expect(row).not_to_contain_text("AUTHENTICATIONFAILED")
     row.click()
+    page.get_by_text("What the server said").first.click()
+    expect(page.get_by_text("AUTHENTICATIONFAILED")).to_be_visible()
+    fits_a_phone(page)
+    let_the_failure_last(staff, page, shop)
+    page.reload()
+    page.locator("#bell").click()
+    expect(page.locator(".bell-title")).to_contain_text(shop.address)
+    page.keyboard.press("Escape")
     confirm(page, "Remove")
     expect(row).to_contain_text("Not set up")
 
@@ -141,7 +166,7 @@ def test_presets_and_the_sign_in_at_microsoft(windows, mail_servers, start):
         trust = page.get_by_role("switch", name="to check senders")
         expect(trust).not_to_be_checked()
         trust.check()
-        click(page, "Turn on e-mail")
+        click(page, "Close")
         expect(page.locator(".channel-status")).to_have_text(["Working", "Working"])
         assert stored(page, "mailbox", mailbox_id(page))["trusted_server"] == "microsoft"
 
@@ -157,14 +182,14 @@ def test_a_mail_service_beside_a_mailbox_from_the_file(windows, mail_servers, st
 
     go_to(page, "Channels")
     click(page, "Connect a mailbox")
-    choose(page, "Mail service")
+    choose(page, "Forwarding service")
     enter(page, ADDRESS, shop.address)
     click(page, "Save and test")
     expect(field(page, ADDRESS)).to_contain_text("already been added")
     enter(page, ADDRESS, "orders@shop.example")
     click(page, "Save and test")
-    click(page, "Turn on e-mail")
-    confirm(page, "Create a new address")
+    click(page, "Close")
+    confirm(page, "Create a new URL")
     url = urlsplit(field(page, "Postmark and others").locator("pre").inner_text())
     fits_a_phone(page)
     login = base64.b64encode(f"{url.username}:{url.password}".encode()).decode()

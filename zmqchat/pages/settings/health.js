@@ -152,7 +152,6 @@ export function describeState({ kind, state, cause, succeededAt, responseSeconds
  * @param {string} cause as the server reports it; a mail server's reply starts with its status
  */
 export function explainCause(kind, cause) {
-  if (kind === "mailbox") return `${t("mailbox.unreadable")} (${cause})`;
   const status = kind === "mail" && cause.match(/^[45]\d\d\b/)?.[0];
   return status ? `${explainMailStatus(Number(status))} (${cause})` : cause;
 }

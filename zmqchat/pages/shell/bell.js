@@ -261,7 +261,8 @@ function makeButton(className, onClick, ...children) {
 
 /** @param {BellItem} item */
 function makeText(item) {
-  const quote = item.text && make("span", "bell-quote", t("bell.quote", { text: item.text }));
+  const text = item.reason === "mailbox" ? "" : item.text; // its title has the address
+  const quote = text && make("span", "bell-quote", t("bell.quote", { text }));
   return make("span", "bell-text", make("span", "bell-title", describeBellItem(item)), quote);
 }
 
@@ -276,7 +277,8 @@ function makeIcon({ kind, author, authorName, picture }) {
 }
 
 /** @param {BellItem} item */
-export function describeBellItem({ kind, author, authorName, customerName, team, reason }) {
+export function describeBellItem({ kind, author, authorName, customerName, team, reason, text }) {
+  if (reason === "mailbox") return t("bell.mailbox", { address: text });
   const keys = /** @type {const} */ ({
     assigned: author ? "desk.assigned" : "desk.auto_assigned",
     comment: "bell.comment",

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.health import ServiceId
+from zmqchat.store.db.health import ServiceId, ServiceKind
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models import ServiceNotificationTable, UserTable, fetch_rows
 from zmqchat.store.notifications.bell import BellItem
@@ -81,7 +81,7 @@ def _select(*columns: Any) -> Any:
 def list_items(database: Database, user: str) -> list[BellItem]:
     """List an admin's notifications about problems that still exist."""
     table = ServiceNotificationTable
-    query = _select(table.id, table.name, table.at, table.read_at).where(UserTable.name == user)
+    query = _select(table.id, table.kind, table.name, table.at, table.read_at)
     return [
         BellItem(
             entry=_FIRST_ENTRY + row,
@@ -95,8 +95,11 @@ def list_items(database: Database, user: str) -> list[BellItem]:
             text=name,
             time=iso_time(at_ms),
             read=read_at is not None,
+            reason=kind if kind == ServiceKind.MAILBOX else None,
         )
-        for row, name, at_ms, read_at in fetch_rows(database, query)
+        for row, kind, name, at_ms, read_at in fetch_rows(
+            database, query.where(UserTable.name == user)
+        )
     ]
 
 

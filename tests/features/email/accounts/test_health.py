@@ -86,4 +86,4 @@ async def test_unusable_settings_ring_the_bell_once(open_shop, changes, cause):
         _, sending = await shop.check(10)
         assert (sending.is_problem, cause in sending.cause) == (True, True)
         items = await shop.store.read(service_notifications.list_items, "root")
-        assert [item.text for item in items] == [shop.mailbox.address]
+        assert [(item.reason, item.text) for item in items] == [("mailbox", shop.mailbox.address)]

@@ -39,6 +39,7 @@ MAX_SIGN_IN_RETRY_S = 300.0  # providers lock accounts after many wrong password
 MAX_ATTEMPTS = 3  # a mail is then postponed, so that later ones are read
 MAX_STORE_ATTEMPTS = 10  # likewise for failures of the node, which are seldom due to the mail
 POSTPONE_S = 300.0
+SIGN_IN_REFUSED = "the sign-in was refused"  # channel-health.js recognises it
 
 
 class MailboxReader:
@@ -71,9 +72,7 @@ class MailboxReader:
             await asyncio.sleep(PAUSE_S)
 
     async def _back_off(self, error: Exception) -> None:
-        refusals = (MailboxProblem.CREDENTIALS, MailboxProblem.OAUTH)
-        is_refused = isinstance(error, MailboxError) and error.problem in refusals
-        longest_s = MAX_SIGN_IN_RETRY_S if is_refused else MAX_RETRY_S
+        longest_s = MAX_SIGN_IN_RETRY_S if _is_refused(error) else MAX_RETRY_S
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(min(RETRY_S * 2 ** min(self._failures - 1, 20), longest_s)):
                 await self._retry_now.wait()
@@ -171,6 +170,8 @@ class MailboxReader:
             return
         # Other errors may quote a customer or name the database, so they are left to the log.
         cause = clean_cause(str(error)) if isinstance(error, OSError) else type(error).__name__
+        if _is_refused(error):
+            cause = f"{SIGN_IN_REFUSED}: {cause}"
         if self._failures <= 2:
             trace = None if _is_expected(error) else error
             name = self.mailbox.id
@@ -182,6 +183,11 @@ class MailboxReader:
 
     def _begin_attempt(self) -> Attempt:
         return self._services.store.health.begin(ServiceKind.MAILBOX, self.mailbox.id)
+
+
+def _is_refused(error: Exception) -> bool:
+    refusals = (MailboxProblem.CREDENTIALS, MailboxProblem.OAUTH)
+    return isinstance(error, MailboxError) and error.problem in refusals
 
 
 def _is_expected(error: Exception) -> bool:

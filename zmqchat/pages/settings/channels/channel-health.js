@@ -8,6 +8,7 @@
  * @property {string} title
  * @property {string} [detail]
  * @property {string} [trouble] the cause of a problem
+ * @property {string} [cause] the same in the server's words
  */
 
 import { formatTimeAgo, formatUpcoming } from "../../shell/forms/formats.js";
@@ -47,18 +48,38 @@ export function assessMailbox({ item, values }, services, kinds = ["mailbox", "m
     return { state: "unknown", title: t("mailbox.unused") };
   }
   const used = own.filter(({ state }) => state !== "untested");
-  return assessServices(used, ({ kind }) => {
+  /** @type {Parameters<typeof assessServices>[1]} */
+  const label = ({ kind }) => {
     if (kind === "mail") return [t("mailbox.sending"), "overview.sent"];
     return [t("mailbox.receiving"), values["imap_server"] ? "mailbox.checked" : "mailbox.received"];
-  });
+  };
+  return assessServices(used, label, (kind, cause) => explainFailure(kind, cause, Boolean(values["client_id"])));
+}
+
+/**
+ * @param {string} kind
+ * @param {string} cause as the server reports it
+ * @param {boolean} usesOauth
+ */
+function explainFailure(kind, cause, usesOauth) {
+  if (/^(the sign-in was refused|53[045]\b)/.test(cause)) {
+    return t(usesOauth ? "mail_test.oauth" : "email.sign_in_refused");
+  }
+  if (kind === "mailbox") return t("mailbox.unreadable");
+  return t(/^[45]\d\d\b/.test(cause) ? "email.refused" : "mailbox.cannot_send");
 }
 
 /**
  * @param {ServiceHealth[]} services those of one channel
  * @param {(service: ServiceHealth) => [name: string, lastSuccess: import("../../ui/i18n.js").Key]} label
+ * @param {typeof explainCause} explain
  * @returns {Health}
  */
-export function assessServices(services, label = (service) => [describeName(service), "overview.sent"]) {
+export function assessServices(
+  services,
+  label = (service) => [describeName(service), "overview.sent"],
+  explain = explainCause,
+) {
   const [worst] = [...services].sort((a, b) => WORST_FIRST.indexOf(a.state) - WORST_FIRST.indexOf(b.state));
   if (!worst) return { state: "off", title: t("overview.off") };
   const { kind, state, succeededAt, failingSeconds, cause } = worst;
@@ -75,7 +96,7 @@ export function assessServices(services, label = (service) => [describeName(serv
     case "failing": {
       const time = formatUpcoming(serverNow() - failingSeconds * 1000);
       const title = failingSeconds ? t("overview.failing_since", { time }) : t("overview.failing");
-      return { state: "broken", title, detail, trouble: name + explainCause(kind, cause) };
+      return { state: "broken", title, detail, trouble: name + explain(kind, cause), cause };
     }
     default:
       return { state: "broken", title: t("overview.late"), detail, trouble: name + describeState(worst) };

@@ -30,7 +30,7 @@ export class ConnectPage {
   #result = make("div", "form-stack");
   #errorLabel = liveRegion("problem", "alert");
   #testButton = button("", () => this.test(), "");
-  #finishButton = button("", () => this.#attempt(() => this.#turnOn()), "");
+  #finishButton = button(t("channels.close"), () => this.#attempt(() => this.#finish()), "");
   #signInButton = button(t("microsoft.sign_in"), () => this.test(true), "quiet");
   #fieldset;
   #isEdited = false;
@@ -116,7 +116,8 @@ export class ConnectPage {
   async #create(values) {
     const card = new Card({ section: "mailbox", item: deriveId(values["address"]) });
     await card.save({ ...values, enabled: false, trusted_server: null });
-    if (this.#card.item) await this.#card.delete(); // the first attempt had a mistyped address
+    // The first attempt had a mistyped address, unless it has passed the test.
+    if (this.#card.item && !this.#card.values["enabled"]) await this.#card.delete();
     this.#card.update(card);
   }
 
@@ -137,6 +138,7 @@ export class ConnectPage {
     /** @type {TestResult} */
     const result = await request(`/api/mailboxes/${card.item}/test`, { language: currentLanguage() }, TIMEOUT_MS);
     if (result.ok && card.values["imap_server"]) await this.#change({ plus_addressing: result.plusAddressing });
+    if (result.ok) await this.#change({ enabled: true });
     const steps = makeStepList(result, card, (fix) => {
       this.#form.fill(fix);
       return this.test();
@@ -158,10 +160,8 @@ export class ConnectPage {
 
   /** @param {...(Node | string)} content */
   #showPassed(...content) {
-    const { values, locked } = this.#card;
-    this.#show(t("mail_test.passed"), ...content);
-    const canTurnOn = !values["enabled"] && !locked.includes("enabled");
-    setText(this.#finishButton, t(canTurnOn ? "mailbox.turn_on" : "channels.close"));
+    const state = this.#card.values["enabled"] ? make("p", "", t("mailbox.is_on")) : "";
+    this.#show(t("mail_test.passed"), state, ...content);
     this.#finishButton.hidden = false;
     this.#signInButton.hidden = true;
     this.#testButton.className = "quiet";
@@ -179,9 +179,8 @@ export class ConnectPage {
     this.#signInButton.hidden = !this.#form.values["client_id"] || this.#card.secret !== "stored";
   }
 
-  async #turnOn() {
+  async #finish() {
     await saveAll();
-    await this.#change({ enabled: true });
     await navigate(mailboxPath(this.#card.item));
   }
 }

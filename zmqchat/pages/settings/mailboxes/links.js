@@ -2,7 +2,8 @@
 
 import { slugify } from "../../shell/forms/formats.js";
 
-export const NEW_MAILBOX_PATH = "/settings/mailbox";
+const PATH = "/settings/mailbox";
+export const NEW_MAILBOX_PATH = `${PATH}?view=new`;
 const SLUG_LENGTH = 16; // an id has at most 24 characters
 
 /**
@@ -10,7 +11,7 @@ const SLUG_LENGTH = 16; // an id has at most 24 characters
  * @param {"edit" | "test"} [view] by default, the overview
  */
 export function mailboxPath(id, view) {
-  return `${NEW_MAILBOX_PATH}?` + new URLSearchParams(view ? { id, view } : { id });
+  return `${PATH}?` + new URLSearchParams(view ? { id, view } : { id });
 }
 
 /**

@@ -7,7 +7,7 @@
 import { deskLink } from "../../shell/address.js";
 import { attempt, enqueue, request } from "../../shell/forms/api.js";
 import { switchControl, textControl, NO_AUTOCORRECT } from "../../shell/forms/controls.js";
-import { button, formCard, hint, liveRegion, row } from "../../shell/forms/parts.js";
+import { button, disclosure, formCard, hint, liveRegion, row } from "../../shell/forms/parts.js";
 import { makeSetAsideList } from "../../shell/set-aside-list.js";
 import { CHANNELS_PATH } from "../../shell/settings-menu.js";
 import { confirmDialog } from "../../ui/dialog.js";
@@ -27,7 +27,12 @@ import { describeProvider } from "./presets.js";
 /** @returns {import("../settings.js").Page} */
 export function makeMailboxPage() {
   const query = new URLSearchParams(location.search);
-  const card = getCards("mailbox").find(({ item }) => item === query.get("id"));
+  const cards = getCards("mailbox");
+  // "Set up e-mail" continues with a mailbox that is still off.
+  const card =
+    query.has("id") || query.has("view")
+      ? cards.find(({ item }) => item === query.get("id"))
+      : cards.find(({ values }) => !values["enabled"]);
   if (card && !query.has("view")) return makeOverview(card);
   const page = new ConnectPage(card);
   if (card && query.get("view") === "test") queueMicrotask(() => page.test());
@@ -70,11 +75,15 @@ function makeSummary(card) {
  */
 function makeDirection(card, kind, label) {
   const [status, trouble] = [makeStatus(), make("p", "problem")];
-  const element = make("div", "", hint(label), status.element, trouble);
+  const cause = hint();
+  const details = Object.assign(disclosure(t("mail_test.detail"), cause), { hidden: true });
+  const element = make("div", "", hint(label), status.element, trouble, details);
   watchHealth((services) => {
     const health = assessMailbox(card, services, [kind]);
     status.show(health);
     setText(trouble, health.trouble ?? "");
+    setText(cause, health.cause ?? "");
+    details.hidden = !health.cause;
   });
   return element;
 }
