@@ -125,11 +125,30 @@ TEAM_SETTINGS = {
         "language": "zh",
     },
 }
+MAILBOX = {
+    "address": "sales@shop.example",
+    "provider": "microsoft",
+    "imap_server": "imap.invalid:143",
+    "imap_security": "starttls",
+    "smtp_server": "smtp.invalid:465",
+    "smtp_security": "tls",
+    "user": "sales",
+    "client_id": "chat",
+    "tenant": "consumers",
+    "folder": "Orders",
+    "site": "shop",
+    "team": "sales",
+    "since": "2026-12-01",
+    "enabled": False,  # so its servers are never contacted
+    "plus_addressing": True,
+    "trusted_server": "mx.invalid",
+}
 # These have their own tests below.
 BACKGROUND = {
     "mail/-": ["server", "security", *MAIL],
     "webhook/crm": ["url", "events", "paused", "teams"],
     "retention/-": RETENTION,
+    "mailbox/sales": MAILBOX,
     **TEAM_SETTINGS,
 }
 
@@ -252,6 +271,16 @@ async def test_other_node_deletes_by_the_retention_periods(tmp_path, monkeypatch
         await first.change("retention/-", RETENTION)
         await until("the deletion", audited, audited)
     assert audited() == [("deleted files 2, messages 2, audit entries 2",)]
+
+
+async def test_a_mailbox_reaches_the_other_node(tmp_path):
+    async with two_nodes(tmp_path) as (first, second):
+        await first.change("site/shop", {})
+        await first.change("team/sales", {"name": "Sales"})
+        await first.change("mailbox/sales", MAILBOX)
+        await synchronized(first, second)
+        mailbox = second.settings.merged.mail_accounts["sales"].config
+        assert get_card_values("mailbox", mailbox) == MAILBOX
 
 
 async def test_team_settings_reach_the_other_node(tmp_path):
