@@ -39,7 +39,7 @@ class Observer:
 
     def __init__(self, shop: MailShop, database: Database, mailbox: Account) -> None:
         self.inboxes: list[Account] = []
-        self.states: dict[str, str | None] = {}  # of answers, by mark
+        self.states: dict[str, str | None] = {}  # of all stored marks; only answers have one
         self._shop = shop
         self._database = database
         self._mailbox = mailbox

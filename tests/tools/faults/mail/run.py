@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import email.utils
+import json
 import random
 import time
 from collections import Counter
@@ -30,7 +31,7 @@ MAILS_PER_CUSTOMER = 20
 MAILS_PER_GROUP = 100  # a group is a verified visitor, an unverified one, and a bounce
 OLD_MAILS = 20
 OLD_S = 30 * 86_400
-CATCH_UP_S = 60 + PATIENCE_S  # a node pauses for up to a minute after failures
+STALLED_S = 60 + PATIENCE_S  # a node pauses for up to a minute after failures
 
 
 class MailPlan(NamedTuple):
@@ -87,17 +88,19 @@ class MailRun:
             following = group.create_task(stage.observer.follow())
             stories = [group.create_task(story) for story in self._stories()]
             await self._inject_faults()
-            repaired = time.monotonic()
+            repaired, stored_early = time.monotonic(), set(stage.observer.states)
             ending = group.create_task(self._finish(stories))
-            _, unfinished = await asyncio.wait([*stories, ending], timeout=CATCH_UP_S)
+            unfinished = await self._wait_while_progressing([*stories, ending])
             caught_up_s = time.monotonic() - repaired
             for task in (following, *unfinished):
                 task.cancel()
         found = await stage.observer.read_all()
         violations = check(stage.written, found)
         if unfinished:
-            violations.append(("stalled", f"customers still waited after {CATCH_UP_S:g} s"))
-        return MailOutcome(self._figures(found, violations, caught_up_s), violations)
+            violations.append(("stalled", f"nothing was read or sent for {STALLED_S:g} s"))
+        figures = self._figures(found, violations, caught_up_s)
+        figures["mails_stored_during_faults"] = len(stored_early & set(found.mailbox))
+        return MailOutcome(figures, violations)
 
     def _stories(self) -> Iterator[Coroutine[None, None, None]]:
         stage, mails = self._stage, self._plan.mails
@@ -113,6 +116,19 @@ class MailRun:
         await asyncio.wait(stories)
         await asyncio.to_thread(self._stage.servers.await_delivered)
         await MailCustomer(self._stage._replace(seconds=0), "last").write_mails(1)
+
+    async def _wait_while_progressing(
+        self, tasks: Sequence[asyncio.Task[None]]
+    ) -> set[asyncio.Task[None]]:
+        """Return the tasks that are stuck. A slow machine may take any time to catch up."""
+        seen = []
+        while True:
+            ((position,),) = self._site.database.query(SELECT_POSITION)
+            progress = (json.loads(position)["uid"], dict(self._stage.observer.states))
+            if progress in seen or all(task.done() for task in tasks):
+                return {task for task in tasks if not task.done()}
+            seen.append(progress)
+            await asyncio.wait(tasks, timeout=STALLED_S)
 
     async def _inject_faults(self) -> None:
         async with asyncio.TaskGroup() as group:
