@@ -13,6 +13,7 @@ from zmqchat.protocol.cases import Case, Status
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.db.dialects.base import Cursor, HeadRow, NewEvent, Statements
 from zmqchat.store.db.queue import MessageJob
+from zmqchat.store.db.records import Draft
 from zmqchat.store.db.rows import MessageRow
 
 _MESSAGE, _ANSWER = EventKind.MESSAGE, EventKind.ANSWER  # cached, since enum lookups are slow
@@ -26,6 +27,12 @@ class AnswerRouter(Protocol):
 
     def take(self, answers: Sequence[MessageJob], now_ms: int) -> Collection[int]:
         """Queue those of the new answers that go to a channel, and return their ids."""
+
+    def pin(self, draft: Draft, at_ms: int) -> None:
+        """Fix the route of an answer that is stored at this time."""
+
+    def unpin(self, customer: str, author: str, client_id: str) -> None:
+        """Delete the route of a cancelled answer, whose client id can be used again."""
 
     def has_taken(self, customer: str, seq: int) -> bool:
         """Whether a message is an answer that went to a channel."""
@@ -71,6 +78,14 @@ class Events:
 
     def is_channel_answer(self, customer: str, seq: int) -> bool:
         return self._router is not None and self._router.has_taken(customer, seq)
+
+    def pin_route(self, draft: Draft, due_at: int) -> None:
+        if self._router is not None and self._router.is_used:
+            self._router.pin(draft, due_at)
+
+    def unpin_route(self, customer: str, author: str, client_id: str) -> None:
+        if self._router is not None and self._router.is_used:
+            self._router.unpin(customer, author, client_id)
 
     def lock_heads(self, cursor: Cursor, customers: Sequence[str]) -> dict[str, HeadRow]:
         """Lock conversations that are about to change, and return their current rows (heads).

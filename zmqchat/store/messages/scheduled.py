@@ -23,7 +23,6 @@ from zmqchat.protocol.client_events import Message, iso_time
 from zmqchat.protocol.server_events import Receipt, ScheduledMessage
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import ScheduledAnswerCancelled
-from zmqchat.store.channels import routes, threads
 from zmqchat.store.db.dialects.base import Clock, Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
@@ -100,10 +99,7 @@ def add(
         if is_answer:
             row[ScheduledMessageTable.after_seq] = last_seq
             row[ScheduledMessageTable.written_at] = now_ms
-        if is_answer and transactions.events.has_channels:
-            key = routes.answer_key(draft.author, draft.client_id)
-            route = threads.choose_route(database, draft)
-            routes.pin(database, due_at, draft.conversation, key, route)
+            transactions.events.pin_route(draft, due_at)
         schedule = {_due_at: due_at, _is_held: is_held, ScheduledMessageTable.node: node}
         ScheduledMessageTable.insert(row | schedule).execute(database)
     return Receipt(str(draft.client_id), **_time_field(due_at, is_held))
@@ -274,8 +270,7 @@ def cancel(transactions: Transactions, author: str, client_id: str) -> dict[str,
             ((customer, written_at),) = rows
             if written_at is None:
                 return {}
-            if transactions.events.has_channels:
-                routes.unpin(database, customer, routes.answer_key(author, client_id))
+            transactions.events.unpin_route(customer, author, client_id)
             others = table.select(fn.MIN(table.written_at + 0)).where(table.receiver == customer)
             event = ScheduledAnswerCancelled(written_at, others.scalar(database))
             update = cases.apply_if_exists(transactions, now_ms, customer, event)

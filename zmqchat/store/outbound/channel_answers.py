@@ -25,6 +25,7 @@ from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.queue import MessageJob
+from zmqchat.store.db.records import Draft
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.jobs import leases
@@ -78,17 +79,19 @@ class ChannelRouter:
         for customer in routes.filter_customers(self._database, customers):
             jobs = [job for job in answers if job.draft.conversation == customer]
             for job in jobs:
-                self._pin(job, now_ms)
+                draft = job.draft  # a scheduled one is pinned already
+                if draft.after_seq is None and (draft.reply_to or draft.reply_route is not None):
+                    self.pin(draft, now_ms, job.id)
             for ids in batched(job.id for job in jobs):
                 taken.update(self._queue(customer, ids, now_ms))
         return taken
 
-    def _pin(self, job: MessageJob, now_ms: int) -> None:
-        database, draft = self._database, job.draft
-        if draft.after_seq is None and (draft.reply_to or draft.reply_route is not None):
-            key = routes.answer_key(draft.author, draft.client_id, job.id)
-            route = threads.choose_route(database, draft)
-            routes.pin(database, now_ms, draft.conversation, key, route)
+    def pin(self, draft: Draft, at_ms: int, message_id: int = 0) -> None:
+        database, key = self._database, routes.answer_key(draft.author, draft.client_id, message_id)
+        routes.pin(database, at_ms, draft.conversation, key, threads.choose_route(database, draft))
+
+    def unpin(self, customer: str, author: str, client_id: str) -> None:
+        routes.unpin(self._database, customer, routes.answer_key(author, client_id))
 
     def _queue(self, customer: str, ids: Sequence[int], now_ms: int) -> list[int]:
         database, taken = self._database, []

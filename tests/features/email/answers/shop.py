@@ -11,7 +11,7 @@ from zmqchat.features.email.intake.intake import Intake
 from zmqchat.protocol.client_events import File
 from zmqchat.store.cases import case_entries
 from zmqchat.store.channels import addresses
-from zmqchat.store.messages import files
+from zmqchat.store.messages import customer_profile, files
 
 
 async def inbox(account, count=1):
@@ -68,6 +68,13 @@ class Shop:
 
     async def is_waiting(self):
         return bool((await self.store.read(case_entries.read_case, self.customer)).waiting_since)
+
+
+async def ask_in_chat(shop, address):
+    shop.customer = shop.here["ann"].user
+    await shop.call("/api/messages", {"msg": "Hello?"}, "ann")
+    await shop.store.write(customer_profile.update, shop.customer, {"email": address})
+    await shop.answer()
 
 
 @contextlib.asynccontextmanager

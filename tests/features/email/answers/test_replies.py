@@ -4,7 +4,7 @@ import base64
 
 import pytest
 
-from tests.features.email.answers.shop import inbox, open_shop
+from tests.features.email.answers.shop import ask_in_chat, inbox, open_shop
 from tests.support.accounts import error_of
 from tests.support.mail_servers.accounts import text_of
 from zmqchat.config import Mail
@@ -154,13 +154,6 @@ async def test_an_agent_writes_first(tmp_path, mail_servers):
         assert first["References"].split()[-1] == second["References"].split()[-1]
         await shop.receive(shop.ann.compose_reply(first, "Which one?"))
         assert await shop.is_waiting()
-
-
-async def ask_in_chat(shop, address):
-    shop.customer = shop.here["ann"].user
-    await shop.call("/api/messages", {"msg": "Hello?"}, "ann")
-    await shop.store.write(customer_profile.update, shop.customer, {"email": address})
-    await shop.answer()
 
 
 async def test_from_the_chat_to_e_mail_and_back(tmp_path, mail_servers):

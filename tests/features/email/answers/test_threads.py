@@ -1,7 +1,6 @@
 """Several threads in one conversation."""
 
-from tests.features.email.answers.shop import inbox, open_shop
-from tests.features.email.answers.test_replies import ask_in_chat
+from tests.features.email.answers.shop import ask_in_chat, inbox, open_shop
 from zmqchat.config import Mail
 from zmqchat.features.email.answers.reply_keys import rank_references
 from zmqchat.store.channels import routes
