@@ -18,6 +18,7 @@ pytestmark = pytest.mark.cluster
 FEW_FAULTS = ("kill-reader", "kill-imap", "kill-smtp", "freeze-imap", "renumber")
 SMALL = MailPlan(7, mails=40, seconds=7.5, every_s=1.5, faults=FEW_FAULTS, nodes=2, forwarders=1)
 FULL = MailPlan(7, mails=2000, seconds=300)
+SLOW = pytest.mark.timeout(1800)
 
 
 async def event(desk, key, matches):
@@ -62,7 +63,7 @@ async def test_round_trip_and_bounce(tmp_path, mail_servers):
 
 
 @pytest.mark.parametrize(
-    "plan", [SMALL, pytest.param(FULL, marks=pytest.mark.large)], ids=["small", "full"]
+    "plan", [SMALL, pytest.param(FULL, marks=[pytest.mark.large, SLOW])], ids=["small", "full"]
 )
 async def test_faults_on_sqlite(tmp_path, mail_servers, plan):
     outcome = await run_mail(plan, mail_servers, SqliteFile(tmp_path, small_disk=False), tmp_path)
@@ -71,6 +72,7 @@ async def test_faults_on_sqlite(tmp_path, mail_servers, plan):
     assert outcome.figures["faults"]["kill-reader"]
 
 
+@SLOW
 @pytest.mark.large
 async def test_faults_on_a_database_server(tmp_path, mail_servers, server_type):
     outcome = await run_mail(FULL, mail_servers, ServerDatabase(tmp_path, server_type), tmp_path)
