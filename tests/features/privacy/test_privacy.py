@@ -272,7 +272,8 @@ PLANTED = {
     " VALUES ('u0', 'u1', 'linked', 0)",
     "channel_address": "INSERT INTO channel_address (channel, address, customer, is_verified,"
     " created_at) VALUES ('c', 'a', 'u1', 0, 0)",
-    "reply_route": "INSERT INTO reply_route (customer, seq, route, at) VALUES ('u1', 0, '{}', 0)",
+    "reply_route": "INSERT INTO reply_route (customer, answer, seq, route, at)"
+    " VALUES ('u1', '', 0, '{}', 0)",
     "incoming_mail": "INSERT INTO incoming_mail (`key`, mailbox, customer, address, at, envelope,"
     " body, folded) VALUES ('k', 'm', 'u1', 'a', 0, '{}', '', '')",
     "looking": "INSERT INTO looking (node, agent, expires_at) VALUES (1, 'u1', 0)",
