@@ -3,7 +3,7 @@
 In a chat conversation, a route ends with the customer's next message. A message that comes through
 a channel therefore adds a route for its own seq.
 
-An answer that is scheduled, has a quote or names a route is *pinned*: it has a row of its own.
+An answer that is scheduled, has a quote or names a route is *pinned*: it has a separate row.
 """
 
 from __future__ import annotations
