@@ -94,6 +94,7 @@ class Channels:
             capabilities=channel.capabilities if channel else Capabilities(),
             seqs=sorted(await self._store.read(routes.find_for_answers, customer, seqs)),
             threads=await self._store.read(threads.list_recent, customer),
+            scheduled=await self._store.read(threads.list_scheduled, customer),
         )
 
     async def read_sent(self, customer: str) -> list[SentAnswers]:

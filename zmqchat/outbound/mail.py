@@ -66,9 +66,17 @@ _SENDING = (MailStatus.READY, MailStatus.BAD_ADDRESS, MailStatus.FAILING)
 def make_receiver(merged: MergedSettings) -> Receiver | None:
     """Return the receiver if mail is set up, even if its password cannot be decrypted."""
     card, mail = merged.cards[MAIL], merged.config.mail
-    if mail.server or (card.config.server and card.secret_state is SecretState.UNREADABLE):
+    is_locked_out = card.config.server and card.secret_state is SecretState.UNREADABLE
+    if mail.server or is_locked_out or _awaits_mailbox(merged):
         return Receiver(RECEIVER, frozenset({EventKind.ANSWER}), int(mail.after_s * 1000))
     return None
+
+
+def _awaits_mailbox(merged: MergedSettings) -> bool:
+    """Whether only a paused mailbox could send. Letters then wait and expire as in an outage."""
+    if merged.config.mail.server or merged.cards[MAIL].config.server:
+        return False
+    return any(one.is_paused and one.config.smtp_server for one in merged.mail_accounts.values())
 
 
 def _answers_of(events: Sequence[webhooks.Event]) -> list[Message]:
@@ -115,7 +123,7 @@ class Mailer:
 
     @property
     def paused(self) -> bool:
-        return not self.server.is_complete
+        return not self.server.is_complete and not _awaits_mailbox(self._settings.merged)
 
     @property
     def base_url(self) -> str:
@@ -156,7 +164,7 @@ class Mailer:
             return MailStatus.OFF
         if await self._store.read(answer_mails.has_bad_address, customer):
             return MailStatus.BAD_ADDRESS
-        is_held = self.paused or await self._store.read(restore_hold.is_held)
+        is_held = not self.server.is_complete or await self._store.read(restore_hold.is_held)
         is_failing = is_held or await (await self.find_origin(customer)).gateway.is_failing()
         return MailStatus.FAILING if is_failing else MailStatus.READY
 
@@ -236,6 +244,9 @@ class Mailer:
         except ValueError:  # stored by a version with weaker checks
             await self._record(unread, DeliveryState.FAILED, FailureReason.NO_SUCH_ADDRESS)
             return await self._drop(customer, "the e-mail address is not valid")
+        if _awaits_mailbox(self._settings.merged):
+            await self._record(unread, DeliveryState.QUEUED, FailureReason.CHANNEL_OFF)
+            return Verdict.FAILED
         origin = await self.find_origin(customer)
         if origin.refuses(details.preferred_email):
             await self._record(unread, DeliveryState.FAILED, FailureReason.REFUSED)

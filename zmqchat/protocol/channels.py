@@ -37,6 +37,7 @@ class ChannelStatus(enum.StrEnum):
 
     READY = "ready"
     FAILING = "failing"  # answers stay queued
+    PAUSED = "paused"  # by an admin; answers stay queued
     OFF = "off"  # answers fail
 
 
@@ -52,11 +53,20 @@ class ChannelThread(msgspec.Struct, frozen=True, rename="camel"):
     unanswered_seq: int | None
 
 
+class ScheduledReply(msgspec.Struct, frozen=True, rename="camel"):
+    """Where a scheduled answer will go."""
+
+    client_id: str
+    to: str
+    copies: tuple[str, ...]
+    subject: str
+
+
 class ChannelOutlook(msgspec.Struct, frozen=True, rename="camel"):
     """Where the next answer of a conversation goes."""
 
     kind: str
-    name: str  # such as the address of a mailbox; "" if the channel is removed or disabled
+    name: str  # such as the address of a mailbox; "" if the channel is removed
     active: bool  # false if answers currently stay in the chat
     can_use_chat: bool
     status: ChannelStatus
@@ -67,6 +77,7 @@ class ChannelOutlook(msgspec.Struct, frozen=True, rename="camel"):
     capabilities: Capabilities
     seqs: list[int]  # the recent answers that went to a channel, whatever their state
     threads: list[ChannelThread]  # the current one first
+    scheduled: list[ScheduledReply]
 
 
 class SentAnswers(msgspec.Struct, frozen=True, rename="camel"):

@@ -48,6 +48,10 @@ class MailAccount:
     def is_active(self) -> bool:
         return self.config.enabled and not self.problem
 
+    @property
+    def is_paused(self) -> bool:
+        return not self.config.enabled and not self.problem
+
     def as_mail_server(self, mail: Mail) -> Mail:
         """Return the ``mail`` section with this mailbox's SMTP server."""
         config = self.config

@@ -38,6 +38,7 @@ export function resetFollowUp() {
 export class FollowUp {
   mailedSeq = 0; // the last answer that went out in an e-mail to which one can reply
   #bouncedEmail = "";
+  #needsAnswer = true;
   #root = byId("follow-up", HTMLElement);
   #log = byId("log", HTMLElement);
   #options;
@@ -206,8 +207,8 @@ export class FollowUp {
     }
     const isPromised = status?.needsAnswer && status.mailWorks && !status.unsubscribed && !status.bounced;
     this.#promisedSeq = isPromised ? this.#newestSeq : -1;
-    const mustAsk = status?.bounced && this.#unanswered.length > 0;
-    if (mayShow || mustAsk) this.#setShown(status?.needsAnswer ?? this.#unanswered.length > 0);
+    this.#needsAnswer = status?.needsAnswer ?? this.#unanswered.length > 0;
+    if (mayShow || status?.bounced) this.#setShown(status?.bounced || this.#needsAnswer);
     this.#changed();
   }
 
@@ -269,7 +270,7 @@ export class FollowUp {
     const isPromised = hasCard && !unsubscribed;
     const isThanked = isPromised && this.#isJustSaved && isFree;
 
-    const sentences = [availability.describeWait()];
+    const sentences = this.#needsAnswer ? [availability.describeWait()] : [];
     if (email !== this.#contact.email) sentences.push(t("address.bounced", { email: this.#bouncedEmail }));
     if (isAsking || (isPromised && this.#isJustSaved)) sentences.push(t("contact.away"));
     else if (!isPromised && isFree) sentences.push(t("address.in_chat"));

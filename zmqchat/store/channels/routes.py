@@ -73,6 +73,10 @@ def unpin(database: Database, customer: str, key: str) -> None:
     table.delete().where(table.customer == customer, table.answer == key).execute(database)
 
 
+def find_pinned(database: Database, customer: str, keys: list[str]) -> dict[str, ReplyRoute]:
+    return {key: _decode(route) for key, route in _select_pinned(database, customer, keys)}
+
+
 @PreparedQuery
 def _select_pinned(customer: str, keys: list[str]) -> Any:
     table = ReplyRouteTable
@@ -132,8 +136,8 @@ def find_for_answers(
     usual = _find_after(database, customer, {after for _, after, *_ in rows})
     found = {seq: usual[after] for seq, after, *_ in rows if after in usual}
     by_key = {answer_key(*identity): seq for seq, _, *identity in rows}
-    for key, encoded in _select_pinned(database, customer, list(by_key)):
-        found[by_key[key]] = _decode(encoded)
+    for key, route in find_pinned(database, customer, list(by_key)).items():
+        found[by_key[key]] = route
     return {seq: route for seq, route in found.items() if route.channel}
 
 

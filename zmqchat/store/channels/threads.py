@@ -5,13 +5,20 @@ from __future__ import annotations
 from msgspec.structs import replace
 from peewee import fn
 
-from zmqchat.protocol.channels import ChannelThread, ReplyRoute
+from zmqchat.protocol.channels import ChannelThread, ReplyRoute, ScheduledReply
 from zmqchat.protocol.names import get_customer_channel
+from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
 from zmqchat.store.channels import routes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import Draft
-from zmqchat.store.models import CaseEntryTable, ConversationTable, MessageTable, fetch_rows
+from zmqchat.store.models import (
+    CaseEntryTable,
+    ConversationTable,
+    MessageTable,
+    ScheduledMessageTable,
+    fetch_rows,
+)
 
 RECENT_ANSWERS = 500
 
@@ -29,6 +36,16 @@ def choose_route(database: Database, draft: Draft) -> ReplyRoute:
         return route
     # Its author has seen no route, or one that has expired.
     return replace(route, copies=()) if get_customer_channel(customer) else ReplyRoute()
+
+
+def make_current(
+    database: Database, now_ms: int, customer: str, seq: int, route: ReplyRoute
+) -> None:
+    """Keep the answers after message ``seq`` in the thread of ``route``."""
+    lock_case(database, customer)
+    current = routes.find_current(database, customer)
+    if current and current.is_active and current.route.first_seq != route.first_seq:
+        routes.add(database, now_ms, customer, seq, routes.find_newest(database, customer, route))
 
 
 def _find_quoted(database: Database, customer: str, seq: int) -> ReplyRoute | None:
@@ -53,7 +70,27 @@ def list_recent(database: Database, customer: str) -> list[ChannelThread]:
         if (thread := route.first_seq) in newest:
             seqs[thread].add(seq)
             settled[thread] = max(settled[thread], answers[seq])
+    for _, after_seq, route in _read_scheduled(database, customer):
+        settled[route.first_seq] = max(settled.get(route.first_seq, 0), after_seq)
     return [_describe(row, seqs[thread], settled[thread]) for thread, row in newest.items()]
+
+
+def list_scheduled(database: Database, customer: str) -> list[ScheduledReply]:
+    return [
+        ScheduledReply(client_id, route.to, route.copies, route.subject)
+        for client_id, _, route in _read_scheduled(database, customer)
+    ]
+
+
+def _read_scheduled(database: Database, customer: str) -> list[tuple[str, int, ReplyRoute]]:
+    """Return each scheduled reply's client id, the seq after which it was written, and route."""
+    table = ScheduledMessageTable
+    query = table.select(table.author, table.client_id, table.after_seq)
+    query = query.where(table.receiver == customer, table.after_seq.is_null(False))
+    rows = fetch_rows(database, query.order_by(table.due_at).limit(routes.RECENT))
+    by_key = {routes.answer_key(author, one): (one, seq) for author, one, seq in rows}
+    pinned = routes.find_pinned(database, customer, list(by_key)) if rows else {}
+    return [(*by_key[key], route) for key, route in pinned.items() if route.channel]
 
 
 def _describe(row: routes.RouteRow, seqs: set[int], settled_seq: int) -> ChannelThread:

@@ -28,7 +28,7 @@ class AnswerRouter(Protocol):
     def take(self, answers: Sequence[MessageJob], now_ms: int) -> Collection[int]:
         """Queue those of the new answers that go to a channel, and return their ids."""
 
-    def pin(self, draft: Draft, at_ms: int) -> None:
+    def pin(self, draft: Draft, now_ms: int, at_ms: int) -> None:
         """Fix the route of an answer that is stored at this time."""
 
     def unpin(self, customer: str, author: str, client_id: str) -> None:
@@ -79,9 +79,9 @@ class Events:
     def is_channel_answer(self, customer: str, seq: int) -> bool:
         return self._router is not None and self._router.has_taken(customer, seq)
 
-    def pin_route(self, draft: Draft, due_at: int) -> None:
+    def pin_route(self, draft: Draft, now_ms: int, due_at: int) -> None:
         if self._router is not None and self._router.is_used:
-            self._router.pin(draft, due_at)
+            self._router.pin(draft, now_ms, due_at)
 
     def unpin_route(self, customer: str, author: str, client_id: str) -> None:
         if self._router is not None and self._router.is_used:

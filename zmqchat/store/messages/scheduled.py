@@ -57,6 +57,7 @@ class ScheduledAnswer(msgspec.Struct, rename="camel"):
     msg: str
     due_at: str
     formatted: bool
+    client_id: str
 
 
 def add(
@@ -99,7 +100,7 @@ def add(
         if is_answer:
             row[ScheduledMessageTable.after_seq] = last_seq
             row[ScheduledMessageTable.written_at] = now_ms
-            transactions.events.pin_route(draft, due_at)
+            transactions.events.pin_route(draft, now_ms, due_at)
         schedule = {_due_at: due_at, _is_held: is_held, ScheduledMessageTable.node: node}
         ScheduledMessageTable.insert(row | schedule).execute(database)
     return Receipt(str(draft.client_id), **_time_field(due_at, is_held))
@@ -148,13 +149,13 @@ def list_by_author(
 def list_answers(database: Database, customer: str) -> list[ScheduledAnswer]:
     """List the next `MAX_LISTED_ANSWERS` answers to a customer, earliest first."""
     table = ScheduledMessageTable
-    query = table.select(_author, table.agent, table.msg, _due_at, _is_formatted).where(
+    query = table.select(_author, table.agent, table.msg, _due_at, _is_formatted, _client_id).where(
         table.receiver == customer, table.agent.is_null(False), table.node.is_null(False), ~_is_held
     )
     rows = fetch_rows(database, query.order_by(_due_at).limit(MAX_LISTED_ANSWERS))
     return [
-        ScheduledAnswer(author, agent, msg, iso_time(due), bool(formatted))
-        for author, agent, msg, due, formatted in rows
+        ScheduledAnswer(author, agent, msg, iso_time(due), bool(formatted), client_id)
+        for author, agent, msg, due, formatted, client_id in rows
     ]
 
 

@@ -29,7 +29,7 @@ from zmqchat.store.db.records import Draft
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.jobs import leases
-from zmqchat.store.messages import delivery_states
+from zmqchat.store.messages import conversations, delivery_states
 from zmqchat.store.messages.delivery_states import DeliveryResult, Recorded
 from zmqchat.store.models import (
     ConversationTable,
@@ -81,14 +81,19 @@ class ChannelRouter:
             for job in jobs:
                 draft = job.draft  # a scheduled one is pinned already
                 if draft.after_seq is None and (draft.reply_to or draft.reply_route is not None):
-                    self.pin(draft, now_ms, job.id)
+                    self.pin(draft, now_ms, now_ms, job.id)
             for ids in batched(job.id for job in jobs):
                 taken.update(self._queue(customer, ids, now_ms))
         return taken
 
-    def pin(self, draft: Draft, at_ms: int, message_id: int = 0) -> None:
+    def pin(self, draft: Draft, now_ms: int, at_ms: int, message_id: int = 0) -> None:
         database, key = self._database, routes.answer_key(draft.author, draft.client_id, message_id)
-        routes.pin(database, at_ms, draft.conversation, key, threads.choose_route(database, draft))
+        customer, route = draft.conversation, threads.choose_route(database, draft)
+        routes.pin(database, at_ms, customer, key, route)
+        if route.channel:
+            stored = MessageTable.select(MessageTable.seq).where(MessageTable.id == message_id)
+            seq = stored.scalar(database) or conversations.last_seq(database, customer)
+            threads.make_current(database, now_ms, customer, seq, route)
 
     def unpin(self, customer: str, author: str, client_id: str) -> None:
         routes.unpin(self._database, customer, routes.answer_key(author, client_id))

@@ -18,8 +18,8 @@ async def route_of(shop, receipt):
     return route.subject, *route.copies
 
 
-async def test_an_answer_takes_the_thread_that_it_quotes_or_names(tmp_path, mail_servers):
-    async with open_shop(tmp_path, mail_servers) as shop:
+async def test_an_answer_takes_the_thread_that_it_quotes_or_names(tmp_path, mail_servers, db):
+    async with open_shop(tmp_path, mail_servers, {"database": db.url}) as shop:
         first = await shop.question(subject="Gift")
         seen = (await read_threads(shop))[0]["replyRoute"]
         second = await shop.question(subject="Re: Gift", references=first["Message-ID"])
@@ -28,14 +28,16 @@ async def test_an_answer_takes_the_thread_that_it_quotes_or_names(tmp_path, mail
         assert await route_of(shop, await shop.answer(replyTo=1)) == ("Re: Gift",)
         assert (await inbox(shop.ann))[0]["In-Reply-To"] == second["Message-ID"]
         threads = [(one["seqs"], one["unansweredSeq"]) for one in await read_threads(shop)]
-        assert threads == [([3], 3), ([1, 2, 4], None)]
+        assert threads == [([1, 2, 4], None), ([3], 3)]
+        assert await route_of(shop, await shop.answer("PS")) == ("Re: Gift",)
         await shop.call("case", {"act": "done", "seen": "anna"})
-        assert (await read_threads(shop))[0]["unansweredSeq"] is None
+        assert (await read_threads(shop))[1]["unansweredSeq"] is None
 
         await shop.call("channel", {"copies": ["tom@home.example"], "replyRoute": seen})
         for fields, expected in (
             ({"replyTo": 4}, ("Re: Gift", "tom@home.example")),
             ({"replyRoute": seen}, ("Gift",)),
+            ({"replyTo": 3}, ("Tent", BOB)),
             ({"replyRoute": 0}, ("Tent",)),
             ({}, ("Tent", BOB)),
         ):
@@ -52,6 +54,23 @@ async def test_a_new_mail_does_not_change_a_scheduled_answer(tmp_path, mail_serv
         await shop.call("/api/mails", mail | {"clientId": "new"})
         receipt = await shop.call("/api/messages/scheduled/later", {"act": "deliver"})
         assert await route_of(shop, receipt) == ("Gift",)
+
+
+async def test_a_scheduled_answer_counts_for_its_thread(tmp_path, mail_servers, db):
+    async def read_open():
+        return [(one["subject"], one["unansweredSeq"]) for one in await read_threads(shop)]
+
+    async with open_shop(tmp_path, mail_servers, {"database": db.url}) as shop:
+        await shop.question(subject="Gift")
+        await shop.question(subject="Tent")
+        await shop.answer(clientId="later", replyTo=1, delayMs=3_600_000)
+        assert (await shop.call("delivery"))["channel"]["scheduled"] == [
+            {"clientId": "later", "to": shop.ann.address, "copies": [], "subject": "Gift"}
+        ]
+        assert await read_open() == [("Gift", None), ("Tent", 2)]
+        await shop.call("/api/messages/scheduled/later", {"act": "cancel"})
+        await shop.question(subject="Pegs")
+        assert await read_open() == [("Pegs", 3), ("Gift", 1), ("Tent", 2)]
 
 
 async def test_a_letter_answers_the_one_before(tmp_path, mail_servers):

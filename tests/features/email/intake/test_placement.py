@@ -1,5 +1,7 @@
 """Typing or forging an address never reveals another person's mail."""
 
+import pytest
+
 from tests.features.email.intake.shop import ANN, EVE, SALES, TOM, open_shop, verified
 from tests.support.accounts import ask, bearer, error_of
 from tests.web.teams import request
@@ -117,3 +119,22 @@ async def test_similar_addresses_are_different_customers(tmp_path, db):
         for sender in senders:
             await shop.receive("⛺🏕", From=sender)
         assert len({await shop.customer(sender) for sender in senders} - {None}) == len(senders)
+
+
+@pytest.mark.parametrize("has_key", [True, False])
+async def test_reply_to_all_joins_the_mail_that_named_its_writer(tmp_path, has_key):
+    async with open_shop(tmp_path) as shop:
+        visitor, parent = await shop.chat(), "<first@home.example>"
+        key = await shop.sent_key(visitor)
+        headers = {} if has_key else {"To": "support@shop.example"}
+        await shop.reply(key, "Tom pays", Cc=TOM, Message_ID=parent, **headers)
+        await shop.reply(key, "The same id", From=EVE, Cc=ANN, Message_ID=parent, **headers)
+        headers["In_Reply_To"] = parent
+        await shop.reply(key, "Private", From=TOM, **headers)
+        await shop.reply(key, "Not named", From="max@else.example", Cc=ANN, **headers)
+        await shop.reply(key, "To all", From=TOM, Cc=ANN, **headers)
+        route = await shop.route()
+        assert (route.to, route.copies, route.first_seq) == (ANN, (), 1)
+        await shop.reply(key, "Still mine", Cc=EVE, **headers)
+        assert (await shop.texts())[1:] == [f"[from {TOM}]\n\nTo all", "Still mine"]
+        assert await shop.texts(visitor) == ["Hello"]

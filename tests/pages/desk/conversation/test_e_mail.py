@@ -166,16 +166,24 @@ def test_two_threads_at_once(windows, staff, mailbox, mail_servers):
     page.locator("#picker").set_input_files(files)  # only the first one has the quote
     expect(page.locator("#tray li")).to_have_count(2)
     desk.say("Wrapped")
+    assert bob.address not in outlook.inner_text()  # even before the answer is stored
     expect(desk.log.locator('[data-seq="4"]')).to_contain_text("E-mailed")
     assert {(one["Subject"], one["Cc"]) for one in cara.await_mails(1)} == {("Re: Gift", None)}
     expect(desk.log).not_to_contain_text(f"to {bob.address}")
     expect(desk.log.locator('[data-seq="3"]')).to_contain_text("Subject: Gift")
 
+    expect(outlook).to_have_text(f"Goes at once to {cara.address} · Gift")
     expect(desk.bubble("When?")).to_contain_text("Not answered yet")
     page.locator("#case-done").click()
     expect(page.locator("#answered-first")).to_contain_text("“Tent” has no answer yet")
     page.get_by_role("button", name="Answer there").click()
-    desk.say("Today")
+    page.locator("#text").fill("Today")
+    page.locator("#send-more").click()
+    page.locator("#send-later").click()
+    page.locator("#later-options").get_by_role("option").first.click()
+    expect(page.locator("#scheduled")).to_contain_text(re.compile(f"{bob.address}.*Subject: Tent"))
+    expect(desk.log).not_to_contain_text("Not answered yet")
+    page.get_by_role("button", name="Send now").click()
     assert [one["Subject"] for one in bob.await_mails(1)] == ["Re: Tent"]
     expect(desk.log).not_to_contain_text("Not answered yet")
 
@@ -205,6 +213,7 @@ def test_what_the_chat_says_about_e_mails(windows, staff, mail_servers):
 
     agent.request(f"/api/customers/{name}", {"email": "nobody@home.example"})
     answer_while_away("Yes", "failed")
+    expect(page.locator("#follow-up")).to_contain_text("could not be delivered")
     dan.say("How many?")
     expect(page.locator("#follow-up")).to_contain_text("nobody@home.example could not be delivered")
     expect(page.locator("#address-card")).to_be_hidden()

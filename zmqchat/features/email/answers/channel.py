@@ -60,6 +60,8 @@ class MailboxChannel:
         return bool(self._gateway.server.settings.server)
 
     async def read_status(self) -> ChannelStatus:
+        if not self._mailbox.enabled:
+            return ChannelStatus.PAUSED
         if not self.has_server:
             return ChannelStatus.OFF
         is_failing = not self._gateway.server.is_complete or await self._gateway.is_failing()
@@ -82,6 +84,8 @@ class MailboxChannel:
         return len(answers)
 
     async def send(self, handover: Handover) -> HandoverResult:
+        if not self._mailbox.enabled:
+            return HandoverResult(DeliveryState.QUEUED, FailureReason.CHANNEL_OFF)
         first = handover.answers[0]
         if reason := await self._find_obstacle(first):
             outcome, cause = HandoverResult(DeliveryState.FAILED, reason), str(reason)

@@ -18,7 +18,9 @@ def _register(services: Services) -> list[object]:
     """Register the channels before the node stores an answer, such as a scheduled one."""
 
     def list_channels() -> dict[str, Channel]:
-        return {one.channel: MailboxChannel(services, one) for one in services.config.mailboxes}
+        accounts = services.settings.merged.mail_accounts.values()
+        mailboxes = (one.config for one in accounts if one.is_active or one.is_paused)
+        return {one.channel: MailboxChannel(services, one) for one in mailboxes}
 
     async def read_sent(customer: str) -> list[SentAnswers]:
         mails = await services.store.read(sent_mails.list_for, customer, MAX_LISTED_MAILS)

@@ -14,7 +14,7 @@ from zmqchat.features.email.intake import rules
 from zmqchat.features.email.intake.rules import AsideReason, Origin, Relation
 from zmqchat.features.email.reading.headers import normalize_address
 from zmqchat.features.email.reading.mail import Mail, MailAddress
-from zmqchat.protocol.channels import ReplyRoute
+from zmqchat.protocol.channels import MAX_COPIES, ReplyRoute
 from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.store.accounts import accounts
@@ -57,7 +57,7 @@ class Placement(NamedTuple):
 
     contact: Contact  # its writer
     sent: SentMail | None
-    relation: Relation | None  # to the conversation of ``sent``
+    relation: Relation | None  # to the conversation that it replies to
     customer: str | None  # None if the writer needs a new conversation
     team: str | None  # of a new conversation
     route: ReplyRoute
@@ -101,6 +101,9 @@ def _find_conversation(
         if relation is Relation.JOIN:
             customer, owner = sent.customer, addresses.find_by_customer(database, sent.customer)
             previous = ReplyRoute((owner or mailbox).channel, sent.to, tuple(sent.copies))
+    is_placed = relation is Relation.JOIN or (sent is not None and sent.to == address)
+    if not is_placed and (shared := _find_shared(database, arrival, address)):
+        relation, (customer, previous) = Relation.JOIN, shared
     recent = routes.list_recent(database, customer, RECENT_ROUTES) if customer else []
     thread = rules.find_thread(mail, [route for route in recent if route.to == previous.to])
     if thread is not None:
@@ -121,6 +124,28 @@ def _find_conversation(
         replace(route, first_seq=rules.find_first_seq(mail, recent, answers_us=sent is not None)),
         has_new_subject=not (sent or thread) or rules.has_new_subject(mail, subjects),
     )
+
+
+def _find_shared(
+    database: Database, arrival: Arrival, writer: str
+) -> tuple[str, ReplyRoute] | None:
+    """Find the e-mail conversation of a recipient, if this replies to a mail that named the writer.
+
+    The writer's own conversation comes first, since anyone in copy can reuse a Message-ID.
+    """
+    mail = arrival.mail
+    if not (mail.in_reply_to or mail.references):
+        return None
+    for address in (writer, *rules.list_recipients(mail)[: 2 * MAX_COPIES]):
+        if (known := addresses.find(database, arrival.mailbox.channel, address)) is None:
+            continue
+        recent = routes.list_recent(database, known.customer, RECENT_ROUTES)
+        parent = rules.find_parent(mail, recent)
+        if parent and address == writer:
+            return None
+        if parent and writer in (*parent.copies, *parent.offered_copies):
+            return known.customer, parent
+    return None
 
 
 def _read_origin(database: Database, sent: SentMail) -> Origin:

@@ -114,6 +114,12 @@ def find_thread(mail: Mail, routes: Sequence[ReplyRoute]) -> ReplyRoute | None:
     return next((route for route in routes if not ids.isdisjoint(route.references)), None)
 
 
+def find_parent(mail: Mail, routes: Sequence[ReplyRoute]) -> ReplyRoute | None:
+    """Return the route of the received mail that a mail directly replies to."""
+    ids = set(mail.in_reply_to or mail.references[-1:])
+    return next((route for route in routes if ids.intersection(route.references[-1:])), None)
+
+
 def find_first_seq(mail: Mail, routes: Sequence[ReplyRoute], *, answers_us: bool) -> int:
     """Return where a mail's thread starts, or 0. A changed subject starts a new thread."""
     subject = _strip_prefixes(mail.subject)

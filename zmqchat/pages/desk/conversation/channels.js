@@ -17,13 +17,14 @@
  * @property {string} name the shop's address on it
  * @property {boolean} active false while answers go to the chat
  * @property {boolean} canUseChat
- * @property {"ready" | "failing" | "off"} status
+ * @property {"ready" | "failing" | "paused" | "off"} status
  * @property {string} to
  * @property {string[]} copies
  * @property {string[]} offeredCopies these get a copy only if an agent adds them
  * @property {number[]} seqs the recent answers that took this channel
  * @property {string} subject
  * @property {ChannelThread[]} threads the current one first
+ * @property {{clientId: string, to: string, copies: string[], subject: string}[]} scheduled
  * @property {number} [replyRoute] that of the chosen thread
  * @property {{edits: boolean, formatting: boolean, copies: boolean, maxFileBytes: number}} capabilities
  */

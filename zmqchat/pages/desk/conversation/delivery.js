@@ -122,6 +122,7 @@ export class DeliveryStatus {
   #routeVersion = 0; // incremented when the channel or its recipients may have changed
   #loadedVersion = -1;
   #ownChanges = 0;
+  #keptSeq = 0; // in the thread that was just answered, until the node lists that as the current one
   /** @type {Set<string>} the conversations whose answers are e-mailed without the delay */
   #atOnce = new Set();
   #recheckTimer = 0;
@@ -184,6 +185,7 @@ export class DeliveryStatus {
     if (message.conversation !== this.#conversation) return;
     if (!this.#channel?.active && getChannelHint(message) === "") return;
     this.#routeVersion += 1;
+    this.#keptSeq = 0;
     await this.#loader.request();
   }
 
@@ -205,7 +207,13 @@ export class DeliveryStatus {
   getChannel(conversation, quotedSeq = 0) {
     if (conversation !== this.#conversation || this.#channel === null) return null;
     const { threads, seqs } = this.#channel;
-    return { ...this.#channel, ...(threads.find((one) => one.seqs.includes(quotedSeq)) ?? threads[0]), seqs };
+    const find = (/** @type {number} */ seq) => threads.find((one) => one.seqs.includes(seq));
+    return { ...this.#channel, ...(find(quotedSeq) ?? find(this.#keptSeq) ?? threads[0]), seqs };
+  }
+
+  /** @param {number} [quotedSeq] that of an answer which is being sent; the next one stays in its thread */
+  keepThread(quotedSeq = 0) {
+    if (this.#channel?.threads.some(({ seqs }) => seqs.includes(quotedSeq))) this.#keptSeq = quotedSeq;
   }
 
   /**
@@ -355,7 +363,8 @@ export class DeliveryStatus {
   #describeReply({ seq, withdrawn }) {
     const report = this.#reports.get(seq);
     if (report === undefined || withdrawn) return { status: "" };
-    const trouble = describeTrouble(report);
+    const isPaused = report.state === "queued" && this.#channel?.status === "paused";
+    const trouble = describeTrouble(isPaused ? { ...report, reason: "channel_off" } : report);
     if (report.state === "queued") return trouble ?? { status: t("message.sending") };
     if (trouble === null) return describeSent(report, this.#sent.get(seq));
     const canRetry = !this.#isReadOnly && report.reason !== "too_large";
@@ -394,7 +403,8 @@ export class DeliveryStatus {
     this.#mail = overview?.mail ?? null;
     this.#channel = overview?.channel ?? null;
     clearTimeout(this.#recheckTimer);
-    if (this.#channel?.status === "failing") {
+    if (this.#channel?.threads[0]?.seqs.includes(this.#keptSeq) ?? true) this.#keptSeq = 0;
+    if ((this.#channel && this.#channel.status !== "ready") || this.#mail?.status === "failing") {
       this.#recheckTimer = setTimeout(() => this.#loader.request().catch(rethrowUnexpected), RECHECK_MS);
     }
     this.#reports = new Map(overview?.states.map((report) => [report.seq, report]));
@@ -406,9 +416,10 @@ export class DeliveryStatus {
 function describeChannel({ status, name, to: email, copies, subject }) {
   const about = subject ? [" · ", make("bdi", "", truncate(subject, MAX_SUBJECT_CHARS))] : [];
   if (status === "off") return [make("strong", "", t("route.off")), " ", t("route.undeliverable")];
-  if (status === "failing") {
+  if (status !== "ready") {
+    const cause = status === "paused" ? t("route.off") : t("route.failing", { address: name });
     const delayed = t("route.delayed", { email: formatList([email, ...copies]) });
-    return [make("strong", "", t("route.failing", { address: name })), " ", delayed, ...about];
+    return [make("strong", "", cause), " ", delayed, ...about];
   }
   return [t(copies.length > 0 ? "route.with_copies" : "delivery.at_once", { email, copies: formatList(copies) }), ...about];
 }

@@ -11,7 +11,7 @@ import { t } from "../../ui/i18n.js";
 import { chat, delivery, person, renderers, reportErrors } from "../components.js";
 import { Envelopes } from "../mail/envelopes.js";
 import { showAsMails } from "../mail/mail-bubble.js";
-import { getReplyRoute, markThreads } from "../mail/threads.js";
+import { markThreads, takeReplyRoute } from "../mail/threads.js";
 import { LinkedHistory } from "../persons/history.js";
 import { describeKind, getCustomerChannel, isUnproven, joinParts } from "./channels.js";
 
@@ -25,7 +25,7 @@ let envelopes = new Envelopes("", renderThread);
 export function activateOneHistory() {
   chat.hooks = {
     arrange,
-    getReplyRoute,
+    getReplyRoute: takeReplyRoute,
     hasOlder: () => [...histories.values()].some(({ hasOlder }) => hasOlder),
     loadOlder: () => histories.forEach((history) => history.loadOlder()),
     mayEdit: ({ conversation, seq }) => delivery.allowsEdit(conversation, seq),

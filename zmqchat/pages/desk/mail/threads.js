@@ -1,6 +1,6 @@
 /** The e-mail threads of the open conversation: which one the draft answers, and which still wait. */
 
-import { t } from "../../ui/i18n.js";
+import { formatList, isolate, t } from "../../ui/i18n.js";
 import { chat, delivery } from "../components.js";
 import { getCustomerChannel, joinParts } from "../conversation/channels.js";
 import { hasMailbox } from "./mail-menu.js";
@@ -11,10 +11,25 @@ export function getDraftChannel() {
 }
 
 /** Return the route that the composer shows. An answer names it, however late it is stored. */
-export function getReplyRoute() {
+function getReplyRoute() {
   const channel = getDraftChannel();
   if (channel?.active) return channel.replyRoute ?? 0;
   return channel || hasMailbox() || getCustomerChannel(chat.name) ? 0 : undefined;
+}
+
+/** Return the route of an answer that is being sent, and keep the composer in its thread. */
+export function takeReplyRoute() {
+  delivery.keepThread(chat.replyBar.seq);
+  return getReplyRoute();
+}
+
+/** @param {string} clientId that of a scheduled answer; one that stays in the chat gets "" */
+export function describeScheduledRoute(clientId) {
+  const reply = delivery.getChannel(chat.name)?.scheduled.find((one) => one.clientId === clientId);
+  if (reply === undefined) return "";
+  const { to, copies, subject } = reply;
+  const copied = copies.length > 0 && t("delivery.copied", { copies: formatList(copies) });
+  return joinParts(isolate(to), copied, subject && t("email.subject", { subject }));
 }
 
 /** List the threads without an answer, oldest first. For a single one, "Waiting" says enough. */
@@ -23,7 +38,7 @@ function listUnanswered() {
   const threads = channel?.active ? channel.threads : [];
   const lastSeq = Math.max(...threads.flatMap(({ seqs }) => seqs));
   const open = threads.filter(({ unansweredSeq }) => unansweredSeq !== null).reverse();
-  if (threads.length === 1 || open.every(({ unansweredSeq }) => unansweredSeq === lastSeq)) return [];
+  if (threads.length === 1 || open.every((one) => one === threads[0] && one.unansweredSeq === lastSeq)) return [];
   return open.map(({ replyRoute, unansweredSeq, subject }) => {
     return { replyRoute, seq: unansweredSeq ?? 0, subject: subject || t("email.no_subject") };
   });

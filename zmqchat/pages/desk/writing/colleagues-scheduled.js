@@ -2,7 +2,7 @@
  * Lists the answers that colleagues have scheduled in the open conversation.
  *
  * @typedef {{author: string, agent: string, msg: string, dueAt: string,
- *   formatted?: boolean}} ScheduledAnswer
+ *   clientId: string, formatted?: boolean}} ScheduledAnswer
  */
 
 import { api, observers } from "../../chat/session.js";
@@ -12,9 +12,11 @@ import { KEY } from "../../net/protocol.js";
 import { nullIfNotFound } from "../../net/rest.js";
 import { byId, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { account, chat, renderers, reportErrors } from "../components.js";
+import { account, chat, delivery, renderers, reportErrors } from "../components.js";
 import { dueText } from "./scheduled-list.js";
 import { plainText } from "../../chat/formatting/parse.js";
+import { joinParts } from "../conversation/channels.js";
+import { describeScheduledRoute } from "../mail/threads.js";
 
 const POLL_MS = 15_000; // no event reports that a colleague has scheduled an answer
 
@@ -52,8 +54,10 @@ export class ColleagueScheduleList {
     if (name !== this.#conversation) return;
     /** @type {ScheduledAnswer[]} */
     const answers = result?.data ?? [];
+    const before = JSON.stringify(this.#answers);
     this.#answers = answers.filter(({ author }) => author !== account?.user);
     this.#render();
+    if (JSON.stringify(this.#answers) !== before && delivery.getChannel(name)) await delivery.reload(name);
   }
 
   #render() {
@@ -71,9 +75,10 @@ export class ColleagueScheduleList {
 
 /** @param {ScheduledAnswer} answer */
 function makeRow(answer) {
-  const { agent, dueAt } = answer;
+  const { agent, clientId, dueAt } = answer;
+  const due = joinParts(dueText(dueAt), describeScheduledRoute(clientId));
   const text = make("bdi", "", plainText(answer));
   text.title = plainText(answer, true);
-  const title = make("strong", "", t("people.preview", { name: agent, text: dueText(dueAt) }));
+  const title = make("strong", "", t("people.preview", { name: agent, text: due }));
   return make("li", "", make("span", "quote", title, text));
 }

@@ -13,8 +13,10 @@ import { byId, make, setText } from "../../ui/dom.js";
 import { KeyedList } from "../../ui/keyed-list.js";
 import { showError } from "../../ui/toasts.js";
 import { dateFormatter, t, watchLanguage } from "../../ui/i18n.js";
-import { chat, lists, ownMessages, renderers, reportErrors } from "../components.js";
+import { chat, delivery, lists, ownMessages, renderers, reportErrors } from "../components.js";
 import { plainText } from "../../chat/formatting/parse.js";
+import { joinParts } from "../conversation/channels.js";
+import { describeScheduledRoute } from "../mail/threads.js";
 
 const PATH = "/api/messages/scheduled";
 
@@ -100,6 +102,7 @@ export class ScheduledList {
     const answers = this.#pending.filter(({ clientId }) => !this.#overtaken.has(clientId));
     answers.reverse(); // the map keeps each customer's earliest time
     lists.setScheduled(new Map(answers.map(({ receiver, dueAt }) => [receiver, dueAt])));
+    if (delivery.getChannel(chat.name)) reportErrors(delivery.reload(chat.name));
     this.#render();
   }
 
@@ -144,9 +147,9 @@ export class ScheduledList {
  * @param {HTMLElement} row
  * @param {ScheduledMessage} message
  */
-function updateRow(row, { dueAt }) {
+function updateRow(row, { clientId, dueAt }) {
   const [time, deliver, cancel] = /** @type {HTMLElement[]} */ ([...row.querySelectorAll("strong, button")]);
-  setText(time, dueText(dueAt));
+  setText(time, joinParts(dueText(dueAt), describeScheduledRoute(clientId)));
   setText(deliver, t("schedule.send_now"));
   setText(cancel, t("message.cancel"));
 }

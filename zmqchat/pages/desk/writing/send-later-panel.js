@@ -11,7 +11,7 @@ import { ActionPanel } from "../actions/action-panel.js";
 import { chat } from "../components.js";
 import { TimePicker } from "../actions/time-picker.js";
 import { hasFormatting } from "../../chat/formatting/parse.js";
-import { getReplyRoute } from "../mail/threads.js";
+import { takeReplyRoute } from "../mail/threads.js";
 import { maySendOnRoute } from "./route-guard.js";
 
 const MAX_DELAY_MS = 365 * 24 * 3_600_000;
@@ -65,7 +65,7 @@ function makeScheduler() {
   const message = { msg, sender: desk, receiver, clientId: newClientId(), replyTo: replyBar.seq };
   const formatted = hasFormatting(msg);
   return async (/** @type {number} */ deliverAt) => {
-    await api.request({ path: "/api/messages", body: { ...message, formatted, deliverAt, replyRoute: getReplyRoute() } });
+    await api.request({ path: "/api/messages", body: { ...message, formatted, deliverAt, replyRoute: takeReplyRoute() } });
     if (chat.name !== receiver || composer.text !== text) return;
     replyBar.set(undefined);
     composer.replaceText("");
