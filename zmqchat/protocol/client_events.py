@@ -143,6 +143,7 @@ class Send(msgspec.Struct, frozen=True, rename="camel", gc=False):
     formatted: bool = False  # only for agents and bots
     buttons: tuple[str, ...] = ()  # only for agents and bots
     wants_person: bool = False  # only for customers
+    reply_route: Number | None = None  # of the `ChannelThread` that the agent saw; 0 for none
 
 
 class MarkRead(msgspec.Struct, frozen=True, gc=False):

@@ -210,6 +210,7 @@ def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -
         formatted=send.formatted,
         button_count=len(send.buttons),
         wants_person=send.wants_person,
+        reply_route=send.reply_route,
     )
 
 

@@ -11,6 +11,7 @@
  * @property {number} [replyTo] seq of the quoted message
  * @property {boolean} [formatted]
  * @property {boolean} [wantsPerson]
+ * @property {number} [replyRoute] the recipients that the agent saw
  */
 
 import { Drafts } from "./drafts.js";

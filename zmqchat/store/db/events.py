@@ -13,6 +13,7 @@ from zmqchat.protocol.cases import Case, Status
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.db.dialects.base import Cursor, HeadRow, NewEvent, Statements
 from zmqchat.store.db.queue import MessageJob
+from zmqchat.store.db.records import Draft
 from zmqchat.store.db.rows import MessageRow
 
 _MESSAGE, _ANSWER = EventKind.MESSAGE, EventKind.ANSWER  # cached, since enum lookups are slow
@@ -27,7 +28,13 @@ class AnswerRouter(Protocol):
     def take(self, answers: Sequence[MessageJob], now_ms: int) -> Collection[int]:
         """Queue those of the new answers that go to a channel, and return their ids."""
 
-    def has_taken(self, message: MessageRow) -> bool:
+    def pin(self, draft: Draft, now_ms: int, at_ms: int) -> None:
+        """Fix the route of an answer that is stored at this time."""
+
+    def unpin(self, customer: str, author: str, client_id: str) -> None:
+        """Delete the route of a cancelled answer, whose client id can be used again."""
+
+    def has_taken(self, customer: str, seq: int) -> bool:
         """Whether a message is an answer that went to a channel."""
 
 
@@ -69,8 +76,16 @@ class Events:
     def has_channels(self) -> bool:
         return self._router is not None and self._router.is_used
 
-    def is_channel_answer(self, message: MessageRow) -> bool:
-        return self._router is not None and self._router.has_taken(message)
+    def is_channel_answer(self, customer: str, seq: int) -> bool:
+        return self._router is not None and self._router.has_taken(customer, seq)
+
+    def pin_route(self, draft: Draft, now_ms: int, due_at: int) -> None:
+        if self._router is not None and self._router.is_used:
+            self._router.pin(draft, now_ms, due_at)
+
+    def unpin_route(self, customer: str, author: str, client_id: str) -> None:
+        if self._router is not None and self._router.is_used:
+            self._router.unpin(customer, author, client_id)
 
     def lock_heads(self, cursor: Cursor, customers: Sequence[str]) -> dict[str, HeadRow]:
         """Lock conversations that are about to change, and return their current rows (heads).
@@ -133,7 +148,7 @@ class Events:
     def add_edit(self, cursor: Cursor, message: MessageRow, now_ms: int) -> None:
         """Queue an edit event. If an agent's reply was edited, queue its letter again too."""
         is_answer = message.author != message.conversation and not message.is_withdrawn
-        has_letter = is_answer and not self.is_channel_answer(message)
+        has_letter = is_answer and not self.is_channel_answer(message.conversation, message.seq)
         for kind in (EventKind.EDITED, EventKind.ANSWER) if has_letter else (EventKind.EDITED,):
             self._add(cursor, kind, message.conversation, message.id, now_ms)
 

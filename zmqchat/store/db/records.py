@@ -43,6 +43,7 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
     team: str | None = None  # if set, it overrides the routing rules for a new conversation
     button_count: int = 0  # their labels are the last lines of ``msg``
     wants_person: bool = False
+    reply_route: int | None = None  # see `Send`
 
 
 class Stored(msgspec.Struct, frozen=True, gc=False):

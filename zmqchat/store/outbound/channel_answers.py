@@ -20,16 +20,16 @@ from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
-from zmqchat.store.channels import routes
+from zmqchat.store.channels import routes, threads
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.queue import MessageJob
-from zmqchat.store.db.rows import MessageRow
+from zmqchat.store.db.records import Draft
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.jobs import leases
-from zmqchat.store.messages import delivery_states
+from zmqchat.store.messages import conversations, delivery_states
 from zmqchat.store.messages.delivery_states import DeliveryResult, Recorded
 from zmqchat.store.models import (
     ConversationTable,
@@ -77,9 +77,26 @@ class ChannelRouter:
         self.is_used = True
         taken = set()
         for customer in routes.filter_customers(self._database, customers):
-            for ids in batched(job.id for job in answers if job.draft.conversation == customer):
+            jobs = [job for job in answers if job.draft.conversation == customer]
+            for job in jobs:
+                draft = job.draft  # a scheduled one is pinned already
+                if draft.after_seq is None and (draft.reply_to or draft.reply_route is not None):
+                    self.pin(draft, now_ms, now_ms, job.id)
+            for ids in batched(job.id for job in jobs):
                 taken.update(self._queue(customer, ids, now_ms))
         return taken
+
+    def pin(self, draft: Draft, now_ms: int, at_ms: int, message_id: int = 0) -> None:
+        database, key = self._database, routes.answer_key(draft.author, draft.client_id, message_id)
+        customer, route = draft.conversation, threads.choose_route(database, draft)
+        routes.pin(database, at_ms, customer, key, route)
+        if route.channel:
+            stored = MessageTable.select(MessageTable.seq).where(MessageTable.id == message_id)
+            seq = stored.scalar(database) or conversations.last_seq(database, customer)
+            threads.make_current(database, now_ms, customer, seq, route)
+
+    def unpin(self, customer: str, author: str, client_id: str) -> None:
+        routes.unpin(self._database, customer, routes.answer_key(author, client_id))
 
     def _queue(self, customer: str, ids: Sequence[int], now_ms: int) -> list[int]:
         database, taken = self._database, []
@@ -97,11 +114,10 @@ class ChannelRouter:
             taken.append(answer.id)
         return taken
 
-    def has_taken(self, message: MessageRow) -> bool:
-        customer = message.conversation
+    def has_taken(self, customer: str, seq: int) -> bool:
         if not (self.is_used or get_customer_channel(customer)):
             return False
-        return bool(routes.find_for_answers(self._database, customer, [message.seq]))
+        return bool(routes.find_for_answers(self._database, customer, [seq]))
 
 
 class _RoutedAnswer(NamedTuple):

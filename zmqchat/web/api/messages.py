@@ -41,6 +41,7 @@ class NewMessage(msgspec.Struct, rename="camel"):
     file: str | None = None
     route: Route | None = None  # selects the team if this message creates the conversation
     reply_to: Seq | None = None
+    reply_route: Number | None = None
     formatted: bool = False  # only for agents and bots
     buttons: tuple[str, ...] = ()  # only for agents and bots
     wants_person: bool = False  # only for customers
@@ -118,6 +119,7 @@ class MessagesHandler(SenderHandler):
             body.formatted,
             body.buttons,
             body.wants_person,
+            body.reply_route,
         )
         return await self.services.chat.scheduled.send(
             validate_send(event, self.services.limiter.limits.message_bytes),

@@ -1,5 +1,7 @@
 """Typing or forging an address never reveals another person's mail."""
 
+import pytest
+
 from tests.features.email.intake.shop import ANN, EVE, SALES, TOM, open_shop, verified
 from tests.support.accounts import ask, bearer, error_of
 from tests.web.teams import request
@@ -67,7 +69,7 @@ async def test_reply_of_a_copy_has_its_real_sender(tmp_path):
         key = await shop.sent_key(visitor, copies=(TOM,))
         await shop.reply(key, "To all", From=TOM, Cc=ANN)
         await shop.reply(key, "Not for Ann", From=TOM)
-        assert await shop.texts(visitor) == ["Hello", "To all"]
+        assert await shop.texts(visitor) == ["Hello", f"[from {TOM}]\n\nTo all"]
         assert await shop.texts(await shop.customer(TOM)) == ["Not for Ann"]
 
 
@@ -82,3 +84,57 @@ async def test_mailbox_sets_site_and_team_and_a_new_thread_has_no_copies(tmp_pat
         assert head["conversation"] == await shop.customer(ANN, SALES)
         assert head["case"]["team"] == "billing"
         assert head["case"]["waitingSince"]
+
+
+async def test_naming_an_address_does_not_capture_its_mail(tmp_path):
+    """Eve names Tom, and passes her reply address on to him. He never got a copy."""
+    async with open_shop(tmp_path) as shop:
+        await shop.receive(From=EVE, Cc=TOM)
+        eve = await shop.customer(EVE)
+        key = await shop.sent_key(eve, EVE)
+        await shop.reply(key, "Only for the shop", **verified(TOM))
+        await shop.reply(key, "For both", From=TOM, Cc=EVE)
+        assert ((await shop.texts(eve))[1:], await shop.linked(eve)) == (
+            [f"[from {TOM}]\n\nFor both"],
+            [],
+        )
+        assert (await shop.route(await shop.customer(TOM))).to == TOM
+
+
+async def test_a_removed_copy_does_not_return_with_an_old_key(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await shop.receive(Cc=TOM, **verified())
+        key = await shop.sent_key(await shop.customer(), copies=(TOM,))
+        await shop.get(f"/api/conversations/{await shop.customer()}/channel", {"copies": []})
+        await shop.receive(Subject="Another thread")
+        for sender in (TOM, ANN):
+            await shop.reply(key, "Any news?", Cc=TOM, **verified(sender))
+            route = await shop.route()
+            assert (route.copies, route.offered_copies) == ((), (TOM,))
+
+
+async def test_similar_addresses_are_different_customers(tmp_path, db):
+    senders = (ANN, "änn@home.example", "ann@höme.example")
+    async with open_shop(tmp_path, database=db.url) as shop:
+        for sender in senders:
+            await shop.receive("⛺🏕", From=sender)
+        assert len({await shop.customer(sender) for sender in senders} - {None}) == len(senders)
+
+
+@pytest.mark.parametrize("has_key", [True, False])
+async def test_reply_to_all_joins_the_mail_that_named_its_writer(tmp_path, has_key):
+    async with open_shop(tmp_path) as shop:
+        visitor, parent = await shop.chat(), "<first@home.example>"
+        key = await shop.sent_key(visitor)
+        headers = {} if has_key else {"To": "support@shop.example"}
+        await shop.reply(key, "Tom pays", Cc=TOM, Message_ID=parent, **headers)
+        await shop.reply(key, "The same id", From=EVE, Cc=ANN, Message_ID=parent, **headers)
+        headers["In_Reply_To"] = parent
+        await shop.reply(key, "Private", From=TOM, **headers)
+        await shop.reply(key, "Not named", From="max@else.example", Cc=ANN, **headers)
+        await shop.reply(key, "To all", From=TOM, Cc=ANN, **headers)
+        route = await shop.route()
+        assert (route.to, route.copies, route.first_seq) == (ANN, (), 1)
+        await shop.reply(key, "Still mine", Cc=EVE, **headers)
+        assert (await shop.texts())[1:] == [f"[from {TOM}]\n\nTo all", "Still mine"]
+        assert await shop.texts(visitor) == ["Hello"]

@@ -60,6 +60,8 @@ class MailboxChannel:
         return bool(self._gateway.server.settings.server)
 
     async def read_status(self) -> ChannelStatus:
+        if not self._mailbox.enabled:
+            return ChannelStatus.PAUSED
         if not self.has_server:
             return ChannelStatus.OFF
         is_failing = not self._gateway.server.is_complete or await self._gateway.is_failing()
@@ -68,7 +70,7 @@ class MailboxChannel:
     def check_address(self, text: str) -> str:
         if not (address := to_stored(check_email(text))):
             raise Refused(ErrorCode.BAD_ARGUMENT, "email: expected an address, got none")
-        if is_own_address(self._services.config, address):
+        if is_own_address(self._services, address):
             raise Refused(ErrorCode.BAD_ARGUMENT, f"email: {address!r} is one of the mailboxes")
         return address
 
@@ -82,6 +84,8 @@ class MailboxChannel:
         return len(answers)
 
     async def send(self, handover: Handover) -> HandoverResult:
+        if not self._mailbox.enabled:
+            return HandoverResult(DeliveryState.QUEUED, FailureReason.CHANNEL_OFF)
         first = handover.answers[0]
         if reason := await self._find_obstacle(first):
             outcome, cause = HandoverResult(DeliveryState.FAILED, reason), str(reason)
@@ -98,7 +102,7 @@ class MailboxChannel:
             return FailureReason.CHANNEL_OFF
         if not can_send_to(first.route.to):
             return FailureReason.NO_SUCH_ADDRESS
-        if is_own_address(self._services.config, first.route.to):
+        if is_own_address(self._services, first.route.to):
             return FailureReason.REFUSED
         if _file_bytes(first) > MAX_FILE_BYTES:
             return FailureReason.TOO_LARGE

@@ -4,14 +4,17 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
+from msgspec.structs import replace
+
 from zmqchat.config.sections.mailboxes import MailboxConfig
 from zmqchat.features.email.answers import sent_mails
+from zmqchat.features.email.answers.own_addresses import OwnAddresses
 from zmqchat.features.email.answers.sent_mails import SentMail
 from zmqchat.features.email.intake import rules
-from zmqchat.features.email.intake.rules import AsideReason, Origin, OwnAddresses, Relation
+from zmqchat.features.email.intake.rules import AsideReason, Origin, Relation
 from zmqchat.features.email.reading.headers import normalize_address
 from zmqchat.features.email.reading.mail import Mail, MailAddress
-from zmqchat.protocol.channels import ReplyRoute
+from zmqchat.protocol.channels import MAX_COPIES, ReplyRoute
 from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.store.accounts import accounts
@@ -54,11 +57,16 @@ class Placement(NamedTuple):
 
     contact: Contact  # its writer
     sent: SentMail | None
-    relation: Relation | None  # to the conversation of ``sent``
+    relation: Relation | None  # to the conversation that it replies to
     customer: str | None  # None if the writer needs a new conversation
     team: str | None  # of a new conversation
     route: ReplyRoute
-    continues_thread: bool
+    has_new_subject: bool
+
+    @property
+    def other_sender(self) -> str:
+        """The writer's address, unless it is the customer's."""
+        return "" if self.contact.address == self.route.to else self.contact.address
 
 
 def place(database: Database, arrival: Arrival) -> Aside | Placement:
@@ -93,26 +101,60 @@ def _find_conversation(
         if relation is Relation.JOIN:
             customer, owner = sent.customer, addresses.find_by_customer(database, sent.customer)
             previous = ReplyRoute((owner or mailbox).channel, sent.to, tuple(sent.copies))
+    is_placed = relation is Relation.JOIN or (sent is not None and sent.to == address)
+    if not is_placed and (shared := _find_shared(database, arrival, address)):
+        relation, (customer, previous) = Relation.JOIN, shared
     recent = routes.list_recent(database, customer, RECENT_ROUTES) if customer else []
     thread = rules.find_thread(mail, [route for route in recent if route.to == previous.to])
     if thread is not None:
-        previous = ReplyRoute(previous.channel, previous.to, thread.copies, thread.offered_copies)
+        copies, offered = thread.copies, thread.offered_copies
+    else:
+        offered = tuple(one for one in previous.copies if rules.is_left_out(one, recent))
+        copies = tuple(one for one in previous.copies if one not in offered)
+    previous = ReplyRoute(previous.channel, previous.to, copies, offered)
+    is_in_route = thread is not None or (sent is not None and sent.is_reply)  # a letter has none
+    subjects = [route.subject for route in recent if route.subject] if is_in_route else []
+    route = rules.make_route(mail, address, previous, arrival.own, is_verified=is_verified)
     return Placement(
         Contact(EMAIL_CHANNEL, mailbox.channel, address, writer.name, mailbox.site, address),
         sent,
         relation,
         customer,
         team,
-        rules.make_route(mail, address, previous, arrival.own, is_verified=is_verified),
-        continues_thread=sent is not None or thread is not None,
+        replace(route, first_seq=rules.find_first_seq(mail, recent, answers_us=sent is not None)),
+        has_new_subject=not (sent or thread) or rules.has_new_subject(mail, subjects),
     )
 
 
+def _find_shared(
+    database: Database, arrival: Arrival, writer: str
+) -> tuple[str, ReplyRoute] | None:
+    """Find the e-mail conversation of a recipient, if this replies to a mail that named the writer.
+
+    The writer's own conversation comes first, since anyone in copy can reuse a Message-ID.
+    """
+    mail = arrival.mail
+    if not (mail.in_reply_to or mail.references):
+        return None
+    for address in (writer, *rules.list_recipients(mail)[: 2 * MAX_COPIES]):
+        if (known := addresses.find(database, arrival.mailbox.channel, address)) is None:
+            continue
+        recent = routes.list_recent(database, known.customer, RECENT_ROUTES)
+        parent = rules.find_parent(mail, recent)
+        if parent and address == writer:
+            return None
+        if parent and writer in (*parent.copies, *parent.offered_copies):
+            return known.customer, parent
+    return None
+
+
 def _read_origin(database: Database, sent: SentMail) -> Origin:
-    copies = set(sent.copies)
+    copies, offered = set(sent.copies), set[str]()
     for route in routes.list_recent(database, sent.customer, RECENT_ROUTES):
-        copies.update(route.copies, route.offered_copies)
-    return Origin(sent.customer, sent.to, sent.to in list_owned(database, sent.customer), copies)
+        copies.update(route.copies)
+        offered.update(route.offered_copies)
+    is_verified = sent.to in list_owned(database, sent.customer)
+    return Origin(sent.customer, sent.to, is_verified, copies, offered)
 
 
 def list_owned(database: Database, customer: str) -> list[str]:

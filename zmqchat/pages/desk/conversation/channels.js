@@ -3,16 +3,29 @@
  *
  * @typedef {import("../../ui/i18n.js").Key} Key
  *
+ * @typedef {object} ChannelThread
+ * @property {number} replyRoute
+ * @property {string} to
+ * @property {string[]} copies
+ * @property {string[]} offeredCopies
+ * @property {string} subject
+ * @property {number[]} seqs its messages
+ * @property {number | null} unansweredSeq
+ *
  * @typedef {object} Channel Where a conversation's answers go, or can go, outside the chat.
  * @property {string} kind
  * @property {string} name the shop's address on it
  * @property {boolean} active false while answers go to the chat
  * @property {boolean} canUseChat
- * @property {"ready" | "failing" | "off"} status
+ * @property {"ready" | "failing" | "paused" | "off"} status
  * @property {string} to
  * @property {string[]} copies
  * @property {string[]} offeredCopies these get a copy only if an agent adds them
  * @property {number[]} seqs the recent answers that took this channel
+ * @property {string} subject
+ * @property {ChannelThread[]} threads the current one first
+ * @property {{clientId: string, to: string, copies: string[], subject: string}[]} scheduled
+ * @property {number} [replyRoute] that of the chosen thread
  * @property {{edits: boolean, formatting: boolean, copies: boolean, maxFileBytes: number}} capabilities
  */
 
