@@ -152,6 +152,7 @@ SECTIONS = {
         f" {_size(reply.MAX_REPLY_BYTES)} per reply",
         "title of a reply or a section": _chars(reply.MAX_TITLE_CHARS),
         "address of an article": f"{_chars(reply.MAX_SLUG_CHARS)}; a longer one is shortened",
+        "earlier addresses that still lead to it": f"{reply.MAX_FORMER_SLUGS}",
         "sites of an article": f"{reply.MAX_SITES}",
         "sections": f"{sections.MAX_SECTIONS}",
         "pictures in all replies": f"{replies.MAX_PICTURES} of {_size(reply.MAX_PICTURE_BYTES)};"
