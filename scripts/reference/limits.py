@@ -22,7 +22,7 @@ from zmqchat.features.statistics import api as statistics
 from zmqchat.features.suggestions import examples
 from zmqchat.features.suggestions.model import files as model
 from zmqchat.i18n import language_files
-from zmqchat.outbound import letter
+from zmqchat.outbound.mail import letter
 from zmqchat.protocol import (
     buttons,
     channels,

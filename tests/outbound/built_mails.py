@@ -7,8 +7,8 @@ from email.message import EmailMessage
 from typing import Any
 
 from zmqchat.i18n.translator import Translator
-from zmqchat.outbound.email_templates import Branding
-from zmqchat.outbound.letter import Letter, LetterLinks, build_answer_email
+from zmqchat.outbound.mail.letter import Letter, LetterLinks, build_answer_email
+from zmqchat.outbound.mail.templates import Branding
 from zmqchat.protocol.client_events import Message
 
 LINKS = LetterLinks(

@@ -5,7 +5,7 @@ from tests.store.stores import draft, store_draft
 from zmqchat.config import Config
 from zmqchat.config.sections.outbound import Mail
 from zmqchat.outbound.event_sender import Backlog
-from zmqchat.outbound.mail import RECEIVER, Mailer
+from zmqchat.outbound.mail.mailer import RECEIVER, Mailer
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.settings.live import LiveSettings
 from zmqchat.settings.merging import MAIL, SettingsSources

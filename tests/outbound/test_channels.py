@@ -9,8 +9,8 @@ from msgspec.structs import replace
 
 from tests.store.stores import draft, opened, store_draft
 from zmqchat.errors import StoreUnavailable
-from zmqchat.outbound.channel import ChannelKind, HandoverResult
-from zmqchat.outbound.channels import Channels
+from zmqchat.outbound.channels.channel import ChannelKind, HandoverResult
+from zmqchat.outbound.channels.channels import Channels
 from zmqchat.outbound.event_sender import Backlog
 from zmqchat.outbound.results import ObsoleteError
 from zmqchat.outbound.sender import SenderContext

@@ -13,8 +13,8 @@ from msgspec.structs import replace
 from tests.outbound.built_mails import LINKS, WHOLE, answer, build_and_parse
 from tests.outbound.smtp_server import text_of
 from zmqchat.i18n.translator import Translator
-from zmqchat.outbound.email_templates import Branding
-from zmqchat.outbound.letter import Letter, build_answer_email
+from zmqchat.outbound.mail.letter import Letter, build_answer_email
+from zmqchat.outbound.mail.templates import Branding
 from zmqchat.protocol.client_events import File
 
 

@@ -15,7 +15,8 @@ from tests.support.client import DESK
 from tests.web.world import world
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
-from zmqchat.outbound import gate, mail
+from zmqchat.outbound import gate
+from zmqchat.outbound.mail import mailer as mailer_module
 from zmqchat.outbound.results import Verdict
 from zmqchat.protocol.server_events import PublicProfile
 from zmqchat.protocol.webhooks import EventKind
@@ -101,7 +102,7 @@ async def test_a_letter_names_an_agent_as_the_chat_does(open_shop):
 
 
 async def test_files_are_attached_while_they_fit(open_shop, monkeypatch):
-    monkeypatch.setattr(mail, "MAX_ATTACHED_BYTES", 3 * len(CHUNK))
+    monkeypatch.setattr(mailer_module, "MAX_ATTACHED_BYTES", 3 * len(CHUNK))
     async with open_shop() as shop:
         for chunks in (2, 2, 1):
             await shop.answer("Here", await upload(shop.store, shop.user, "anna", chunks))
@@ -128,7 +129,7 @@ async def test_a_letter_whose_files_are_refused_is_sent_without_them(open_shop, 
 async def test_files_do_not_hold_up_a_letter(open_shop):
     async with open_shop() as shop:
         await shop.answer("Here", await upload(shop.store, shop.user, "anna"))
-        tries = EventTable.update(tries=mail.MAX_TRIES_WITH_FILES)
+        tries = EventTable.update(tries=mailer_module.MAX_TRIES_WITH_FILES)
         await shop.store.write(lambda transactions: tries.execute(transactions.database))
         letter = await shop.send()
     assert list(letter.iter_attachments()) == []

@@ -14,8 +14,8 @@ from tests.support.client import V1Client, until
 from tests.web.one_node import one_node
 from tests.web.world import signed, world
 from zmqchat.config.sections.outbound import Mail
-from zmqchat.outbound import smtp
 from zmqchat.outbound.event_sender import Outcome
+from zmqchat.outbound.mail import smtp
 from zmqchat.outbound.results import Verdict
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.store.db import audit_log

@@ -15,7 +15,8 @@ from tests.support.client import DESK, until
 from tests.web.one_node import one_node
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
-from zmqchat.outbound import gate, probes, smtp, staff_mail
+from zmqchat.outbound import gate, probes
+from zmqchat.outbound.mail import smtp, staff_mail
 from zmqchat.outbound.results import ObsoleteError, Verdict
 from zmqchat.store.db.health import ServiceId
 from zmqchat.store.messages import customer_profile, edits

@@ -14,7 +14,8 @@ from tests.support.client import until
 from tests.web.one_node import one_node
 from tests.web.world import world
 from zmqchat.errors import StoreUnavailable
-from zmqchat.outbound import gate, smtp
+from zmqchat.outbound import gate
+from zmqchat.outbound.mail import smtp
 from zmqchat.outbound.results import Verdict
 from zmqchat.protocol.client_events import Key
 from zmqchat.protocol.delivery import DeliveryState

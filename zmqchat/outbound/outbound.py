@@ -9,16 +9,17 @@ from typing import Any
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.config.cards import CardId
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.outbound import mail, webhooks
-from zmqchat.outbound.channels import Channels
+from zmqchat.outbound import webhooks
+from zmqchat.outbound.channels.channels import Channels
 from zmqchat.outbound.event_sender import EventSender, EventTransport
 from zmqchat.outbound.http import CheckedHttpClient
-from zmqchat.outbound.mail import Mailer
-from zmqchat.outbound.oauth import AccessTokens
+from zmqchat.outbound.mail import mailer
+from zmqchat.outbound.mail.mailer import Mailer
+from zmqchat.outbound.mail.oauth import AccessTokens
+from zmqchat.outbound.mail.staff_mail import StaffMailer
 from zmqchat.outbound.probes import probe
 from zmqchat.outbound.results import NotSent, SendResult
 from zmqchat.outbound.sender import Sender, SenderContext
-from zmqchat.outbound.staff_mail import StaffMailer
 from zmqchat.outbound.webhooks import WebhookClient
 from zmqchat.protocol.tokens import Tokens
 from zmqchat.settings.live import LiveSettings
@@ -101,7 +102,7 @@ class Outbound:
 
     @property
     def mail_sender(self) -> EventSender | None:
-        return self._event_senders.get(mail.RECEIVER)
+        return self._event_senders.get(mailer.RECEIVER)
 
     def add_sender(self, sender: Sender[Any, Any]) -> None:
         """Run a feature's sender until the node stops, and include it in the metrics.
@@ -145,11 +146,11 @@ class Outbound:
         for removed in self._webhook_clients.values():
             removed.close()
         self._webhook_clients = clients
-        if (mail_receiver := mail.make_receiver(self._settings.merged)) is not None:
+        if (mail_receiver := mailer.make_receiver(self._settings.merged)) is not None:
             receivers.append(mail_receiver)
         if self._mail_server != self.mailer.server:
             self._mail_server = self.mailer.server
-            self._retry(mail.RECEIVER)
+            self._retry(mailer.RECEIVER)
         self.channels.update()
         for channel in self.channels.transports:
             self._retry(channel)
@@ -165,8 +166,8 @@ class Outbound:
             **self._webhook_clients,
             **self.channels.transports,
         }
-        if mail.make_receiver(self._settings.merged) is not None:
-            transports[mail.RECEIVER] = self.mailer
+        if mailer.make_receiver(self._settings.merged) is not None:
+            transports[mailer.RECEIVER] = self.mailer
         for name, existing in list(self._event_senders.items()):
             if transports.get(name) is not existing.transport:
                 await existing.stop()
@@ -183,7 +184,7 @@ class Outbound:
         receivers = await self._store.read(event_queue.list_receivers)
         for receiver in receivers - {sender.receiver for sender in self.senders}:
             await self._store.write(event_queue.discard_expired, receiver, receiver)
-            if receiver == mail.RECEIVER:
+            if receiver == mailer.RECEIVER:
                 await self.mailer.fail_abandoned()
 
     async def _fail_abandoned_mails(self) -> None:

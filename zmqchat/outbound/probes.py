@@ -6,8 +6,8 @@ import asyncio
 import contextlib
 
 from zmqchat.outbound.http import CheckedHttpClient
-from zmqchat.outbound.oauth import AccessTokens
-from zmqchat.outbound.smtp import MailServer
+from zmqchat.outbound.mail.oauth import AccessTokens
+from zmqchat.outbound.mail.smtp import MailServer
 from zmqchat.outbound.webhooks import make_receiver
 from zmqchat.settings.merging import MergedSettings
 from zmqchat.store.db.health import ServiceId, ServiceKind

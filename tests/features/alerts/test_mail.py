@@ -22,7 +22,7 @@ from zmqchat.config.sections.teams import TeamConfig
 from zmqchat.features.alerts.content import Alert, WaitingCustomer
 from zmqchat.features.alerts.mail import AlertMailer, describe_alert
 from zmqchat.i18n.translator import StaffTranslator
-from zmqchat.outbound.mail import Mailer
+from zmqchat.outbound.mail.mailer import Mailer
 from zmqchat.outbound.results import NotSent, UndeliverableError
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.store.accounts import profiles

@@ -11,11 +11,11 @@ from zmqchat.features.alerts.content import Alert, WaitingCustomer
 from zmqchat.features.alerts.desk_links import DESK_PATH, conversation_path
 from zmqchat.features.alerts.sender import Reload
 from zmqchat.i18n.translator import StaffTranslator, Translator
-from zmqchat.outbound.email_templates import MailContent, MailLinks, MailQuote, render_email
 from zmqchat.outbound.gate import Priority
-from zmqchat.outbound.mail import UNSUBSCRIBE_LINK_LIFETIME_S, Mailer
+from zmqchat.outbound.mail.mailer import UNSUBSCRIBE_LINK_LIFETIME_S, Mailer
+from zmqchat.outbound.mail.smtp import INCOMPLETE, OutgoingMail
+from zmqchat.outbound.mail.templates import MailContent, MailLinks, MailQuote, render_email
 from zmqchat.outbound.results import ObsoleteError, SendResult, UndeliverableError, Verdict
-from zmqchat.outbound.smtp import INCOMPLETE, OutgoingMail
 from zmqchat.outbound.text import inline, without_links
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.customer_profile import clean_email, smtp_address

@@ -3,7 +3,7 @@
 from tests.support.accounts import ask, data_of
 from zmqchat.features.email.accounts.accounts import MailAccounts
 from zmqchat.outbound.gate import Priority
-from zmqchat.outbound.smtp import OutgoingMail
+from zmqchat.outbound.mail.smtp import OutgoingMail
 
 CARD = "mailbox/support"
 

@@ -12,7 +12,7 @@ from tests.support.accounts import ask, data_of, error_of
 from tests.support.client import until
 from zmqchat.config import SECRET_VARIABLE, Mail
 from zmqchat.config.secrets import PREVIOUS_SECRET_VARIABLE
-from zmqchat.outbound.oauth import CredentialsError
+from zmqchat.outbound.mail.oauth import CredentialsError
 
 
 @pytest.fixture

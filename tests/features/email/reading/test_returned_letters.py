@@ -25,8 +25,8 @@ from tests.outbound.built_mails import answer
 from zmqchat.features.email.reading.parsing import parse_mail
 from zmqchat.features.email.text.folding import fold
 from zmqchat.i18n.translator import Translator
-from zmqchat.outbound.email_templates import Branding
-from zmqchat.outbound.letter import Letter, LetterLinks, build_answer_email
+from zmqchat.outbound.mail.letter import Letter, LetterLinks, build_answer_email
+from zmqchat.outbound.mail.templates import Branding
 
 ANSWER = "Your tent left our warehouse.\nDo you also need a pole for it?"
 SHOP, ANN = "Shop <support@shop.example>", "Ann Lee <ann@home.example>"

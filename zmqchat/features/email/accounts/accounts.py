@@ -5,8 +5,8 @@ from __future__ import annotations
 import dataclasses
 
 from zmqchat.config import MailboxConfig
-from zmqchat.outbound.mail_gateway import MailGateway
-from zmqchat.outbound.oauth import CredentialsError
+from zmqchat.outbound.mail.gateway import MailGateway
+from zmqchat.outbound.mail.oauth import CredentialsError
 from zmqchat.settings.live import LiveSettings
 from zmqchat.settings.mail_accounts import MailAccount
 

@@ -11,7 +11,7 @@ import msgspec
 
 from zmqchat.config.cards import CardId
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.outbound.oauth import MAX_TOKEN_CHARS, CredentialsError, OAuthClient
+from zmqchat.outbound.mail.oauth import MAX_TOKEN_CHARS, CredentialsError, OAuthClient
 from zmqchat.settings import editing
 from zmqchat.settings.merging import Card
 from zmqchat.web.api.settings.cards import CardsHandler

@@ -11,11 +11,11 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.email.answers import sent_mails, threads
 from zmqchat.features.email.answers.origin import MailboxOrigin
 from zmqchat.features.email.answers.own_addresses import can_send_to, is_own_address, to_stored
-from zmqchat.outbound.channel import Handover, HandoverResult
-from zmqchat.outbound.letter import MAX_ATTACHED_BYTES, Letter, build_answer_email
-from zmqchat.outbound.mail_gateway import MailResult
+from zmqchat.outbound.channels.channel import Handover, HandoverResult
+from zmqchat.outbound.mail.gateway import MailResult
+from zmqchat.outbound.mail.letter import MAX_ATTACHED_BYTES, Letter, build_answer_email
+from zmqchat.outbound.mail.smtp import OutgoingMail
 from zmqchat.outbound.results import Verdict
-from zmqchat.outbound.smtp import OutgoingMail
 from zmqchat.protocol.channels import Capabilities, ChannelStatus
 from zmqchat.protocol.customer_profile import (
     Visit,

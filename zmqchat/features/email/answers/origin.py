@@ -11,11 +11,11 @@ from zmqchat.errors import StoreUnavailable
 from zmqchat.features.email.answers import reply_keys, sent_mails, threads
 from zmqchat.features.email.answers.own_addresses import can_send_to, is_own_address, to_stored
 from zmqchat.features.email.answers.sent_mails import SentMail
-from zmqchat.outbound.channel import Handover
+from zmqchat.outbound.channels.channel import Handover
 from zmqchat.outbound.gate import Priority
-from zmqchat.outbound.mail_gateway import MailResult
-from zmqchat.outbound.mail_origin import MailOrigin
-from zmqchat.outbound.smtp import OutgoingMail
+from zmqchat.outbound.mail.gateway import MailResult
+from zmqchat.outbound.mail.origin import MailOrigin
+from zmqchat.outbound.mail.smtp import OutgoingMail
 from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.delivery import EMAIL_CHANNEL, FailureReason

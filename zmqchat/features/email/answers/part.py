@@ -6,7 +6,7 @@ from zmqchat.features.email.answers import api, origin, sent_mails
 from zmqchat.features.email.answers.channel import MailboxChannel
 from zmqchat.features.email.answers.data import DATA
 from zmqchat.features.record import Feature
-from zmqchat.outbound.channel import Channel, ChannelKind
+from zmqchat.outbound.channels.channel import Channel, ChannelKind
 from zmqchat.protocol.channels import SentAnswers
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.web.rest.services import Services

@@ -14,7 +14,7 @@ from zmqchat.config import MailboxConfig, parse_address
 from zmqchat.features.email.accounts.accounts import Credentials, CredentialsError, MailAccounts
 from zmqchat.features.email.mailboxes.problems import MailboxError, MailboxProblem, classify
 from zmqchat.outbound.connections import describe
-from zmqchat.outbound.smtp import connect_socket
+from zmqchat.outbound.mail.smtp import connect_socket
 
 if TYPE_CHECKING:
     from zmqchat.features.email.mailboxes.imap import ImapSession

@@ -25,8 +25,8 @@ from zmqchat.features.email.mailboxes.problems import (
 )
 from zmqchat.i18n.translator import StaffTranslator
 from zmqchat.outbound.gate import Priority
+from zmqchat.outbound.mail.smtp import INCOMPLETE, OutgoingMail
 from zmqchat.outbound.results import SendResult
-from zmqchat.outbound.smtp import INCOMPLETE, OutgoingMail
 from zmqchat.protocol.names import one_line
 from zmqchat.store.jobs import restore_hold
 from zmqchat.web.rest.services import Services

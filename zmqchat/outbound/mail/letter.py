@@ -16,7 +16,7 @@ from email.message import EmailMessage
 from typing import NamedTuple
 
 from zmqchat.i18n.translator import Translator
-from zmqchat.outbound.email_templates import (
+from zmqchat.outbound.mail.templates import (
     DEFAULT_COLOUR,
     Branding,
     is_dark,

@@ -6,8 +6,8 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from email.message import EmailMessage
 
 from zmqchat.outbound.gate import Priority
-from zmqchat.outbound.mail_gateway import MailGateway, MailResult
-from zmqchat.outbound.smtp import OutgoingMail
+from zmqchat.outbound.mail.gateway import MailGateway, MailResult
+from zmqchat.outbound.mail.smtp import OutgoingMail
 from zmqchat.protocol.client_events import Message
 
 

@@ -6,8 +6,8 @@ import logging
 from collections.abc import Callable, Sequence
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.outbound.channel import Channel, ChannelKind
-from zmqchat.outbound.channel_transport import ChannelTransport
+from zmqchat.outbound.channels.channel import Channel, ChannelKind
+from zmqchat.outbound.channels.transport import ChannelTransport
 from zmqchat.outbound.sender import SenderContext
 from zmqchat.protocol.channels import Capabilities, ChannelOutlook, ChannelStatus, SentAnswers
 from zmqchat.protocol.names import get_customer_channel

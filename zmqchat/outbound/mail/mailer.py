@@ -19,14 +19,14 @@ from zmqchat.cluster.cluster import Cluster
 from zmqchat.config import Appearance
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.i18n.translator import Translator
-from zmqchat.outbound.email_templates import Branding
 from zmqchat.outbound.event_sender import Backlog, Outcome
 from zmqchat.outbound.gate import Gate
-from zmqchat.outbound.letter import MAX_ATTACHED_BYTES, Letter, LetterLinks, build_answer_email
-from zmqchat.outbound.mail_gateway import MailGateway
-from zmqchat.outbound.mail_origin import MailOrigin
+from zmqchat.outbound.mail.gateway import MailGateway
+from zmqchat.outbound.mail.letter import MAX_ATTACHED_BYTES, Letter, LetterLinks, build_answer_email
+from zmqchat.outbound.mail.origin import MailOrigin
+from zmqchat.outbound.mail.smtp import MailServer, OutgoingMail, Step
+from zmqchat.outbound.mail.templates import Branding
 from zmqchat.outbound.results import ObsoleteError, Verdict
-from zmqchat.outbound.smtp import MailServer, OutgoingMail, Step
 from zmqchat.protocol import webhooks
 from zmqchat.protocol.client_events import Message, Role, iso_time
 from zmqchat.protocol.customer_profile import Visit, clean_email, list_addresses, smtp_address

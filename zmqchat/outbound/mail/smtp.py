@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from zmqchat.config import Mail, parse_address
 from zmqchat.outbound.addresses import CheckedResolver, NotPublicError
-from zmqchat.outbound.oauth import AccessTokens
+from zmqchat.outbound.mail.oauth import AccessTokens
 from zmqchat.outbound.results import NotSent, SendResult
 from zmqchat.protocol.customer_profile import ascii_domain, clean_email, smtp_address
 from zmqchat.settings.mail_accounts import MailAccount

@@ -9,7 +9,7 @@ import secrets
 from collections.abc import Callable, Sequence
 
 from zmqchat.errors import StoreUnavailable
-from zmqchat.outbound.channel import Channel, Handover, HandoverResult
+from zmqchat.outbound.channels.channel import Channel, Handover, HandoverResult
 from zmqchat.outbound.event_sender import Backlog, Outcome
 from zmqchat.outbound.gate import Gate
 from zmqchat.outbound.results import ObsoleteError, Verdict

@@ -18,10 +18,10 @@ from collections.abc import Awaitable, Callable, Mapping
 from typing import NamedTuple
 
 from zmqchat.outbound.gate import Gate, Priority
-from zmqchat.outbound.oauth import AccessTokens
+from zmqchat.outbound.mail.oauth import AccessTokens
+from zmqchat.outbound.mail.smtp import MailServer, OutgoingMail, Step, Submission
 from zmqchat.outbound.reporting import Reporter
 from zmqchat.outbound.results import ObsoleteError, SendResult, Verdict
-from zmqchat.outbound.smtp import MailServer, OutgoingMail, Step, Submission
 from zmqchat.protocol.delivery import FailureReason
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store

@@ -13,12 +13,12 @@ from collections.abc import Callable
 
 from zmqchat.errors import StoreUnavailable
 from zmqchat.i18n.translator import StaffTranslator
-from zmqchat.outbound.email_templates import NoticeKind, build_notice
 from zmqchat.outbound.gate import Priority
-from zmqchat.outbound.mail import Mailer
-from zmqchat.outbound.mail_gateway import MailResult
+from zmqchat.outbound.mail.gateway import MailResult
+from zmqchat.outbound.mail.mailer import Mailer
+from zmqchat.outbound.mail.smtp import INCOMPLETE, OutgoingMail
+from zmqchat.outbound.mail.templates import NoticeKind, build_notice
 from zmqchat.outbound.results import SendResult
-from zmqchat.outbound.smtp import INCOMPLETE, OutgoingMail
 from zmqchat.protocol.customer_profile import clean_email, smtp_address
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store

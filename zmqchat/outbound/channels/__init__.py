@@ -1,0 +1,1 @@
+"""Hands answers to channels, each at most once."""

@@ -1,0 +1,1 @@
+"""Builds e-mails, and submits them to a mail server."""
