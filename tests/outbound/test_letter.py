@@ -79,7 +79,9 @@ def open_shop(tmp_path, monkeypatch):
     async def opened():
         async with world(tmp_path) as here:
             shop = Shop(here, server)
-            shop.store.set_receivers([Receiver(mail.RECEIVER, frozenset({EventKind.ANSWER}))])
+            shop.store.set_receivers(
+                [Receiver(mailer_module.RECEIVER, frozenset({EventKind.ANSWER}))]
+            )
             await store_draft(shop.store, draft(shop.user, "Where is my tent?"))
             shop.proof = await shop.enter("Ann@straße.de")
             yield shop
