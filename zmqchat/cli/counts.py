@@ -8,6 +8,7 @@ from collections.abc import Mapping
 # Singular and plural forms for the kinds of database rows whose names are not regular nouns.
 _IRREGULAR_NOUNS = {
     "audit": ("audit entry", "audit entries"),
+    "channel address": ("channel address", "channel addresses"),
     "customer details": ("customer profile", "customer profiles"),
     "details": ("customer profile", "customer profiles"),
     "messages to index for search": ("message to index for search", "messages to index for search"),

@@ -17,7 +17,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import customer_profile
 from zmqchat.store.models import fetch_rows
-from zmqchat.store.models.channels import ChannelAddressTable
+from zmqchat.store.models.channels import ChannelAddressTable, ReplyRouteTable
 
 
 class ChannelAddress(NamedTuple):
@@ -84,3 +84,13 @@ def get_or_create(transactions: Transactions, now_ms: int, contact: Contact) -> 
 def mark_verified(database: Database, customer: str) -> None:
     table = ChannelAddressTable
     table.update(is_verified=True).where(table.customer == customer).execute(database)
+
+
+def delete_erased(transactions: Transactions, address: str) -> None:
+    """Upgrade from 0.3: its erasure leaves an address behind, which then could not write again."""
+    database = transactions.database
+    with transactions.write():
+        for one in find_all(database, address):
+            if transactions.erased_names.is_erased(database, one.customer):
+                for table in (ReplyRouteTable, ChannelAddressTable):
+                    table.delete().where(table.customer == one.customer).execute(database)

@@ -15,7 +15,7 @@ from zmqchat.features.email.reading.limits import MAX_MAIL_BYTES, MAX_PARTS
 from zmqchat.store.cases import case_entries
 from zmqchat.store.channels import receipts
 from zmqchat.store.messages import files
-from zmqchat.store.models import table_name, tables
+from zmqchat.store.models import ErasureTable, table_name, tables
 
 GIF = b"GIF89a\x01\x00\x01\x00\x00\x00\x00;"
 
@@ -139,3 +139,15 @@ async def test_thanks_stay_done_unless_the_subject_or_the_text_says_more(tmp_pat
             await shop.receive(text, Subject=subject, References="<first@x>")
             case = await shop.store.read(case_entries.read_case, customer)
             assert bool(case.waiting_since) is waits, (subject, text)
+
+
+async def test_sender_whom_release_0_3_has_erased_can_write_again(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await shop.receive()
+        erased = await shop.customer()
+        tombstone = ErasureTable.insert(name_hash=shop.store.name_hash(erased), erased_at=1)
+        await shop.store.write(lambda transactions: tombstone.execute(transactions.database))
+        with pytest.raises(OSError, match="yet"):
+            await shop.intake.receive(SUPPORT, mail())
+        assert await shop.intake.receive(SUPPORT, mail()) == "stored"
+        assert await shop.customer() != erased

@@ -16,13 +16,13 @@ from zmqchat.features.email.answers.own_addresses import get_own_addresses
 from zmqchat.features.email.intake import originals, queries, rules, storing
 from zmqchat.features.email.intake.content import add_files, make_content
 from zmqchat.features.email.intake.placement import Arrival, Aside, Placement, place
-from zmqchat.features.email.intake.storing import Committed, Prepared, Receipt
+from zmqchat.features.email.intake.storing import Committed, IntakeResult, Prepared
 from zmqchat.features.email.reading.mail import MailProblem
 from zmqchat.features.email.reading.worker import MailParser
-from zmqchat.store.channels import receipts
+from zmqchat.store.channels import addresses, receipts
 from zmqchat.web.rest.services import Services
 
-__all__ = ["Intake", "Receipt"]
+__all__ = ["Intake", "IntakeResult"]
 
 log = logging.getLogger(__name__)
 
@@ -38,7 +38,7 @@ class Intake:
 
     async def receive(
         self, mailbox: MailboxConfig, raw: bytes, size: int = 0, position: str | None = None
-    ) -> Receipt:
+    ) -> IntakeResult:
         """Store a mail and the read ``position``. Retry after `OSError` or `StoreUnavailable`.
 
         For a mail that is too large to fetch, pass its headers and its ``size``.
@@ -46,9 +46,9 @@ class Intake:
         async with self._lock:
             arrival = (await self._parse(mailbox, raw, size))._replace(position=position)
             if rules.is_for_team(arrival.mail, arrival.own):
-                receipt = Receipt.IGNORED
+                receipt = IntakeResult.IGNORED
             elif await self._store.read(receipts.has_key, arrival.mail.identity):
-                receipt = Receipt.DUPLICATE
+                receipt = IntakeResult.DUPLICATE
             else:
                 return (await self._store_or_replace(arrival)).receipt
             if position is not None:
@@ -104,6 +104,7 @@ class Intake:
                 return await self._commit(Prepared(arrival, original, None))
             return await self._commit(await self._prepare(arrival, placement, original))
         except Refused as refused:  # its sender has just been blocked or erased
+            await store.write(addresses.delete_erased, address)
             raise OSError(f"cannot store an e-mail yet: {refused.code.text}") from None
 
     async def _prepare(

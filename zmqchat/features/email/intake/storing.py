@@ -34,7 +34,7 @@ MAX_STORED_CHARS = 100_000  # of the complete text, and of the folded text
 _MAX_DATE_MS = 2**42
 
 
-class Receipt(enum.StrEnum):
+class IntakeResult(enum.StrEnum):
     """What became of a mail."""
 
     STORED = "stored"
@@ -46,7 +46,7 @@ class Receipt(enum.StrEnum):
 class Committed(NamedTuple):
     """The effects of a mail that the cluster must be notified of."""
 
-    receipt: Receipt
+    receipt: IntakeResult
     customer: str = ""
     messages: Sequence[Stored] = ()
     bounced: Recorded = Recorded()
@@ -79,7 +79,7 @@ def commit(transactions: Transactions, store: Store, desk: str, prepared: Prepar
         if arrival.position is not None:
             receipts.set_position(database, arrival.mailbox.channel, arrival.position)
         if not arrival.is_taken and not receipts.add_key(database, arrival.mail.identity):
-            return Committed(Receipt.DUPLICATE)
+            return Committed(IntakeResult.DUPLICATE)
         placement = place(database, arrival)
         if isinstance(placement, Aside) and content is None:
             return _set_aside(transactions, now_ms, prepared, placement)
@@ -107,7 +107,7 @@ def commit(transactions: Transactions, store: Store, desk: str, prepared: Prepar
         routes.add(database, now_ms, customer, last.seq, route)
         if placement.relation is not Relation.JOIN:
             _link(transactions, now_ms, arrival, placement, customer)
-        return Committed(Receipt.STORED, customer, stored)
+        return Committed(IntakeResult.STORED, customer, stored)
 
 
 def _lock_customer(transactions: Transactions, now_ms: int, placement: Placement) -> str:
@@ -143,9 +143,9 @@ def _set_aside(
         expires_at=now_ms + KEPT_MS,
     )
     if sent is None or mail.report is None:
-        return Committed(Receipt.SET_ASIDE)
+        return Committed(IntakeResult.SET_ASIDE)
     bounced = sent_mails.apply_report(transactions, now_ms, sent, mail)
-    return Committed(Receipt.SET_ASIDE, sent.customer, bounced=bounced)
+    return Committed(IntakeResult.SET_ASIDE, sent.customer, bounced=bounced)
 
 
 def _make_envelope(arrival: Arrival) -> Envelope:

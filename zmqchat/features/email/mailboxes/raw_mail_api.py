@@ -13,7 +13,7 @@ from tornado.web import stream_request_body
 from zmqchat.config import MailboxConfig
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.email.accounts.accounts import MailAccounts
-from zmqchat.features.email.intake.intake import Intake, Receipt
+from zmqchat.features.email.intake.intake import Intake, IntakeResult
 from zmqchat.features.email.mailboxes import tokens
 from zmqchat.features.email.mailboxes.posted_mail import MAX_POSTED_BYTES, PostedMail
 from zmqchat.store.db.health import ServiceKind
@@ -36,7 +36,7 @@ class PostedBytes:
 class MailReceipt(msgspec.Struct):
     """What became of a posted mail."""
 
-    result: Receipt
+    result: IntakeResult
 
 
 @stream_request_body
@@ -126,7 +126,7 @@ class RawMailHandler(ApiHandler):
             self._release()
         self.respond(MailReceipt(receipt))
 
-    async def _receive(self, mailbox: MailboxConfig, mail: PostedMail) -> Receipt:
+    async def _receive(self, mailbox: MailboxConfig, mail: PostedMail) -> IntakeResult:
         raw, size = await asyncio.to_thread(mail.finish)
         health = self.services.store.health
         try:
