@@ -34,6 +34,12 @@ def test_openapi_document_is_current_and_valid():
     validate(json.loads(openapi.FILE.read_text()))
 
 
+def test_schema_names_are_unique():
+    """Two classes with one name both get their module as a prefix, which renames a released one."""
+    names = json.loads(openapi.FILE.read_text())["components"]["schemas"]
+    assert not [name for name in names if "." in name]
+
+
 def test_reference_page_is_current():
     assert rest.FILE.read_text() == rest.text(), "run scripts/openapi"
 

@@ -8,7 +8,7 @@ import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.persons import graph, links, profiles
-from zmqchat.features.persons.graph import LinkState
+from zmqchat.features.persons.graph import PairState
 from zmqchat.store.cases.case_entries import check_access
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.dialects.base import Database
@@ -53,16 +53,16 @@ def _link(database: Database, now_ms: int, customer: str, other: str) -> bool:
     if len(graph.find_members(database, customer, other)) > graph.MAX_CONVERSATIONS:
         text = f"a person can have at most {graph.MAX_CONVERSATIONS} conversations"
         raise Refused(ErrorCode.BAD_ARGUMENT, text)
-    graph.put(database, now_ms, (customer, other), LinkState.LINKED, by_agent=True)
+    graph.put(database, now_ms, (customer, other), PairState.LINKED, by_agent=True)
     return True
 
 
 def _unlink(database: Database, now_ms: int, customer: str, other: str) -> bool:
     """Remove ``other``, together with the conversations that are linked only through it."""
     remaining = graph.find_members(database, customer, without=other)
-    neighbours = graph.find_neighbours(database, [other], LinkState.LINKED) & remaining
+    neighbours = graph.find_neighbours(database, [other], PairState.LINKED) & remaining
     for name in sorted(neighbours):
-        graph.put(database, now_ms, (name, other), LinkState.SEPARATE, by_agent=True)
+        graph.put(database, now_ms, (name, other), PairState.SEPARATE, by_agent=True)
     return bool(neighbours)
 
 
@@ -70,7 +70,7 @@ def _decline(database: Database, now_ms: int, customer: str, other: str) -> bool
     members = graph.find_members(database, customer)
     if other in members or other in graph.find_separate(database, members):
         return False
-    graph.put(database, now_ms, (customer, other), LinkState.SEPARATE, by_agent=True)
+    graph.put(database, now_ms, (customer, other), PairState.SEPARATE, by_agent=True)
     return True
 
 

@@ -17,7 +17,7 @@ from zmqchat.store.models.persons import PersonLinkTable
 MAX_CONVERSATIONS = 20  # of one person
 
 
-class LinkState(enum.StrEnum):
+class PairState(enum.StrEnum):
     """What is known about a pair of conversations."""
 
     LINKED = "linked"
@@ -33,7 +33,7 @@ def _select_neighbours(names: list[str], state: str) -> Any:
     return later + earlier
 
 
-def find_neighbours(database: Database, names: Collection[str], state: LinkState) -> set[str]:
+def find_neighbours(database: Database, names: Collection[str], state: PairState) -> set[str]:
     """Return the conversations that form a pair in this state with any of ``names``."""
     return {
         name
@@ -45,14 +45,14 @@ def find_neighbours(database: Database, names: Collection[str], state: LinkState
 def find_members(database: Database, *names: str, without: str = "") -> set[str]:
     """Return these conversations and all linked ones, ignoring the links of ``without``."""
     members, added = set(names), set(names)
-    while added := find_neighbours(database, added, LinkState.LINKED) - members - {without}:
+    while added := find_neighbours(database, added, PairState.LINKED) - members - {without}:
         members |= added
     return members
 
 
 def find_separate(database: Database, members: Collection[str]) -> set[str]:
     """Return all conversations of the persons whom an agent has separated from this one."""
-    return find_members(database, *find_neighbours(database, members, LinkState.SEPARATE))
+    return find_members(database, *find_neighbours(database, members, PairState.SEPARATE))
 
 
 def sort_outwards(database: Database, start: str, others: Collection[str]) -> list[str]:
@@ -61,7 +61,7 @@ def sort_outwards(database: Database, start: str, others: Collection[str]) -> li
 
 
 def put(
-    database: Database, now_ms: int, pair: tuple[str, str], state: LinkState, *, by_agent: bool
+    database: Database, now_ms: int, pair: tuple[str, str], state: PairState, *, by_agent: bool
 ) -> None:
     """Store the state of a pair. Only an agent replaces more than an offer."""
     table, (customer, other) = PersonLinkTable, sorted(pair)
@@ -69,5 +69,5 @@ def put(
     table.insert(customer=customer, other=other, **values).on_conflict_ignore().execute(database)
     update = table.update(values).where(table.customer == customer, table.other == other)
     if not by_agent:
-        update = update.where(table.state == LinkState.OFFERED.value)
+        update = update.where(table.state == PairState.OFFERED.value)
     update.execute(database)

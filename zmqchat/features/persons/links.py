@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from zmqchat.features.persons import graph, profiles
-from zmqchat.features.persons.graph import LinkState
+from zmqchat.features.persons.graph import PairState
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
@@ -19,14 +19,14 @@ def link(transactions: Transactions, now_ms: int, a: str, b: str) -> None:
     """Link two conversations, or only offer the link if an agent must decide."""
     database = transactions.database
     if _is_undecided(database, a, b):
-        state = LinkState.LINKED if _is_safe(database, a, b) else LinkState.OFFERED
+        state = PairState.LINKED if _is_safe(database, a, b) else PairState.OFFERED
         graph.put(database, now_ms, (a, b), state, by_agent=False)
 
 
 def offer(transactions: Transactions, now_ms: int, a: str, b: str) -> None:
     """Offer a link. Conversations that have the same address are offered without this."""
     if _is_undecided(transactions.database, a, b):
-        graph.put(transactions.database, now_ms, (a, b), LinkState.OFFERED, by_agent=False)
+        graph.put(transactions.database, now_ms, (a, b), PairState.OFFERED, by_agent=False)
 
 
 def link_verified(transactions: Transactions, now_ms: int, customer: str, address: str) -> None:

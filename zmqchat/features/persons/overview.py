@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 import msgspec
 
 from zmqchat.features.persons import graph, links, profiles
-from zmqchat.features.persons.graph import LinkState
+from zmqchat.features.persons.graph import PairState
 from zmqchat.features.persons.profiles import AddressProfile
 from zmqchat.features.search import customers
 from zmqchat.protocol.client_events import iso_time
@@ -71,7 +71,7 @@ def _find_offers(
 ) -> Iterator[AddressProfile]:
     """Yield one conversation of each other person. Hidden members contribute nothing."""
     decided = members | graph.find_separate(database, members)
-    stored = graph.find_neighbours(database, [one.customer for one in shown], LinkState.OFFERED)
+    stored = graph.find_neighbours(database, [one.customer for one in shown], PairState.OFFERED)
     addresses = {address for one in shown for address in one.addresses}
     matches = profiles.find_by_address(database, addresses, viewer)
     for one in (*profiles.read(database, stored - decided, viewer), *matches):

@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
 from typing import NamedTuple
 
-from zmqchat.features.persons.graph import LinkState
+from zmqchat.features.persons.graph import PairState
 from zmqchat.features.proposals import messages
 from zmqchat.features.proposals.messages import Kind, RecentMessage
 from zmqchat.features.proposals.personal_text import find_identifiers, find_introductions
@@ -56,7 +56,7 @@ def read(database: Database, kind: Kind, viewer: Viewer) -> RecentHistory:
 
 def _read_links(database: Database, customers: Collection[str]) -> Iterator[tuple[str, str]]:
     table = PersonLinkTable
-    query = table.select(table.customer, table.other).where(table.state != LinkState.SEPARATE.value)
+    query = table.select(table.customer, table.other).where(table.state != PairState.SEPARATE.value)
     seen, added = set(customers), set(customers)
     while added:
         pairs = [

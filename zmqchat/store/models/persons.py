@@ -16,7 +16,7 @@ class PersonLinkTable(Table):
     id = peewee.BigAutoField()
     customer = peewee.CharField(64)
     other = peewee.CharField(64, index=True)
-    state = no_names(peewee.CharField(16))  # a `LinkState`
+    state = no_names(peewee.CharField(16))  # a `PairState`
     at = peewee.BigIntegerField()
 
     class Meta:

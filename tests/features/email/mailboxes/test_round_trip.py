@@ -6,7 +6,7 @@ import pytest
 
 from tests.features.email.mailboxes.shop import CARD, Proxy, make_mail, open_shop
 from zmqchat.config import MailboxConfig
-from zmqchat.features.email.accounts.accounts import Credentials, MailAccounts
+from zmqchat.features.email.accounts.accounts import MailAccounts, MailboxCredentials
 from zmqchat.features.email.mailboxes import imap, round_trip
 from zmqchat.features.email.mailboxes.connection import sign_in
 from zmqchat.features.email.mailboxes.problems import MailboxError, MailboxProblem, suggest_fix
@@ -125,7 +125,7 @@ async def test_xoauth2(tmp_path, mail_servers):
         accounts = shop.services.component(MailAccounts)
 
         async def open_with(token):
-            credentials = Credentials(box.address, token, is_oauth=True)
+            credentials = MailboxCredentials(box.address, token, is_oauth=True)
             async with sign_in(accounts, accounts.find("support"), credentials) as connection:
                 await connection.call(connection.session.examine, "INBOX")
 

@@ -10,11 +10,11 @@ from zmqchat.outbound.mail.oauth import CredentialsError
 from zmqchat.settings.live import LiveSettings
 from zmqchat.settings.mail_accounts import MailAccount
 
-__all__ = ["Credentials", "CredentialsError", "MailAccounts"]
+__all__ = ["CredentialsError", "MailAccounts", "MailboxCredentials"]
 
 
 @dataclasses.dataclass(frozen=True)
-class Credentials:
+class MailboxCredentials:
     """A user name, with a password or an access token for XOAUTH2."""
 
     user: str
@@ -45,7 +45,7 @@ class MailAccounts:
         account = self.snapshot(mailbox_id)
         return account is not None and account.internal
 
-    async def credentials(self, mailbox_id: str) -> Credentials:
+    async def credentials(self, mailbox_id: str) -> MailboxCredentials:
         """Return the credentials for the servers that `find` names at the time of this call.
 
         Raises `CredentialsError` if there are none.
@@ -57,8 +57,8 @@ class MailAccounts:
         config = account.config
         if config.uses_oauth:
             token = await self._main_gateway.tokens.get(account)
-            return Credentials(config.login, token, is_oauth=True)
-        return Credentials(config.login, account.secret, is_oauth=False)
+            return MailboxCredentials(config.login, token, is_oauth=True)
+        return MailboxCredentials(config.login, account.secret, is_oauth=False)
 
     def forget_token(self, mailbox_id: str) -> None:
         """Discard an access token that a server has refused."""

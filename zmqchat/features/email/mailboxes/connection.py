@@ -11,7 +11,11 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import TYPE_CHECKING, TypeVar, TypeVarTuple
 
 from zmqchat.config import MailboxConfig, parse_address
-from zmqchat.features.email.accounts.accounts import Credentials, CredentialsError, MailAccounts
+from zmqchat.features.email.accounts.accounts import (
+    CredentialsError,
+    MailAccounts,
+    MailboxCredentials,
+)
 from zmqchat.features.email.mailboxes.problems import MailboxError, MailboxProblem, classify
 from zmqchat.outbound.connections import describe
 from zmqchat.outbound.mail.smtp import connect_socket
@@ -57,7 +61,7 @@ class ImapConnection:
         self._thread.shutdown(wait=False)
 
 
-async def get_credentials(accounts: MailAccounts, mailbox: MailboxConfig) -> Credentials:
+async def get_credentials(accounts: MailAccounts, mailbox: MailboxConfig) -> MailboxCredentials:
     """Return the credentials for the servers of ``mailbox``, or raise `MailboxError`."""
     if accounts.find(mailbox.id) != mailbox:  # they may belong to another server
         raise MailboxError(MailboxProblem.OTHER, "the settings of the mailbox have changed")
@@ -71,7 +75,7 @@ async def get_credentials(accounts: MailAccounts, mailbox: MailboxConfig) -> Cre
 
 @contextlib.asynccontextmanager
 async def sign_in(
-    accounts: MailAccounts, mailbox: MailboxConfig, credentials: Credentials
+    accounts: MailAccounts, mailbox: MailboxConfig, credentials: MailboxCredentials
 ) -> AsyncIterator[ImapConnection]:
     """Connect for the duration of the block, or raise `MailboxError`."""
     address = parse_address(mailbox.imap_server or "")

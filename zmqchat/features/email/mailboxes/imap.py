@@ -17,7 +17,7 @@ from typing import Any
 from imapclient import IMAPClient
 
 from zmqchat import __version__
-from zmqchat.features.email.accounts.accounts import Credentials
+from zmqchat.features.email.accounts.accounts import MailboxCredentials
 from zmqchat.features.email.mailboxes.position import DAY_MS, FolderState, ListedMail
 from zmqchat.features.email.mailboxes.problems import MailboxError, MailboxProblem, classify
 from zmqchat.features.email.reading import limits
@@ -123,7 +123,7 @@ class ImapSession:
         if security == "starttls":
             self._client.starttls(ssl.create_default_context())
 
-    def sign_in(self, credentials: Credentials) -> None:
+    def sign_in(self, credentials: MailboxCredentials) -> None:
         user, secret, client = credentials.user, credentials.secret, self._client
         with _refusal_means(MailboxProblem.CREDENTIALS):
             if credentials.is_oauth:
