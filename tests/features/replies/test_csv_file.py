@@ -24,6 +24,12 @@ def test_variants(data):
     assert row.cells == {("title", ""): "Größe", ("text", ""): '5 €\n"net"'}
 
 
+@pytest.mark.parametrize("heading", ["Question ID", "Question No.", "Reply to", "Text old"])
+def test_a_short_word_in_a_heading_is_not_a_language(heading):
+    (row,) = read_rows(f"{heading},Question,Answer,text id\n1,a,b,c".encode(), "en", None, [])
+    assert list(row.cells) == [("title", ""), ("text", ""), ("text", "id")]
+
+
 def test_headings_and_warnings():
     warnings = []
     data = "ID,No.,Title (pt-BR),text_de,English,zh,fr title\n1,2,a,b,c,退货,d".encode("gbk")

@@ -29,7 +29,7 @@ def test_an_article_is_published_and_its_edits_stay_private(windows, staff):
     page = open_as(windows, staff, "Greta", "/settings/replies")
     text, status = page.get_by_label("Reply in English"), page.locator(".reply-status")
     write(page, "Returns", "Hi ")
-    click(page, "First name")
+    click(page, "Customer's name")
     click(page, "Publish for customers")
     expect(page.locator(".reply-footer")).to_contain_text("Remove the names and blanks")
     text.fill("You have **30 days**.\nHow it works")
@@ -37,6 +37,15 @@ def test_an_article_is_published_and_its_edits_stay_private(windows, staff):
     page.locator(".reply-tools [type=file]").set_input_files(PAGES / "icons/app-192.png")
     expect(page.locator(".reply-preview img")).to_have_js_property("naturalWidth", 192)
     expect(page.locator(".reply-preview h2")).to_have_text("How it works")
+    page.set_viewport_size({"width": 1280, "height": 720})
+    expect(page.locator(".reply-preview").get_by_alt_text("Picture")).to_be_in_viewport()
+    click(page, "Another language…")
+    page.get_by_label("Another language").select_option("de")
+    click(page, "Add")
+    page.get_by_label("Reply in German").fill("Sie haben")
+    expect(page.locator(".reply-original").get_by_text("**30 days**")).to_be_in_viewport()
+    page.get_by_label("Reply in German").fill("")
+    click(page, "English")
     click(page, "Edit sections…")
     page.keyboard.type("Orders\n")
     click(page, "Close")
@@ -91,6 +100,28 @@ def test_typed_text_survives_a_slow_save_an_outage_and_a_conflict(windows, staff
     expect(footer).to_contain_text("Saved.")
     assert stored(page, "Times")["en"] == "From 9 to 5"
 
+    colleague.request("/api/replies", {"name": "Times", "texts": {}})
+    text.fill("From 10")
+    click(page, "Save")
+    expect(footer).to_contain_text("changed or deleted")
+    click(page, "Save")
+    expect(footer).to_contain_text("Saved.")
+
+
+def test_imported_rows_are_published_unless_the_file_decides(windows, staff):
+    page = open_as(windows, staff, "Greta", "/settings/replies")
+    click(page, "Import…")
+    dialog = page.get_by_role("dialog")
+    publish = dialog.get_by_role("button", name="Import and publish")
+    for content, count in ((b"title,text,public\nA,a,yes\nB,b,", 2), (b"title,text\nGifts,Yes", 1)):
+        file = {"name": "faq.csv", "mimeType": "text/csv", "buffer": content}
+        page.get_by_label("CSV file").set_input_files(file)
+        expect(dialog).to_contain_text(f"New: {count}")
+        expect(publish).to_be_visible(visible=count == 1)
+    publish.click()
+    expect(dialog).to_be_hidden()
+    assert stored(page, "Gifts")["public"]
+
 
 def test_a_spreadsheet_is_checked_and_imported_on_a_phone(windows, staff):
     page = open_as(windows, staff, "Greta", "/settings/replies")
@@ -135,6 +166,6 @@ def test_switching_on_suggestions_shows_the_next_step(windows, staff):
     page = open_as(windows, staff, "Greta", "/settings/replies")
     switch, state = page.get_by_role("switch"), page.locator("#suggestions .state-line")
     switch.check()
-    expect(state).to_contain_text(re.compile("needs a language model|component is missing"))
+    expect(state).to_contain_text(re.compile("needs the model|component is missing"))
     switch.uncheck()
     expect(state).to_be_hidden()

@@ -146,7 +146,7 @@ class ReplyPictureHandler(ApiHandler):
     async def post(self) -> None:
         """The body is a PNG, JPEG, WebP or GIF of at most 200 KiB.
 
-        Use the `url` in a reply within an hour; unused pictures are deleted. Anyone who knows it
+        Use the `url` in a reply within a week; unused pictures are deleted. Anyone who knows it
         can see the picture.
         """
         self.respond(await store_upload(self, rules.MAX_PICTURE_BYTES))

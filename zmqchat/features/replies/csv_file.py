@@ -93,7 +93,8 @@ def read_rows(
     rows = []
     for line, cells in itertools.islice(records, MAX_CSV_ROWS):
         if len(cells) > len(header):
-            raise _error(f"line {line} has more cells than the header; put texts in quotes")
+            advice = "give every column a heading, and put texts in quotes"
+            raise _error(f"line {line} has more cells than the header; {advice}")
         known = {one: cell for one, cell in zip(columns, cells, strict=False) if one and cell}
         if known and cells != header:
             rows.append(CsvRow(line, known))
@@ -140,10 +141,10 @@ def _guess_code_page(data: bytes, language: str, warnings: list[str]) -> str:
     text = data.decode(page, "replace")
     # Another script, or a file that is partly UTF-8.
     is_garbled = page == _WESTERN and re.search(rb"[\x80-\xff]{4}|\xc3[\x80-\xbf]", data)
-    sample = re.search(r"[A-Za-z]{0,12}[^\0-\x7f]\w{0,12}", text)
+    sample = re.search(r"[\w ]{0,20}[^\0-\x7f][\w ]{0,20}", text)
     if is_garbled or "\ufffd" in text or sample is None:
         return ""
-    warnings.append(f"the file was read as {page}; if {sample[0]!r} is wrong, {_SAVE_AS}")
+    warnings.append(f"if {sample[0].strip()!r} looks wrong here, open the sheet and {_SAVE_AS}")
     return text
 
 
@@ -188,11 +189,18 @@ def _parse_heading(heading: str) -> CsvColumn | None:
     field = _FIELDS.get(words[0], "")
     if field in TRANSLATED:
         tag = parse_language(" ".join(words[1:]))
-        return CsvColumn(field, tag) if tag and (field, tag) != ("section", "id") else None
+        return CsvColumn(field, tag) if tag and _is_translation(words[0], tag) else None
     if (field := _FIELDS.get(words[-1], "")) in TRANSLATED:
         words.pop()
     tag = parse_language(" ".join(words))
     return CsvColumn(field or "text", tag) if tag and find_language(tag) else None
+
+
+def _is_translation(word: str, tag: str) -> bool:
+    """Exclude headings such as ``Question ID``, ``Reply to`` and ``Text old``."""
+    if tag in _NOT_LANGUAGES:
+        return word in TRANSLATED and (word, tag) != ("section", "id")
+    return bool(find_language(tag) or (word in TRANSLATED and re.match(r"\w\w\b", tag)))
 
 
 def parse_language(text: str) -> str | None:

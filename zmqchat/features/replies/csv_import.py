@@ -39,6 +39,7 @@ class CsvOptions(NamedTuple):
     language: str = "en"  # of texts for which the file names none
     encoding: str | None = None
     dry_run: bool = False
+    publish: bool = False
 
 
 class CsvProblem(msgspec.Struct):
@@ -55,6 +56,7 @@ class CsvReport(msgspec.Struct):
     changed: list[str] = []
     unchanged: list[str] = []
     articles: int = 0  # how many of the added and changed replies are public
+    publishable: int = 0  # how many more `publish` would make public
     warnings: list[str] = []
     problems: list[CsvProblem] = []
 
@@ -73,14 +75,25 @@ def import_csv(
         with _reporting(report, row):
             _merge(replies, _with_languages(row, language))
     rules.check_count("saved replies", replies, queries.MAX_REPLIES)
+    undecided = _list_undecided(replies)
+    for name in undecided if options.publish else ():
+        replies[name].cells[CsvColumn("public")] = "yes"
     with contextlib.suppress(_RollbackError), queries.editing(transactions, author) as edit:
         for name, row in replies.items():
             with _reporting(report, row):
-                _save(edit, _to_fields(edit, name, row, options), report)
+                reply = _save(edit, _to_fields(edit, name, row, options), report)
+                report.publishable += name in undecided and not reply.public
         if options.dry_run or report.problems:
             raise _RollbackError
     report.problems = sorted(report.problems, key=lambda problem: problem.line)[:MAX_PROBLEMS]
     return report
+
+
+def _list_undecided(replies: dict[str, CsvRow]) -> set[str]:
+    """Return the replies with a text, unless the file itself says which ones are public."""
+    if any(CsvColumn("public") in row.cells for row in replies.values()):
+        return set()
+    return {name for name, row in replies.items() if _translations(row, "text")}
 
 
 @contextlib.contextmanager
@@ -180,10 +193,11 @@ def _find_or_add_section(edit: queries.LibraryEdit, titles: Texts) -> str:
     return sections.put(edit, None, titles).key
 
 
-def _save(edit: queries.LibraryEdit, fields: ReplyFields, report: CsvReport) -> None:
+def _save(edit: queries.LibraryEdit, fields: ReplyFields, report: CsvReport) -> Reply:
     old = edit.replies.get(fields.name)
     if (reply := edit.save(old, fields)) is old:
         report.unchanged.append(reply.name)
     else:
         (report.changed if old else report.added).append(reply.name)
         report.articles += reply.public
+    return reply

@@ -37,20 +37,22 @@ class ReplyImportHandler(ApiHandler):
         Right.LEAD,
         "Import replies and articles from a CSV file",
         request=bytes,
-        query={"dryRun": Literal[0, 1], "language": str, "encoding": str},
+        query={"dryRun": Literal[0, 1], "publish": Literal[0, 1], "language": str, "encoding": str},
         response=CsvReport,
     )
     async def post(self) -> None:
         """The body is the file, of at most 4 MiB. Replies with the same name are updated.
 
         Nothing is stored with `dryRun=1`, or if the response lists `problems`. `language` applies
-        to texts for which the file names none; the default is `en`.
+        to texts for which the file names none; the default is `en`. `publish=1` publishes all
+        rows with a text, unless the file uses the column `public`.
         """
         options = CsvOptions(
             sites=[site.name for site in self.services.config.auth.sites],
             language=self.get_query_argument("language", "") or "en",
             encoding=self.get_query_argument("encoding", None),
             dry_run=bool(self.int_argument("dryRun", 0, 1)),
+            publish=bool(self.int_argument("publish", 0, 1)),
         )
         data, author = bytes(self._data), get_author(self)
         self.respond(await self.services.store.write(import_csv, data, options, author))

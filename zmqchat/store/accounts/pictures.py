@@ -23,7 +23,7 @@ from zmqchat.store.models import (
 
 KEY_BYTES = 16
 MAX_PER_UPLOADER = 200
-GRACE_MS = 3600 * 1000  # a new upload is retained this long, even if nothing uses it yet
+GRACE_MS = 7 * 24 * 3600 * 1000  # an unused upload is retained this long; a draft may contain it
 _URL = re.compile(f"{PICTURE_PATH}([0-9a-f]{{32}})")
 
 
@@ -53,7 +53,7 @@ def add(transactions: Transactions, picture: Picture, uploader: str) -> str:
         if transactions.erased_names.is_erased(database, uploader):
             raise Refused(ErrorCode.ERASED, repr(uploader))
         if len(set(uploaded_by(database, uploader)) - _in_replies(database)) >= MAX_PER_UPLOADER:
-            raise Refused(ErrorCode.NO_ROOM, "too many pictures; unused ones are deleted hourly")
+            raise Refused(ErrorCode.NO_ROOM, "too many pictures; unused ones expire after a week")
         insert(database, key, picture, uploader, now_ms)
     return PICTURE_PATH + key
 

@@ -44,7 +44,7 @@ class PictureUploadHandler(ApiHandler):
     async def post(self) -> None:
         """The body is a PNG, JPEG, WebP or GIF of at most 60 KiB.
 
-        Use the `url` in a profile or as a logo within an hour; unused pictures are deleted.
+        Use the `url` in a profile or as a logo within a week; unused pictures are deleted.
         """
         self.respond(await store_upload(self, MAX_PICTURE_BYTES))
 

@@ -58,6 +58,8 @@ def test_formats_change_the_selection(page):
         ("**", "a **b||**", "a **b**||"),
         ("**", "a bc||", "a **bc**||"),
         ("_", "|_my_file_|", "|my_file|"),
+        ("toggleList", "a\n||", "a\n- ||"),
+        ("toggleList", "a||b", "- ab||"),
         ("toggleList", "x\na|a\n\nb|b\ny", "x\n|- aa\n- bb|\ny"),
         ("toggleList", "|1. a\n2. b\n|c", "|a\nb|\nc"),
         ("addLink", "|the form|", "[the form](|https://|)"),

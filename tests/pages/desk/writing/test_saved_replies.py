@@ -70,6 +70,12 @@ def test_a_saved_reply_is_created_found_and_inserted(windows: Windows, staff: St
     listed.first.click()
     desk.page.keyboard.type("!")
     expect(desk.box).to_have_value("Xiu? Γεια!! Bye")  # inserted at the cursor
+    for draft, typed, result in (("", "gre", "Γεια!"), ("A.", "gre", "A. Γεια!"), ("", "zq", "zq")):
+        desk.box.fill(draft)
+        desk.page.get_by_role("button", name="Saved replies").click()
+        desk.page.keyboard.type(f"{typed}\n")
+        expect(desk.box).to_have_value(result)
+        expect(listed).to_have_count(0)
     desk.box.fill("Yes. /gre")
     desk.box.press("Enter")
     expect(desk.page.locator("#internal")).to_contain_text("no saved reply was chosen")

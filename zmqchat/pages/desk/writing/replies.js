@@ -1,12 +1,12 @@
 /**
  * The saved replies picker. Typing a slash in the empty composer opens it, and any text after the
- * slash filters the list. A button also toggles the picker, without changing the composer's text.
+ * slash filters the list. A button also toggles the picker; the text typed next is then the filter.
  * The chosen reply is inserted at the cursor, in the customer's language. Suggested replies come first.
  *
  * @typedef {import("../../net/api.js").Api} Api
  * @typedef {import("../../net/api.js").Reply} Reply
  * @typedef {import("../../ui/listbox.js").ListOption & {reply?: Reply}} ReplyOption without a reply,
- *   it opens the editor
+ *   it opens the editor, or closes the list
  */
 
 import { byId, icon, make } from "../../ui/dom.js";
@@ -40,6 +40,8 @@ export class ReplyPicker {
   #list;
   /** @type {Reply[]} */
   #replies = [];
+  /** @type {{before: string, after: string, value: string, query: string} | null} set by the button */
+  #search = null;
   #isLoading = false;
   #isLoaded = false;
   #isEnterPending = false; // Enter was pressed while the replies were loading
@@ -68,6 +70,7 @@ export class ReplyPicker {
     this.#openEditor = openEditor;
     activateBlanks(field);
     this.#isComposing = watchComposition(field);
+    field.addEventListener("beforeinput", () => this.#dropStaleSearch());
     field.addEventListener("input", () => this.#onInput());
     field.addEventListener("blur", () => this.#hide());
     field.addEventListener("keydown", (event) => this.#onKey(event), { capture: true });
@@ -109,28 +112,45 @@ export class ReplyPicker {
   insertSuggestion(suggestion) {
     const last = this.#lastSuggestion;
     const replaces = last.value === this.#field.value;
-    this.#hide();
-    if (SLASH.test(this.#field.value)) this.#setText("");
+    this.#removeQuery();
     if (replaces) this.#field.setSelectionRange(last.start, last.end);
     const range = this.#insert(suggestion, replaces ? last.name : undefined);
     this.#lastSuggestion = { name: suggestion.name, value: this.#field.value, ...range };
   }
 
-  async #open() {
-    const text = this.#field.value;
+  #open() {
+    const { value, selectionStart, selectionEnd } = this.#field;
     this.#field.focus();
-    if (SLASH.test(text)) return this.#onInput();
-    await this.#load();
-    if (document.activeElement !== this.#field || this.#field.value !== text) return;
-    this.#show(this.#suggestedFirst());
+    if (SLASH.test(value)) return this.#onInput();
+    this.#search = { before: value.slice(0, selectionStart), after: value.slice(selectionEnd), value, query: "" };
+    this.#isEnterPending = false;
+    if (this.#isLoaded) this.#applyFilter();
+    this.#reload();
   }
 
-  async #onInput() {
+  /** Sending, or opening another conversation, replaces the text without an event. */
+  #dropStaleSearch() {
+    if (this.#search && this.#search.value !== this.#field.value) this.#hide();
+  }
+
+  #updateSearch() {
+    if (!this.#search) return;
+    const [{ before, after }, { value }] = [this.#search, this.#field];
+    const rest = value.slice(before.length);
+    const isSearch = value.startsWith(before) && rest.endsWith(after) && !SLASH.test(value);
+    this.#search = isSearch ? { before, after, value, query: rest.slice(0, rest.length - after.length) } : null;
+  }
+
+  #onInput() {
     this.#isEnterPending = false;
+    this.#updateSearch();
     this.#applyFilter();
     const text = this.#field.value;
     if (!this.#isLoaded && TRAILING_SEARCH.test(text)) this.#load();
-    if (!SLASH.test(text) || (text.length > 1 && this.#isLoaded)) return;
+    if (SLASH.test(text) && (text.length === 1 || !this.#isLoaded)) this.#reload();
+  }
+
+  async #reload() {
     this.#isLoading = true;
     await this.#load();
     this.#isLoading = false;
@@ -140,14 +160,15 @@ export class ReplyPicker {
   }
 
   #applyFilter() {
-    if (!SLASH.test(this.#field.value)) return this.#hide();
-    const query = this.#field.value.slice(1).trim();
+    if (!this.#search && !SLASH.test(this.#field.value)) return this.#hide();
+    const query = (this.#search?.query ?? this.#field.value.slice(1)).trim();
     const matches = makeMatcher(query);
     const matchesName = (/** @type {Reply} */ { name, titles }) => matches(name, ...Object.values(titles));
     const hits = this.#suggestedFirst().filter((reply) => matchesName(reply) || matches(...Object.values(reply.texts)));
     hits.sort((left, right) => Number(matchesName(right)) - Number(matchesName(left)));
-    if (hits.length === 0 && query !== "") this.#hide(); // ordinary text, not a search
-    else this.#show(hits);
+    if (hits.length > 0 || query === "") this.#show(hits);
+    else if (this.#search) this.#list.show([{ key: "close", label: t("replies.no_match") }]); // Enter must not send
+    else this.#hide(); // ordinary text, not a search
   }
 
   #suggestedFirst() {
@@ -186,7 +207,18 @@ export class ReplyPicker {
   }
 
   #hide() {
+    this.#search = null;
     this.#list.show([]);
+  }
+
+  #removeQuery() {
+    this.#dropStaleSearch();
+    const search = this.#search;
+    this.#hide();
+    if (SLASH.test(this.#field.value)) this.#setText("");
+    if (!search?.query) return;
+    this.#setText(search.before + search.after);
+    this.#field.setSelectionRange(search.before.length, search.before.length);
   }
 
   /** @param {KeyboardEvent} event */
@@ -207,9 +239,9 @@ export class ReplyPicker {
   }
 
   /** @param {ReplyOption} option */
-  #choose({ reply }) {
-    this.#hide();
-    if (SLASH.test(this.#field.value)) this.#setText("");
+  #choose({ key, reply }) {
+    if (key === "close") return this.#hide();
+    this.#removeQuery();
     if (reply === undefined) {
       this.edit();
       return;

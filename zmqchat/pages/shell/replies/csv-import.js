@@ -6,6 +6,7 @@
  * @property {string[]} changed
  * @property {string[]} unchanged
  * @property {number} articles
+ * @property {number} publishable
  * @property {string[]} warnings
  * @property {{line: number, message: string}[]} problems
  */
@@ -27,37 +28,44 @@ export async function importReplies(mainLanguage) {
   const tags = new Set([mainLanguage, ...knownLanguages().map(({ tag }) => tag.toLowerCase())]);
   const language = make("select", "", ...[...tags].map((tag) => new Option(languageName(tag), tag)));
   const [result, errorLabel] = [liveRegion("import-result"), liveRegion("problem", "alert")];
-  const confirm = Object.assign(button(t("csv.confirm"), () => send(false), ""), { disabled: true });
+  const confirm = Object.assign(button(t("csv.confirm"), () => send(""), ""), { disabled: true });
+  const publish = Object.assign(button(t("csv.publish"), () => send("publish")), { hidden: true });
   /** @type {HTMLDialogElement} */
   const dialog = make(
     "dialog",
     "reply-dialog",
     make("h2", "", t("csv.title")),
-    hint(t("csv.hint", { title: "title", text: "text", public: "public", yes: "yes" })),
+    hint(t("csv.hint", { title: "title", text: "text" })),
     make("label", "", t("csv.file"), picker),
     make("label", "", t("settings.language"), language),
     result,
     errorLabel,
-    make("div", "answers", button(t("message.cancel"), () => dialog.close(), "quiet"), confirm),
+    make("div", "answers", button(t("message.cancel"), () => dialog.close(), "quiet"), publish, confirm),
   );
   let lastRequest = 0;
-  picker.addEventListener("click", () => (picker.value = "")); // the same file may have been corrected
-  dialog.addEventListener("change", () => send(true));
+  picker.addEventListener("click", () => {
+    picker.value = ""; // the same file may have been corrected
+    send("dryRun");
+  });
+  dialog.addEventListener("change", () => send("dryRun"));
   await openDialog(setAriaLabel(dialog, t("csv.title")));
 
-  /** @param {boolean} isDryRun */
-  async function send(isDryRun) {
+  /** @param {"" | "dryRun" | "publish"} flag */
+  async function send(flag) {
+    const isDryRun = flag === "dryRun";
     const [file, request] = [picker.files?.[0], ++lastRequest];
-    confirm.disabled = isDryRun || !file;
+    if (isDryRun) confirm.disabled = publish.hidden = true;
     result.replaceChildren();
     if (!file) return;
     if (file.size > MAX_MEGABYTES * 2 ** 20) return setText(errorLabel, t("csv.too_large", { most: MAX_MEGABYTES }));
     await showProblemOf(errorLabel, async () => {
       /** @type {Report} */
-      const report = await postFile(`/api/replies/import?language=${language.value}${isDryRun ? "&dryRun=1" : ""}`, file);
+      const report = await postFile(`/api/replies/import?language=${language.value}${flag && `&${flag}=1`}`, file);
       if (request !== lastRequest) return;
       if (!isDryRun && report.problems.length === 0) dialog.close();
       result.replaceChildren(...describe(report));
+      if (!isDryRun) return; // rows that cannot be published can still be imported
+      publish.hidden = report.problems.length > 0 || report.publishable === 0;
       confirm.disabled = report.problems.length > 0 || report.added.length + report.changed.length === 0;
     });
   }

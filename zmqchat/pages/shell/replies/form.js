@@ -107,6 +107,9 @@ export class ReplyForm {
     this.title.readOnly = this.#questions.field.readOnly = isReadOnly;
     setAriaLabel(this.#text.field, t("replies.text", { language: languageName(language) }));
     this.#text.show(fields.texts[language] ?? "", { subject: id + language, isArticle: Boolean(this.#reply?.public), isReadOnly });
+    const needsTranslation = !fields.texts[language] || isOlder(this.#reply, language, languages[0]);
+    const original = [...languages, ...written].find((tag) => needsTranslation && tag !== language && fields.texts[tag]);
+    this.#text.showOriginal(original, fields.texts);
     this.#questions.show(this.draft);
     this.#placement.show(this.draft, language);
     this.#showState();

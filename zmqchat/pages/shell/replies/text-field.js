@@ -4,6 +4,7 @@ import { hasFormatting } from "../../chat/formatting/parse.js";
 import { renderFormatted } from "../../chat/formatting/render.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
+import { languageName } from "../../ui/languages.js";
 import { button, hint, iconButton, setAriaLabel } from "../forms/parts.js";
 import { REPLY_PICTURE, uploadPicture } from "../picture-upload.js";
 import { replaceRange } from "../writing/field-edits.js";
@@ -15,6 +16,7 @@ export class TextField {
   field = Object.assign(make("textarea"), { dir: "auto", rows: 8, placeholder: t("replies.text_hint") });
   #rendered = make("div");
   #preview = make("div", "reply-preview", hint(t("replies.preview")), this.#rendered);
+  #original = make("div", "reply-original");
   #namesHint = hint(t("replies.names_hint"));
   #names = make(
     "div",
@@ -37,7 +39,8 @@ export class TextField {
     const picture = mayUpload ? this.#makePictureControls() : [];
     this.#tools = make("div", "reply-tools", ...makeFormatButtons(this.field), ...picture, heading, this.#names);
     setAriaLabel(this.#tools, t("format.label")).setAttribute("role", "group");
-    this.element = make("div", "reply-text", this.#tools, this.field, this.#namesHint, this.#preview);
+    const columns = make("div", "reply-columns", this.field, make("div", "", this.#original, this.#preview));
+    this.element = make("div", "reply-text", this.#tools, columns, this.#namesHint);
     this.field.addEventListener("input", () => this.#showPreview());
   }
 
@@ -51,6 +54,18 @@ export class TextField {
     this.#names.hidden = isArticle;
     this.#tools.hidden = this.field.readOnly = isReadOnly;
     this.#showPreview();
+  }
+
+  /**
+   * Show the text to translate. It includes the markers, so that pictures and links can be copied.
+   * @param {string | undefined} language
+   * @param {Record<string, string>} texts
+   */
+  showOriginal(language, texts) {
+    this.#original.hidden = !language;
+    if (!language) return;
+    const text = Object.assign(make("p", "", texts[language]), { dir: "auto", lang: language });
+    this.#original.replaceChildren(hint(languageName(language)), text);
   }
 
   #showPreview() {
@@ -99,9 +114,8 @@ export class TextField {
       const { value, selectionEnd } = this.field;
       const lineEnd = `${value}\n`.indexOf("\n", selectionEnd);
       const gap = /[^\n]/.test(value.charAt(lineEnd - 1)) ? "\n" : "";
-      const description = file.name.replace(/\.\w+$|[[\]_*]/g, " ").trim();
       this.field.setSelectionRange(lineEnd, lineEnd);
-      this.#insert(`${gap}![${description}](${url})\n`);
+      this.#insert(`${gap}![${t("replies.picture_word")}](${url})\n`);
     });
   }
 }

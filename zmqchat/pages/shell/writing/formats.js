@@ -125,12 +125,14 @@ function splitLine(line) {
 
 /** @type {Format} */
 export function toggleList(value, start, end) {
+  const isCursor = start === end;
   [start, end] = trimRange(value, start, end);
   start = value.slice(0, start).lastIndexOf("\n") + 1;
   end = `${value}\n`.indexOf("\n", end);
   const lines = value.slice(start, end).split("\n").filter((line) => line.trim());
   const bullet = lines.every((line) => BULLET.test(line)) ? "" : "- ";
-  return { start, end, text: lines.map((line) => bullet + line.replace(BULLET, "")).join("\n") };
+  const text = lines.length > 0 ? lines.map((line) => bullet + line.replace(BULLET, "")).join("\n") : "- ";
+  return { start, end, text, select: [isCursor ? text.length : 0, text.length] };
 }
 
 /**
