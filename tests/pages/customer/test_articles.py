@@ -68,6 +68,10 @@ def test_an_offered_article_solves_the_question(windows, shop, website):
     press(frame, "Yes")
     expect(frame.locator("#offer")).to_contain_text("Write again")
     expect(frame.locator("#log")).to_be_focused()
+    press(frame, TITLE)
+    expect(frame.get_by_role("heading", name="How it works")).to_be_visible()
+    expect(frame.locator("#help-verdict")).to_be_hidden()
+    press(frame, "Back")
 
     admin = shop.hire("Greta", role=Role.ADMIN)
     page = shop.page(windows, admin, "/numbers?period=week")
@@ -103,13 +107,27 @@ def test_the_question_for_an_address_follows_the_offer(windows, shop):
     expect(offer).to_be_hidden()
 
 
+def test_a_shop_without_articles_requests_none(windows, staff):
+    requests = []
+    page = windows.page(
+        f"{staff.urls[0]}/#ask=Hello",
+        prepare=lambda page: page.on("request", lambda request: requests.append(request.url)),
+    )
+    expect(page.locator("#help-hint")).not_to_be_empty()
+    CustomerPage(page).say("Hello")
+    expect(page.locator("#help-hint")).to_be_empty()
+    assert not [url for url in requests if "/api/" in url and "/articles" in url]
+
+
 def test_a_visitor_finds_an_article_without_writing(windows, shop):
     windows.context = {"viewport": {"width": 360, "height": 640}, "color_scheme": "dark"}
+    windows.context |= {"has_touch": True, "is_mobile": True}
     page = windows.page(f"{shop.urls[0]}/?site=shop#ask=Gr%C3%B6%C3%9Fe%20%26%201%2B1")
     field, search = page.locator("#text"), page.get_by_role("searchbox")
     expect(field).to_have_value("Größe & 1+1")
     assert "#" not in page.url
     press(page, "Search help articles")
+    expect(search).to_be_focused()
     press(page, TITLE)
     expect(page.locator("#help-article")).to_be_focused()
     is_accessible(page)
@@ -125,6 +143,7 @@ def test_a_visitor_finds_an_article_without_writing(windows, shop):
     expect(page.locator("#help-article")).to_contain_text("within 30 days")
     press(page, "No, I need a person")
     expect(field).to_have_value("Send it back?")
+    expect(page.locator("#help-hint")).to_contain_text("Send your question")
     expect(page.locator("#log .message")).to_have_count(0)
 
     press(page, "Search help articles")

@@ -34,6 +34,10 @@ def test_a_visitor_finds_an_answer_without_scripts(browser, url):
         page.locator("summary").press("Enter")
         page.get_by_role("link", name="Deutsch").click()
         expect(page.get_by_role("heading", level=1)).to_have_text("Rückgabe")
+        page.locator(".reach a").click()
+        page.wait_for_load_state()
+        notice = page.locator("noscript p").bounding_box()
+        assert 0 < notice["y"] < page.viewport_size["height"] / 2
 
 
 def test_pages_fit_a_phone_and_lead_to_a_chat_with_the_same_colours(windows, url):

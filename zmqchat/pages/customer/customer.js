@@ -230,6 +230,7 @@ function startChat({ user, displayName }, chosenName = "") {
         if (data.sender !== user) return;
         rating.close();
         contactForm.onCustomerMessage();
+        articles.onCustomerMessage();
         visit.report();
       },
       [KEY.EDIT]: ({ data }) => {

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
-from typing import Any
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Any, NamedTuple
 
 import msgspec
 from tornado.template import Loader
@@ -27,6 +27,12 @@ _LOGO_PREVIEW_PAGES = ("settings", "welcome", "preview")  # these show unsaved l
 _STANDALONE_PAGES = ("customer", "mail", "no-site", "not-found")
 
 _templates = Loader(str(PAGES_DIR))
+
+
+class ArticleCheck(NamedTuple):
+    """A feature's component that decides whether the chat requests help articles."""
+
+    may_have_articles: Callable[[], Awaitable[bool]]
 
 
 class PageHandler(LimitedHandler):
@@ -145,10 +151,16 @@ async def render_page(
         passwords="yes" if services.config.sso.allows_passwords else "no",
         sends_mail="yes" if services.outbound.can_send_mail else "no",
         mailboxes="yes" if services.config.mailboxes else "no",
+        articles="yes" if await _may_have_articles(services, page) else "no",
         visits="yes" if services.config.support.visits else "no",
         openings=json.dumps(site_open_periods(services.config, site, services.clock.now_ms())),
     )
     handler.finish(text.replace(b'"/pages/', f'"{asset_origin}/pages/'.encode()))
+
+
+async def _may_have_articles(services: Services, page: str) -> bool:
+    check: ArticleCheck | None = services.components.get(ArticleCheck)
+    return page in ("customer", "framed") and check is not None and await check.may_have_articles()
 
 
 def _page_appearance(config: Config, page: str, site: str) -> dict[str, Any]:

@@ -1,7 +1,8 @@
 /** The ways from the chat to help articles, and from the help centre to the chat's field. */
 
 import { isPageVisible } from "../../ui/browser/visibility.js";
-import { byId, truncate } from "../../ui/dom.js";
+import { byId, setText, truncate } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
 import { closePreferencesMenu } from "../../ui/preferences-menu.js";
 import { HelpDialog } from "./help-dialog.js";
 import { ArticleRequests } from "./requests.js";
@@ -10,6 +11,7 @@ const MAX_ASKED_CHARS = 500;
 
 export class Articles {
   #composer;
+  #hint = byId("help-hint", HTMLElement);
 
   /**
    * @param {import("../../net/api.js").Api} api
@@ -57,8 +59,13 @@ export class Articles {
     this.#fill(truncate(text.trim(), MAX_ASKED_CHARS));
   }
 
+  onCustomerMessage() {
+    setText(this.#hint, "");
+  }
+
   /** @param {string} text */
   #fill(text) {
     this.#composer.prepend(this.#composer.text.includes(text) ? "" : text);
+    setText(this.#hint, t("help.send_hint"));
   }
 }

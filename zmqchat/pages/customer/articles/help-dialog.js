@@ -12,7 +12,6 @@ import { ButtonGroup } from "../../chat/buttons/button-group.js";
 import { renderFormatted } from "../../chat/formatting/render.js";
 import { describeError } from "../../net/failures.js";
 import { byId, make, setText } from "../../ui/dom.js";
-import { hasTouchKeyboard } from "../../ui/enter-key.js";
 import { t } from "../../ui/i18n.js";
 
 const SEARCH_DELAY_MS = 500;
@@ -66,12 +65,12 @@ export class HelpDialog {
   openSearch() {
     this.#search();
     if (!this.element.open) this.element.showModal();
-    if (!hasTouchKeyboard()) this.#query.focus();
+    this.#query.focus();
   }
 
   /**
    * @param {string} slug
-   * @param {Verdicts} verdicts
+   * @param {Verdicts | null} verdicts null if the customer has already answered
    */
   openArticle(slug, verdicts) {
     this.#opener = this.element.open ? /** @type {HTMLElement} */ (document.activeElement) : null;
@@ -90,7 +89,7 @@ export class HelpDialog {
     this.#article.setAttribute("aria-label", article.title);
     this.#article.focus();
     Object.assign(this.#link, { href: article.url, hidden: false });
-    byId("help-verdict", HTMLElement).hidden = false;
+    byId("help-verdict", HTMLElement).hidden = !this.#verdicts;
   }
 
   #search() {

@@ -25,6 +25,8 @@ export class ArticleOffer {
   #offer = null;
   /** @type {import("../../ui/i18n.js").Key | null} the response to "Yes" */
   #thanks = null;
+  /** @type {import("./requests.js").ArticleLink[]} shown below the thanks */
+  #helpful = [];
   #questionsKey = ""; // identifies the unanswered messages and their texts
   #requestedKey = "";
   #holdTimer = 0;
@@ -101,6 +103,7 @@ export class ArticleOffer {
     const yes = async () => {
       const { needsAnswer } = await requests.reportHelp(slug, offer.seq);
       this.#thanks = needsAnswer ? "offer.still_waiting" : "offer.solved";
+      this.#helpful = offer.articles.filter((article) => article.slug === slug);
       this.#finish(offer);
       if (!needsAnswer) this.#hold(LOADING_HOLD_MS); // until `onHelped` has withdrawn the question
       onHelped();
@@ -116,9 +119,10 @@ export class ArticleOffer {
   }
 
   #render() {
-    const [offer, { availability }] = [this.#offer, this.#options];
+    const [offer, { availability, dialog }] = [this.#offer, this.#options];
     const choices = offer ? toChoices(offer.articles, (slug) => this.#open(offer, slug)) : [];
     if (offer) choices.push({ label: t("offer.none"), isQuiet: true, onPress: () => this.#finish(offer) });
+    else if (this.#thanks) choices.push(...toChoices(this.#helpful, (slug) => dialog.openArticle(slug, null)));
     this.#buttons.show(choices, t("help.title"));
     this.#root.hidden = !offer && !this.#thanks;
     const wait = offer && this.isHolding && availability.isAway ? availability.describeWait() : "";

@@ -14,13 +14,16 @@
  */
 
 import { nullIfNotFound, rethrowUnexpected } from "../../net/rest.js";
+import { metaContent } from "../../ui/dom.js";
 import { currentLanguage } from "../../ui/i18n.js";
+
+const NO_ARTICLES = { site: "", hasArticles: false, makesOffers: false, questions: {} };
 
 export class ArticleRequests {
   /** @type {ArticleSetup | null} null until it is loaded */
-  setup = null;
+  setup = metaContent("zmqchat-articles") === "no" ? NO_ARTICLES : null;
   /** @type {Promise<void> | null} */
-  #loading = null;
+  #loading = this.setup && Promise.resolve();
   #api;
   #path;
   #onSetup;
@@ -40,7 +43,7 @@ export class ArticleRequests {
   loadSetup() {
     return (this.#loading ??= nullIfNotFound(this.#request(this.#path)).then(
       (setup) => {
-        const loaded = setup ?? { site: "", hasArticles: false, makesOffers: false, questions: {} };
+        const loaded = setup ?? NO_ARTICLES;
         this.setup = loaded;
         this.#onSetup(loaded);
       },
