@@ -19,6 +19,7 @@ from packaging.version import Version
 from tests.support.processes import ANY_PORT, ROOT, Process
 from zmqchat import __version__, config
 from zmqchat.features.email.mailboxes.posted_mail import MAX_POSTED_BYTES
+from zmqchat.features.replies.csv_file import MAX_CSV_BYTES
 from zmqchat.web.server.http import MAX_MESSAGE_BODY_BYTES
 
 DEPLOY = ROOT / "docs" / "deploy"
@@ -108,12 +109,14 @@ def test_example_server_is_monitored() -> None:
 
 @pytest.mark.parametrize("name", ["nginx.conf", "nginx-https.conf"])
 def test_nginx_body_limits_cover_node_limits(name: str) -> None:
-    """Its limits are for messages, files of the default size, and raw mail."""
+    """Its limits are for messages, files of the default size, raw mail, and CSV imports."""
     sizes = re.findall(r"client_max_body_size +(\d+)([km]);", (DEPLOY / name).read_text())
-    messages, files, mails = (int(size) * {"k": 1024, "m": 1024**2}[unit] for size, unit in sizes)
+    units = {"k": 1024, "m": 1024**2}
+    messages, files, mails, imports = (int(size) * units[unit] for size, unit in sizes)
     assert messages >= MAX_MESSAGE_BODY_BYTES
     assert files >= config.Limits().file_bytes
     assert mails >= MAX_POSTED_BYTES
+    assert imports >= MAX_CSV_BYTES
 
 
 def test_guide_installs_the_current_version() -> None:
