@@ -9,6 +9,7 @@ import urllib.error
 import urllib.request
 from collections.abc import Iterator
 from datetime import datetime, time, timedelta
+from email.message import EmailMessage
 from pathlib import Path
 from typing import Any
 from zoneinfo import ZoneInfo
@@ -16,7 +17,6 @@ from zoneinfo import ZoneInfo
 import jwt
 import yaml
 from aiosmtpd.controller import Controller
-from aiosmtpd.handlers import Sink
 
 from tests.support.accounts import (
     PASSWORD,
@@ -34,10 +34,12 @@ from tests.support.loop_thread import LoopThread
 from tests.support.ports import free_ports
 from tests.support.processes import PATIENCE_S
 from tests.tools.screenshots.clock import Clock
+from tests.tools.screenshots.mail import MailCustomer
 from zmqchat.client.events import encode
 from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.client_events import ClientEvent, MarkRead, Rate, Role
 from zmqchat.store.accounts import accounts
+from zmqchat.store.channels import addresses
 from zmqchat.store.db.transactions import open_database
 
 SHOP = Path(__file__).with_name("shop")
@@ -94,7 +96,7 @@ class Demo:
         return jwt.encode(claims, self._secret)
 
     def set_up(self) -> None:
-        """Create the team, the settings and the labels."""
+        """Create the team, the settings, the labels and the saved replies."""
         with cheap_hashes(), open_database(f"sqlite:///{self._cluster.database}") as database:
             for user, agent in STORY["agents"].items():
                 role = Role.ADMIN if user == ADMIN else Role.AGENT
@@ -116,6 +118,12 @@ class Demo:
                 self.post(admin, f"teams/{team}/members", user=user, member=True)
         for name in STORY["labels"]:
             self.labels[name] = self.post(admin, "labels", name=name)["id"]
+        for reply in STORY["replies"]:
+            self.post(admin, "replies", **reply)
+
+    def find_mail_customer(self, address: str) -> str:
+        with open_database(f"sqlite:///{self._cluster.database}") as transactions:
+            return addresses.find_all(transactions.database, address)[0].customer
 
     def play_earlier_days(self) -> None:
         """Play short conversations that are answered, closed and often rated."""
@@ -145,9 +153,9 @@ class Demo:
                     self.connect(chat.customer, Rate(rating, chance.choice(parts[rating])))
                     self.sockets.close()
 
-    def play_today(self) -> None:
+    def play_today(self, thread: MailConversation) -> None:
         """Play the open conversations, up to `NOW`."""
-        steps = []
+        steps = [(thread, *step) for step in STORY["thread"]["steps"]]
         for story in STORY["today"]:
             chat = Conversation(self, story["name"], story["page"], story.get("fields"))
             self.today.append(chat)
@@ -212,13 +220,36 @@ class Conversation:
         self._demo.post(by, f"{self._path}/case", act=action, seen=by.user, seq=self.last_seq)
 
 
+class MailConversation:
+    """Connects the shop's mailbox, and plays the steps of a customer who writes to it."""
+
+    def __init__(self, demo: Demo, customer: MailCustomer, smtp_server: str) -> None:
+        admin, mailbox = demo.agents[ADMIN], {**STORY["mailbox"], "smtp_server": smtp_server}
+        demo.post(admin, "settings/mailbox/hello", changes=mailbox)
+        token = demo.post(admin, "mailboxes/hello/token")["token"]
+        self.customer = customer
+        self._demo = demo
+        self._service = bearer("forwarding service", token)
+        self._service.headers["Content-Type"] = "message/rfc822"
+        self._answer: EmailMessage | None = None
+
+    def write(self, by: MailCustomer, text: str) -> None:
+        now = datetime.fromtimestamp(self._demo.clock.time(), ZONE)
+        self._demo.post(self._service, "mailboxes/hello/mail", by.write(text, now, self._answer))
+
+    def answer(self, by: Person, text: str) -> None:
+        receiver = self._demo.find_mail_customer(self.customer.address)
+        self._demo.post(by, "messages", msg=text, receiver=receiver)
+        self._answer = self.customer.await_answer()
+
+
 @contextlib.contextmanager
 def running_demo(folder: Path, files: dict[str, bytes]) -> Iterator[Demo]:
     """Start three nodes and a mail server, and play the story."""
     clock = Clock(folder / "clock")
     clock.set(NOW - timedelta(len(EARLIER_DAYS)))
-    smtp = Controller(Sink(), "127.0.0.1", free_ports(1)[0])
-    mail = {"server": f"127.0.0.1:{smtp.port}", "security": "none", "sender": "chat@alder.example"}
+    customer = MailCustomer(STORY["thread"]["headers"])
+    smtp = Controller(customer, "127.0.0.1", free_ports(1)[0])
     settings = {"cluster": SITE, "auth": {"mode": "accounts"}, "mail": {"internal": True}}
     with contextlib.ExitStack() as stack:
         smtp.start()
@@ -229,8 +260,7 @@ def running_demo(folder: Path, files: dict[str, bytes]) -> Iterator[Demo]:
         stack.enter_context(demo.sockets)
         demo.set_up()
         demo.play_earlier_days()
-        demo.play_today()
+        # Only now, since mails would be overdue after each jump of the clock by a day.
+        demo.play_today(MailConversation(demo, customer, f"127.0.0.1:{smtp.port}"))
         demo.go_online()
-        # Last, since mails would be overdue after each jump of the clock.
-        demo.post(demo.agents[ADMIN], "settings/mail/-", changes=mail)
         yield demo

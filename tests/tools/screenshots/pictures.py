@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import json
 import random
+from email.utils import parseaddr
 from string import Template
 from typing import Any
 from urllib.parse import urlsplit
@@ -12,7 +13,7 @@ from urllib.parse import urlsplit
 from playwright.sync_api import Browser, Page, Route, expect
 
 from tests.support.processes import PATIENCE_S
-from tests.tools.screenshots.demo import ADMIN, ORIGIN, SHOP, USER_AGENT, ZONE, Demo
+from tests.tools.screenshots.demo import ADMIN, ORIGIN, SHOP, STORY, USER_AGENT, ZONE, Demo
 
 SCALE = 1.5
 LAPTOP = {"viewport": {"width": 1440, "height": 900}, "user_agent": USER_AGENT}
@@ -79,6 +80,7 @@ class Studio:
     def open_conversation(self, desk: Page) -> Page:
         desk.locator("#waiting-panel .person", has_text=self.customer["name"]).click()
         desk.locator("#log .message img").first.wait_for()
+        desk.locator("#suggested").wait_for()
         return desk
 
 
@@ -102,7 +104,16 @@ def widget(studio: Studio) -> Page:
 def desk(studio: Studio) -> Page:
     studio.shop()  # the desk shows which page the customer is on
     page = studio.open_conversation(studio.staff("/desk"))
-    page.locator("#text").fill("Of course. What is the address?")
+    page.locator("#suggested-replies button").first.click()
+    return page
+
+
+def mail(studio: Studio) -> Page:
+    name, _ = parseaddr(STORY["thread"]["headers"]["From"])
+    page = studio.staff("/desk")
+    page.locator("#waiting-panel .person", has_text=name).click()
+    page.get_by_text("Quoted text").wait_for()
+    page.locator("#text").fill("Yes, within 30 days. The tents are reserved.")
     return page
 
 
@@ -161,5 +172,5 @@ def _showing(page: Page, selector: str) -> Page:
 
 PICTURES = {
     take.__name__: take
-    for take in (widget, desk, phones, settings, hours, teams, alerts, statistics, cluster)
+    for take in (widget, desk, phones, mail, settings, hours, teams, alerts, statistics, cluster)
 }

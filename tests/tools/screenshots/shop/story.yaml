@@ -30,6 +30,53 @@ agents:
 
 labels: [Warranty, Spare part, Delivery, Return, Sizing]
 
+# The first two are suggested in the open conversation.
+replies:
+  - name: Other address
+    en: Of course. What is the address?
+    questions: ["Can you send it to my office?"]
+  - name: Pick-up point
+    en: We can also send it to a pick-up point near your home or office.
+    questions: ["Can you send it to a shop near my office?"]
+  - name: Returns
+    en: Returns are free for 30 days.
+
+mailbox:
+  address: hello@alder.example
+  provider: forwarding
+  site: alder
+  smtp_security: none
+  trusted_server: mx.alder.example
+
+# Today's e-mail conversation. Its steps are like those under `today`, for `MailConversation`.
+thread:
+  headers:
+    Authentication-Results: mx.alder.example; dmarc=pass header.from=example.com
+    From: Ruth Calder <ruth.calder@example.com>
+    To: hello@alder.example
+    Cc: sam.ellis@example.com
+    Subject: Six tents for our scout group
+  steps:
+    - - "14:17"
+      - customer
+      - write
+      - |
+        Hello,
+
+        We need six Ridge 2 tents by 3 July. Is there a discount for groups?
+        Sam, our treasurer, is in copy.
+
+        Ruth
+    - ["14:19", anna, answer, "Hello Ruth, groups get 15% off. Shall I reserve six for you?"]
+    - - "14:26"
+      - customer
+      - write
+      - |
+        Yes, please. Can we pay by invoice?
+
+        On Thu, 11 Jun 2026 at 14:19, Alder Outdoor <hello@alder.example> wrote:
+        > Hello Ruth, groups get 15% off. Shall I reserve six for you?
+
 # Earlier conversations are combined at random from these.
 earlier:
   first_names: [Alice, Callum, Dev, Erin, Farah, George, Hana, Isaac, Jade, Kofi, Lena, Marco, Nina, Owen, Rosa]
