@@ -97,7 +97,7 @@ SECTIONS = {
         "all files of a conversation": f"{_size(_DEFAULTS.file_bytes_per_conversation)}"
         " (`limits.file_bytes_per_conversation`)",
         "file name": f"{_chars(file_types.MAX_FILE_NAME_CHARS)}; a longer one is shortened",
-        "files attached to an e-mail, together": f"{letter.MAX_ATTACHED_BYTES // 10**6} MB;"
+        "files in the e-mail of a chat, together": f"{letter.MAX_ATTACHED_BYTES // 10**6} MB;"
         " further ones are linked",
         "message in an e-mail": f"{_chars(letter.MAX_CHARS)}; a longer one is shortened",
         "buttons of a message": f"{buttons.MAX_BUTTONS} of {_chars(buttons.MAX_LABEL_CHARS)}",
@@ -129,7 +129,7 @@ SECTIONS = {
         "user name or folder of a mailbox": _chars(mailboxes.MAX_LINE_CHARS),
         "subject of a new e-mail": _chars(mail.MAX_SUBJECT_CHARS),
         "addresses in copy": f"{channels.MAX_COPIES}",
-        "files of a reply": f"{replies_by_mail.MAX_FILE_BYTES // 10**6} MB",
+        "file in a reply": f"{replies_by_mail.MAX_FILE_BYTES // 10**6} MB",
         "replies to one address": f"{replies_by_mail.MAX_PER_HOUR} per hour, and"
         f" {replies_by_mail.MAX_AUTOMATIC_PER_DAY} automatic ones per day; further ones fail",
     },
