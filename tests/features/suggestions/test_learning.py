@@ -1,6 +1,10 @@
 """Learning examples with the real model, and removing them."""
 
 import base64
+import itertools
+from unittest.mock import AsyncMock, Mock
+
+import pytest
 
 from tests.features.privacy.copies import erase, run_retention
 from tests.features.suggestions.shop import ODD, REPLIES, open_shop
@@ -14,6 +18,8 @@ from zmqchat.features.suggestions.learner import Learner
 from zmqchat.features.suggestions.suggester import Suggester
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 from zmqchat.store.messages import edits
+
+pytestmark = pytest.mark.usefixtures("shared_encoder")
 
 
 async def test_the_latest_feedback_counts(tmp_path, with_model):
@@ -56,6 +62,25 @@ async def test_answers_are_learned_without_feedback(tmp_path, with_model, db, mo
         await shop.store.write(edits.change, bob, 2, DESK, None)
         await step()
         assert await shop.vectors_in_memory() == 0
+
+
+async def test_learning_yields_to_messages(tmp_path, with_model, monkeypatch):
+    step = Learner.step
+    monkeypatch.setattr(Learner, "step", AsyncMock())  # only this test takes steps
+    monkeypatch.setattr(learner, "time", Mock(monotonic=itertools.count(step=0.5).__next__))
+    monkeypatch.setattr(learner, "BATCH_EXAMPLES", 0)  # every batch is full
+    async with open_shop(tmp_path, suggestions=with_model) as shop:
+        own = shop.component(Learner)
+        before_ms = own._services.clock.now_ms() - 1
+        await shop.receive("One", "Two", "Three")
+        after_ms = own._services.clock.now_ms() + learner.IDLE_MS + 1000
+        own._services = Mock(component=shop.component)
+        for now_ms, limit, pause_s in ((before_ms, 2, 1), (before_ms, 3, 2), (after_ms, 2, 0.5)):
+            own._services.clock.now_ms.return_value = now_ms
+            monkeypatch.setattr(learner, "BUSY_MESSAGES_PER_S", limit)
+            own._newest_id = 0
+            await step(own)
+            assert own._pause_s == pause_s
 
 
 async def test_a_vector_goes_with_its_text(tmp_path, with_model, db):

@@ -39,6 +39,9 @@ HISTORY_MESSAGES = 200_000
 BATCH_MESSAGES = 500
 BATCH_EXAMPLES = 30
 BUSY_MESSAGES_PER_S = 200  # learning waits while the cluster stores more
+IDLE_MS = 2000  # the cluster is idle after this long without a message
+ACTIVE_PAUSE_FACTOR = 4  # otherwise, a pause lasts this many times as long as the batch before it
+MAX_PAUSE_S = 5.0
 POLL_INTERVAL_S = 1.0
 CLEAN_INTERVAL_S = 60.0
 POSITION = "examples_position"
@@ -75,7 +78,7 @@ class Learner:
         self._pause_s, now_ms = POLL_INTERVAL_S, self._services.clock.now_ms()
         if not self._services.component(Embedder).is_ready or not await self._load_replies():
             return
-        if await self._store.read(_nth_newest_id, BUSY_MESSAGES_PER_S) > lowest_id(now_ms - 1000):
+        if await self._has_stored_more(BUSY_MESSAGES_PER_S, 1000):
             return
         settled_id = lowest_id(now_ms - LOOK_BACK_MS)
         with contextlib.suppress(ModelUnavailable):
@@ -92,6 +95,10 @@ class Learner:
         while obsolete := await self._store.read(examples.find_obsolete, keys, self._cleaned_at):
             await self._store.write_chunk(examples.delete, obsolete)
         self._cleaned_at = now_ms - LOOK_BACK_MS
+
+    async def _has_stored_more(self, messages: int, within_ms: int) -> bool:
+        first_id = lowest_id(self._services.clock.now_ms() - within_ms)
+        return await self._store.read(_nth_newest_id, messages) > first_id
 
     async def _load_replies(self) -> bool:
         replies = await self._services.component(Library).read()
@@ -119,7 +126,8 @@ class Learner:
         if batch.pairs:
             await ranker.load_examples()
         if len(rows) == BATCH_MESSAGES or len(batch.pairs) == BATCH_EXAMPLES:
-            self._pause_s = min(time.monotonic() - started, POLL_INTERVAL_S)
+            factor = ACTIVE_PAUSE_FACTOR if await self._has_stored_more(0, IDLE_MS) else 1
+            self._pause_s = min(factor * (time.monotonic() - started), MAX_PAUSE_S)
         return batch.last_id
 
 
