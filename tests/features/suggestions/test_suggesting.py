@@ -1,9 +1,15 @@
 """Suggestions over REST, by words and with the real model."""
 
+import pytest
+
 from tests.features.suggestions.shop import MAIL, ODD, REPLIES, open_shop
 from tests.support.accounts import ask, error_of
 from tests.tools.suggestions import quality
+from zmqchat.features.replies.library import Library
+from zmqchat.features.self_service.matcher import ArticleMatcher
 from zmqchat.features.suggestions.model.embedder import Embedder
+
+pytestmark = pytest.mark.usefixtures("shared_encoder")
 
 SMALL_TALK = ("Hello", "thanks a lot!", "Can you help me?", "what?", "Добрый вечер", "bye for now")
 
@@ -50,6 +56,30 @@ async def test_three_replies_are_suggested_only_where_they_fit(tmp_path, with_mo
         assert await shop.ask("Do quokkas like carrots") == ["hours"]
         shop.component(Embedder).unload("a fault")
         assert await shop.ask("invoice copy") == ["invoice"]
+
+
+async def test_clauses_and_near_matches(tmp_path, with_model):
+    teapot = "I don't like the teapot, can I send it back?"
+    near = "Kann ich die Kanne zurückschicken?"
+    returns = (
+        "How to return an item. You can return unopened goods within 30 days for a full refund."
+        " Pack the item. Stick on the label. Take it to the post office"
+    )
+    async with open_shop(tmp_path, suggestions=with_model) as shop:
+        await shop.save("returns", returns)
+        await shop.save("storing-tea", "Keep tea dry, dark and airtight.")
+        assert "returns" in await shop.ask(teapot)
+        assert await shop.ask("Can I send the cups back?") == ["returns", "storing-tea"]  # near
+
+        matcher, among = shop.component(ArticleMatcher), await shop.component(Library).read()
+        assert await shop.ask(near) == []
+        (offered,) = await matcher.find([near], among)
+        assert offered.name == "returns"
+        assert await matcher.fits_all(offered, [near], among)
+        assert not await matcher.fits_all(offered, [near, teapot], among)
+
+        await shop.teach(teapot, None)
+        assert await shop.ask(teapot) == await matcher.find([teapot], among) == []
 
 
 async def test_the_quality_on_the_first_day(with_model):

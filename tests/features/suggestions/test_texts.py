@@ -4,7 +4,12 @@ import pytest
 
 from tests.features.suggestions.shop import MAIL, REPLIES
 from zmqchat.features.replies.records import Reply
-from zmqchat.features.suggestions.question_text import MAX_QUESTION_BYTES, essence, passages
+from zmqchat.features.suggestions.question_text import (
+    MAX_QUESTION_BYTES,
+    asking_clause,
+    essence,
+    passages,
+)
 from zmqchat.features.suggestions.reply_text import ReplyMatcher, choose_language
 
 
@@ -19,6 +24,19 @@ def test_small_talk_is_no_question(text):
 @pytest.mark.parametrize("text", ["Hi-fi cables?", "Thanks, and the invoice", "no invoice", "发票"])
 def test_a_short_question_is_unchanged(text):
     assert essence(text) == text
+
+
+@pytest.mark.parametrize(
+    ("text", "clause"),
+    [
+        ("It is too big, can I return it? It was a gift.", "can I return it?"),
+        ("I want some tea, but cannot log in", "but cannot log in"),
+        ("茶壶太大了，可以退货吗", "可以退货吗"),
+        ("Well, is shipping 4,90 or 5.90 per parcel?", ""),
+    ],
+)
+def test_the_asking_clause(text, clause):
+    assert asking_clause(text) == clause
 
 
 def test_a_long_mail_starts_with_its_question_and_loses_its_signature():

@@ -33,15 +33,17 @@ class ArticleMatcher:
             text = f"more than {REQUESTS_PER_MIN} article requests per minute from one customer"
             raise Limited(ErrorCode.RATE_LIMITED, text, self._by_customer.wait_s(customer))
 
-    async def find(self, texts: Sequence[str], articles: Sequence[Reply]) -> list[Reply]:
+    async def find(
+        self, texts: Sequence[str], articles: Sequence[Reply], *, near: bool = True
+    ) -> list[Reply]:
         if not self._total.take(self._limiter.now()):
             text = f"more than {MATCHES_PER_S} article requests per second on this node"
             raise Limited(ErrorCode.RATE_LIMITED, text, self._total.wait_s())
-        return await self._suggester.rank(texts, articles, background=True)
+        return await self._suggester.rank(texts, articles, background=True, near_matches=near)
 
     async def fits_all(self, article: Reply, texts: Sequence[str], among: Sequence[Reply]) -> bool:
-        """Whether the article would have been offered for each text alone."""
+        """Whether the article fits each text alone. A near match is enough for a single text."""
         for text in texts:
-            if article not in await self.find([text], among):
+            if article not in await self.find([text], among, near=len(texts) == 1):
                 return False
         return bool(texts)

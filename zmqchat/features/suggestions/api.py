@@ -69,7 +69,7 @@ class SuggestionsHandler(ApiHandler):
         asked = await services.store.read(questions.read_open, customer) if among else []
         unrejected = takewhile(lambda question: question.reply != NO_REPLY, reversed(asked))
         texts = [question.text for question in unrejected][::-1]
-        scored = await services.component(Suggester).score(texts, among, self.viewer)
+        scored = await services.component(Suggester).for_desk(texts, among, self.viewer)
         self.respond(await services.store.read(_describe, asked[-1], scored) if scored else [])
 
     @operation(

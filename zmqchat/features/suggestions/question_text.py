@@ -10,6 +10,7 @@ MAX_READ_CHARS = 6000
 MAX_QUESTION_BYTES = 240  # bytes are a better measure of the model's work than characters
 MAX_PASSAGES = 4
 _MAX_PASSAGE_BYTES = 160
+_MIN_CLAUSE_BYTES = 10
 _SENTENCES_PER_END = 30  # the middle of a longer message is skipped
 
 _HELLO = (
@@ -40,6 +41,7 @@ _FILLER = re.compile(
 )
 _ADDRESS = re.compile(r"https?://[!-~]+|(?<![a-z0-9._+-])[a-z0-9._+-]++@[a-z0-9.-]+", re.IGNORECASE)
 _SENTENCE_END = re.compile(r"(?<=[.!?؟।])\s+|(?<=[。！？])|\n\n+")
+_CLAUSE_END = re.compile(rf"{_SENTENCE_END.pattern}|[,;،]\s+|[，；]")
 _ASKS = re.compile(
     r"[?？؟请吗]|\b(?:please|could you|would like|wonder|need|bitte|möchte|voudrais|souhaite"
     r"|merci de|por favor)",
@@ -83,6 +85,12 @@ def passages(text: str) -> list[str]:
     # The first sentence of an e-mail is its subject.
     best = dict.fromkeys([*requests[: MAX_PASSAGES - 1], *sentences[:2], sentences[-1], *sentences])
     return [_shorten(one, _MAX_PASSAGE_BYTES) for one in best][:MAX_PASSAGES]
+
+
+def asking_clause(passage: str) -> str:
+    """Return the last question among several clauses, else the last one; "" if there is one."""
+    clauses = [one for one in _CLAUSE_END.split(passage) if len(one.encode()) >= _MIN_CLAUSE_BYTES]
+    return max(reversed(clauses), key=lambda one: one[-1] in "?？؟") if len(clauses) > 1 else ""
 
 
 def _body(text: str) -> str:

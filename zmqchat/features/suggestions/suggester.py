@@ -41,10 +41,6 @@ class Suggester:
         self._starting = asyncio.Lock()
         self._one_thread = asyncio.Lock()  # sign-ins use the same thread pool
 
-    async def for_conversation(self, customer: str, among: Sequence[Reply]) -> list[Reply]:
-        asked = await self._store.read(questions.read_open, customer)
-        return await self.rank([question.text for question in asked], among)
-
     async def rank(
         self,
         texts: Sequence[str],
@@ -52,18 +48,21 @@ class Suggester:
         viewer: Viewer | None = None,
         *,
         background: bool = False,
+        near_matches: bool = False,
     ) -> list[Reply]:
         """Return the replies that fit a customer's last messages, which are given oldest first."""
-        scored = await self.score(texts, among, viewer or UNRESTRICTED, background=background)
-        return [reply for reply, _ in scored]
+        scored = await self._score(texts, among, viewer or UNRESTRICTED, background=background)
+        return [reply for reply, score in scored if near_matches or score > 0]
 
-    async def score(
-        self,
-        texts: Sequence[str],
-        among: Sequence[Reply],
-        viewer: Viewer,
-        *,
-        background: bool = False,
+    async def for_desk(
+        self, texts: Sequence[str], among: Sequence[Reply], viewer: Viewer
+    ) -> list[tuple[Reply, float]]:
+        """Return replies with their scores. Near matches appear only after a reply that fits."""
+        scored = await self._score(texts, among, viewer, background=False)
+        return scored if any(score > 0 for _, score in scored) else []
+
+    async def _score(
+        self, texts: Sequence[str], among: Sequence[Reply], viewer: Viewer, *, background: bool
     ) -> list[tuple[Reply, float]]:
         texts = [text for text in texts[-questions.MAX_QUESTIONS :] if essence(text)]
         if not texts or not among:

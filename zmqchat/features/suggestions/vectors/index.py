@@ -59,9 +59,16 @@ class ExampleIndex:
         self.pages = {start: page for start, page in self.pages.items() if start in starts}
 
     def search(
-        self, asked: Vectors, replies: Mapping[str, ReplyVectors], teams: frozenset[str] | None
+        self,
+        asked: Vectors,
+        clauses: Sequence[Vectors],
+        replies: Mapping[str, ReplyVectors],
+        teams: frozenset[str] | None,
     ) -> dict[str, Candidate]:
-        """Return the likeliest replies by key, and the rejected questions under `NO_REPLY`."""
+        """Return the likeliest replies by key, and the rejected questions under `NO_REPLY`.
+
+        To save a pass over all examples, ``clauses`` are compared only with the replies.
+        """
         pages = [self.pages[start] for start in sorted(self.pages)] or [_EMPTY]
         revisions, times, owners, their_teams = np.hstack([page.columns for page in pages])
         similarity = np.concatenate([_compare(page.vectors, asked) for page in pages])
@@ -70,8 +77,8 @@ class ExampleIndex:
         numbers = dict(zip([NO_REPLY, *replies], self._number([NO_REPLY, *replies]), strict=True))
         nearest = np.zeros(len(self._numbers) + 1, np.float32)
         np.maximum.at(nearest, owners, similarity)
-        found = {}
-        for key in _shortlist(asked, replies, {key: nearest[numbers[key]] for key in replies}):
+        found, readings = {}, np.vstack([asked, *clauses])
+        for key in _shortlist(readings, replies, {key: nearest[numbers[key]] for key in replies}):
             rows = np.flatnonzero(owners == numbers[key])
             closest = rows[np.argsort(similarity[rows], kind="stable")[-NEAREST:]]
             rows = np.union1d(closest, rows[-NEWEST:])

@@ -13,7 +13,7 @@ import numpy as np
 from zmqchat.features.replies.records import Reply
 from zmqchat.features.suggestions import examples
 from zmqchat.features.suggestions.model.embedder import Embedder
-from zmqchat.features.suggestions.question_text import essence, passages
+from zmqchat.features.suggestions.question_text import asking_clause, essence, passages
 from zmqchat.features.suggestions.questions import NO_REPLY, AskedQuestion
 from zmqchat.features.suggestions.reply_text import fixed_text
 from zmqchat.features.suggestions.vectors.index import ExampleIndex
@@ -33,6 +33,7 @@ from zmqchat.store.db.visibility import Viewer
 MAX_LANGUAGES = 3  # per reply; translations have nearly the same vector
 MAX_PREPARE_S = 3.0  # per call, for the vectors of new replies
 COURTESY = 0.6
+NEAR_MATCH = -0.08  # the lowest score of a reply that nearly fits
 FIRST_READING_BONUS = 0.1  # the customer may have changed the subject
 OTHER_READING_WEIGHT = 0.25
 OTHER_READING_PENALTY = 0.03  # each one is another chance for a false match
@@ -96,11 +97,13 @@ class VectorRanker:
     async def rank(
         self, texts: Sequence[str], among: Sequence[Reply], viewer: Viewer, *, background: bool
     ) -> list[tuple[Reply, float]]:
-        """Return the replies that fit, in any order."""
-        if not (asked := await self._embed_question(texts, background=background)):
+        """Return the replies that fit, with a positive score, and near matches, in any order."""
+        asked, clauses = await self._embed_question(texts, background=background)
+        if not asked:
             return []
         replies, run = await self._prepare(among), self._embedder.run
-        found = await run(self.index.search, np.stack(asked), replies, viewer.visible_teams)
+        teams = viewer.visible_teams
+        found = await run(self.index.search, np.stack(asked), clauses, replies, teams)
         revisions = [revision for one in found.values() for revision in one.revisions]
         confirmed = await self._store.read(examples.confirm, revisions, viewer)
         rejected = found.pop(NO_REPLY).only(confirmed)
@@ -113,22 +116,33 @@ class VectorRanker:
             other = max(others, default=0) - OTHER_READING_PENALTY * len(others)
             if first == NO_FIT:
                 return NO_FIT
+            for clause in clauses:
+                first = max(first, self._scorer.score(clause, replies[key], used, rejected))
+            if first <= 0 and other <= 0:
+                return first
             main = first + FIRST_READING_BONUS if first > 0 else 0
             return main + OTHER_READING_WEIGHT * max(other, 0)
 
         scored = await run(lambda: [(one, score(one.key)) for one in among if one.key in found])
-        return [(reply, value) for reply, value in scored if value > 0]
+        return [(reply, value) for reply, value in scored if value > NEAR_MATCH]
 
-    async def _embed_question(self, texts: Sequence[str], *, background: bool) -> list[Vectors]:
-        """Return the readings of a question: its passages, or with and without its context."""
+    async def _embed_question(
+        self, texts: Sequence[str], *, background: bool
+    ) -> tuple[list[Vectors], list[Vectors]]:
+        """Return the readings of a question: its passages, or with and without its context.
+
+        Also return the asking clause of a short message, which a product name would outweigh.
+        """
         *earlier, last = texts
-        asked = await self._embed(passages(last), background=background)
+        parts = passages(last)
+        asked = await self._embed(parts, background=background)
         if earlier and not asked:
             return await self._embed_question(earlier, background=background)
         if earlier and len(asked) == 1:
             both = f"{essence(earlier[-1])}. {essence(last)}"
             asked += await self._embed([both], background=background)
-        return asked
+        clause = asking_clause(parts[0]) if asked and len(parts) == 1 else ""
+        return asked, await self._embed(passages(clause), background=background)
 
     async def _embed(self, texts: Sequence[str], *, background: bool) -> list[Vectors]:
         vectors = await self._embedder.embed(texts, background=background)
