@@ -73,7 +73,8 @@ async def test_clauses_and_near_matches(tmp_path, with_model):
 
         matcher, among = shop.component(ArticleMatcher), await shop.component(Library).read()
         assert await shop.ask(near) == []
-        (offered,) = await matcher.find([near], among)
+        assert await matcher.find([near], among) == []
+        (offered,) = await matcher.find([near], among, near=True)  # as a search does
         assert offered.name == "returns"
         assert await matcher.fits_all(offered, [near], among)
         assert not await matcher.fits_all(offered, [near, teapot], among)

@@ -55,7 +55,9 @@ class ArticleSearch:
         if self._embedder.is_ready and self._model_rate.take(self._limiter.now()):
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(MODEL_TIMEOUT_S):
-                    return await self._suggester.rank([query], articles, background=True)
+                    return await self._suggester.rank(
+                        [query], articles, background=True, near_matches=True
+                    )
         return []
 
 

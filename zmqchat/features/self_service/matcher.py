@@ -34,7 +34,7 @@ class ArticleMatcher:
             raise Limited(ErrorCode.RATE_LIMITED, text, self._by_customer.wait_s(customer))
 
     async def find(
-        self, texts: Sequence[str], articles: Sequence[Reply], *, near: bool = True
+        self, texts: Sequence[str], articles: Sequence[Reply], *, near: bool = False
     ) -> list[Reply]:
         if not self._total.take(self._limiter.now()):
             text = f"more than {MATCHES_PER_S} article requests per second on this node"
