@@ -81,9 +81,11 @@ def staff(tmp_path_factory: pytest.TempPathFactory, node_count: int) -> Iterator
 def mailing_staff(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Staff]:
     """Start a node that has a mail server, and so asks customers for their address."""
     folder = tmp_path_factory.mktemp("mailing")
-    with trusted_mail_server(folder) as server:
+    with SmtpServer(folder) as server, pytest.MonkeyPatch.context() as patch:
+        patch.setenv("SSL_CERT_FILE", str(server.certificate))
         mail = mail_section(server, folder)
         with ClusterProcesses(folder, nodes=1, auth=ACCOUNTS, mail=mail) as cluster:
+            patch.undo()  # the nodes of later tests may need to trust other servers
             yield Staff(cluster)
 
 
