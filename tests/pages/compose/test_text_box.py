@@ -38,9 +38,8 @@ def press_enter(customer: CustomerPage, key_code: int = IME_KEY) -> None:
 def test_ime_enter_submits_no_form(windows: Windows, urls: list[str]) -> None:
     """In Chrome's event order it submits neither the name nor a message; the next Enter does."""
     customer = windows.customer(urls[0])
-    are_guarded(
-        customer.page, "name", "address", "rating-line", "reach-name", "reach-email", "text"
-    )
+    fields = ("name", "address", "rating-line", "reach-name", "reach-email", "text", "help-query")
+    are_guarded(customer.page, *fields)
     ime = InputMethod(customer.page)
     customer.name.focus()
     ime.compose("wan")

@@ -19,11 +19,12 @@ from zmqchat.store.db.migrate import SchemaState
 SCRIPTS = sorted(file.stem for file in migrate.SCRIPTS.glob("0*.py"))
 GOOD = "def up(migrator, db):\n    db.execute_sql('CREATE TABLE later (id INTEGER)')\n"
 BROKEN = GOOD + "    raise LookupError('a mistake')\n"
-DANGLING = (
-    "def up(migrator, db):\n"
-    "    db.execute_sql(\"INSERT INTO message SELECT 1, 77, 1, 'a', NULL, 'text', 0,"
-    " 'a', 'b', NULL, 'hi', 0, NULL, NULL, 0, NULL, 0, NULL, NULL\")\n"
+INSERT_MESSAGE = (
+    "INSERT INTO message"
+    " (id, conversation_id, seq, author, kind, audience, sender, receiver, msg, create_time)"
+    " VALUES (1, 5, 1, 'u1', 'text', 0, 'u1', 'b', 'hi', 0)"
 )
+DANGLING = f"def up(migrator, db):\n    db.execute_sql({INSERT_MESSAGE!r})\n"
 REBUILD = """
 def up(migrator, db):
     db.execute_sql("CREATE TABLE fresh AS SELECT * FROM conversation")
@@ -72,11 +73,7 @@ def test_migration_can_rebuild_referenced_table(dialect: Dialect, scripts: Path)
         " (id, customer, last_seq, customer_read_seq, desk_read_seq, updated_at)"
         " VALUES (5, 'u1', 1, 0, 0, 0)"
     )
-    connection.execute(
-        "INSERT INTO message"
-        " VALUES (1, 5, 1, 'u1', NULL, 'text', 0, 'u1', 'b', NULL, 'hi', 0,"
-        " NULL, NULL, 0, NULL, 0, NULL, NULL)"
-    )
+    connection.execute(INSERT_MESSAGE)
     connection.commit()
     connection.close()
     (scripts / "9003_rebuild.py").write_text(REBUILD)
