@@ -9,6 +9,7 @@ import signal
 import urllib.request
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
+from types import ModuleType
 from typing import Any
 
 import yaml
@@ -50,6 +51,18 @@ DEFAULTS = {"cluster": "test", "auth": {"mode": "open"}, "limits": NO_LIMITS}
 
 Config = dict[str, Any]  # the contents of a nodes.yaml
 OwnArgv = Callable[[str, Sequence[str]], Sequence[str]]  # a node's command, by its name
+
+
+def with_patience(module: ModuleType, *timeouts: str) -> OwnArgv:
+    """Make nodes wait as long as tests do. ``timeouts`` name constants of a module, in seconds."""
+    assert all(hasattr(module, name) for name in timeouts)
+    lines = [
+        f"import {module.__name__} as module",
+        *(f"module.{name} = {PATIENCE_S}" for name in timeouts),
+        "from zmqchat.cli.main import main",
+        "main()",
+    ]
+    return lambda _, argv: (ZMQCHAT[0], "-c", "\n".join(lines), *argv[len(ZMQCHAT) :])
 
 
 class ClusterProcesses(Resource):

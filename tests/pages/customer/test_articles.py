@@ -12,8 +12,9 @@ from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.pages import CustomerPage
 from tests.support.browser.sites import open_page, shop_server
 from tests.support.browser.staff import Staff
-from tests.support.cluster_processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses, with_patience
 from zmqchat.features.replies import queries
+from zmqchat.features.self_service import feature
 from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -83,6 +84,7 @@ def test_an_offered_article_solves_the_question(windows, shop, website):
     expect(frame.locator("#rating:visible, #follow-up:visible")).to_have_count(0)
 
     widget.say("And can I return yarn?")
+    expect(frame.locator("#offer")).to_contain_text("None of these")  # the thanks have TITLE too
     press(frame, TITLE)
     press(frame, "No, I need a person")
     expect(frame.locator("#address")).to_be_focused()
@@ -107,7 +109,8 @@ def test_the_question_for_an_address_follows_the_offer(windows, shop):
     expect(offer).to_be_hidden()
 
 
-def test_a_shop_without_articles_requests_none(windows, staff):
+def test_a_shop_without_articles_requests_none(windows, start_cluster):
+    staff = start_cluster(own_argv=with_patience(feature, "_CHECK_TIMEOUT_S"))
     requests = []
     page = windows.page(
         f"{staff.urls[0]}/#ask=Hello",

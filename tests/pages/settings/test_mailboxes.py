@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import functools
 import re
 from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
@@ -15,7 +16,9 @@ from tests.pages.settings.forms import box, click, enter, field, go_to, open_as,
 from tests.support import browser
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.phones import SMALL_PHONE
+from tests.support.cluster_processes import with_patience
 from tests.support.processes import wait_until
+from zmqchat.features.email.mailboxes import round_trip
 from zmqchat.store.db.health import ServiceId
 from zmqchat.store.models import ServiceHealthTable
 from zmqchat.store.notifications import service_notifications
@@ -25,6 +28,12 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 FIND_DEFECTS = Path(browser.__file__).with_name("layout.js").read_text(encoding="utf-8")
 ADDRESS = "Address that customers write to"
 RECEIVING, SENDING = "Server for receiving", "Server for sending"
+
+
+@pytest.fixture
+def start(start):
+    timeouts = ("STEP_TIMEOUT_S", "RECEIVE_TIMEOUT_S", "PLUS_TIMEOUT_S")
+    return functools.partial(start, own_argv=with_patience(round_trip, *timeouts))
 
 
 def choose(page, provider):

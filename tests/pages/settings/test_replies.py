@@ -134,6 +134,7 @@ def test_a_spreadsheet_is_checked_and_imported_on_a_phone(windows, staff):
         expect(page.get_by_role("dialog")).to_contain_text(result)
     assert stored(page, "Sizes") is None
     click(page, "Import")
+    expect(page.get_by_role("dialog")).to_be_hidden()  # the page behind it takes no input
     page.get_by_role("searchbox").fill("foot")
     expect(page.locator(".reply-rows bdi")).to_have_text(["Sizes"])
     page.get_by_role("button", name="Sizes").click()

@@ -77,7 +77,9 @@ async def test_a_letter_answers_the_one_before(tmp_path, mail_servers):
     async with open_shop(tmp_path, mail_servers, {"mail": Mail(after_s=0)}) as shop:
         await ask_in_chat(shop, shop.ann.address)
         await shop.await_states("sent")
+        await inbox(shop.ann)  # Postfix may deliver two queued mails in either order
         await shop.answer("And the pegs.")
+        await shop.await_states("sent", "sent")
         first, second = await inbox(shop.ann, 2)
         assert second["In-Reply-To"] == second["References"].split()[-1] == first["Message-ID"]
         own = rank_references([one.strip("<>") for one in second["References"].split()])[0]
