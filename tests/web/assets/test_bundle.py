@@ -142,5 +142,5 @@ def test_each_page_has_a_complete_bundle(entry: str, tmp_path: Path) -> None:
     served.write_bytes(page_script(entry, version()))
     checked = subprocess.run([node(), "--check", served], capture_output=True, text=True)
     assert checked.returncode == 0, checked.stderr
-    left = re.findall(r"\bimport\b.{0,9}", served.read_text())
+    left = re.findall(r"\bimport\b(?![-?]|\.js).{0,9}", served.read_text())  # only the keyword
     assert set(left) <= {"import(new URL("}
