@@ -22,6 +22,11 @@ class ReplyRoute(msgspec.Struct, frozen=True, omit_defaults=True):
     first_seq: int = 0  # of the thread, which it identifies within the conversation
     question_seqs: tuple[int, ...] = ()  # the messages that arrived with this route
 
+    @property
+    def parent(self) -> tuple[int, ...]:
+        """Identify the mail that is answered. A change of copies keeps it."""
+        return (self.first_seq, *self.question_seqs)
+
 
 class Capabilities(msgspec.Struct, frozen=True, rename="camel"):
     """What a channel can do with answers."""
@@ -41,8 +46,8 @@ class ChannelStatus(enum.StrEnum):
     OFF = "off"  # answers fail
 
 
-class ChannelThread(msgspec.Struct, frozen=True, rename="camel"):
-    """Where an answer goes that quotes one of `seqs`."""
+class ThreadPart(msgspec.Struct, frozen=True, rename="camel"):
+    """A mail and its answers: where an answer goes that quotes one of `seqs`."""
 
     reply_route: int  # an answer that names it gets exactly these recipients
     to: str
@@ -50,7 +55,13 @@ class ChannelThread(msgspec.Struct, frozen=True, rename="camel"):
     offered_copies: tuple[str, ...]
     subject: str
     seqs: list[int]
+
+
+class ChannelThread(ThreadPart, frozen=True, rename="camel"):
+    """All messages of a thread, with the recipients of its current part."""
+
     unanswered_seq: int | None
+    parts: list[ThreadPart]  # the current one first
 
 
 class ScheduledReply(msgspec.Struct, frozen=True, rename="camel"):

@@ -105,9 +105,9 @@ def list_recent(database: Database, customer: str, limit: int) -> list[ReplyRout
 
 
 def find_newest(database: Database, customer: str, route: ReplyRoute) -> ReplyRoute:
-    """Return the newest route of the same thread."""
+    """Return the newest route that answers the same mail."""
     recent = list_recent(database, customer, RECENT)
-    return next((one for one in recent if one.channel and one.first_seq == route.first_seq), route)
+    return next((one for one in recent if one.channel and one.parent == route.parent), route)
 
 
 def has_any(database: Database) -> bool:
@@ -204,7 +204,7 @@ def change(
     copies: tuple[str, ...] | None,
     reply_route: int | None = None,
 ) -> None:
-    """Apply an agent's choice between the channel and the chat, or of a thread's copies."""
+    """Apply an agent's choice between the channel and the chat, or of a mail's copies."""
     database = transactions.database
     with transactions.write() as now_ms:
         last_seq = cases.lock(database, customer, viewer).last_seq

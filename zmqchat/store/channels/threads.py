@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 from peewee import fn
 
-from zmqchat.protocol.channels import ChannelThread, ReplyRoute, ScheduledReply
+from zmqchat.protocol.channels import ChannelThread, ReplyRoute, ScheduledReply, ThreadPart
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
@@ -39,12 +39,15 @@ def choose_route(database: Database, draft: Draft) -> ReplyRoute:
 
 
 def make_current(
-    database: Database, now_ms: int, customer: str, seq: int, route: ReplyRoute
+    database: Database, now_ms: int, draft: Draft, seq: int, route: ReplyRoute
 ) -> None:
-    """Keep the answers after message ``seq`` in the thread of ``route``."""
+    """Keep the answers after message ``seq`` in the draft's thread, and with its quoted mail."""
+    customer = draft.conversation
     lock_case(database, customer)
     current = routes.find_current(database, customer)
-    if current and current.is_active and current.route.first_seq != route.first_seq:
+    if current is None or not current.is_active or current.route.parent == route.parent:
+        return
+    if draft.reply_to or current.route.first_seq != route.first_seq:
         routes.add(database, now_ms, customer, seq, routes.find_newest(database, customer, route))
 
 
@@ -57,22 +60,27 @@ def _find_quoted(database: Database, customer: str, seq: int) -> ReplyRoute | No
 
 def list_recent(database: Database, customer: str) -> list[ChannelThread]:
     """Return the threads of the recent routes, the current one first."""
-    newest, seqs = dict[int, routes.RouteRow](), dict[int, set[int]]()
-    for row in routes.list_rows(database, customer, routes.RECENT):
-        if row.route.channel:
-            newest.setdefault(row.route.first_seq, row)
-            seqs.setdefault(row.route.first_seq, set()).update(row.route.question_seqs)
+    parts, questions = dict[int, dict[tuple[int, ...], ThreadPart]](), dict[int, int]()
+    for row, route in routes.list_rows(database, customer, routes.RECENT):
+        if route.channel:
+            thread, seqs = route.first_seq, list(route.question_seqs)
+            part = ThreadPart(
+                row, route.to, route.copies, route.offered_copies, route.subject, seqs
+            )
+            parts.setdefault(thread, {}).setdefault(route.parent, part)
+            questions[thread] = max([questions.get(thread, 0), *seqs])
     answers = _list_answers(database, customer)
     routed = routes.find_for_answers(database, customer, answers)
     in_chat = (after for seq, after in answers.items() if seq not in routed)
-    settled = dict.fromkeys(newest, max([_find_closed_seq(database, customer), *in_chat]))
+    settled = dict.fromkeys(parts, max([_find_closed_seq(database, customer), *in_chat]))
     for seq, route in routed.items():
-        if (thread := route.first_seq) in newest:
-            seqs[thread].add(seq)
+        if (thread := route.first_seq) in parts:
+            if route.parent in parts[thread]:
+                parts[thread][route.parent].seqs.append(seq)
             settled[thread] = max(settled[thread], answers[seq])
     for _, after_seq, route in _read_scheduled(database, customer):
         settled[route.first_seq] = max(settled.get(route.first_seq, 0), after_seq)
-    return [_describe(row, seqs[thread], settled[thread]) for thread, row in newest.items()]
+    return [_describe(list(parts[one].values()), questions[one], settled[one]) for one in parts]
 
 
 def list_scheduled(database: Database, customer: str) -> list[ScheduledReply]:
@@ -93,17 +101,10 @@ def _read_scheduled(database: Database, customer: str) -> list[tuple[str, int, R
     return [(*by_key[key], route) for key, route in pinned.items() if route.channel]
 
 
-def _describe(row: routes.RouteRow, seqs: set[int], settled_seq: int) -> ChannelThread:
-    route, question = row.route, max(row.route.question_seqs, default=0)
-    return ChannelThread(
-        reply_route=row.id,
-        to=route.to,
-        copies=route.copies,
-        offered_copies=route.offered_copies,
-        subject=route.subject,
-        seqs=sorted(seqs),
-        unanswered_seq=question if question > settled_seq else None,
-    )
+def _describe(parts: list[ThreadPart], question: int, settled_seq: int) -> ChannelThread:
+    whole = replace(parts[0], seqs=sorted(seq for part in parts for seq in part.seqs))
+    unanswered = question if question > settled_seq else None
+    return ChannelThread(**asdict(whole), unanswered_seq=unanswered, parts=parts)
 
 
 def _list_answers(database: Database, customer: str) -> dict[int, int]:

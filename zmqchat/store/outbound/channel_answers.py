@@ -93,7 +93,7 @@ class ChannelRouter:
         if route.channel:
             stored = MessageTable.select(MessageTable.seq).where(MessageTable.id == message_id)
             seq = stored.scalar(database) or conversations.last_seq(database, customer)
-            threads.make_current(database, now_ms, customer, seq, route)
+            threads.make_current(database, now_ms, draft, seq, route)
 
     def unpin(self, customer: str, author: str, client_id: str) -> None:
         routes.unpin(self._database, customer, routes.answer_key(author, client_id))

@@ -112,7 +112,7 @@ class ConversationChannelHandler(ApiHandler):
     async def post(self, user: str) -> None:
         """With `active: false`, answers stay in the chat; this needs `channel.canUseChat`.
 
-        `copies` replaces the addresses that get a copy, at most 10, in the current thread or in
+        `copies` replaces the addresses that get a copy, at most 10, for the current mail or for
         that of `replyRoute`. Agents get a CUSTOMER event.
         """
         name, services = await self.checked_conversation(user), self.services

@@ -3,6 +3,8 @@
 from tests.features.email.answers.shop import ask_in_chat, inbox, open_shop
 from zmqchat.config import Mail
 from zmqchat.features.email.answers.reply_keys import rank_references
+from zmqchat.features.email.intake.rules import list_left_out
+from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.store.channels import routes
 
 BOB = "bob@home.example"
@@ -22,20 +24,21 @@ async def test_an_answer_takes_the_thread_that_it_quotes_or_names(tmp_path, mail
     async with open_shop(tmp_path, mail_servers, {"database": db.url}) as shop:
         first = await shop.question(subject="Gift")
         seen = (await read_threads(shop))[0]["replyRoute"]
-        second = await shop.question(subject="Re: Gift", references=first["Message-ID"])
+        await shop.question(subject="Re: Gift", references=first["Message-ID"])
         await shop.question(subject="Tent", references=first["Message-ID"])
         await shop.call("channel", {"copies": [BOB]})
-        assert await route_of(shop, await shop.answer(replyTo=1)) == ("Re: Gift",)
-        assert (await inbox(shop.ann))[0]["In-Reply-To"] == second["Message-ID"]
+        assert await route_of(shop, await shop.answer(replyTo=1)) == ("Gift",)
+        assert (await inbox(shop.ann))[0]["In-Reply-To"] == first["Message-ID"]
         threads = [(one["seqs"], one["unansweredSeq"]) for one in await read_threads(shop)]
         assert threads == [([1, 2, 4], None), ([3], 3)]
-        assert await route_of(shop, await shop.answer("PS")) == ("Re: Gift",)
+        assert await route_of(shop, await shop.answer("PS")) == ("Gift",)
         await shop.call("case", {"act": "done", "seen": "anna"})
         assert (await read_threads(shop))[1]["unansweredSeq"] is None
 
         await shop.call("channel", {"copies": ["tom@home.example"], "replyRoute": seen})
         for fields, expected in (
-            ({"replyTo": 4}, ("Re: Gift", "tom@home.example")),
+            ({"replyTo": 4}, ("Gift", "tom@home.example")),
+            ({"replyTo": 2}, ("Re: Gift",)),
             ({"replyRoute": seen}, ("Gift",)),
             ({"replyTo": 3}, ("Tent", BOB)),
             ({"replyRoute": 0}, ("Tent",)),
@@ -44,6 +47,12 @@ async def test_an_answer_takes_the_thread_that_it_quotes_or_names(tmp_path, mail
             assert await route_of(shop, await shop.answer(**fields)) == expected
         await shop.question(from_="eve@home.example", subject="Other")
         assert await route_of(shop, await shop.answer(replyRoute=seen)) == ("Other",)
+
+
+def test_a_removed_copy_stays_out_after_a_reply_to_an_earlier_mail():
+    first = ReplyRoute(first_seq=1, question_seqs=(1,))
+    second = ReplyRoute(first_seq=1, question_seqs=(2,), offered_copies=(BOB,))
+    assert list_left_out(first, [first, second, first]) == (BOB,)
 
 
 async def test_a_new_mail_does_not_change_a_scheduled_answer(tmp_path, mail_servers):

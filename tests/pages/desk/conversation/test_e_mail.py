@@ -150,6 +150,35 @@ def test_recipients_never_change_silently(windows, staff, mailbox, mail_servers)
     assert rita.await_mails(2)[1]["Cc"] is None
 
 
+def test_a_later_copy_gets_no_private_answer(windows, staff, mailbox, mail_servers):
+    mia, bob = mail_servers.account("mia"), mail_servers.account("bob")
+    first = mia.compose(mailbox.address, "Between us", from_=f"Mia <{mia.address}>", subject="Pay")
+    mailbox.put(first)
+    desk = open_desk(windows, staff, "Mia")
+    outlook, notice = desk.page.locator("#outlook"), desk.page.locator("#route-changed")
+    private = f"Goes at once to {mia.address} · Pay"
+    expect(outlook).to_have_text(private)
+    mailbox.put(mia.compose(mailbox.address, subject="Re: Pay", references=first["Message-ID"]))
+    expect(outlook).not_to_have_text(private)
+    name = desk.person("Mia").get_attribute("data-name")
+    colleague = staff.peer(windows, staff.hire("Ben"))
+    colleague.request(f"/api/conversations/{name}/channel", {"copies": [bob.address]})
+    expect(notice).to_contain_text("recipients changed")  # before the draft begins
+    desk.box.fill("Your discount")
+    desk.box.press("Enter")
+    expect(notice).to_contain_text("Not sent yet")
+
+    actions_of(desk.bubble("Between us")).click()
+    expect(outlook).to_have_text(private)
+    desk.box.press("Enter")
+    expect(desk.log.locator('[data-seq="3"]')).to_contain_text("E-mailed")
+    expect(outlook).to_have_text(private)
+    desk.say("It is ten percent")
+    expect(desk.bubble("It is ten percent")).to_contain_text("E-mailed")
+    sent = {(one["In-Reply-To"], one["Cc"]) for one in mia.await_mails(2)}
+    assert sent == {(first["Message-ID"], None)}
+
+
 def test_two_threads_at_once(windows, staff, mailbox, mail_servers):
     cara, bob = mail_servers.account("cara"), mail_servers.account("bob")
     sender = f"Cara <{cara.address}>"

@@ -107,7 +107,7 @@ def _find_conversation(
     recent = routes.list_recent(database, customer, RECENT_ROUTES) if customer else []
     thread = rules.find_thread(mail, [route for route in recent if route.to == previous.to])
     if thread is not None:
-        copies, offered = thread.copies, thread.offered_copies
+        copies, offered = thread.copies, rules.list_left_out(thread, recent)
     else:
         offered = tuple(one for one in previous.copies if rules.is_left_out(one, recent))
         copies = tuple(one for one in previous.copies if one not in offered)

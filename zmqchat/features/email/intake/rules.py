@@ -148,6 +148,13 @@ def is_left_out(address: str, routes: Sequence[ReplyRoute]) -> bool:
     return next((address in route.offered_copies for route in naming), False)
 
 
+def list_left_out(route: ReplyRoute, routes: Sequence[ReplyRoute]) -> tuple[str, ...]:
+    """Return the addresses that a route, or a later mail of its thread, only offers."""
+    thread = [one for one in routes if one.first_seq == route.first_seq]
+    later = (name for one in thread if one.parent > route.parent for name in one.offered_copies)
+    return (*route.offered_copies, *(name for name in later if is_left_out(name, thread)))
+
+
 def make_route(
     mail: Mail, writer: str, previous: ReplyRoute, own: OwnAddresses, *, is_verified: bool
 ) -> ReplyRoute:

@@ -3,14 +3,15 @@
  *
  * @typedef {import("../../ui/i18n.js").Key} Key
  *
- * @typedef {object} ChannelThread
+ * @typedef {object} ThreadPart A mail and its answers.
  * @property {number} replyRoute
  * @property {string} to
  * @property {string[]} copies
  * @property {string[]} offeredCopies
  * @property {string} subject
  * @property {number[]} seqs its messages
- * @property {number | null} unansweredSeq
+ *
+ * @typedef {ThreadPart & {unansweredSeq: number | null, parts: ThreadPart[]}} ChannelThread
  *
  * @typedef {object} Channel Where a conversation's answers go, or can go, outside the chat.
  * @property {string} kind
@@ -25,7 +26,7 @@
  * @property {string} subject
  * @property {ChannelThread[]} threads the current one first
  * @property {{clientId: string, to: string, copies: string[], subject: string}[]} scheduled
- * @property {number} [replyRoute] that of the chosen thread
+ * @property {number} [replyRoute] that of the chosen mail
  * @property {{edits: boolean, formatting: boolean, copies: boolean, maxFileBytes: number}} capabilities
  */
 

@@ -122,7 +122,7 @@ export class DeliveryStatus {
   #routeVersion = 0; // incremented when the channel or its recipients may have changed
   #loadedVersion = -1;
   #ownChanges = 0;
-  #keptSeq = 0; // in the thread that was just answered, until the node lists that as the current one
+  #keptSeq = 0; // of the mail that was just answered, until the node lists that as the current one
   /** @type {Set<string>} the conversations whose answers are e-mailed without the delay */
   #atOnce = new Set();
   #recheckTimer = 0;
@@ -201,17 +201,18 @@ export class DeliveryStatus {
 
   /**
    * @param {string | null} conversation
-   * @param {number} [quotedSeq] chooses the thread
+   * @param {number} [quotedSeq] chooses the mail
    * @returns {Channel | null}
    */
   getChannel(conversation, quotedSeq = 0) {
     if (conversation !== this.#conversation || this.#channel === null) return null;
     const { threads, seqs } = this.#channel;
-    const find = (/** @type {number} */ seq) => threads.find((one) => one.seqs.includes(seq));
+    const parts = threads.flatMap((thread) => thread.parts);
+    const find = (/** @type {number} */ seq) => parts.find((one) => one.seqs.includes(seq));
     return { ...this.#channel, ...(find(quotedSeq) ?? find(this.#keptSeq) ?? threads[0]), seqs };
   }
 
-  /** @param {number} [quotedSeq] that of an answer which is being sent; the next one stays in its thread */
+  /** @param {number} [quotedSeq] that of an answer which is being sent; the next one answers the same mail */
   keepThread(quotedSeq = 0) {
     if (this.#channel?.threads.some(({ seqs }) => seqs.includes(quotedSeq))) this.#keptSeq = quotedSeq;
   }
@@ -403,7 +404,7 @@ export class DeliveryStatus {
     this.#mail = overview?.mail ?? null;
     this.#channel = overview?.channel ?? null;
     clearTimeout(this.#recheckTimer);
-    if (this.#channel?.threads[0]?.seqs.includes(this.#keptSeq) ?? true) this.#keptSeq = 0;
+    if (this.#channel?.threads[0]?.parts[0].seqs.includes(this.#keptSeq) ?? true) this.#keptSeq = 0;
     if ((this.#channel && this.#channel.status !== "ready") || this.#mail?.status === "failing") {
       this.#recheckTimer = setTimeout(() => this.#loader.request().catch(rethrowUnexpected), RECHECK_MS);
     }

@@ -39,8 +39,8 @@ function listUnanswered() {
   const lastSeq = Math.max(...threads.flatMap(({ seqs }) => seqs));
   const open = threads.filter(({ unansweredSeq }) => unansweredSeq !== null).reverse();
   if (threads.length === 1 || open.every((one) => one === threads[0] && one.unansweredSeq === lastSeq)) return [];
-  return open.map(({ replyRoute, unansweredSeq, subject }) => {
-    return { replyRoute, seq: unansweredSeq ?? 0, subject: subject || t("email.no_subject") };
+  return open.map(({ parts, unansweredSeq, subject }) => {
+    return { parts, seq: unansweredSeq ?? 0, subject: subject || t("email.no_subject") };
   });
 }
 
@@ -48,7 +48,7 @@ function listUnanswered() {
 export function findForgotten() {
   const answered = chat.unsent.filter(({ refusal }) => !refusal).map(({ replyRoute }) => replyRoute);
   if (chat.composer.hasContent || chat.replyBar.seq) answered.push(getReplyRoute());
-  return listUnanswered().find(({ replyRoute }) => !answered.includes(replyRoute));
+  return listUnanswered().find(({ parts }) => !parts.some(({ replyRoute }) => answered.includes(replyRoute)));
 }
 
 /**

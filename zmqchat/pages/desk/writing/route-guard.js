@@ -1,6 +1,7 @@
 /**
  * Ensures that an answer goes only to recipients whom the agent has seen. If they change during a
- * draft, or are still loading, the first attempt to send is blocked.
+ * draft, or are still loading, the first attempt to send is blocked. A copy that is added while the
+ * conversation is open blocks it too, even before the draft begins.
  */
 
 import { formatSize } from "../../compose/file-kinds.js";
@@ -16,11 +17,16 @@ const notice = byId("route-changed", HTMLElement);
 const draftRoutes = new Map();
 /** @type {string | null} the conversation whose draft was blocked */
 let blocked = null;
+/** @type {{name: string | null, copies: string[], parts: ReturnType<typeof listParts>} | null} what the agent knows */
+let seen = null;
 
 /** Call this when the draft or the route may have changed. */
 export function watchRoute() {
   const { name, composer } = chat;
   const route = currentRoute();
+  if (route === null) seen = null;
+  else if (seen?.name === name) seen.copies = seen.copies.filter((one) => listCopies().includes(one));
+  else seen = { name, copies: listCopies(), parts: listParts() };
   if (blocked !== name || !composer.hasContent) blocked = null;
   // While a conversation opens, the field is empty before it gets its draft.
   if (!composer.hasContent && route !== null) draftRoutes.delete(name);
@@ -28,18 +34,29 @@ export function watchRoute() {
   setText(notice, hasChanged() ? t("route.changed") : blocked === null ? "" : t("route.check"));
 }
 
-/** @param {string | null} conversation one whose current route the agent has chosen or seen */
-export function acceptRoute(conversation) {
+/**
+ * @param {string | null} conversation one whose current route the agent has chosen or seen
+ * @param {string[]} [copies] those that the agent has chosen
+ */
+export function acceptRoute(conversation, copies = listCopies()) {
+  if (seen?.name === conversation) seen.copies = copies;
   draftRoutes.delete(conversation);
   watchRoute();
 }
 
+/** @param {number} seq the quoted message; copies that were added meanwhile still need a warning */
+export function acceptQuote(seq) {
+  const known = seen?.parts.find(({ seqs }) => seqs.includes(seq))?.copies ?? [];
+  acceptRoute(chat.name, [...known, ...(seen?.copies ?? [])]);
+}
+
 export function maySendOnRoute() {
   const isUnknown = !delivery.isCurrent(chat.name) && blocked !== chat.name && mayUseChannel();
+  if (seen) seen.parts = listParts();
   if (!isUnknown && !hasChanged()) return filesFit();
   blocked = chat.name;
-  if (hasChanged()) draftRoutes.delete(blocked);
-  watchRoute();
+  if (hasChanged() && chat.composer.hasContent) acceptRoute(blocked);
+  else watchRoute();
   return false;
 }
 
@@ -55,7 +72,17 @@ function currentRoute() {
   return channel?.active ? [channel.kind, bareSubject(channel.subject), channel.to, ...[...channel.copies].sort()].join("\n") : "";
 }
 
+function listCopies() {
+  const channel = getDraftChannel();
+  return channel?.active ? channel.copies : [];
+}
+
+function listParts() {
+  return getDraftChannel()?.threads.flatMap(({ parts }) => parts) ?? [];
+}
+
 function hasChanged() {
+  if (seen?.name === chat.name && listCopies().some((one) => !seen?.copies.includes(one))) return true;
   const route = currentRoute();
   return route !== null && (draftRoutes.get(chat.name) ?? route) !== route;
 }

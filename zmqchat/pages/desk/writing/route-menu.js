@@ -15,7 +15,7 @@ import { chat, delivery, navigation, person, presence, render as renderDesk, ren
 import { describeKind, getCustomerChannel, isUnproven, joinParts } from "../conversation/channels.js";
 import { findForgotten, getDraftChannel } from "../mail/threads.js";
 import { openCopiesPanel } from "./copies-panel.js";
-import { acceptRoute, watchRoute } from "./route-guard.js";
+import { acceptQuote, acceptRoute, watchRoute } from "./route-guard.js";
 
 const opener = byId("route", HTMLButtonElement);
 
@@ -30,7 +30,7 @@ export function activateRouteMenu() {
   byId("route-add-copies", HTMLElement).onclick = () => openCopies(true);
   chat.replyBar.onChanged = () => {
     if (getDraftChannel() === null) return;
-    if (chat.replyBar.seq) acceptRoute(chat.name); // but a quote is easily removed by mistake
+    if (chat.replyBar.seq) acceptQuote(chat.replyBar.seq); // but a quote is easily removed by mistake
     renderDesk();
   };
 }
@@ -160,7 +160,7 @@ function makeChoice(kind, detail, isChosen, action) {
  */
 async function changeRoute(conversation, change) {
   await delivery.changeChannel(conversation, change);
-  acceptRoute(conversation);
+  acceptRoute(conversation, change.copies?.map((address) => address.toLowerCase()));
 }
 
 /** @param {string} conversation a linked one, which takes over the draft */
