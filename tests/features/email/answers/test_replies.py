@@ -9,6 +9,7 @@ from tests.support.accounts import error_of
 from tests.support.mail_servers.accounts import text_of
 from zmqchat.config import Mail
 from zmqchat.features.email.answers import channel
+from zmqchat.features.email.answers.origin import MailboxOrigin
 from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.store.messages import customer_profile
 from zmqchat.store.messages.delivery_states import DeliveryResult, record
@@ -181,6 +182,28 @@ async def test_from_the_chat_to_e_mail_and_back(tmp_path, mail_servers):
         assert not (await shop.call("delivery"))["channel"]["active"]
         for active in (True, False, False, True):
             assert (await shop.call("channel", {"active": active}))["channel"]["active"] is active
+
+
+async def test_a_failed_repetition_of_a_letter_keeps_its_key(tmp_path, mail_servers, monkeypatch):
+    """A node that was frozen can fail with a letter that another one has sent meanwhile."""
+    send = MailboxOrigin.send
+
+    async def lose_connection():
+        raise ConnectionResetError
+
+    async def send_twice(origin, *arguments):
+        result = await send(origin, *arguments)
+        origin._record = lose_connection
+        assert not (await send(origin, *arguments)).reply.ok
+        return result
+
+    monkeypatch.setattr(MailboxOrigin, "send", send_twice)
+    async with open_shop(tmp_path, mail_servers, {"mail": Mail(after_s=0)}) as shop:
+        await ask_in_chat(shop, shop.ann.address)
+        await shop.await_states("sent")
+        (letter,) = await inbox(shop.ann)
+        await shop.receive(shop.ann.compose_reply(letter, "And the pegs?"))
+        assert len((await shop.call("person"))["linked"]) == 1
 
 
 async def test_a_letter_bounces_and_never_goes_to_the_shop(tmp_path, mail_servers):

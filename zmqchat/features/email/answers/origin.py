@@ -60,9 +60,8 @@ class MailboxOrigin(MailOrigin):
         # Mails that answer none share an invented parent, and so form one thread.
         parent = reply_keys.make_key(self._store.name_hash, f"{customer}\n{self._route.subject}")
         thread = threads.list_references(self._route) or [f"thread.{parent}@{domain}"]
-        for last in [one for one in self._earlier if one.to == to_stored(to) and one.key != key][
-            -1:
-        ]:
+        if earlier := [one for one in self._earlier if one.to == to_stored(to) and one.key != key]:
+            last = earlier[-1]
             thread.append(f"{reply_keys.to_message_id(last.key)}@{last.sender.rpartition('@')[2]}")
             mail.set_raw("In-Reply-To", f"<{thread[-1]}>")
         threads.set_references(mail, thread, reply_keys.to_reference(key, sender))
@@ -87,7 +86,8 @@ class MailboxOrigin(MailOrigin):
         invalid = (one for one in sent.copies if not can_send_to(one))
         refused |= dict.fromkeys(invalid, FailureReason.NO_SUCH_ADDRESS)
         try:
-            if self.attempts and not (result.reply.ok or result.is_unconfirmed):
+            # A letter keeps its key: it is not claimed, so another node may have sent it too.
+            if sent.is_reply and self.attempts and not (result.reply.ok or result.is_unconfirmed):
                 await self._store.write(sent_mails.remove, sent.key)
             elif refused:
                 await self._store.write(sent_mails.fail_copies, sent, refused)
