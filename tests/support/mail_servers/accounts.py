@@ -6,6 +6,7 @@ import email
 import email.policy
 import email.utils
 import itertools
+import math
 import mimetypes
 import os
 import re
@@ -117,9 +118,21 @@ class Account:
         return self.submit(self.compose_reply(mail, text, **options))
 
     def files(self) -> list[Path]:
-        """The files of the inbox in the order of arrival. Their names end with the IMAP flags."""
+        """The files of the inbox in the order of their UIDs. Their names end with the IMAP flags.
+
+        A name starts with the time at which delivery began. If that was interrupted, later mails
+        can have lower UIDs.
+        """
         paths = [*(self.maildir / "new").iterdir(), *(self.maildir / "cur").iterdir()]
-        return sorted(paths, key=lambda path: [int(n) for n in re.findall(r"\d+", path.name)[:2]])
+        paths.sort(key=lambda path: [int(n) for n in re.findall(r"\d+", path.name)[:2]])
+        listing = self.maildir / "dovecot-uidlist"
+        lines = (
+            re.findall(r"(?m)^(\d+) [^:\n]*:([^:\n]+)", listing.read_text())
+            if listing.exists()
+            else []
+        )
+        uids = {name: int(uid) for uid, name in lines}
+        return sorted(paths, key=lambda path: uids.get(path.name.partition(":")[0], math.inf))
 
     def mails(self) -> list[EmailMessage]:
         return [email.message_from_bytes(path.read_bytes(), policy=POLICY) for path in self.files()]
@@ -165,9 +178,9 @@ class Account:
         uids = self.maildir / "dovecot-uidlist"
         old = re.search(r" V(\d+)", uids.read_text()) if uids.exists() else None
         validity = (int(old[1]) if old else 1) + (not same_validity)
+        files = self.files()
         for index in self.maildir.glob("dovecot*"):
             index.unlink()
-        files = self.files()
         lines = [f"{uid} :{file.name}\n" for uid, file in enumerate(files, first_uid)]
         uids.write_text("".join([f"3 V{validity} N{first_uid + len(files)}\n", *lines]))
         shutil.chown(uids, OWNER_ID, OWNER_ID)
