@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import bisect
+import itertools
 import math
+import operator
 import re
 import threading
 import unicodedata
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
-from os.path import commonprefix
 
 from zmqchat.features.replies.article_text import BLANK, PLACEHOLDER, to_plain
 from zmqchat.features.replies.records import Reply
@@ -136,7 +137,7 @@ def _neighbours(terms: list[str], term: str) -> Iterator[str]:
 
 
 def _similarity(term: str, other: str, *, may_be_typo: bool) -> float:
-    shared = len(commonprefix([term, other]))  # noqa: RUF071 - words, not paths
+    shared = sum(itertools.takewhile(bool, map(operator.eq, term, other)))  # the common prefix
     shorter = min(len(term), len(other))
     if shared == len(term):
         return 0.85 if shared >= _MIN_STEM else 0.5
