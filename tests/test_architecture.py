@@ -232,9 +232,12 @@ def private_names(class_: type) -> set[str]:
 )
 def test_private_names_of_tornado_are_used_in_one_place(module: str) -> None:
     """Checks imports and subclass use or overrides; ruff (SLF001) covers other objects."""
-    for node in ast.walk(ast.parse(MODULES[module].read_text())):
+    nodes = list(ast.walk(ast.parse(MODULES[module].read_text())))
+    for node in nodes:
         if isinstance(node, ast.ImportFrom) and str(node.module).startswith("tornado"):
             assert not [alias.name for alias in node.names if alias.name.startswith("_")]
+    if not any(isinstance(node, ast.ClassDef) and node.bases for node in nodes):
+        return  # it has no subclass to check, and importing it may need an extra
     found = vars(importlib.import_module(module)).values()
     own: list[Any] = [one for one in found if inspect.isclass(one) and one.__module__ == module]
     for class_ in own:
