@@ -140,7 +140,7 @@ class ApiHandler(ReadHandler):
         self._check_origin()
         if self.request.method == "OPTIONS":
             return
-        if self.is_monitoring and self.services.access.operators.is_operator(self.request):
+        if self.skips_rate_limit():
             await self._check_right()
             return
         limiter = self.services.limiter
@@ -150,6 +150,10 @@ class ApiHandler(ReadHandler):
         finally:
             if not self._is_agent:
                 await limiter.requests.throttle(self.request)
+
+    def skips_rate_limit(self) -> bool:
+        """Whether the caller is exempt from the limit on requests per address."""
+        return self.is_monitoring and self.services.access.operators.is_operator(self.request)
 
     def _check_origin(self) -> None:
         """Let pages served by other nodes read the response (CORS, without cookies)."""
@@ -165,9 +169,11 @@ class ApiHandler(ReadHandler):
         self.set_header("Vary", "Origin")
 
     async def _check_right(self) -> None:
+        if self._right is Right.ANYBODY:
+            return
         services = self.services
         is_operator = services.access.operators.is_operator(self.request)
-        if self._right is Right.ANYBODY or (self._right is Right.OPERATOR and is_operator):
+        if self._right is Right.OPERATOR and is_operator:
             return
         try:
             if self._is_command():

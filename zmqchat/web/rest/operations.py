@@ -31,6 +31,8 @@ class Only(enum.Enum):
     INVITED = "agents who signed in with a link and have no password"
     MAIL_RECIPIENT = "anyone with the link from an e-mail"
     MAIL_FORWARDER = "programs with the mailbox's token"
+    BRIDGE = "programs with the channel's token"
+    MESSENGER = "the messenger, with its signature"
 
 
 class Operation(NamedTuple):

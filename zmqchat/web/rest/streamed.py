@@ -1,0 +1,98 @@
+"""The base class of handlers that accept a large body only after checking the request's headers."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from tornado.http1connection import HTTP1Connection
+from tornado.web import stream_request_body
+
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.handler import ApiHandler
+from zmqchat.web.rest.services import Services
+from zmqchat.web.server.http import MAX_BODY_BYTES, content_length
+
+MAX_HELD_BODIES = 4  # of the maximum size
+
+
+@dataclasses.dataclass
+class HeldBytes:
+    """The size of the bodies that a group of requests is holding in memory."""
+
+    total: int = 0
+
+
+class BodyLimit(NamedTuple):
+    """The maximum size of a body, and the total that it counts towards."""
+
+    max_bytes: int
+    held: HeldBytes
+
+
+@stream_request_body
+class StreamedHandler(ApiHandler):
+    """Collects the body in memory. Its path must match `STREAMED_PATHS`."""
+
+    def initialize(self, services: Services, rights: Mapping[str, Right] | None = None) -> None:
+        super().initialize(services, rights)
+        self._chunks: list[bytes] | None = None  # while the body is arriving, and there is room
+        self._limit = BodyLimit(0, HeldBytes())
+        self._size = 0
+
+    async def admit(self) -> BodyLimit:
+        """Check the request's headers, or raise `Refused`."""
+        raise NotImplementedError
+
+    async def prepare(self) -> None:
+        self._set_max_body_size(2**63)  # stops Tornado from adding to a refusal
+        await super().prepare()
+        if self.request.method == "OPTIONS":
+            await self.options()
+            return
+        self._limit = await self.admit()
+        self._check_size(content_length(self.request.headers))
+        self._chunks = []
+
+    def _set_max_body_size(self, max_bytes: int) -> None:
+        if isinstance(connection := self.request.connection, HTTP1Connection):
+            connection.set_max_body_size(max_bytes)
+
+    def _check_size(self, size: int) -> None:
+        max_bytes = self._limit.max_bytes
+        if size > max_bytes:
+            self.services.limiter.rejection_counts["body_bytes"] += 1
+            detail = f"the body can be at most {max_bytes:,} bytes"
+            raise Refused(ErrorCode.MESSAGE_TOO_LARGE, detail)
+        self._set_max_body_size(max_bytes)  # for a chunked body
+
+    def data_received(self, chunk: bytes) -> None:
+        if self._chunks is None:
+            return
+        max_bytes, held = self._limit
+        self._chunks.append(chunk)
+        self._size += len(chunk)
+        held.total += len(chunk)
+        if self._size > MAX_BODY_BYTES and held.total > MAX_HELD_BODIES * max_bytes:
+            self._release()
+
+    def take_body(self) -> bytes:
+        """Return the body, or raise `Refused` if there was no room for it."""
+        chunks, self._chunks = self._chunks, None
+        if chunks is None:
+            raise Refused(ErrorCode.BUSY, "too many large requests are arriving at once")
+        return b"".join(chunks)
+
+    def on_connection_close(self) -> None:
+        super().on_connection_close()
+        if self._chunks is not None:  # otherwise the body is in use until `on_finish`
+            self._release()
+
+    def on_finish(self) -> None:
+        self._release()
+
+    def _release(self) -> None:
+        self._limit.held.total -= self._size
+        self._chunks, self._size = None, 0
