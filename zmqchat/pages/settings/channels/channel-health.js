@@ -12,7 +12,7 @@
  */
 
 import { formatTimeAgo, formatUpcoming } from "../../shell/forms/formats.js";
-import { hint } from "../../shell/forms/parts.js";
+import { disclosure, hint } from "../../shell/forms/parts.js";
 import { serverNow } from "../../ui/browser/clock.js";
 import { icon, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
@@ -32,6 +32,24 @@ export function makeStatus() {
     element.dataset["state"] = state;
     setText(titleText, title);
     setText(detailText, detail);
+  }
+}
+
+/**
+ * The health of receiving or sending, with the cause of a problem.
+ * @param {string} label
+ */
+export function makeHealthCell(label) {
+  const [status, trouble, cause] = [makeStatus(), make("p", "problem"), hint()];
+  const details = Object.assign(disclosure(t("mail_test.detail"), cause), { hidden: true });
+  return { element: make("div", "", hint(label), status.element, trouble, details), show };
+
+  /** @param {Health} health */
+  function show(health) {
+    status.show(health);
+    setText(trouble, health.trouble ?? "");
+    setText(cause, health.cause ?? "");
+    details.hidden = !health.cause;
   }
 }
 

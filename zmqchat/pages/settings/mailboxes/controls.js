@@ -1,5 +1,5 @@
 /**
- * Controls for a mailbox's old mail, site and team.
+ * The control for a mailbox's old mail.
  *
  * @typedef {import("../../shell/forms/controls.js").Control} Control
  */
@@ -8,9 +8,6 @@ import { input, menuControl } from "../../shell/forms/controls.js";
 import { row, setAriaLabel } from "../../shell/forms/parts.js";
 import { serverNow } from "../../ui/browser/clock.js";
 import { t } from "../../ui/i18n.js";
-import { getCards } from "../cards.js";
-import { teamName } from "../teams/teams.js";
-import { siteName } from "../website/sites.js";
 
 const DAY_MS = 86_400_000;
 
@@ -33,30 +30,6 @@ export function sinceControl() {
       showDate();
     },
   };
-}
-
-/**
- * @param {import("../cards.js").Values} values of a mailbox
- * @returns {[path: string, label: string, control: Control][]} those that offer a choice
- */
-export function listRoutingControls({ site, team }) {
-  const [sites, teams] = ["site", "team"].map((section) => getCards(section).map(({ item }) => item));
-  /** @type {ReturnType<typeof listRoutingControls>} */
-  const controls = [];
-  if (sites.length > 1 || (site && site !== sites[0])) {
-    controls.push(["site", t("website.title"), menuControl(sites.length > 0 ? sites : [null], describeSite)]);
-  }
-  if (teams.length > 0 || team) {
-    const menu = menuControl([null, ...teams], (id) => (id ? teamName(id) : t("mailbox.no_team")));
-    controls.push(["team", t("team.title"), menu]);
-  }
-  return controls;
-}
-
-/** @param {string | null} id */
-function describeSite(id) {
-  const card = getCards("site").find(({ item }) => item === id);
-  return card ? siteName(card) : (id ?? t("form.empty"));
 }
 
 /** @param {number} daysAgo */

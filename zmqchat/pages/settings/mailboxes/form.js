@@ -13,8 +13,9 @@ import { externalLink, formCard, hint } from "../../shell/forms/parts.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { PROVIDERS, securityControl } from "../channels/mail-providers.js";
+import { listRoutingControls } from "../channels/routing.js";
 import { advanced } from "../setting.js";
-import { listRoutingControls, sinceControl } from "./controls.js";
+import { sinceControl } from "./controls.js";
 import { makeMicrosoftGuide } from "./microsoft.js";
 import { findPreset, getHost, getPort, getTile, isPersonalOutlook, mailboxProviderControl } from "./presets.js";
 

@@ -7,19 +7,19 @@
 import { deskLink } from "../../shell/address.js";
 import { attempt, enqueue, request } from "../../shell/forms/api.js";
 import { switchControl, textControl, NO_AUTOCORRECT } from "../../shell/forms/controls.js";
-import { button, disclosure, formCard, hint, liveRegion, row } from "../../shell/forms/parts.js";
+import { button, formCard, hint, liveRegion, row } from "../../shell/forms/parts.js";
 import { makeSetAsideList } from "../../shell/set-aside-list.js";
 import { CHANNELS_PATH } from "../../shell/settings-menu.js";
 import { confirmDialog } from "../../ui/dialog.js";
-import { make, setText } from "../../ui/dom.js";
+import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { getCards } from "../cards.js";
-import { assessMailbox, makeStatus } from "../channels/channel-health.js";
+import { assessMailbox, makeHealthCell } from "../channels/channel-health.js";
 import { canSendMail, makeSendingCard } from "../channels/mail.js";
+import { listRoutingControls } from "../channels/routing.js";
 import { watchHealth } from "../health.js";
 import { advanced, navigate, settingField } from "../setting.js";
 import { ConnectPage } from "./connect.js";
-import { listRoutingControls } from "./controls.js";
 import { makeForwardingCard } from "./forwarding.js";
 import { mailboxPath } from "./links.js";
 import { describeProvider } from "./presets.js";
@@ -64,7 +64,7 @@ function makeSummary(card) {
   const provider = hint(describeProvider(card.values));
   const name = make("div", "", hint(t("mailbox.title")), address, provider);
   const receiving = makeDirection(card, "mailbox", t("mailbox.receiving"));
-  const cells = make("div", "mailbox-summary", name, receiving, makeDirection(card, "mail", t("mailbox.sending")));
+  const cells = make("div", "channel-summary", name, receiving, makeDirection(card, "mail", t("mailbox.sending")));
   return make("div", "form-card", cells);
 }
 
@@ -74,17 +74,8 @@ function makeSummary(card) {
  * @param {string} label
  */
 function makeDirection(card, kind, label) {
-  const [status, trouble] = [makeStatus(), make("p", "problem")];
-  const cause = hint();
-  const details = Object.assign(disclosure(t("mail_test.detail"), cause), { hidden: true });
-  const element = make("div", "", hint(label), status.element, trouble, details);
-  watchHealth((services) => {
-    const health = assessMailbox(card, services, [kind]);
-    status.show(health);
-    setText(trouble, health.trouble ?? "");
-    setText(cause, health.cause ?? "");
-    details.hidden = !health.cause;
-  });
+  const { element, show } = makeHealthCell(label);
+  watchHealth((services) => show(assessMailbox(card, services, [kind])));
   return element;
 }
 

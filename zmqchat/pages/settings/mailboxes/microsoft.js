@@ -25,7 +25,7 @@ const SLOW_DOWN_S = 5; // RFC 8628, section 3.5
 export function makeMicrosoftGuide() {
   const steps = make(
     "ol",
-    "mailbox-guide",
+    "channel-guide",
     make("li", "", t("microsoft.register"), " ", externalLink(ENTRA_HOST, `https://${ENTRA_HOST}/`)),
     make("li", "", t("microsoft.public_client")),
     make("li", "", t("microsoft.permissions")),
