@@ -14,9 +14,9 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import VISITOR_PREFIX, clean_name
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import customer_profile
-from zmqchat.store.models import fetch_rows
 from zmqchat.store.models.channels import ChannelAddressTable, ReplyRouteTable
 
 
@@ -27,6 +27,10 @@ class ChannelAddress(NamedTuple):
     address: str
     customer: str
     is_verified: bool
+    handle: str = ""
+    last_received_at: int = 0
+    sent_count: int = 0
+    is_blocked: bool = False
 
 
 class Contact(NamedTuple):
@@ -40,10 +44,18 @@ class Contact(NamedTuple):
     email: str = ""
 
 
-def _select(database: Database, *where: Any) -> list[ChannelAddress]:
-    columns = (getattr(ChannelAddressTable, name) for name in ChannelAddress._fields)
-    query = ChannelAddressTable.select(*columns).where(*where)
-    return [ChannelAddress(*row) for row in fetch_rows(database, query)]
+def _select_by(column: Any) -> PreparedQuery[[str]]:
+    columns = [getattr(ChannelAddressTable, name) for name in ChannelAddress._fields]
+    return PreparedQuery(lambda value: ChannelAddressTable.select(*columns).where(column == value))
+
+
+_select_by_address = _select_by(ChannelAddressTable.address)
+_select_by_customer = _select_by(ChannelAddressTable.customer)
+
+
+def _from_row(row: tuple[Any, ...]) -> ChannelAddress:
+    one = ChannelAddress(*row)
+    return one._replace(is_verified=bool(one.is_verified), is_blocked=bool(one.is_blocked))
 
 
 def find(database: Database, channel: str, address: str) -> ChannelAddress | None:
@@ -52,11 +64,11 @@ def find(database: Database, channel: str, address: str) -> ChannelAddress | Non
 
 def find_all(database: Database, address: str) -> list[ChannelAddress]:
     """Return the customers that an address has, one per channel."""
-    return _select(database, ChannelAddressTable.address == address)
+    return [_from_row(row) for row in _select_by_address(database, address)]
 
 
 def find_by_customer(database: Database, customer: str) -> ChannelAddress | None:
-    return next(iter(_select(database, ChannelAddressTable.customer == customer)), None)
+    return next(map(_from_row, _select_by_customer(database, customer)), None)
 
 
 def get_or_create(transactions: Transactions, now_ms: int, contact: Contact) -> str:

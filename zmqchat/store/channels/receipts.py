@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.models.channels import ChannelKeyTable, ChannelPositionTable
+from zmqchat.store.models.channels import ChannelKeyTable, ChannelPositionTable, MessengerMessageTable
 
 
 def has_key(database: Database, key_hash: str) -> bool:
@@ -20,6 +20,14 @@ def add_key(database: Database, key_hash: str) -> bool:
     """Record a key in an open transaction; return False if it was received before."""
     insert = ChannelKeyTable.insert(key_hash=key_hash).on_conflict_ignore()
     return bool(insert.as_rowcount().execute(database))
+
+
+def find_outside_id(database: Database, customer: str, seq: int) -> str:
+    """Return the id that a customer's message has in their messenger, or ""."""
+    table = MessengerMessageTable
+    query = table.select(table.outside_id).order_by(table.seq.desc()).limit(1)
+    query = query.where(table.customer == customer, table.seq <= seq, table.last_seq >= seq)
+    return query.scalar(database) or ""
 
 
 def read_position(database: Database, channel: str) -> str | None:

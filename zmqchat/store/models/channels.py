@@ -16,6 +16,11 @@ class ChannelAddressTable(Table):
     customer = peewee.CharField(64, unique=True)
     is_verified = peewee.BooleanField()  # a message has provably come from it
     created_at = peewee.BigIntegerField()
+    handle = free_text(peewee.CharField(64, default=""))  # a phone number or a user name
+    last_received_at = peewee.BigIntegerField(default=0)  # the sender's time; it only rises
+    sent_count = peewee.BigIntegerField(default=0)  # messages to it since then
+    is_blocked = peewee.BooleanField(default=False)  # the customer has blocked the shop
+    block_changed_at = peewee.BigIntegerField(default=0)
 
     class Meta:
         indexes = ((("address", "channel"), True),)
@@ -48,3 +53,29 @@ class ReplyRouteTable(Table):
 
     class Meta:
         indexes = ((("customer", "answer", "seq"), False),)
+
+
+class MessengerMessageTable(Table):
+    """The messages that a customer's message in a messenger became. A late edit adds a row."""
+
+    id = peewee.BigAutoField()
+    key_hash = no_names(peewee.CharField(64, index=True))
+    customer = peewee.CharField(64)
+    seq = peewee.BigIntegerField()
+    last_seq = peewee.BigIntegerField()
+    is_editable = peewee.BooleanField()  # message ``seq`` has the whole text, and no other
+    changed_at = peewee.BigIntegerField()  # the sender's time of the last edit, or 0
+    outside_id = no_names(peewee.CharField(255))
+    at = peewee.BigIntegerField()
+
+    class Meta:
+        indexes = ((("customer", "seq"), False),)
+
+
+class MessengerBacklogTable(Table):
+    """An update that waits for the download of its files, or of the customer's earlier ones."""
+
+    id = peewee.BigAutoField()
+    customer = peewee.CharField(64, index=True)
+    content = free_text(peewee.TextField())  # JSON
+    at = peewee.BigIntegerField()
