@@ -9,7 +9,6 @@ from types import SimpleNamespace
 from urllib.parse import urlsplit
 
 import pytest
-from tornado.httpclient import HTTPRequest
 
 from tests.outbound.hooks import Hook
 from tests.outbound.proxy import Proxy
@@ -51,8 +50,8 @@ async def proxied(folder, monkeypatch):
     make_authority(folder, "crm", "DNS:crm.example,DNS:intranet.example,DNS:unresolved.example")
     tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
     tls.load_cert_chain(folder / "crm.pem", folder / "crm.key")
-    trusting = functools.partial(HTTPRequest, ca_certs=str(folder / "crm.pem"))
-    monkeypatch.setattr(http, "HTTPRequest", trusting)
+    trusting = ssl.create_default_context(cafile=str(folder / "crm.pem"))
+    monkeypatch.setattr(http, "_tls_context", functools.cache(lambda: trusting))
     hook = Hook(folder)
     async with Proxy(urlsplit(hook.url).port).serving() as proxy, hook.serving(tls):
 

@@ -10,51 +10,42 @@ import contextlib
 import functools
 import os
 import ssl
-import time
-from collections.abc import Awaitable, Callable
-from email.utils import parsedate_to_datetime
+from collections.abc import Awaitable, Callable, Mapping
 from http.client import responses
-from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
-from tornado.httpclient import HTTPRequest
 from tornado.iostream import IOStream
-from tornado.simple_httpclient import HTTPTimeoutError, SimpleAsyncHTTPClient
-from tornado.tcpclient import TCPClient
 
-from zmqchat import __version__
 from zmqchat.config import OutgoingProxy
 from zmqchat.config.formats import Address
 from zmqchat.errors import StoreUnavailable
 from zmqchat.outbound.addresses import CheckedResolver, NotPublicError
 from zmqchat.outbound.connections import describe, open_stream
+from zmqchat.outbound.http_messages import HttpResponse, Payload, exchange
 from zmqchat.outbound.results import NotSent, ObsoleteError, SendResult
 from zmqchat.store.outbound.deliveries import MAX_RESPONSE_CHARS, is_accepted
+
+__all__ = ["CheckedHttpClient", "HttpFailure", "HttpResponse", "Payload"]
 
 CONNECT_TIMEOUT_S = 5.0
 REQUEST_TIMEOUT_S = 10.0  # includes the time to connect
 MAX_RESOLVERS = 64  # each has a thread
+MAX_FETCHED_BYTES = 4 * 1024 * 1024
 NO_PROXY = OutgoingProxy()
 
 
-class Payload(NamedTuple):
-    """The content of a request. Without a body, it is a GET request."""
+class HttpFailure(Exception):  # noqa: N818
+    """A request got no response. The text never contains the URL's path, which may be secret."""
 
-    body: bytes | None
-    headers: dict[str, str]
+    def __init__(self, text: str, *, has_left: bool, is_not_public: bool = False) -> None:
+        super().__init__(text)
+        self.has_left = has_left  # then the server may have acted on it
+        self.is_not_public = is_not_public
 
-
-class _Connector(TCPClient):
-    """Lets Tornado's HTTP client use a connection that a function opens."""
-
-    def __init__(self, connect: Callable[[Any], Awaitable[IOStream]]) -> None:
-        self._connect = connect
-
-    async def connect(self, *_: Any, **options: Any) -> IOStream:
-        return await self._connect(options["ssl_options"])
-
-    def close(self) -> None:
-        """The HTTP client closes the stream."""
+    def to_result(self) -> SendResult:
+        if self.is_not_public:
+            return SendResult.not_sent(NotSent.NOT_PUBLIC, str(self))
+        return SendResult(ok=False, status=None, response=str(self), unreachable=not self.has_left)
 
 
 class CheckedHttpClient:
@@ -86,72 +77,75 @@ class CheckedHttpClient:
         A text that is withdrawn while connecting is therefore not sent. ``build`` may raise
         `ObsoleteError` or `StoreUnavailable`, which are passed on.
         """
-        excerpt, is_connected = bytearray(), False
-
-        def on_chunk(chunk: bytes) -> None:
-            excerpt.extend(chunk[: max_response_bytes - len(excerpt)])
-
-        async def connect(tls: ssl.SSLContext | None) -> IOStream:
-            nonlocal is_connected
-            stream = await self._connect(url, tls)
-            is_connected = True
-            try:
-                body, headers = await build()
-            except BaseException:
-                stream.close()
-                raise
-            # Tornado reads these after connecting.
-            request.method, request.body = "GET" if body is None else "POST", body  # type: ignore[assignment]
-            request.headers.update(headers)
-            return stream
-
-        request = HTTPRequest(
-            url,
-            user_agent=f"zmqchat/{__version__}",
-            follow_redirects=False,
-            request_timeout=REQUEST_TIMEOUT_S,
-            streaming_callback=on_chunk,
-        )
         try:
-            with contextlib.closing(SimpleAsyncHTTPClient(force_instance=True)) as client:
-                client.tcp_client = _Connector(connect)
-                response = await client.fetch(request, raise_error=False)
+            response = await self._exchange(url, build, max_response_bytes, REQUEST_TIMEOUT_S)
+        except HttpFailure as failure:
+            return failure.to_result()
+        status = response.status
+        text = response.body.decode(errors="replace").strip() or responses.get(status, "")
+        return SendResult(is_accepted(status), status, text, retry_after_s=response.retry_after_s)
+
+    async def fetch(
+        self,
+        url: str,
+        *,
+        body: bytes | None = None,
+        headers: Mapping[str, str] | None = None,
+        max_bytes: int = MAX_FETCHED_BYTES,
+        timeout_s: float | None = None,
+    ) -> HttpResponse:
+        """POST a body, or else GET; raise `HttpFailure` if there is no response."""
+
+        async def build() -> Payload:
+            return Payload(body, dict(headers or {}))
+
+        return await self._exchange(url, build, max_bytes, timeout_s or REQUEST_TIMEOUT_S)
+
+    async def _exchange(
+        self, url: str, build: Callable[[], Awaitable[Payload]], max_bytes: int, timeout_s: float
+    ) -> HttpResponse:
+        stream = None
+        try:
+            async with asyncio.timeout(timeout_s):
+                stream = await self._connect(url)
+                with contextlib.closing(stream):
+                    return await exchange(stream, url, await build(), max_bytes)
         except (ObsoleteError, StoreUnavailable):
             raise
+        except TimeoutError:
+            text = f"timeout: no response within {timeout_s:g} s"
+            raise HttpFailure(text, has_left=stream is not None) from None
         except Exception as error:  # noqa: BLE001 - a server may return anything
-            return self._describe_failure(error, is_connected=is_connected)
-        text = excerpt.decode(errors="replace").strip() or responses.get(response.code, "")
-        delay_s = parse_retry_after(response.headers.get("Retry-After", ""), time.time())
-        return SendResult(is_accepted(response.code), response.code, text, retry_after_s=delay_s)
+            raise self._to_failure(error, is_connected=stream is not None) from None
 
     async def probe(self, url: str) -> SendResult:
         """Connect and verify the certificate, without sending a request."""
         try:
-            tls = await asyncio.to_thread(_tls_context) if url.startswith("https:") else None
-            (await self._connect(url, tls)).close()
+            (await self._connect(url)).close()
         except OSError as error:
-            return self._describe_failure(error, is_connected=False)
+            return self._to_failure(error, is_connected=False).to_result()
         return SendResult(ok=True, status=None, response="connected")
 
-    async def _connect(self, url: str, tls: ssl.SSLContext | None) -> IOStream:
+    async def _connect(self, url: str) -> IOStream:
         parts = urlsplit(url)
-        target = Address(parts.hostname or "", parts.port or (80 if tls is None else 443))
+        if parts.scheme not in ("http", "https") or not parts.hostname:
+            raise OSError("the URL must start with http:// or https://, and a host")
+        tls = await _get_tls_context() if parts.scheme == "https" else None
+        target = Address(parts.hostname, parts.port or (80 if tls is None else 443))
         try:
             async with asyncio.timeout(CONNECT_TIMEOUT_S):
                 return await open_stream(target, self._get_resolver(url), self._proxy, tls)
         except TimeoutError:
             raise OSError(f"timeout while connecting to {target}") from None
 
-    def _describe_failure(self, error: Exception, *, is_connected: bool) -> SendResult:
+    def _to_failure(self, error: Exception, *, is_connected: bool) -> HttpFailure:
         if isinstance(error, NotPublicError):
-            return SendResult.not_sent(NotSent.NOT_PUBLIC, str(error))
+            return HttpFailure(str(error), has_left=False, is_not_public=True)
         text = describe(error)
-        if isinstance(error, HTTPTimeoutError):
-            text = f"timeout: no response within {REQUEST_TIMEOUT_S:g} s"
         has_variable = os.environ.get("HTTPS_PROXY") or os.environ.get("https_proxy")
         if has_variable and not (is_connected or self._proxy.url or self._allows_internal):
             text += " (HTTPS_PROXY is not used; set outgoing_proxy.url in nodes.yaml)"
-        return SendResult(ok=False, status=None, response=text, unreachable=not is_connected)
+        return HttpFailure(text, has_left=is_connected)
 
     def _get_resolver(self, url: str) -> CheckedResolver:
         origin = urlsplit(url)[:2]
@@ -175,15 +169,7 @@ def _tls_context() -> ssl.SSLContext:
     return ssl.create_default_context()
 
 
-def parse_retry_after(header: str, now_s: float) -> int | None:
-    """Return the delay in seconds that a Retry-After header asks for.
-
-    >>> [parse_retry_after(h, 0) for h in ("30", "Thu, 01 Jan 1970 00:02:00 GMT", "soon", "")]
-    [30, 120, None, None]
-    """
-    try:
-        if header.isdecimal():
-            return int(header)
-        return max(0, round(parsedate_to_datetime(header).timestamp() - now_s))
-    except (ValueError, OverflowError):
-        return None
+async def _get_tls_context() -> ssl.SSLContext:
+    """Return the shared context. Its creation reads all trusted certificates."""
+    is_loaded = _tls_context.cache_info().currsize
+    return _tls_context() if is_loaded else await asyncio.to_thread(_tls_context)
