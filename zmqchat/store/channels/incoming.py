@@ -36,6 +36,11 @@ class Incoming(NamedTuple):
         ]
 
 
+def describe_missing_file(name: str, size: int, reason: str) -> str:
+    """Return the text that replaces a file which cannot be stored."""
+    return f"[{name}, {size:,} bytes: {reason}]" if size else f"[{name}: {reason}]"
+
+
 def split_text(text: str, max_bytes: int = MAX_MESSAGE_BYTES) -> Iterator[str]:
     r"""Split a text into messages, at a line break or a space if there is one near the limit.
 

@@ -6,20 +6,43 @@ duplicates, also if two nodes read the same channel.
 
 from __future__ import annotations
 
+from collections.abc import Collection
+from typing import Any
+
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery, insert_new_rows
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models.channels import ChannelKeyTable, ChannelPositionTable, MessengerMessageTable
 
 
 def has_key(database: Database, key_hash: str) -> bool:
-    query = ChannelKeyTable.select().where(ChannelKeyTable.key_hash == key_hash)
-    return bool(query.exists(database))
+    return bool(_select_keys(database, [key_hash]))
+
+
+@PreparedQuery
+def _select_keys(keys: list[str]) -> Any:
+    column = ChannelKeyTable.key_hash
+    return ChannelKeyTable.select(column).where(column.in_(keys))
 
 
 def add_key(database: Database, key_hash: str) -> bool:
     """Record a key in an open transaction; return False if it was received before."""
-    insert = ChannelKeyTable.insert(key_hash=key_hash).on_conflict_ignore()
-    return bool(insert.as_rowcount().execute(database))
+    return bool(_insert_keys(database, [key_hash]))
+
+
+def add_keys(database: Database, keys: Collection[str]) -> set[str]:
+    """Record several keys in an open transaction; return those that are new."""
+    new = sorted(set(keys) - {key for (key,) in _select_keys(database, list(keys))})
+    if len(new) > 1:
+        with database.atomic() as savepoint:
+            if _insert_keys(database, new) == len(new):
+                return set(new)
+            savepoint.rollback()  # another node has just stored some of them
+    return {key for key in new if add_key(database, key)}
+
+
+def _insert_keys(database: Database, keys: list[str]) -> int:
+    return insert_new_rows(database, ChannelKeyTable, ["key_hash"], [(key,) for key in keys])
 
 
 def find_outside_id(database: Database, customer: str, seq: int) -> str:

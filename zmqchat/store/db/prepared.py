@@ -11,13 +11,15 @@ from typing import Any, Generic, NamedTuple, ParamSpec
 
 import peewee
 
-from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.dialects.base import Database, expand_rows
+from zmqchat.store.db.paging import batched
+from zmqchat.store.models import table_name
 
 _Args = ParamSpec("_Args")
 
 
 class PreparedQuery(Generic[_Args]):
-    """Decorates a function that builds a SELECT from positional arguments.
+    """Decorates a function that builds a SELECT or an UPDATE from positional arguments.
 
     The function is called once per kind of database, with placeholders instead of values. It may
     compare them with columns, calculate with them, and use them as a limit or an offset. It must
@@ -45,6 +47,20 @@ class PreparedQuery(Generic[_Args]):
         for value in values:
             filled += value.fill(args) if isinstance(value, _Slot) else (value,)
         return list(database.execute_sql(sql, filled).fetchall())
+
+
+def insert_new_rows(
+    database: Database, model: Any, columns: Sequence[str], rows: Sequence[Sequence[object]]
+) -> int:
+    """Insert unconverted values, except rows whose unique key exists; return how many were new."""
+    ignore = "OR IGNORE" if isinstance(database, peewee.SqliteDatabase) else "IGNORE"
+    values = ",".join([database.param] * len(columns))
+    sql = f"INSERT {ignore} INTO {table_name(model)} ({','.join(columns)}) VALUES [({values})]"
+    count = 0
+    for batch in batched(rows):
+        parameters = [value for row in batch for value in row]
+        count += database.execute_sql(expand_rows(sql, len(batch)), parameters).rowcount
+    return count
 
 
 def _padded_size(values: list[Any]) -> int:

@@ -14,7 +14,7 @@ from zmqchat.features.email.reading.limits import describe_problem
 from zmqchat.features.email.reading.mail import Mail
 from zmqchat.protocol.client_events import File
 from zmqchat.protocol.names import is_blank, one_line
-from zmqchat.store.channels.incoming import split_text
+from zmqchat.store.channels.incoming import describe_missing_file, split_text
 from zmqchat.store.database import Store
 from zmqchat.web.uploads.received_file import store_received_file
 
@@ -72,6 +72,6 @@ async def add_files(
             )
         except Refused as refused:
             name = one_line(store.mask(file.name))
-            part = f"[{name}, {size:,} bytes: {refused.code.text}]"
+            part = describe_missing_file(name, size, refused.code.text)
             content.refused.append(RefusedFile(seq, name, size, refused.code))
         content.parts.insert(seq, part)

@@ -3,19 +3,17 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import datetime
 
 from zmqchat.config import MailboxConfig
 from zmqchat.config.cards import CardId
-from zmqchat.errors import StoreUnavailable
 from zmqchat.features.email.accounts.accounts import MailAccounts
 from zmqchat.features.email.mailboxes.reader import MailboxReader
 from zmqchat.settings.mail_accounts import MailAccount
 from zmqchat.store.db import key_values
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.jobs import restore_hold
-from zmqchat.store.jobs.leases import Lease
+from zmqchat.store.jobs.leases import Lease, LeasedTask
 from zmqchat.tasks import PeriodicTask
 from zmqchat.web.rest.services import Services
 
@@ -23,27 +21,11 @@ INTERVAL_S = 1.0
 UNUSED_INTERVAL_S = 3600.0
 
 
-class _LeasedReader:
+class _LeasedReader(LeasedTask):
     def __init__(self, reader: MailboxReader, lease: Lease, account: MailAccount | None) -> None:
+        super().__init__(lease, reader.run)
         self.account = account
         self.reader = reader
-        self._lease = lease
-        self._task: asyncio.Task[None] | None = None
-
-    async def run_if_leased(self) -> None:
-        if not await self._lease.acquire_or_renew():
-            await self._cancel()
-        elif self._task is None or self._task.done():
-            self._task = asyncio.create_task(self.reader.run())
-
-    async def stop(self) -> None:
-        await self._cancel()
-        with contextlib.suppress(StoreUnavailable):  # the lease then expires
-            await self._lease.release()
-
-    async def _cancel(self) -> None:
-        if self._task is not None and self._task.cancel():
-            await asyncio.wait([self._task])
 
 
 class MailboxReaders:
