@@ -10,6 +10,7 @@ import msgspec
 from msgspec import Meta
 
 from zmqchat.config.formats import (
+    LANGUAGE,
     TEXT,
     ValueFormat,
 )
@@ -25,6 +26,16 @@ class Scope(enum.Enum):
 EDITABLE = Scope.EDITABLE
 
 
+class MapOf(NamedTuple):
+    """Describes a map whose names are not fixed. The key's format applies to its values."""
+
+    name_format: ValueFormat
+    expected: str
+
+
+_TRANSLATIONS = MapOf(LANGUAGE, "a map of language to text, such as {en: Hello, de: Hallo}")
+
+
 class KeySpec(NamedTuple):
     """The definition of a key, or of the items of a list."""
 
@@ -34,6 +45,7 @@ class KeySpec(NamedTuple):
     default: Any = msgspec.NODEFAULT
     meta: Meta = Meta()
     scope: Scope = Scope.FILE
+    map_of: MapOf = _TRANSLATIONS
 
     @property
     def required(self) -> bool:
@@ -56,20 +68,25 @@ class KeySpec(NamedTuple):
         )
 
     @property
-    def is_translated(self) -> bool:
-        """Whether the value maps language tags to texts."""
+    def is_map(self) -> bool:
+        """Whether the value maps names, such as language tags, to texts."""
         return get_origin(self.value_type) is dict
 
     @property
-    def translation_spec(self) -> KeySpec:
-        """The definition of a single translation within a translated value."""
+    def name_spec(self) -> KeySpec:
+        """The definition of a map's names."""
+        return KeySpec(str, self.map_of.name_format)
+
+    @property
+    def entry_spec(self) -> KeySpec:
+        """The definition of a map's values."""
         return KeySpec(str, self.value_format or TEXT)
 
     @property
     def expected(self) -> str:
         """A description of the valid values, for error messages and docs."""
-        if self.is_translated:
-            return "a map of language to text, such as {en: Hello, de: Hallo}"
+        if self.is_map:
+            return self.map_of.expected
         if self.value_format is not None:
             return self.value_format.expected
         if self.range is not None:
@@ -83,7 +100,7 @@ class KeySpec(NamedTuple):
         if get_origin(self.value_type) is Literal:
             *others, last = get_args(self.value_type)
             return f"{', '.join(others)} or {last}"
-        return "true or false" if self.value_type is bool else "a list"
+        return "true or false" if self.value_type in (bool, bool | None) else "a list"
 
 
 def key_spec(hint: Any, default: Any = msgspec.NODEFAULT) -> KeySpec:
@@ -96,7 +113,8 @@ def key_spec(hint: Any, default: Any = msgspec.NODEFAULT) -> KeySpec:
     description = next((extra for extra in extras if isinstance(extra, str)), "")
     meta = next((extra for extra in extras if isinstance(extra, Meta)), Meta())
     scope = EDITABLE if EDITABLE in extras else Scope.FILE
-    key = KeySpec(value_type, value_format, description, default, meta, scope)
+    map_of = next((extra for extra in extras if isinstance(extra, MapOf)), _TRANSLATIONS)
+    key = KeySpec(value_type, value_format, description, default, meta, scope, map_of)
     if key.is_section and not description:
         return key._replace(description=" ".join(value_type.__doc__.split()))
     return key

@@ -16,7 +16,7 @@ from zmqchat.config.key_specs import KeySpec, section_keys
 from zmqchat.config.schema import Config
 from zmqchat.config.sections import group_chats
 from zmqchat.config.text_file import MAX_FILE_BYTES
-from zmqchat.config.values import LANGUAGE_TAG, format_value, is_valid, normalize
+from zmqchat.config.values import format_value, is_valid, normalize
 from zmqchat.config.yaml_file import Scalar, find_typo_in_line, read_yaml
 from zmqchat.errors import ConfigError
 
@@ -66,8 +66,8 @@ class _Converter:
             ]
         if not isinstance(value, dict):
             return value
-        if key.is_translated:
-            return self._translations(value, key, path)
+        if key.is_map:
+            return self._map(value, key, path)
         return {
             name.text: self.convert(
                 item, _find_key(key, name.text), f"{path}.{format_value(name.text)}"
@@ -75,18 +75,18 @@ class _Converter:
             for name, item in value.items()
         }
 
-    def _translations(self, value: dict[Scalar, object], key: KeySpec, path: str) -> dict[str, Any]:
+    def _map(self, value: dict[Scalar, object], key: KeySpec, path: str) -> dict[str, Any]:
         texts = {}
         lines: dict[str, int] = {}
         for name, text in value.items():
             # Programs that rewrite YAML turn the tag for Norwegian into false.
             written = "no" if name.guess is False else name.text
-            tag = normalize(written, LANGUAGE_TAG)
+            tag = normalize(written, key.name_spec)
             text_path = f"{path}.{format_value(tag)}"
             if tag in lines:
                 self._warn(name, text_path, f"replaces the text on line {lines[tag]}")
             lines[tag] = name.line
-            texts[tag] = self.convert(text, key.translation_spec, text_path)
+            texts[tag] = self.convert(text, key.entry_spec, text_path)
         return texts
 
     def _scalar(self, scalar: Scalar, key: KeySpec, path: str) -> object:
@@ -114,7 +114,7 @@ class _Converter:
     def _check_typo(self, scalar: Scalar, key: KeySpec) -> None:
         """Report a key with a mistyped colon, which YAML reads as a text."""
         item = key.item_spec or key
-        if (item.is_section or item.is_translated) and (typo := find_typo_in_line(scalar.text)):
+        if (item.is_section or item.is_map) and (typo := find_typo_in_line(scalar.text)):
             raise ConfigError(f"{self._file}: line {scalar.line}: {typo[1]}")
 
     def _warn(self, scalar: Scalar, path: str, problem: str) -> None:
@@ -151,7 +151,7 @@ def _describe_surprise(scalar: Scalar, key: KeySpec) -> str | None:
 def _by_type(scalar: Scalar, key: KeySpec) -> object:
     """Convert the text to the key's type; return it unchanged if that is not possible."""
     text = scalar.text.strip()
-    if key.value_type is bool:
+    if key.value_type in (bool, bool | None):
         return _BOOLEANS.get(text.lower(), scalar.text)
     if key.range is not None and _WHOLE_NUMBER.fullmatch(text):
         return int(text)

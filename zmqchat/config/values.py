@@ -10,14 +10,11 @@ from typing import Any, Literal, get_args, get_origin
 
 import msgspec
 
-from zmqchat.config.formats import LANGUAGE
 from zmqchat.config.key_specs import KeySpec, section_keys
 
 _MAX_SHOWN_CHARS = 80
 # Matches URL credentials and mesh keys.
 _SECRET = re.compile(r"(?<=://)[^/]*(?=@)|[0-9A-Fa-f]{64}")
-
-LANGUAGE_TAG = KeySpec(str, LANGUAGE)
 
 
 def normalize(value: Any, key: KeySpec) -> Any:
@@ -33,9 +30,9 @@ def normalize(value: Any, key: KeySpec) -> Any:
         }
     if key.item_spec is not None and isinstance(value, list):
         return [normalize(item, key.item_spec) for item in value]
-    if key.is_translated and isinstance(value, dict):
+    if key.is_map and isinstance(value, dict):
         texts = {
-            normalize(tag, LANGUAGE_TAG): normalize(text, key.translation_spec)
+            normalize(tag, key.name_spec): normalize(text, key.entry_spec)
             for tag, text in value.items()
         }
         return {tag: text for tag, text in texts.items() if text != ""}
@@ -59,10 +56,10 @@ def find_errors(value: object, key: KeySpec, path: str) -> Iterator[str]:
     elif key.item_spec is not None and isinstance(value, list):
         for index, item in enumerate(value):
             yield from find_errors(item, key.item_spec, f"{path}[{index}]")
-    elif key.is_translated and isinstance(value, dict):
+    elif key.is_map and isinstance(value, dict):
         for tag, text in value.items():
-            yield from find_errors(tag, LANGUAGE_TAG, path)
-            yield from find_errors(text, key.translation_spec, f"{path}.{format_value(tag)}")
+            yield from find_errors(tag, key.name_spec, path)
+            yield from find_errors(text, key.entry_spec, f"{path}.{format_value(tag)}")
     elif not is_valid(value, key):
         advice = _quoting_hint(value, key)
         # Also hide a secret that was given as a single value where a list is expected.
