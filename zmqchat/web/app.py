@@ -46,8 +46,8 @@ _DESK = "/desk(?:/c/[^/]+)?"
 # Pages by path, for each auth mode: "open" has no sign-in, and "accounts" authenticates users.
 OPEN_MODE_PAGES = {_DESK: "desk", "/look": "look"}
 _SETTINGS_PAGES = (
-    "channels|website|mail|mailbox|webhooks|appearance|hours|replies|teams|rules|alerts|sign-in"
-    "|data|texts|assignment|desk"  # the last three are parts of other pages
+    "channels|website|mail|mailbox|messenger|webhooks|appearance|hours|replies|teams|rules|alerts"
+    "|sign-in|data|texts|assignment|desk"  # the last three are parts of other pages
 )
 ACCOUNTS_MODE_PAGES = {
     _DESK: "desk",

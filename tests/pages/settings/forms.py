@@ -2,10 +2,16 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 from playwright.sync_api import expect
 
+from tests.support import browser
+from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.phones import SMALL_PHONE
 from zmqchat.protocol.client_events import Role
 
+FIND_DEFECTS = Path(browser.__file__).with_name("layout.js").read_text(encoding="utf-8")
 # "Saved" fades, so a slow test could miss it.
 MARK_SAVED = """new MutationObserver((changes) => changes.forEach(({ target }) => {
     if (target.dataset.state === "saved") target.dataset.wasSaved = "yes";
@@ -42,6 +48,24 @@ def is_saved(page, label):
 
 def click(page, name):
     page.get_by_role("button", name=name, exact=True).click()
+
+
+def add_channel(page, name):
+    click(page, "Add a channel")
+    page.get_by_role("menuitem", name=name).click()
+
+
+def confirm(page, name):
+    click(page, name)
+    page.get_by_role("dialog").get_by_role("button", name=name).click()
+
+
+def fits_a_phone(page):
+    size = page.viewport_size
+    page.set_viewport_size(SMALL_PHONE)
+    is_accessible(page)
+    assert not page.evaluate(FIND_DEFECTS)
+    page.set_viewport_size(size)
 
 
 def go_to(page, name):

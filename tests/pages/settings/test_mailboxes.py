@@ -5,17 +5,25 @@ from __future__ import annotations
 import base64
 import functools
 import re
-from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
 
 import pytest
 from playwright.sync_api import expect
 
 from tests.features.email.accounts.microsoft import Microsoft
-from tests.pages.settings.forms import box, click, enter, field, go_to, open_as, stored, unfold
-from tests.support import browser
-from tests.support.browser.accessibility import is_accessible
-from tests.support.browser.phones import SMALL_PHONE
+from tests.pages.settings.forms import (
+    add_channel,
+    box,
+    click,
+    confirm,
+    enter,
+    field,
+    fits_a_phone,
+    go_to,
+    open_as,
+    stored,
+    unfold,
+)
 from tests.support.cluster_processes import with_patience
 from tests.support.processes import wait_until
 from zmqchat.features.email.mailboxes import round_trip
@@ -25,7 +33,6 @@ from zmqchat.store.notifications import service_notifications
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
-FIND_DEFECTS = Path(browser.__file__).with_name("layout.js").read_text(encoding="utf-8")
 ADDRESS = "Address that customers write to"
 RECEIVING, SENDING = "Server for receiving", "Server for sending"
 
@@ -46,11 +53,6 @@ def enter_servers(page, account):
         expect(box(page, label)).to_have_value(re.compile(r"^127\.0\.0\.1:"))
 
 
-def confirm(page, name):
-    click(page, name)
-    page.get_by_role("dialog").get_by_role("button", name=name).click()
-
-
 def mailbox_id(page):
     return parse_qs(urlsplit(page.url).query)["id"][0]
 
@@ -63,14 +65,6 @@ def let_the_failure_last(staff, page, shop):
             table.update(failing_since=table.failing_since - 300_000).execute(transactions.database)
         changes = service_notifications.plan(transactions.database, problems, now_ms)
         service_notifications.apply(transactions, changes)
-
-
-def fits_a_phone(page):
-    size = page.viewport_size
-    page.set_viewport_size(SMALL_PHONE)
-    is_accessible(page)
-    assert not page.evaluate(FIND_DEFECTS)
-    page.set_viewport_size(size)
 
 
 def test_a_mailbox_is_turned_on_only_after_its_test_has_passed(windows, mail_servers, start):
@@ -190,7 +184,7 @@ def test_a_mail_service_beside_a_mailbox_from_the_file(windows, mail_servers, st
     expect(box(page, RECEIVING)).not_to_be_editable()
 
     go_to(page, "Channels")
-    click(page, "Connect a mailbox")
+    add_channel(page, "E-mail")
     choose(page, "Forwarding service")
     enter(page, ADDRESS, shop.address)
     click(page, "Save and test")

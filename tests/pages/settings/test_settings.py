@@ -8,6 +8,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.pages.settings.forms import (
+    add_channel,
     box,
     click,
     enter,
@@ -39,7 +40,7 @@ def test_input_survives_errors_outages_and_leaving(windows, start):
     click(page, "Copy the key")
     key = page.locator(".form-panel pre").inner_text()
     page.get_by_role("main").get_by_role("link", name="Channels").click()
-    click(page, "Add a website")
+    add_channel(page, "Website")
     box(page, "Name of the other website").press("ControlOrMeta+V")
     expect(box(page, "Name of the other website")).to_have_value(key)
     click(page, "Cancel")
@@ -76,7 +77,7 @@ def test_a_site_from_the_file_is_locked_and_others_can_be_added(windows, start):
     expect(field(page, "Name")).to_contain_text("Set on the server")
     expect(box(page, "Name")).not_to_be_editable()
     go_to(page, "Channels")
-    click(page, "Add a website")
+    add_channel(page, "Website")
     enter(page, "Name of the other website", "Zoé's Café")
     is_accessible(page)
     click(page, "Add")

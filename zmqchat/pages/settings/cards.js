@@ -77,6 +77,10 @@ export class Card {
     }
   }
 
+  async reload() {
+    this.update((await fetchCards()).find(({ section, item }) => section === this.section && item === this.item));
+  }
+
   async delete() {
     await request(`${this.url}/delete`, {});
     this.update({ isDeleted: true });
@@ -93,15 +97,27 @@ export async function loadCards(errorLabel) {
     setText(errorLabel, t("pages.admins_only"));
     return false;
   }
-  const load = async () => {
-    /** @type {{cards: Partial<Card>[]}} */
-    const data = await request("/api/settings");
-    cards = data.cards.map((card) => new Card(card));
-  };
-  while (!(await attempt(errorLabel, load))) {
+  cards = (await loadWithRetries(errorLabel, fetchCards)).map((card) => new Card(card));
+  return true;
+}
+
+/** @returns {Promise<Partial<Card>[]>} */
+async function fetchCards() {
+  return (await request("/api/settings")).cards;
+}
+
+/**
+ * @template T
+ * @param {HTMLElement} errorLabel shows why the last attempt failed
+ * @param {() => Promise<T>} load
+ */
+export async function loadWithRetries(errorLabel, load) {
+  /** @type {T | undefined} */
+  let result;
+  while (!(await attempt(errorLabel, async () => (result = await load())))) {
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
   }
-  return true;
+  return /** @type {T} */ (result);
 }
 
 /** @param {Card} card a card that was created on this page */

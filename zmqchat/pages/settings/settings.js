@@ -4,8 +4,11 @@
  *
  * @typedef {object} Page
  * @property {Node[]} cards
+ * @property {string} [title] if it depends on loaded data
  * @property {Node} [aside] the second column
  * @property {Node[]} [actions] shown beside the title
+ *
+ * @typedef {(errorLabel: HTMLElement) => Page | Promise<Page>} Builder
  */
 
 import { panel, setAriaLabel } from "../shell/forms/parts.js";
@@ -19,6 +22,7 @@ import { makeDataPage } from "./data.js";
 import { watchHealth } from "./health.js";
 import { makeHoursPage } from "./hours/hours.js";
 import { makeMailboxPage } from "./mailboxes/mailbox.js";
+import { makeMessengerPage } from "./messengers/messenger.js";
 import { makeRepliesPage } from "./replies.js";
 import { makeRulesPage } from "./rules/rules.js";
 import { hasUnsaved, navigate, reloadPage } from "./setting.js";
@@ -35,12 +39,13 @@ import { t, watchLanguage } from "../ui/i18n.js";
 const isNewMailbox = !new URLSearchParams(location.search).has("id");
 /**
  * Pages by the last part of their address. `under` is the menu entry of a page that has none.
- * @type {Record<string, {title: import("../ui/i18n.js").Key, build: () => Page, under?: string}>}
+ * @type {Record<string, {title: import("../ui/i18n.js").Key, build: Builder, under?: string}>}
  */
 const PAGES = {
   channels: { title: "pages.channels", build: makeChannelsPage },
   website: { title: "website.title", build: makeWebsitePage, under: CHANNELS_PATH },
   mailbox: { title: isNewMailbox ? "mailbox.connect" : "pages.mail", build: makeMailboxPage, under: CHANNELS_PATH },
+  messenger: { title: "messenger.connect", build: makeMessengerPage, under: CHANNELS_PATH },
   mail: { title: "email.send_only", build: makeMailPage, under: CHANNELS_PATH },
   webhooks: { title: "pages.webhooks", build: makeWebhooksPage, under: CHANNELS_PATH },
   appearance: { title: "website.appearance", build: makeAppearancePage },
@@ -59,6 +64,8 @@ const ALIASES = {
   desk: ["rules", "closing"],
 };
 
+const errorLabel = byId("problem", HTMLElement);
+const baseTitle = document.title;
 const requestedName = location.pathname.split("/")[2];
 const [pageName, cardId] = ALIASES[requestedName] ?? [requestedName ?? "channels"];
 
@@ -66,8 +73,8 @@ if (cardId) history.replaceState(null, "", `/settings/${pageName}${location.sear
 activateAppHeader(account);
 watchLanguage(reloadPage);
 if (account.role === "admin") showFrame();
-if (await loadCards(byId("problem", HTMLElement))) {
-  showContent(PAGES[pageName].build());
+if (await loadCards(errorLabel)) {
+  showContent(await PAGES[pageName].build(errorLabel));
   watchHealth(markProblems);
   new SetupStatus(credentials, makeUpgradeNotice(pageName)).refresh();
   document.addEventListener("click", saveBeforeLeaving);
@@ -78,15 +85,21 @@ function showFrame() {
   const path = `/settings/${pageName}`;
   showMenu(under ?? path, under === "/team" ? path : undefined);
   byId("frame", HTMLElement).classList.toggle("shows-menu", !requestedName);
-  setText(byId("title", HTMLElement), t(title));
-  document.title = `${t(title)} · ${document.title}`;
+  showTitle(t(title));
   if (under !== CHANNELS_PATH) return;
   byId("parent", HTMLElement).hidden = false;
   setAriaLabel(byId("back", HTMLAnchorElement), t("pages.channels")).href = under;
 }
 
+/** @param {string} title */
+function showTitle(title) {
+  setText(byId("title", HTMLElement), title);
+  document.title = `${title} · ${baseTitle}`;
+}
+
 /** @param {Page} page */
-function showContent({ cards, aside, actions = [] }) {
+function showContent({ title, cards, aside, actions = [] }) {
+  if (title) showTitle(title);
   const content = byId("content", HTMLElement);
   byId("actions", HTMLElement).append(...actions);
   content.append(make("div", "form-stack", ...cards), aside ?? "");

@@ -5,34 +5,42 @@
  * @typedef {import("./channel-health.js").Health} Health
  */
 
-import { button, ensureId, hint } from "../../shell/forms/parts.js";
+import { ensureId, hint } from "../../shell/forms/parts.js";
 import { poll } from "../../shell/forms/api.js";
 import { formatTimeAgo } from "../../shell/forms/formats.js";
-import { icon, make, setText } from "../../ui/dom.js";
+import { icon, make, pathIcon, setText } from "../../ui/dom.js";
 import { formatList, t } from "../../ui/i18n.js";
 import { getCard, getCards } from "../cards.js";
 import { makeProblemPanel, watchHealth } from "../health.js";
 import { mailboxPath, NEW_MAILBOX_PATH } from "../mailboxes/links.js";
-import { currentSite, makeAddSiteButton, siteName } from "../website/sites.js";
+import { loadKinds, messengerPath, MESSENGERS_API } from "../messengers/account.js";
+import { assessMessenger } from "../messengers/messenger-health.js";
+import { currentSite, siteName } from "../website/sites.js";
+import { makeAddChannelButton } from "./add-menu.js";
 import { assessMailbox, assessServices, makeStatus } from "./channel-health.js";
 
-export function makeChannelsPage() {
+const SERVICES_WITH_ROWS = ["mail", "mailbox", "messenger", "messenger_out", "webhook"];
+
+/** @param {HTMLElement} errorLabel */
+export async function makeChannelsPage(errorLabel) {
+  const kinds = await loadKinds(errorLabel);
   const sites = getCards("site");
   const siteRows = (sites.length > 0 ? sites : [currentSite()]).map(makeSiteRow);
   const mailRows = getCards("mailbox").map(makeMailboxRow);
   if (getCard("mail").values["server"]) mailRows.push(makeMailServerRow());
-  const actions = sites.length > 0 ? [makeAddSiteButton()] : [];
-  if (mailRows.length > 0) actions.push(makeAddMailboxButton());
-  else mailRows.push(makeFirstMailboxRow());
-  const list = make("ul", "channels", ...siteRows, ...mailRows, makeWebhooksRow());
-  return { cards: [makeProblemPanel(["mail", "mailbox", "webhook"]), make("div", "form-card", list)], actions };
+  if (mailRows.length === 0) mailRows.push(makeFirstMailboxRow());
+  const list = make("ul", "channels", ...siteRows, ...mailRows, ...makeMessengerRows(kinds), makeWebhooksRow());
+  return {
+    cards: [makeProblemPanel(SERVICES_WITH_ROWS), make("div", "form-card", list)],
+    actions: [makeAddChannelButton(kinds)],
+  };
 }
 
 /** @param {Card} site */
 function makeSiteRow(site) {
   const hosts = site.values["origins"].map(getHost);
   const { element, show } = makeRow(
-    "website",
+    icon("website"),
     [t("website.title"), ...(getCards("site").length > 1 ? [siteName(site)] : [])].join(" · "),
     formatList(hosts) || t("overview.website"),
     `/settings/website?site=${site.item}`,
@@ -54,55 +62,67 @@ function assessSite(sightings) {
   return { state: "working", title: t("overview.working"), detail: t("overview.seen", { time }) };
 }
 
-function makeAddMailboxButton() {
-  const element = button(t("mailbox.connect"), () => location.assign(NEW_MAILBOX_PATH));
-  element.prepend(icon("add"));
-  return element;
-}
-
 function makeFirstMailboxRow() {
-  const { element, show } = makeRow("envelope", t("pages.mail"), t("overview.mail"), NEW_MAILBOX_PATH);
+  const { element, show } = makeRow(icon("envelope"), t("pages.mail"), t("overview.mail"), NEW_MAILBOX_PATH);
   show({ state: "off", title: t("overview.off") });
   return element;
 }
 
 /** @param {Card} card */
 function makeMailboxRow(card) {
-  const { element, show } = makeRow("envelope", t("pages.mail"), card.values["address"], mailboxPath(card.item));
+  const { element, show } = makeRow(icon("envelope"), t("pages.mail"), card.values["address"], mailboxPath(card.item));
   watchHealth((services) => show(assessMailbox(card, services)));
   return element;
 }
 
 function makeMailServerRow() {
   const { item, values } = getCard("mail");
-  const { element, show } = makeRow("envelope", t("email.send_only"), values["sender"] ?? "", "/settings/mail");
+  const { element, show } = makeRow(icon("envelope"), t("email.send_only"), values["sender"] ?? "", "/settings/mail");
   watchHealth((services) => show(assessServices(services.filter((one) => one.kind === "mail" && one.item === item))));
   return element;
+}
+
+/** @param {import("../messengers/account.js").Kind[]} kinds */
+function makeMessengerRows(kinds) {
+  const rows = kinds.flatMap((kind) => {
+    const cards = getCards("messenger").filter(({ values }) => values["kind"] === kind.name);
+    return cards.map(({ item: id, values }) => {
+      return { id, kind, ...makeRow(pathIcon(kind.icon), kind.title, values["name"] || id, messengerPath({ id })) };
+    });
+  });
+  if (rows.length === 0) return [];
+  poll(MESSENGERS_API, (/** @type {import("../messengers/account.js").Overview} */ { accounts }) => {
+    for (const { id, kind, show } of rows) {
+      const status = accounts.find((account) => account.id === id);
+      show(status ? assessMessenger(kind, status) : { state: "unknown", title: t("overview.off") });
+    }
+  });
+  return rows.map(({ element }) => element);
 }
 
 function makeWebhooksRow() {
   const hosts = getCards("webhook").map(({ values }) => getHost(values["url"]));
   const summary = formatList(hosts) || t("overview.webhooks");
-  const { element, show } = makeRow("code", t("pages.webhooks"), summary, "/settings/webhooks");
+  const { element, show } = makeRow(icon("code"), t("pages.webhooks"), summary, "/settings/webhooks");
   watchHealth((services) => show(assessServices(services.filter(({ kind }) => kind === "webhook"))));
   return element;
 }
 
 /**
  * The whole row is one link, so its "buttons" only look like buttons.
- * @param {string} iconName
+ * @param {Node} symbol
  * @param {string} name
  * @param {string} summary
  * @param {string} href
  */
-function makeRow(iconName, name, summary, href) {
+function makeRow(symbol, name, summary, href) {
   const [status, summaryText, troubleText] = [makeStatus(), hint(make("bdi", "", summary)), make("p")];
   const anchor = Object.assign(make("a", "", name), { href });
   anchor.setAttribute("aria-describedby", ensureId(summaryText));
   const element = make(
     "li",
     "",
-    make("span", "channel-icon", icon(iconName)),
+    make("span", "channel-icon", symbol),
     make("div", "", make("h2", "", anchor), summaryText),
     status.element,
     make("span", "channel-next", icon("onward"), make("span", "channel-action", t("form.set_up"))),

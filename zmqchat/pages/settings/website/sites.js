@@ -4,7 +4,7 @@ import { input, menuControl } from "../../shell/forms/controls.js";
 import { Field } from "../../shell/forms/field.js";
 import { button, liveRegion, row, setAriaLabel } from "../../shell/forms/parts.js";
 import { confirmDialog, openDialog } from "../../ui/dialog.js";
-import { icon, make } from "../../ui/dom.js";
+import { make } from "../../ui/dom.js";
 import { tabStorage } from "../../ui/browser/storage.js";
 import { currentLanguage, t } from "../../ui/i18n.js";
 import { attempt } from "../../shell/forms/api.js";
@@ -87,13 +87,7 @@ export function makeSiteMenu(current, choices = getCards("site")) {
   return [new Field(t("sites.menu"), menu.element).element];
 }
 
-export function makeAddSiteButton() {
-  const element = button(t("sites.add"), askForSite);
-  element.prepend(icon("add"));
-  return element;
-}
-
-function askForSite() {
+export function askForSite() {
   const name = input();
   const field = new Field(t("sites.name"), name, t("sites.hint"));
   const cancel = button(t("form.cancel"), () => dialog.close());
