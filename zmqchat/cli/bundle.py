@@ -22,7 +22,10 @@ from zmqchat.cli.common import config_option, load_config
 from zmqchat.cli.doctor import run_checks
 from zmqchat.cli.nodes import query_nodes
 from zmqchat.cli.ops import fetch_status
+from zmqchat.config.formats import HTTP_URL
 from zmqchat.config.secrets import PREVIOUS_SECRET_VARIABLE
+from zmqchat.config.sections.messengers import parse_secrets
+from zmqchat.config.text_file import strip_secret
 from zmqchat.errors import ConfigError, StartError
 from zmqchat.file_access import describe_os_error
 
@@ -151,8 +154,19 @@ def _collect_stored_secrets(merged: MergedSettings) -> Iterator[bytes]:
             yield _secret_url_part(card.config.url)
     for account in merged.mail_accounts.values():
         yield (account.secret or "").encode(errors="surrogateescape")
+    for card in merged.messengers.values():
+        yield from _messenger_secrets(card.secret or b"")
+        yield from _secret_url_parts(card.config.options)
     for group_chat in merged.group_chat_secrets.values():
         yield from (_secret_url_part(group_chat.url), group_chat.signing_secret.encode())
+
+
+def _messenger_secrets(content: bytes) -> list[bytes]:
+    return [secret.encode() for secret in parse_secrets(strip_secret(content)).values()]
+
+
+def _secret_url_parts(values: dict[str, str]) -> list[bytes]:
+    return [_secret_url_part(value) for value in values.values() if HTTP_URL.is_valid(value)]
 
 
 def _secret_url_part(url: str) -> bytes:
@@ -178,6 +192,12 @@ def _collect_file_secrets(file: Path | None) -> Iterator[bytes]:
         for path in filter(None, files):
             with suppress(OSError):
                 yield Path(path).read_bytes()
+        yield from _secret_url_parts(cfg.messenger_urls)
+        for account in cfg.messengers:
+            yield from _secret_url_parts(account.options)
+            with suppress(OSError, ValueError):
+                if account.secrets_file:
+                    yield from _messenger_secrets(Path(account.secrets_file).read_bytes())
         for group_chat in cfg.group_chats:
             with suppress(OSError, ValueError):
                 url, *signing_secret = Path(group_chat.secret_file).read_bytes().split()

@@ -86,6 +86,25 @@ def check_secrets(cfg: config.Config, file: Path) -> Iterator[Finding]:
         yield ok_finding("secrets", f"safe permissions on {format_count(len(modes), 'file')}")
 
 
+def find_messenger_errors(cfg: config.Config, *, read_secrets: bool = True) -> list[str]:
+    """Validate what only the installed messengers know. This loads all features."""
+    if not (cfg.messengers or cfg.messenger_urls):
+        return []
+    from zmqchat.features.installed import FEATURES
+    from zmqchat.features.messengers.accounts.file_check import find_errors
+    from zmqchat.features.messengers.accounts.registry import MessengerFeature
+
+    classes = [one.messenger for one in FEATURES if isinstance(one, MessengerFeature)]
+    kinds = {class_.kind.name: class_ for class_ in classes}
+    return list(find_errors(cfg, kinds, read_secrets=read_secrets))
+
+
+def check_messengers(cfg: config.Config) -> Iterator[Finding]:
+    with suppress(ConfigError):  # reported by `check_secrets`
+        for line in find_messenger_errors(cfg):
+            yield error_finding("configuration", line, "correct the file, then restart the nodes")
+
+
 def _secret_files(cfg: config.Config, file: Path) -> Iterator[Path]:
     """Yield the files that contain secrets, including an SQLite database."""
     mesh = cfg.mesh
@@ -98,6 +117,7 @@ def _secret_files(cfg: config.Config, file: Path) -> Iterator[Path]:
         cfg.mail.password_file,
         cfg.sso.secret_file,
         *(mailbox.password_file for mailbox in cfg.mailboxes),
+        *(account.secrets_file for account in cfg.messengers),
         *(site.secret_file for site in cfg.auth.sites),
         *(group_chat.secret_file for group_chat in cfg.group_chats),
         *(webhook.secret_file for webhook in cfg.webhooks),

@@ -7,9 +7,11 @@ from pathlib import Path
 import click
 
 from zmqchat import config
+from zmqchat.cli.checks import find_messenger_errors
 from zmqchat.cli.common import config_option, load_config, with_config
 from zmqchat.cli.config_file import find_file
 from zmqchat.cli.counts import format_count
+from zmqchat.errors import ConfigError
 from zmqchat.i18n.catalogues import find_problems
 
 
@@ -31,6 +33,8 @@ def config_check(file: Path | None, skip_secrets: bool) -> None:
     cfg = load_config(file, warnings, read_keys=not skip_secrets)
     if not skip_secrets:
         config.check_files(cfg)
+    if errors := find_messenger_errors(cfg, read_secrets=not skip_secrets):
+        raise ConfigError("\n".join(errors))
     # Warnings do not fail the check, since a failure could prevent a service from starting.
     for problem in [*warnings, *find_problems()]:
         click.echo(f"warning: {problem}", err=True)

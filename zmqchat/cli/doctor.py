@@ -64,6 +64,7 @@ def run_checks(file: Path | None) -> list[Finding]:
         warning_finding("configuration", text, "correct the file, then restart the nodes")
         for text in (*warnings, *catalogues.find_problems())
     ]
+    findings += checks.check_messengers(cfg)
     findings += checks.check_secrets(cfg, file or find_file() or DEFAULT_FILE)
     findings += checks.check_certificate_file(cfg)
     findings += checks.check_database(cfg)

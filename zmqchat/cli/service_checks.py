@@ -28,6 +28,8 @@ _ADVICE = {
     f" retried for a day, {_ALERT_RETRIES}",
     "mailbox": "check the mailbox, then test it at /settings/channels; incoming mail waits on its"
     " server, and answers are retried for a day",
+    "messenger": "check the account, then test it at /settings/channels, which also shows how long"
+    " the messenger keeps incoming messages",
     "webhook": "check the receiving program, then send a test at /settings/webhooks; events are"
     " retried for a day",
     "push": "check that the nodes can reach this host, then send a test to a device at /profile;"
@@ -94,10 +96,11 @@ async def _check(merged: MergedSettings, assessed: Assessed) -> Finding:
     from zmqchat.web.monitoring.health_report import ServiceState
 
     service, health, _ = assessed
-    is_mailbox = service.card is not None and service.card.id.section == "mailbox"
-    kind = "mailbox" if is_mailbox else health.kind
+    kind = service.channel_card.id.section if service.channel_card else health.kind
+    # Only nodes contact a messenger, since they share its access token.
+    is_probed = service.can_be_probed and kind != "messenger"
     advice, started = _ADVICE.get(kind, "check its settings"), time.monotonic()
-    cause = await probe(merged, service) if service.can_be_probed else None
+    cause = await probe(merged, service) if is_probed else None
     duration_s = time.monotonic() - started
     is_well = health.state not in (ServiceState.FAILING, ServiceState.BEHIND, ServiceState.SLOW)
     if cause is not None and (is_well or clean_cause(cause) != health.cause):
@@ -113,7 +116,7 @@ async def _check(merged: MergedSettings, assessed: Assessed) -> Finding:
     if duration_s * 1000 > SLOW_MS:
         text = f"{service.name}: slow: connecting took {duration_s:.1f} s"
         return warning_finding(SUBJECT, text, advice)
-    prefix = f"{service.name}: {'reachable, ' if service.can_be_probed else ''}"
+    prefix = f"{service.name}: {'reachable, ' if is_probed else ''}"
     if health.succeeded_at is None:
         return ok_finding(SUBJECT, f"{prefix}not used yet with these settings")
     last_success = iso_time(health.succeeded_at)

@@ -39,6 +39,7 @@ from zmqchat.config.sections.group_chats import GroupChatConfig
 from zmqchat.config.sections.limits import AgentLimits, CustomerLimits, Limits
 from zmqchat.config.sections.log import Log
 from zmqchat.config.sections.mailboxes import MailboxConfig
+from zmqchat.config.sections.messengers import MessengerConfig
 from zmqchat.config.sections.network import Forwarder, Mesh, Node, Tls
 from zmqchat.config.sections.outbound import Mail, OutgoingProxy, Webhook
 from zmqchat.config.sections.sites import Appearance, ContactForm, Site

@@ -23,6 +23,7 @@ from zmqchat.config.sections.data import Files, Masking, Retention
 from zmqchat.config.sections.desk import DeskConfig
 from zmqchat.config.sections.group_chats import GroupChatConfig
 from zmqchat.config.sections.mailboxes import MailboxConfig
+from zmqchat.config.sections.messengers import MessengerConfig
 from zmqchat.config.sections.outbound import Mail, Webhook
 from zmqchat.config.sections.sites import Site
 from zmqchat.config.sections.sso import SsoConfig
@@ -46,6 +47,7 @@ DEFAULTS: dict[str, msgspec.Struct] = {
     "files": Files(),
     "mail": Mail(),
     "mailbox": MailboxConfig(id="", address=""),
+    "messenger": MessengerConfig(id="", kind=""),
     "retention": Retention(),
     "team": TeamConfig(id="", name=""),
     "routing": Routing(),
@@ -55,7 +57,8 @@ DEFAULTS: dict[str, msgspec.Struct] = {
     "masking": Masking(),
     "suggestions": SuggestionsConfig(),
 }
-LIST_SECTIONS = ("site", "webhook", "team", GROUP_CHAT_SECTION, "mailbox")
+CHANNEL_SECTIONS = ("mailbox", "messenger")  # each card is a channel, with a site and a team
+LIST_SECTIONS = ("site", "webhook", "team", GROUP_CHAT_SECTION, *CHANNEL_SECTIONS)
 SINGLETON_SECTIONS = tuple(section for section in DEFAULTS if section not in LIST_SECTIONS)
 
 Values = dict[str, Any]  # keyed by dotted path
@@ -127,5 +130,6 @@ def config_by_card_id(config: Config) -> dict[CardId, msgspec.Struct]:
         **{CardId("team", team.id): team for team in config.teams},
         **{CardId(GROUP_CHAT_SECTION, chat.id): chat for chat in config.group_chats},
         **{CardId("mailbox", mailbox.id): mailbox for mailbox in config.mailboxes},
+        **{CardId("messenger", account.id): account for account in config.messengers},
         **{CardId(section): getattr(config, section) for section in SINGLETON_SECTIONS},
     }

@@ -161,6 +161,12 @@ def _is_image_url(text: str) -> bool:
     return match is not None and _is_origin(match[1].lower())
 
 
+def origin_of(url: str) -> str:
+    """Return the normalized origin of an HTTP URL, or "" if the URL is not valid."""
+    match = _HTTP_URL.fullmatch(url)
+    return ORIGIN.normalize(match[1]) if match and _is_http_url(url) else ""
+
+
 def _is_http_url(text: str) -> bool:
     match = _HTTP_URL.fullmatch(text)
     origin = None if match is None else _ORIGIN.fullmatch(match[1])
@@ -260,6 +266,10 @@ COLOUR = ValueFormat(
     "a colour in #rrggbb format or a CSS colour name",
     lambda text: re.fullmatch("#[0-9A-Fa-f]{6}", text) is not None,
     normalize=_normalize_colour,
+)
+KEY_NAME = ValueFormat(
+    "1 to 32 lower-case letters, digits or underscores, starting with a letter",
+    lambda text: re.fullmatch(r"[a-z][a-z0-9_]{0,31}", text) is not None,
 )
 IMAGE_URL = ValueFormat("an image URL such as https://host/path", _is_image_url)
 LINK_URL = ValueFormat(

@@ -91,6 +91,10 @@ def _build_config(
         msgspec.structs.replace(mailbox, password_file=_resolve_path(path, mailbox.password_file))
         for mailbox in config.mailboxes
     ]
+    messengers = [
+        msgspec.structs.replace(account, secrets_file=_resolve_path(path, account.secrets_file))
+        for account in config.messengers
+    ]
     secret_file = _resolve_path(path, config.sso.secret_file)
     sso = msgspec.structs.replace(config.sso, secret_file=secret_file)
     model_dir = _resolve_path(path, config.suggestions.model_dir)
@@ -104,6 +108,7 @@ def _build_config(
         group_chats=_resolve_secret_files(path, config.group_chats),
         mail=mail,
         mailboxes=mailboxes,
+        messengers=messengers,
         sso=sso,
         suggestions=msgspec.structs.replace(config.suggestions, model_dir=model_dir),
         log=log,

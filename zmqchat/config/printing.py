@@ -88,6 +88,7 @@ def _format_file(header: str, names: Iterable[str]) -> str:
 _PER_NODE_SECTIONS = frozenset(
     {"nodes", "database", "tls", "trusted_proxies", "operators", "outgoing_proxy", "log"}
     | {"suggestions"}  # a small machine can do without the model
+    | {"messenger_urls"}  # each machine may have its own relay
 )
 # Upgrade from 0.3: it hashes the keys that 0.2 did not have only when they are set. All releases
 # must compute the same hashes for the same file.
@@ -104,6 +105,7 @@ _NEW_KEYS: dict[type, set[str]] = {
         "sso",
         "masking",
         "mailboxes",
+        "messengers",
     },
     Auth: {"require_second_factor", "passkey_domain"},
     Site: {

@@ -15,6 +15,7 @@ from zmqchat.config.formats import (
 )
 from zmqchat.config.schema import Config
 from zmqchat.config.sections.mailboxes import MAX_MAILBOXES
+from zmqchat.config.sections.messengers import MAX_MESSENGERS
 from zmqchat.config.sections.network import Forwarder, Node
 from zmqchat.config.sections.texts import find_text_errors, is_retired
 from zmqchat.errors import ConfigError
@@ -226,6 +227,17 @@ def _check_mailboxes(config: Config) -> Iterator[str]:
         yield "mailboxes: requires auth.mode 'accounts'"
 
 
+def _check_messengers(config: Config) -> Iterator[str]:
+    accounts = config.messengers
+    yield from _find_duplicates(
+        (f"messengers[{index}].id", account.id) for index, account in enumerate(accounts)
+    )
+    if len(accounts) > MAX_MESSENGERS:
+        yield f"messengers: expected at most {MAX_MESSENGERS}, got {len(accounts)}"
+    if accounts and config.auth.mode != "accounts":
+        yield "messengers: requires auth.mode 'accounts'"
+
+
 def _check_oauth_url(config: Config) -> Iterator[str]:
     scheme, _, host = config.mail.oauth_url.partition("://")
     address = parse_address(host) or Address(host, 80)
@@ -259,6 +271,7 @@ _RULES: tuple[Callable[[Config], Iterator[str]], ...] = (
     _check_group_chats,
     _check_mail,
     _check_mailboxes,
+    _check_messengers,
     _check_oauth_url,
     _check_sso,
 )

@@ -13,10 +13,13 @@ import msgspec
 
 from zmqchat.config.formats import (
     DATABASE,
+    HTTP_URL,
     IDENTIFIER,
+    KEY_NAME,
     NETWORK,
     ORIGIN,
 )
+from zmqchat.config.key_specs import MapOf
 from zmqchat.config.sections.alerts import Alerts
 from zmqchat.config.sections.auth import Auth, SessionRules
 from zmqchat.config.sections.data import Files, Masking, Retention
@@ -25,6 +28,7 @@ from zmqchat.config.sections.group_chats import GroupChatConfig
 from zmqchat.config.sections.limits import Limits
 from zmqchat.config.sections.log import Log
 from zmqchat.config.sections.mailboxes import MailboxConfig
+from zmqchat.config.sections.messengers import MessengerConfig
 from zmqchat.config.sections.network import Forwarder, Mesh, Node, Tls
 from zmqchat.config.sections.outbound import Mail, OutgoingProxy, Webhook
 from zmqchat.config.sections.sites import Site
@@ -72,6 +76,17 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         list[MailboxConfig],
         "E-mail addresses whose mail arrives at the desk; see docs/owners/mailboxes.md.",
     ] = []
+    messengers: Annotated[
+        list[MessengerConfig],
+        "Messenger accounts whose messages arrive at the desk; see docs/owners/messengers.md.",
+    ] = []
+    messenger_urls: Annotated[
+        dict[str, str],
+        MapOf(KEY_NAME, "a map of kind to URL"),
+        HTTP_URL,
+        "Replaces the address of a messenger's API, for example with a relay. Accounts of that"
+        " kind may use this host and port even in the internal network.",
+    ] = {}
     group_chats: Annotated[
         list[GroupChatConfig],
         "Group chats that receive alerts; see docs/owners/group-chats.md. Nodes of version 0.3 know"

@@ -21,6 +21,7 @@ from zmqchat.config import text_file
 from zmqchat.config.formats import MESH_KEY
 from zmqchat.config.schema import Config
 from zmqchat.config.sections.group_chats import GroupChatSecret, GroupChatSecretError
+from zmqchat.config.sections.messengers import parse_secrets
 from zmqchat.config.sections.network import Mesh
 from zmqchat.errors import ConfigError
 from zmqchat.file_access import describe_os_error
@@ -163,6 +164,21 @@ def read_mailbox_passwords(config: Config) -> dict[str, bytes]:
     }
 
 
+def read_messenger_secrets(config: Config) -> dict[str, bytes]:
+    """Read the secrets file of each messenger account, by id. Raises `ConfigError` on failure."""
+    contents = {}
+    for index, account in enumerate(config.messengers):
+        if account.secrets_file is None:
+            continue
+        key = f"messengers[{index}].secrets_file"
+        contents[account.id] = _read_file(key, Path(account.secrets_file))
+        try:
+            parse_secrets(contents[account.id])
+        except ValueError as error:
+            raise ConfigError(f"{key}: {account.secrets_file}: {error}") from None
+    return contents
+
+
 def read_sso_secret(config: Config) -> bytes | None:
     path = config.sso.secret_file
     return None if path is None else _read_file("sso.secret_file", Path(path))
@@ -178,6 +194,7 @@ def check_secrets(config: Config) -> None:
         lambda: read_group_chat_secrets(config),
         lambda: read_mail_password(config),
         lambda: read_mailbox_passwords(config),
+        lambda: read_messenger_secrets(config),
         lambda: read_sso_secret(config),
     )
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import ipaddress
+import re
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
@@ -27,6 +28,7 @@ from zmqchat.config.cards import (
 from zmqchat.config.days_off import is_yearly
 from zmqchat.config.sections.group_chats import GroupChatSecret, GroupChatSecretError
 from zmqchat.config.sections.mailboxes import MAX_MAILBOXES
+from zmqchat.config.sections.messengers import MAX_MESSENGERS
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.file_types import NEW_FILE_TYPES
 from zmqchat.protocol.webhooks import NEW_WEBHOOK_KINDS
@@ -54,9 +56,15 @@ from zmqchat.store.settings.stored_settings import CardRow
 
 MAX_LIST_CARDS = 190
 MAX_CARDS = MAX_LIST_CARDS + len(SINGLETON_SECTIONS)
+# For each section of channels: its required key, its most cards, and the level that nodes need.
+_CHANNEL_RULES = {
+    "mailbox": ("address", MAX_MAILBOXES, nodes.CHANNELS_LEVEL),
+    "messenger": ("kind", MAX_MESSENGERS, nodes.MESSENGERS_LEVEL),
+}
+_URL_PATH = re.compile(r"(://[^/?]*).*")
 _LOGO_PATH = "look.logo"
-_INTERNAL_ADDRESS_MESSAGE = "addresses in the internal network must be allowed in nodes.yaml"
-_LOCKED_MESSAGE = "is set in nodes.yaml"
+INTERNAL_ADDRESS_MESSAGE = "addresses in the internal network must be allowed in nodes.yaml"
+LOCKED_MESSAGE = "is set in nodes.yaml"
 
 
 class Editor(NamedTuple):
@@ -88,7 +96,7 @@ def change(
     or conflicts with another admin's change.
     """
     values = parse_changes(card_id, raw_values)
-    with _edit_transaction(transactions, editor) as edit:
+    with edit_transaction(transactions, editor) as edit:
         card = edit.card(card_id)
         current, defaults = card.values, new_card(card_id).values
         for path in values.keys() & expected.keys():
@@ -111,7 +119,7 @@ def change_all(
     """
     parsed = {card_id: parse_changes(card_id, values) for card_id, values in raw_values.items()}
     skipped = []
-    with _edit_transaction(transactions, editor) as edit:
+    with edit_transaction(transactions, editor) as edit:
         for card_id, values in parsed.items():
             card = edit.card(card_id)
             skipped += [problem.message for problem in _lock_problems(card, values)]
@@ -125,7 +133,7 @@ def change_all(
 
 
 def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
-    """Delete a site, mailbox, webhook, group chat or team, or reset any other card.
+    """Delete a site, channel, webhook, group chat or team, or reset any other card.
 
     The card's secret is deleted too. Raises `Refused` if the card cannot be deleted.
     """
@@ -133,11 +141,11 @@ def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
         transactions.reader, card_id.item_id
     ):
         raise InvalidSetting([make_problem(card_id, "name", "in_use", "the site has customers")])
-    with _edit_transaction(transactions, editor) as edit:
+    with edit_transaction(transactions, editor) as edit:
         card = edit.card(card_id)
         if card.in_file and card_id.section in LIST_SECTIONS:
-            raise InvalidSetting([make_problem(card_id, "name", "locked", _LOCKED_MESSAGE)])
-        _check_not_used_by_mailbox(card_id, edit.merged)
+            raise InvalidSetting([make_problem(card_id, "name", "locked", LOCKED_MESSAGE)])
+        _check_not_used_by_channel(card_id, edit.merged)
         if card.row.version:
             stored_settings.delete(transactions.database, card_id)
             edit.audit("setting_deleted", card, card.stored, {})
@@ -147,12 +155,16 @@ def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
                 edit.change(routing, {"default_team": None})
 
 
-def _check_not_used_by_mailbox(card_id: CardId, merged: MergedSettings) -> None:
+def _check_not_used_by_channel(card_id: CardId, merged: MergedSettings) -> None:
     for account in merged.mail_accounts.values():
         mailbox = account.config
         if card_id in (("site", mailbox.site), ("team", mailbox.team)):
             text = f"the mailbox {mailbox.address} uses this {card_id.section}"
             raise InvalidSetting([make_problem(card_id, "name", "has_mailbox", text)])
+    for card in merged.messengers.values():
+        if card_id in (("site", card.config.site), ("team", card.config.team)):
+            text = f"the messenger account {card.config.id} uses this {card_id.section}"
+            raise InvalidSetting([make_problem(card_id, "name", "has_messenger", text)])
 
 
 def set_secret(
@@ -168,10 +180,10 @@ def set_secret(
     Raises `Refused` if the change is not allowed, or the secret's state is not ``expected``, or
     the card no longer has the `Card.secret_purpose` that the secret was obtained for.
     """
-    with _edit_transaction(transactions, editor) as edit:
+    with edit_transaction(transactions, editor) as edit:
         card = edit.card(card_id)
         if card.secret_state == SecretState.FILE:
-            raise InvalidSetting([make_problem(card_id, "secret", "locked", _LOCKED_MESSAGE)])
+            raise InvalidSetting([make_problem(card_id, "secret", "locked", LOCKED_MESSAGE)])
         if expected not in (None, card.secret_state) or purpose not in (None, card.secret_purpose):
             raise SettingConflict(card)
         if card_id.section == "mailbox" and not card.config.address:
@@ -192,9 +204,9 @@ def _check_group_chat_secret(card_id: CardId, secret: str, merged: MergedSetting
         url = GroupChatSecret.parse(secret.encode()).url
     except GroupChatSecretError as error:
         raise InvalidSetting([make_problem(card_id, "secret", error.reason, str(error))]) from None
-    if _is_internal(url):
+    if is_internal(url):
         raise InvalidSetting(
-            [make_problem(card_id, "secret", "internal_address", _INTERNAL_ADDRESS_MESSAGE)]
+            [make_problem(card_id, "secret", "internal_address", INTERNAL_ADDRESS_MESSAGE)]
         )
     if url in (
         other.url
@@ -206,10 +218,10 @@ def _check_group_chat_secret(card_id: CardId, secret: str, merged: MergedSetting
 
 
 @contextlib.contextmanager
-def _edit_transaction(transactions: Transactions, editor: Editor) -> Iterator[_Edit]:
+def edit_transaction(transactions: Transactions, editor: Editor) -> Iterator[SettingsEdit]:
     """Run a transaction, and roll it back if its changes break a validation rule."""
     with transactions.serialized() as now_ms:
-        edit = _Edit(transactions, editor, now_ms)
+        edit = SettingsEdit(transactions, editor, now_ms)
         existing_violations = list(edit.merged.violations.values())
         old_sso = edit.merged.config.sso
         yield edit
@@ -226,7 +238,7 @@ def _edit_transaction(transactions: Transactions, editor: Editor) -> Iterator[_E
             raise InvalidSetting(problems)
 
 
-class _Edit:
+class SettingsEdit:
     """Writes settings within one transaction. ``merged`` shows the writes only after `reload`."""
 
     def __init__(self, transactions: Transactions, editor: Editor, now_ms: int) -> None:
@@ -259,7 +271,9 @@ class _Edit:
             self._team_problems,
             self._second_factor_problems,
             self._masking_problems,
+            self._channel_problems,
             self._mailbox_problems,
+            _messenger_problems,
             self._new_format_problems,
         ):
             if problems := list(check(card, changes)):
@@ -326,25 +340,27 @@ class _Edit:
         ):
             yield make_problem(card.id, path, "old_nodes", f"upgrade {', '.join(outdated)} first")
 
-    def _mailbox_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
-        if card.id.section != "mailbox":
+    def _channel_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
+        section = card.id.section
+        if section not in _CHANNEL_RULES:
             return
-        is_new = not card.config.address
-        if is_new and "address" not in changes:
-            yield make_problem(card.id, "address", "required", "must not be empty")
-        others = self._card_ids - {card.id}
-        if is_new and sum(one.section == "mailbox" for one in others) >= MAX_MAILBOXES:
-            text = f"expected at most {MAX_MAILBOXES} mailboxes"
-            yield make_problem(card.id, "address", "too_many", text)
+        key, limit, level = _CHANNEL_RULES[section]
+        is_new = not getattr(card.config, key)
+        if is_new and key not in changes:
+            yield make_problem(card.id, key, "required", "must not be empty")
+        if is_new and sum(one.section == section for one in self._card_ids - {card.id}) >= limit:
+            yield make_problem(card.id, key, "too_many", f"the limit is {limit} {section} accounts")
         if (is_new or changes.get("enabled")) and (
-            outdated := nodes.list_outdated(self._database, nodes.CHANNELS_LEVEL)
+            outdated := nodes.list_outdated(self._database, level)
         ):
-            path = "address" if is_new else "enabled"
+            path = key if is_new else "enabled"
             yield make_problem(card.id, path, "old_nodes", f"upgrade {', '.join(outdated)} first")
+
+    def _mailbox_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         for path in ("imap_server", "smtp_server"):
             server = changes.get(path)
-            if server and not self.merged.config.mail.internal and _is_internal(f"//{server}"):
-                yield make_problem(card.id, path, "internal_address", _INTERNAL_ADDRESS_MESSAGE)
+            if server and not self.merged.config.mail.internal and is_internal(f"//{server}"):
+                yield make_problem(card.id, path, "internal_address", INTERNAL_ADDRESS_MESSAGE)
 
     def _new_format_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         """Upgrade from 0.3: refuse list entries for which its nodes would ignore the list."""
@@ -364,23 +380,28 @@ class _Edit:
         if card.id.section == "webhook" and (url := changes.get("url")):
             if any(hook.url == url for hook in self.merged.webhooks.values()):
                 yield duplicate_url_problem(card.id)
-            elif _is_internal(url):
-                yield make_problem(card.id, "url", "internal_address", _INTERNAL_ADDRESS_MESSAGE)
+            elif is_internal(url):
+                yield make_problem(card.id, "url", "internal_address", INTERNAL_ADDRESS_MESSAGE)
         server = changes.get("server") if card.id == MAIL else None
-        if server and not card.config.internal and _is_internal(f"//{server}"):
-            yield make_problem(MAIL, "server", "internal_address", _INTERNAL_ADDRESS_MESSAGE)
+        if server and not card.config.internal and is_internal(f"//{server}"):
+            yield make_problem(MAIL, "server", "internal_address", INTERNAL_ADDRESS_MESSAGE)
         issuer = changes.get("issuer") if card.id == SSO else None
-        if issuer and not card.config.internal and _is_internal(issuer):
-            yield make_problem(SSO, "issuer", "internal_address", _INTERNAL_ADDRESS_MESSAGE)
+        if issuer and not card.config.internal and is_internal(issuer):
+            yield make_problem(SSO, "issuer", "internal_address", INTERNAL_ADDRESS_MESSAGE)
+
+
+def _messenger_problems(card: Card, changes: Values) -> Iterator[SettingProblem]:
+    if card.id.section == "messenger" and card.config.kind and "kind" in changes:
+        yield make_problem(card.id, "kind", "other_account", "cannot be changed")
 
 
 def _lock_problems(card: Card, values: Values) -> Iterator[SettingProblem]:
     for path in card.locked:
         if path in values and values[path] != card.values[path]:
-            yield make_problem(card.id, path, "locked", _LOCKED_MESSAGE)
+            yield make_problem(card.id, path, "locked", LOCKED_MESSAGE)
 
 
-def _is_internal(url: str) -> bool:
+def is_internal(url: str) -> bool:
     """Whether a URL is obviously internal, without resolving its host.
 
     `outbound` checks the resolved address on every connection.
@@ -393,7 +414,10 @@ def _is_internal(url: str) -> bool:
 
 
 def _redact(card_id: CardId, values: Values) -> Values:
-    """Remove the path from a webhook URL, since it may contain a token."""
+    """Remove the path from a URL, since it may contain a token."""
+    if card_id.section == "messenger" and "options" in values:
+        options = values["options"].items()
+        return values | {"options": {name: _URL_PATH.sub(r"\1/…", one) for name, one in options}}
     if card_id.section != "webhook" or not values.get("url"):
         return values
     url = urlsplit(values["url"])

@@ -25,6 +25,7 @@ from zmqchat.config import (
     read_webhook_secrets,
 )
 from zmqchat.config.cards import (
+    CHANNEL_SECTIONS,
     DEFAULTS,
     GROUP_CHAT_SECTION,
     SINGLETON_SECTIONS,
@@ -40,7 +41,12 @@ from zmqchat.config.cards import (
 from zmqchat.config.days_off import expand_days_off
 from zmqchat.config.formats import DAYS_OFF, SHIFTS
 from zmqchat.config.key_specs import KeySpec
-from zmqchat.config.secrets import read_mailbox_passwords, read_previous_secret, read_sso_secret
+from zmqchat.config.secrets import (
+    read_mailbox_passwords,
+    read_messenger_secrets,
+    read_previous_secret,
+    read_sso_secret,
+)
 from zmqchat.config.sections.group_chats import GroupChatSecret, GroupChatSecretError
 from zmqchat.config.values import format_value
 from zmqchat.settings.encryption import SecretCipher
@@ -61,9 +67,9 @@ MAIL, AUTH, ROUTING = CardId("mail"), CardId("auth"), CardId("routing")
 SSO = CardId("sso")
 # Cards whose secret is sent to a server, and the key that holds the server's address.
 SERVER_ADDRESS_KEYS = {MAIL: "server", SSO: "issuer"}
-# A mailbox in nodes.yaml locks these even if it leaves them out. Otherwise an admin could send its
-# password to another server, or reach the internal network.
-_MAILBOX_SERVER_KEYS = ("imap_server", "smtp_server")
+# A channel in nodes.yaml locks these even if it leaves them out. Otherwise an admin could send its
+# secret to another server, or reach the internal network.
+_ALWAYS_LOCKED = {"mailbox": ("imap_server", "smtp_server"), "messenger": ("options",)}
 _WEEKDAYS = [f"hours.{day}" for day in ("mon", "tue", "wed", "thu", "fri")]
 
 
@@ -103,6 +109,8 @@ def read_file_secrets(file_config: Config) -> dict[CardId, bytes]:
         secrets[MAIL] = password.encode(errors="surrogateescape")
     for item_id, secret in read_mailbox_passwords(file_config).items():
         secrets[CardId("mailbox", item_id)] = secret
+    for item_id, secret in read_messenger_secrets(file_config).items():
+        secrets[CardId("messenger", item_id)] = secret
     if client_secret := read_sso_secret(file_config):
         secrets[SSO] = client_secret
     return secrets
@@ -154,7 +162,7 @@ class Card:
         """The encryption context, which binds a secret to its card and its server."""
         if self.id.section == "mailbox":
             return f"{self.id} {self.config.secret_recipients}"
-        key = SERVER_ADDRESS_KEYS.get(self.id)
+        key = "kind" if self.id.section == "messenger" else SERVER_ADDRESS_KEYS.get(self.id)
         return f"{self.id} {getattr(self.config, key)}" if key else str(self.id)
 
 
@@ -166,7 +174,9 @@ def _as_in_forms(value: Any, key: KeySpec) -> Any:
 
 
 def new_card(card_id: CardId) -> Card:
-    id_keys = {"site": "name", "team": "id", GROUP_CHAT_SECTION: "id", "mailbox": "id"}
+    id_keys = {"site": "name"} | dict.fromkeys(
+        ("team", GROUP_CHAT_SECTION, *CHANNEL_SECTIONS), "id"
+    )
     key = id_keys.get(card_id.section)
     return Card(
         card_id, with_values(DEFAULTS[card_id.section], {key: card_id.item_id} if key else {})
@@ -185,7 +195,7 @@ class MergedSettings:
     """A snapshot of the cards, with the configuration and secrets that result from them.
 
     ``config`` omits each webhook, group chat or mail server that is incomplete or breaks a rule,
-    and each such or disabled mailbox; ``mail_accounts`` has all mailboxes.
+    and each such or disabled channel; ``mail_accounts`` and ``messengers`` have all channels.
     ``problems`` describes each stored value that cannot be used, and never contains a secret.
     """
 
@@ -197,6 +207,11 @@ class MergedSettings:
                 if is_valid_id(card_id):  # an unknown card is from a newer release
                     card = self._add_row(card_id, row)
                     self._add_secret(card, stored.secrets.get(str(card_id)), sources.cipher)
+        self.messengers = {
+            card.id.item_id: card
+            for card in self._cards_in_section("messenger")
+            if card.config.kind  # otherwise it was removed from nodes.yaml
+        }
         self.violations = dict(self._find_violations(sources.file_config))
         self.problems += [violation.message for violation in self.violations.values()]
 
@@ -238,6 +253,11 @@ class MergedSettings:
                 ],
                 "mail": self._usable_mail(mail.config),
                 "mailboxes": [one.config for one in self.mail_accounts.values() if one.is_active],
+                "messengers": [
+                    card.config
+                    for card in self.messengers.values()
+                    if card.config.enabled and card.id not in self.violations
+                ],
             },
         )
 
@@ -325,6 +345,9 @@ class MergedSettings:
         for card in self._mailbox_cards():
             for violation in self._mailbox_violations(card):
                 yield card.id, make_problem(card.id, *violation)
+        for card in self.messengers.values():
+            for violation in self._placement_violations(card):
+                yield card.id, make_problem(card.id, *violation)
         default_team = self.cards[ROUTING].config.default_team
         if default_team is not None and CardId("team", default_team) not in self.cards:
             yield (
@@ -337,15 +360,19 @@ class MergedSettings:
         return [card for card in self._cards_in_section("mailbox") if card.config.address]
 
     def _mailbox_violations(self, card: Card) -> Iterator[tuple[str, str, str]]:
-        """A mailbox without its team or site is not read, so that no other agents get its mail."""
         mailbox, mailboxes = card.config, self._mailbox_cards()
         yield from mailbox.violations()
-        for key in ("site", "team"):
-            item_id = getattr(mailbox, key) or (decode_values(card.row) or {}).get(key)
-            if item_id is not None and CardId(key, str(getattr(mailbox, key))) not in self.cards:
-                yield key, "invalid", f"no {key} {format_value(item_id)}"
+        yield from self._placement_violations(card)
         if next(one for one in mailboxes if one.config.address == mailbox.address) is not card:
             yield "address", "duplicate", "another mailbox has this address"
+
+    def _placement_violations(self, card: Card) -> Iterator[tuple[str, str, str]]:
+        """A channel without its team or site is not read, so no other agents get its messages."""
+        for key in ("site", "team"):
+            valid_id = getattr(card.config, key)
+            item_id = valid_id or (decode_values(card.row) or {}).get(key)
+            if item_id is not None and CardId(key, str(valid_id)) not in self.cards:
+                yield key, "invalid", f"no {key} {format_value(item_id)}"
 
     def _mail_account(self, card: Card) -> MailAccount:
         """With an unreadable secret, a mailbox stays active, so that its answers are queued."""
@@ -385,8 +412,7 @@ def _cards_in_file(sources: SettingsSources) -> Iterator[Card]:
         locked = list(without_defaults(card_id.section, get_card_values(card_id.section, config)))
         if "hours.weekdays" in locked:  # per-day hours would override the weekday hours
             locked += [day for day in _WEEKDAYS if day not in locked]
-        if card_id.section == "mailbox":
-            locked += [key for key in _MAILBOX_SERVER_KEYS if key not in locked]
+        locked += [key for key in _ALWAYS_LOCKED.get(card_id.section, ()) if key not in locked]
         secret = sources.file_secrets.get(card_id)
         yield Card(
             card_id,

@@ -27,6 +27,7 @@ from zmqchat.config.days_off import expand_days_off
 from zmqchat.config.key_specs import KeySpec
 from zmqchat.config.opening_hours import parse_shifts
 from zmqchat.config.sections.mailboxes import IMAP_SERVER, MAILBOX_ID
+from zmqchat.config.sections.messengers import MESSENGER_ID
 from zmqchat.config.values import find_errors, normalize
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.names import one_line
@@ -87,6 +88,8 @@ def is_valid_id(card_id: CardId) -> bool:
         return formats.SLUG.is_valid(card_id.item_id)
     if card_id.section == "mailbox":
         return MAILBOX_ID.is_valid(card_id.item_id)
+    if card_id.section == "messenger":
+        return MESSENGER_ID.is_valid(card_id.item_id)
     return _WEBHOOK_ID.fullmatch(card_id.item_id) is not None
 
 

@@ -11,12 +11,18 @@ from collections.abc import Callable, Iterable
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
-from zmqchat.config.cards import GROUP_CHAT_SECTION, CardId
+from zmqchat.config.cards import CHANNEL_SECTIONS, GROUP_CHAT_SECTION, CardId
 from zmqchat.settings.encryption import SecretCipher
 from zmqchat.settings.mail_accounts import MailAccount
 from zmqchat.settings.merging import Card, MergedSettings, SecretState
 from zmqchat.store.accounts.devices import Device
-from zmqchat.store.db.health import INTERNAL_KINDS, MAX_ITEM_CHARS, ServiceId, ServiceKind
+from zmqchat.store.db.health import (
+    INTERNAL_KINDS,
+    MAX_ITEM_CHARS,
+    RECEIVING_KINDS,
+    ServiceId,
+    ServiceKind,
+)
 from zmqchat.store.notifications import notifications
 from zmqchat.store.notifications.notifications import Medium
 from zmqchat.store.outbound import deliveries
@@ -46,9 +52,14 @@ class Service(NamedTuple):
 
     @property
     def can_be_probed(self) -> bool:
-        return self.id.kind not in (*INTERNAL_KINDS, ServiceKind.MAILBOX) and not (
+        return self.id.kind not in (*INTERNAL_KINDS, *RECEIVING_KINDS) and not (
             self.is_paused or self.has_unreadable_secret or self.problem
         )
+
+    @property
+    def channel_card(self) -> Card | None:
+        """Its card, if it is the receiving or the sending of a channel."""
+        return self.card if self.card and self.card.id.section in CHANNEL_SECTIONS else None
 
     @property
     def has_unreadable_secret(self) -> bool:
@@ -110,6 +121,25 @@ def _smtp_settings(merged: MergedSettings, account: MailAccount) -> tuple[object
     return mail.server, mail.security, mail.user, owner.secret_id if owner else merged.mail_password
 
 
+def _messenger_services(merged: MergedSettings, card: Card) -> list[Service]:
+    """Return a messenger account's receiving and its sending, which fail separately."""
+    account, violation = card.config, merged.violations.get(card.id)
+    receiving = Service(
+        ServiceId(ServiceKind.MESSENGER, account.id),
+        f"messenger {account.id} (receiving)",
+        settings=(account.kind, *sorted(account.options.items())),
+        is_paused=not account.enabled,
+        card=card,
+        problem=violation.message if violation else "",
+    )
+    sending = receiving._replace(
+        id=ServiceId(ServiceKind.MESSENGER_OUT, account.id),
+        name=f"messenger {account.id} (sending)",
+        queues=(Queue(account.channel),),
+    )
+    return [receiving, sending]
+
+
 def _webhook(merged: MergedSettings, card: Card) -> Service | None:
     hook, item = card.config, card.id.item_id
     if item not in merged.webhooks or card.secret_state is SecretState.NONE:
@@ -166,6 +196,8 @@ def list_services(merged: MergedSettings, devices: Iterable[Device] = ()) -> lis
     ]
     for account in merged.mail_accounts.values():
         services += _mailbox_services(merged, account)
+    for card in merged.messengers.values():
+        services += _messenger_services(merged, card)
     return services + _list_push_services(devices)
 
 

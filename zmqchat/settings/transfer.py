@@ -26,7 +26,12 @@ from zmqchat.settings.parsing import parse_card_id, parse_changes
 _HEADER = (
     "# Settings made in the browser, without secrets. Load them with zmqchat settings import.\n"
 )
-_LIST_KEYS = {"team": "teams", GROUP_CHAT_SECTION: group_chats.OLD_KEY, "mailbox": "mailboxes"}
+_LIST_KEYS = {
+    "team": "teams",
+    GROUP_CHAT_SECTION: group_chats.OLD_KEY,
+    "mailbox": "mailboxes",
+    "messenger": "messengers",
+}
 
 
 def to_yaml(settings: MergedSettings, appended: dict[str, Any] | None = None) -> str:
@@ -34,6 +39,8 @@ def to_yaml(settings: MergedSettings, appended: dict[str, Any] | None = None) ->
     document: dict[str, Any] = {}
     for (section, item_id), card in settings.cards.items():
         if section == "mailbox" and item_id not in settings.mail_accounts:
+            continue
+        if section == "messenger" and item_id not in settings.messengers:
             continue
         values = _nest(card.stored)
         if section == "site" and card.row.version:
@@ -73,6 +80,7 @@ def from_document(document: object, settings: MergedSettings) -> dict[CardId, Va
     hooks = _expect_list("webhooks", sections.pop("webhooks", []))
     teams = _expect_list("teams", sections.pop("teams", []))
     mailboxes = _expect_list("mailboxes", sections.pop("mailboxes", []))
+    messengers = _expect_list("messengers", sections.pop("messengers", []))
     chats_key = group_chats.find_key(sections)
     chats = _expect_list(chats_key, sections.pop(chats_key, []))
     sections["auth"] = _expect_mapping("auth", sections.get("auth", {}))
@@ -86,6 +94,7 @@ def from_document(document: object, settings: MergedSettings) -> dict[CardId, Va
     )
     cards |= _index_cards(chats_key, GROUP_CHAT_LABEL, "id", chats)
     cards |= _index_cards("mailboxes", "mailbox", "id", mailboxes)
+    cards |= _index_cards("messengers", "messenger", "id", messengers)
     ids_by_url = {hook.url: item_id for item_id, hook in settings.webhooks.items()}
     for index, hook in enumerate(hooks):
         url = parse_changes(CardId("webhook"), {"url": hook.get("url")})["url"]

@@ -37,6 +37,8 @@ class ServiceKind(enum.StrEnum):
 
     MAIL = "mail"  # sending; the id of a mailbox, or "" for the server in ``mail``
     MAILBOX = "mailbox"  # receiving; the id in the settings
+    MESSENGER = "messenger"  # receiving; the id in the settings
+    MESSENGER_OUT = "messenger_out"  # sending; the same id
     WEBHOOK = "webhook"  # the receiver name in the event queue
     PUSH = "push"  # the host and port of the push service, as in the devices' endpoints
     GROUP_CHAT = "group_chat"  # the id in the settings
@@ -47,6 +49,8 @@ class ServiceKind(enum.StrEnum):
 
 # These run inside the nodes, and are listed only while they fail.
 INTERNAL_KINDS = (ServiceKind.JOB, ServiceKind.MODEL)
+# The receiving side of a channel. Each is named like the section of its card.
+RECEIVING_KINDS = (ServiceKind.MAILBOX, ServiceKind.MESSENGER)
 
 
 class ServiceId(NamedTuple):

@@ -25,11 +25,13 @@ from zmqchat.store.models import MessageTable, NodeTable, SettingTable
 
 REPLACED_TTL_MS = 600_000  # how long a replaced instance is reported and blocked from restarting
 # Incremented by each release whose features need all nodes to be upgraded.
-# 1: settings in the database; 2: teams and auditors; 3: sign-in rules; 4: masking; 5: channels
-FEATURE_LEVEL = 5
+# 1: settings in the database; 2: teams and auditors; 3: sign-in rules; 4: masking; 5: channels;
+# 6: messengers
+FEATURE_LEVEL = 6
 LEVEL_OF_0_3 = 3
 MASKING_LEVEL = 4
 CHANNELS_LEVEL = 5
+MESSENGERS_LEVEL = 6
 
 
 def register(

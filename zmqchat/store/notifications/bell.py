@@ -80,7 +80,7 @@ class BellItem(msgspec.Struct, rename="camel"):
     text: str  # the start of the note, comment, reminder or customer's message
     time: str
     read: bool
-    reason: str | None = None  # that of the case entry; "mailbox" if the service is one
+    reason: str | None = None  # that of the case entry; for a service, "mailbox" or "messenger"
 
 
 def on_entry(

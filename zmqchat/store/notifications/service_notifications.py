@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.health import ServiceId, ServiceKind
+from zmqchat.store.db.health import RECEIVING_KINDS, ServiceId
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models import ServiceNotificationTable, UserTable, fetch_rows
 from zmqchat.store.notifications.bell import BellItem
@@ -95,7 +95,7 @@ def list_items(database: Database, user: str) -> list[BellItem]:
             text=name,
             time=iso_time(at_ms),
             read=read_at is not None,
-            reason=kind if kind == ServiceKind.MAILBOX else None,
+            reason=kind if kind in RECEIVING_KINDS else None,
         )
         for row, kind, name, at_ms, read_at in fetch_rows(
             database, query.where(UserTable.name == user)

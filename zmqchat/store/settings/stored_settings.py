@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 from zmqchat.config.cards import CardId
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models import ConversationTable, SecretTable, ShopSettingTable, fetch_rows
+from zmqchat.store.settings import shared_values
 
 
 class CardRow(NamedTuple):
@@ -37,7 +38,11 @@ def read(database: Database) -> StoredSettings:
     secrets = SecretTable.select(SecretTable.name, SecretTable.value)
     return StoredSettings(
         {CardId(*row[:2]): CardRow(*row[2:]) for row in fetch_rows(database, cards)},
-        dict(fetch_rows(database, secrets)),
+        {
+            name: value
+            for name, value in fetch_rows(database, secrets)
+            if not name.startswith(shared_values.PREFIX)
+        },
     )
 
 
@@ -50,6 +55,7 @@ def save(database: Database, card: CardId, row: CardRow) -> None:
 def delete(database: Database, card: CardId) -> None:
     ShopSettingTable.delete().where(_matches(card)).execute(database)
     set_secret(database, card, None)
+    shared_values.delete_all(database, card)
 
 
 def set_secret(database: Database, card: CardId, encrypted: str | None) -> None:

@@ -13,7 +13,7 @@ import msgspec
 
 from zmqchat.config import Config
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.store.db.health import ServiceKind
+from zmqchat.store.db.health import RECEIVING_KINDS
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.db.secret_fingerprints import is_compatible
 from zmqchat.store.jobs.maintenance import MAX_CLOCK_SKEW_MS, describe_skew
@@ -63,7 +63,7 @@ MESSAGES = {
     ProblemKind.MASKING: "{subject} is on an older release and stores card numbers in full,"
     " although masking is on",
     ProblemKind.CHANNELS: "{subject} is on an older release and cannot send answers through a"
-    " mailbox",
+    " mailbox or messenger",
     ProblemKind.NOT_RESPONDING: "{subject} is not responding: {detail}",
     ProblemKind.REQUEST_REJECTED: "{subject} did not report its status: {detail}",
     ProblemKind.FORWARDER: "forwarder {subject} is not connected to {detail}",
@@ -258,13 +258,13 @@ def _find_mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem
     newest_level = max(status.feature_level for status in nodes.values())
     is_restricted = any(status.restricted for status in nodes.values())
     is_masking = any(status.masking for status in nodes.values())
-    has_mailbox = any(
-        one.kind == ServiceKind.MAILBOX and one.state != ServiceState.PAUSED
+    has_channel = any(
+        one.kind in RECEIVING_KINDS and one.state != ServiceState.PAUSED
         for status in nodes.values()
         for one in status.services or ()
     )
     for name, status in nodes.items():
-        if has_mailbox and not status.channels:
+        if has_channel and not status.channels:
             yield ClusterProblem.create(ProblemKind.CHANNELS, name, "")
         if is_masking and status.masking is None:
             yield ClusterProblem.create(ProblemKind.MASKING, name, "")

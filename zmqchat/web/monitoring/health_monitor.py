@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 import logging
 import time
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 
 from zmqchat.errors import StoreUnavailable
 from zmqchat.outbound import outbound
@@ -31,8 +31,8 @@ SECOND_PROBE_MS = 30_000  # confirms a first bad result before it is reported
 MAX_CONCURRENT_PROBES = 16
 # Reading a report scans the queues, so with long ones it is reused for a check interval.
 LONG_QUEUE = 10_000
-MAX_SILENCE_MS = 180_000  # without a result from a mailbox's reader
-NOT_READ = "no node is reading the mailbox; see the logs of the nodes"
+MAX_SILENCE_MS = 180_000  # without a result from a channel's reader
+NOT_READ = "no node is reading it; see the logs of the nodes"
 
 
 async def probe(
@@ -57,13 +57,15 @@ def is_probe_due(assessed: Assessed, now_ms: int) -> bool:
 
 
 def _list_problems(report: HealthReport) -> dict[ServiceId, str]:
-    """Name the services that have a problem. A mailbox counts once, for receiving and sending."""
+    """Name the services that have a problem. A channel counts once, for receiving and sending."""
     problems = {}
     for service in (one.service for one in report.services if one.health.is_problem):
-        if service.card is not None and service.card.id.section == "mailbox":
-            problems[ServiceId(ServiceKind.MAILBOX, service.id.item)] = service.card.config.address
-        else:
+        if (card := service.channel_card) is None:
             problems[service.id] = service.name
+        elif card.id.section == "mailbox":
+            problems[ServiceId(*card.id)] = card.config.address
+        else:
+            problems[ServiceId(*card.id)] = card.config.name or card.config.id
     return problems
 
 
@@ -74,6 +76,9 @@ class HealthMonitor:
         self, settings: LiveSettings, store: Store, now_ms: Callable[[], int], holder: str
     ) -> None:
         self.report = HealthReport()  # the latest one
+        # A feature sets these for services that only it understands. A probe receives the item.
+        self.probes: dict[str, Callable[[str], Awaitable[str | None]]] = {}  # by kind
+        self.polled: set[ServiceId] = set()  # see `Service.is_polled`
         self.check_task = PeriodicTask(
             "check the outside services", self.check, lambda: self._pause_s
         )
@@ -134,22 +139,26 @@ class HealthMonitor:
         await self._store.health.flush()
 
     def _record_stopped_readers(self, report: HealthReport, now_ms: int) -> None:
-        """Time counts only while this node runs and the mailbox should be read."""
+        """Time counts only while this node runs and the channel should be read."""
         known, self._polled_since = self._polled_since, {}
         for service, result, _ in report.services:
-            if not service.is_polled or report.restore_hold:
+            if not (service.is_polled or service.id in self.polled) or report.restore_hold:
                 continue
             key = (service.id, service.settings)
             since_ms = self._polled_since[key] = known.get(key, now_ms)
             is_silent = now_ms >= max(since_ms, result.succeeded_at or 0) + MAX_SILENCE_MS
             if is_silent and result.state != ServiceState.FAILING:
                 log.warning("%s: no result for %d s", service.name, MAX_SILENCE_MS // 1000)
-                self._store.health.begin(ServiceKind.MAILBOX, service.id.item).unreachable(NOT_READ)
+                kind, item = service.id
+                self._store.health.begin(ServiceKind(kind), item).unreachable(NOT_READ)
 
     async def _probe(self, service: Service, report: HealthReport) -> None:
         async with self._probe_slots:
             attempt = self._store.health.begin(ServiceKind(service.id.kind), service.id.item)
-            cause = await probe(self._settings.merged, service, self._tokens)
+            if own_probe := self.probes.get(service.id.kind):
+                cause = await own_probe(service.id.item)
+            else:
+                cause = await probe(self._settings.merged, service, self._tokens)
         was_unreachable = any(
             other.service is service and other.connection.failing_since for other in report.services
         )

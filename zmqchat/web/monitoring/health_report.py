@@ -195,8 +195,7 @@ def assess(
     slow = [record for record in stages if _is_slow(record)]
     is_late = _seconds_since(late_since, now_ms) * 1000 > MAX_QUEUE_AGE_MS
     state, is_problem, cause = ServiceState.WORKING, True, last_failure.cause
-    is_mailbox = service.card is not None and service.card.id.section == "mailbox"
-    if service.is_paused or (is_held and is_mailbox):
+    if service.is_paused or (is_held and service.channel_card):
         state, is_problem, failing_s = ServiceState.PAUSED, False, 0
     elif service.problem or service.has_unreadable_secret:
         state, cause = ServiceState.FAILING, service.problem or UNREADABLE_SECRET

@@ -74,7 +74,7 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     feature_level: int = 0
     restricted: bool | None = None  # whether visibility is limited by team; None on older nodes
     masking: bool | None = None  # whether card numbers are masked; None on older nodes
-    channels: bool = False  # whether it can send answers through a mailbox
+    channels: bool = False  # whether it can send answers through a mailbox or messenger
     compiled: bool = False  # whether the node runs the compiled build
     services: list[ServiceHealth] | None = None  # None on older nodes
     setting_problems: list[str] = []  # stored settings that the node cannot use

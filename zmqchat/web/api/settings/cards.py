@@ -132,6 +132,8 @@ class SettingsCardHandler(CardsHandler):
         `data`.
         """
         body = self.parse_body(CardChange)
+        if section == "messenger" and body.changes.keys() & {"kind", "options"}:
+            raise Refused(ErrorCode.BAD_ARGUMENT, "set `kind` and `options` at /api/messengers")
         try:
             card = await self.services.store.write(
                 editing.change,
@@ -154,14 +156,14 @@ class SettingsDeleteHandler(CardsHandler):
     @operation(
         "/api/settings/{section}/{item}/delete",
         Right.ADMIN,
-        "Delete a site, mailbox, webhook, group chat or team, or reset a section",
+        "Delete a site, mailbox, messenger, webhook, group chat or team, or reset a section",
         response=None,
         accounts_only=True,
     )
     async def post(self, section: str, item: str) -> None:
         """Items defined in nodes.yaml, and sites with customers, cannot be deleted.
 
-        Neither can the site or team of a mailbox.
+        Neither can the site or team of a mailbox or messenger.
         """
         await self.services.store.write(editing.delete, self.editor, parse_card_id(section, item))
         await self.services.settings.propagate_change()

@@ -1,0 +1,1 @@
+"""The messenger accounts in the settings: connecting, testing and their health."""

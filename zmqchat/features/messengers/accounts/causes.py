@@ -1,0 +1,57 @@
+"""Writes a failure as the cause in a health record, together with its problem code."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import re
+import traceback
+from collections.abc import Awaitable, Callable
+from typing import TypeVar
+
+from zmqchat.errors import StoreUnavailable
+from zmqchat.features.messengers.interface.context import AccountProblem, MessengerContext
+from zmqchat.features.messengers.interface.errors import MessengerError, OutageError
+from zmqchat.store.db.health import clean_cause
+
+log = logging.getLogger(__name__)
+
+CHECK_TIMEOUT_S = 25.0
+_CAUSE = re.compile(r"\[(\w+)\] (.*)")
+_Result = TypeVar("_Result")
+
+
+def describe(context: MessengerContext, error: Exception) -> AccountProblem:
+    """Describe an error without secrets."""
+    code = error.problem if isinstance(error, OutageError) else "unavailable"
+    # The message of an unexpected error may quote a customer.
+    text = str(error) if isinstance(error, MessengerError) else type(error).__name__
+    return AccountProblem(clean_cause(context.redact(text)), code)
+
+
+def to_cause(problem: AccountProblem) -> str:
+    return problem.text if problem.code == "unavailable" else f"[{problem.code}] {problem.text}"
+
+
+def from_cause(cause: str) -> AccountProblem:
+    match = _CAUSE.fullmatch(cause)
+    return AccountProblem(match[2], match[1]) if match else AccountProblem(cause, "unavailable")
+
+
+async def run_check(
+    context: MessengerContext, check: Callable[[], Awaitable[_Result]]
+) -> _Result | AccountProblem:
+    """Run a messenger's test or probe, and return its result or its problem."""
+    if context.problem:
+        return context.problem
+    try:
+        return await asyncio.wait_for(check(), CHECK_TIMEOUT_S)
+    except StoreUnavailable:
+        raise
+    except TimeoutError:
+        return AccountProblem(f"no response within {CHECK_TIMEOUT_S:g} s", "unavailable")
+    except Exception as error:  # noqa: BLE001 - a service may return anything
+        if not isinstance(error, MessengerError):
+            trace = context.redact(traceback.format_exc())
+            log.warning("messenger %s: the test failed: %s", context.config.id, trace)
+        return describe(context, error)
