@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterator
 
 from zmqchat.features.persons import graph, profiles
 from zmqchat.features.persons.graph import PairState
+from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
@@ -96,5 +97,6 @@ def _is_safe(database: Database, a: str, b: str) -> bool:
 
 
 def _read_senders(database: Database, members: Collection[str]) -> set[str]:
-    found = profiles.read(database, [name for name in members if get_customer_channel(name)])
+    senders = [name for name in members if get_customer_channel(name) == EMAIL_CHANNEL]
+    found = profiles.read(database, senders)
     return {address for one in found for address in one.addresses}

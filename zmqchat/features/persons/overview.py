@@ -12,6 +12,7 @@ from zmqchat.features.persons.graph import PairState
 from zmqchat.features.persons.profiles import AddressProfile
 from zmqchat.features.search import customers
 from zmqchat.protocol.client_events import iso_time
+from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db.dialects.base import Database
@@ -26,7 +27,7 @@ class RelatedConversation(msgspec.Struct, frozen=True, rename="camel"):
     conversation: str
     display_name: str
     channel: str  # its kind; "" for the chat
-    address: str  # "" if there is none
+    address: str  # an e-mail address, or else the handle in a messenger, or ""
     verified: bool
     proven: bool  # both conversations have verified this address
     last_seq: int
@@ -53,8 +54,9 @@ def read(database: Database, customer: str, viewer: Viewer = UNRESTRICTED) -> Pe
     offers = _describe(database, own, list(itertools.islice(found, MAX_OFFERS)))
     if offers and links.list_old_nodes(database):
         offers = []
-    unproven = (one.address for one in linked if one.channel and one.address not in own.verified)
-    address = "" if get_customer_channel(customer) else next(unproven, "")
+    senders = (one.address for one in linked if one.channel == EMAIL_CHANNEL)
+    unproven = (sender for sender in senders if sender not in own.verified)
+    address = "" if get_customer_channel(customer) == EMAIL_CHANNEL else next(unproven, "")
     return PersonOverview(linked, offers, bool(address), address)
 
 
@@ -93,7 +95,7 @@ def _describe(
             conversation=other.customer,
             display_name=names.get(other.customer, other.customer),
             channel=get_customer_channel(other.customer),
-            address=address,
+            address=address or profiles.read_handle(database, other.customer),
             verified=address in other.verified,
             proven=bool(proven),
             last_seq=other.last_seq,

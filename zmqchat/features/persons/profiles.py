@@ -9,6 +9,7 @@ import peewee
 
 from zmqchat.features.search.customers import extract_words
 from zmqchat.protocol.customer_profile import list_addresses
+from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.channels import addresses as channel_addresses
 from zmqchat.store.db.dialects.base import Database
@@ -61,11 +62,17 @@ def read(
 def _read_addresses(
     database: Database, customer: str, details: str | None, edits: str | None
 ) -> dict[str, bool]:
-    if get_customer_channel(customer):
+    if get_customer_channel(customer) == EMAIL_CHANNEL:
         own = channel_addresses.find_by_customer(database, customer)
         return {own.address: bool(own.is_verified)} if own else {}
     listed = list_addresses(*customer_profile.decode(details, edits))
     return {one.address.lower(): one.verified for one in listed}
+
+
+def read_handle(database: Database, customer: str) -> str:
+    """Return a customer's phone number or user name in a messenger, or ""."""
+    own = channel_addresses.find_by_customer(database, customer)
+    return own.handle if own else ""
 
 
 def find_by_address(

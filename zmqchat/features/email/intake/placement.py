@@ -14,7 +14,7 @@ from zmqchat.features.email.intake import rules
 from zmqchat.features.email.intake.rules import AsideReason, Origin, Relation
 from zmqchat.features.email.reading.headers import normalize_address
 from zmqchat.features.email.reading.mail import Mail, MailAddress
-from zmqchat.protocol.channels import MAX_COPIES, ReplyRoute
+from zmqchat.protocol.channels import MAX_COPIES, ReplyRoute, uses_messenger
 from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.store.accounts import accounts
@@ -80,7 +80,7 @@ def place(database: Database, arrival: Arrival) -> Aside | Placement:
     placement = _find_conversation(database, arrival, writer, sent)
     names = {placement.customer, sent.customer if sent and sent.to == writer.address else None}
     names |= {one.customer for one in addresses.find_all(database, writer.address)}
-    found = (accounts.find(database, name) for name in names if name)
+    found = (accounts.find(database, name) for name in names if name and not uses_messenger(name))
     is_blocked = any(account and account.disabled for account in found)
     return Aside(AsideReason.BLOCKED, sent) if is_blocked else placement
 
@@ -159,6 +159,8 @@ def _read_origin(database: Database, sent: SentMail) -> Origin:
 
 def list_owned(database: Database, customer: str) -> list[str]:
     """List the addresses whose mail belongs to a customer."""
+    if uses_messenger(customer):  # its address there proves nothing, even if it looks like one
+        return []
     if (own := addresses.find_by_customer(database, customer)) is not None:
         return [own.address]
     entered = list_addresses(*customer_profile.find_with_edits(database, customer))
