@@ -9,13 +9,14 @@ import asyncio
 import functools
 import sys
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 
 import msgspec
 
 from zmqchat.config import Routing, TeamConfig
 from zmqchat.errors import Refused, StoreUnavailable
+from zmqchat.protocol.channels import Capabilities
 from zmqchat.store.cases.closing import find_thanks
 from zmqchat.store.db import migrate, nodes
 from zmqchat.store.db.dialects import dialect_from_url
@@ -184,6 +185,15 @@ class Store:
         """Set whether a case stays closed or snoozed when the customer only says thanks."""
         writer = self._writer
         writer.find_thanks = functools.partial(find_thanks, writer.database) if enabled else None
+
+    @property
+    def messengers(self) -> Mapping[str, Capabilities]:
+        """The capabilities of the connected messengers, by channel id."""
+        return self._writer.messengers
+
+    @messengers.setter
+    def messengers(self, messengers: Mapping[str, Capabilities]) -> None:
+        self._writer.messengers = messengers
 
     def mask(self, text: str) -> str:
         """Return a person's text as it may be stored or sent on; `append` does this by itself."""

@@ -63,7 +63,10 @@ DATASETS = (
     Dataset(
         "channel-addresses",
         ChannelAddressTable,
-        {**same_names("customer", "channel", "address"), "verified": ("is_verified", bool)},
+        {
+            **same_names("customer", "channel", "address", "handle"),
+            "verified": ("is_verified", bool),
+        },
     ),
     Dataset(
         "messages",

@@ -20,7 +20,8 @@ from zmqchat.store.person import Person, eraser_by_name
 
 def _export_address(database: Database, name: str) -> Iterator[Record]:
     if (found := addresses.find_by_customer(database, name)) is not None:
-        yield {"channel": found.channel, "address": found.address, "verified": found.is_verified}
+        record = {"channel": found.channel, "address": found.address, "verified": found.is_verified}
+        yield record | ({"handle": found.handle} if found.handle else {})
 
 
 def _is_unused_address(cutoff_ms: int) -> Any:

@@ -42,6 +42,7 @@ class Contact(NamedTuple):
     display_name: str = ""
     site: str | None = None
     email: str = ""
+    handle: str = ""
 
 
 def _select_by(column: Any) -> PreparedQuery[[str]]:
@@ -81,6 +82,7 @@ def get_or_create(transactions: Transactions, now_ms: int, contact: Contact) -> 
             address=contact.address,
             customer=f"{name}@{contact.site}" if contact.site else name,
             is_verified=False,
+            handle=contact.handle,
             created_at=now_ms,
         ).on_conflict_ignore().execute(database)
     # Retention may have deleted the account or the details of a known address.

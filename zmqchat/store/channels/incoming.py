@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES, File
+from zmqchat.store.channels.splitting import split_text
 from zmqchat.store.db.records import Draft
 
 
@@ -41,16 +42,5 @@ def describe_missing_file(name: str, size: int, reason: str) -> str:
     return f"[{name}, {size:,} bytes: {reason}]" if size else f"[{name}: {reason}]"
 
 
-def split_text(text: str, max_bytes: int = MAX_MESSAGE_BYTES) -> Iterator[str]:
-    r"""Split a text into messages, at a line break or a space if there is one near the limit.
-
-    >>> list(split_text("one two\nthree 四五六七", 10))
-    ['one two', 'three', '四五六', '七']
-    """
-    while text := text.strip():
-        piece = text[:max_bytes].encode()[:max_bytes].decode(errors="ignore")
-        if len(piece) < len(text):
-            breaks = (piece.rfind(separator, len(piece) // 2) for separator in "\n ")
-            piece = piece[: next((end for end in breaks if end > 0), None)]
-        yield piece.rstrip()
-        text = text[len(piece) :]
+def split_into_messages(text: str) -> Iterator[str]:
+    return iter(split_text(text, MAX_MESSAGE_BYTES, "utf8"))

@@ -12,7 +12,11 @@ from typing import Any
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery, insert_new_rows
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.models.channels import ChannelKeyTable, ChannelPositionTable, MessengerMessageTable
+from zmqchat.store.models.channels import (
+    ChannelKeyTable,
+    ChannelPositionTable,
+    MessengerMessageTable,
+)
 
 
 def has_key(database: Database, key_hash: str) -> bool:

@@ -55,7 +55,8 @@ def insert_new_rows(
     """Insert unconverted values, except rows whose unique key exists; return how many were new."""
     ignore = "OR IGNORE" if isinstance(database, peewee.SqliteDatabase) else "IGNORE"
     values = ",".join([database.param] * len(columns))
-    sql = f"INSERT {ignore} INTO {table_name(model)} ({','.join(columns)}) VALUES [({values})]"
+    target = f"{table_name(model)} ({','.join(columns)})"
+    sql = f"INSERT {ignore} INTO {target} VALUES [({values})]"  # nosec B608 # noqa: S608 - no input
     count = 0
     for batch in batched(rows):
         parameters = [value for row in batch for value in row]

@@ -63,7 +63,10 @@ MESSAGE_PATHS = "/api/messages|/api/conversations/[^/]+/messages/|/api/replies"
 MAX_MESSAGE_BODY_BYTES = 3 * MAX_MESSAGE_BYTES + 8 * 1024
 UPLOADS_PATH = "/api/files/"
 # These bodies are streamed, and their handlers set the size limit.
-STREAMED_PATHS = rf"{UPLOADS_PATH}|/api/(mailboxes/[^/?]+/(mail|mime)|replies/import)(\?|$)"
+STREAMED_PATHS = (
+    rf"{UPLOADS_PATH}|/api/(mailboxes/[^/?]+/(mail|mime)|replies/import"
+    r"|messengers/[^/?]+/(hook|messages|edits))(\?|$)"
+)
 MAX_HEADER_BYTES = 16 * 1024
 MAX_HEADER_LINES = 100  # about 30 is typical; parsing thousands takes Tornado 10 ms
 MAX_ARGUMENTS = 100  # maximum query arguments; the web UI sends at most five

@@ -14,7 +14,7 @@ from zmqchat.features.email.reading.limits import describe_problem
 from zmqchat.features.email.reading.mail import Mail
 from zmqchat.protocol.client_events import File
 from zmqchat.protocol.names import is_blank, one_line
-from zmqchat.store.channels.incoming import describe_missing_file, split_text
+from zmqchat.store.channels.incoming import describe_missing_file, split_into_messages
 from zmqchat.store.database import Store
 from zmqchat.web.uploads.received_file import store_received_file
 
@@ -38,7 +38,7 @@ def make_content(mail: Mail, other_sender: str, *, has_new_subject: bool) -> Con
         text = mail.subject or "[no text]"
     elif has_new_subject:
         text = f"{mail.subject}\n\n{text}"
-    pieces = split_text(f"[from {other_sender}]\n\n{text}" if other_sender else text)
+    pieces = split_into_messages(f"[from {other_sender}]\n\n{text}" if other_sender else text)
     content = Content([*itertools.islice(pieces, MAX_TEXT_MESSAGES)] or ["[no text]"])
     if next(pieces, None):
         content.parts.append("[the text continues in the original]")

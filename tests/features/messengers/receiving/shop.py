@@ -1,0 +1,95 @@
+"""A node with a minimal messenger, whose service the test plays."""
+
+import asyncio
+import contextlib
+
+import msgspec
+
+from tests.features.messengers.nodes import Shop, messenger_node
+from tests.support.accounts import ask, data_of
+from tests.support.client import PATIENCE_S
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.messengers.interface.kinds import CheckOutcome, MessengerKind
+from zmqchat.features.messengers.interface.messenger import Messenger
+from zmqchat.features.messengers.interface.updates import (
+    HookResult,
+    NewMessage,
+    OutsideFile,
+    OutsideUser,
+    Update,
+)
+from zmqchat.features.messengers.receiving.intake import MessengerIntake
+from zmqchat.protocol.channels import Capabilities
+from zmqchat.store.channels import addresses
+from zmqchat.store.messages import conversations
+
+ANN, BOB = OutsideUser("1", "Ann"), OutsideUser("2", "Bob")
+CHANNEL = "messenger-shop"
+
+
+class Pigeon(Messenger):
+    """Its webhook takes updates as JSON."""
+
+    kind = MessengerKind(name="pigeon", title="Pigeon", icon="", fields=(), has_hook=True)
+    capabilities = Capabilities()
+
+    async def check(self):
+        return CheckOutcome()
+
+    async def send(self, part):
+        return part.id
+
+    async def read_hook(self, request):
+        if request.headers.get("signature") != "right":
+            raise Refused(ErrorCode.UNAUTHENTICATED, "wrong signature")
+        updates = msgspec.json.decode(request.body or b"[]", type=list[Update])
+        return HookResult(updates, request.query.get("echo", ""), self.kind.is_polled)
+
+
+def says(text, user=ANN, **fields):
+    """Return a message whose outside id is its text."""
+    return NewMessage(user, text, text, **fields)
+
+
+def text_file(name, content=None, size=0):
+    return OutsideFile(name, f"{name}.txt", "text/plain", size, content)
+
+
+async def eventually(read, expected):
+    deadline = asyncio.get_running_loop().time() + PATIENCE_S
+    while (found := await read()) != expected:
+        assert asyncio.get_running_loop().time() < deadline, found
+        await asyncio.sleep(0.02)
+
+
+class ReceivingShop(Shop):
+    """Hands over updates, and reads the conversations."""
+
+    async def receive(self, *updates, position=None):
+        intake = self.services.component(MessengerIntake)
+        return await intake.receive(self.messenger, updates, position)
+
+    async def hook(self, *updates, signature="right"):
+        return await ask(self.hook_url, body=msgspec.to_builtins(updates), Signature=signature)
+
+    async def address(self, user=ANN):
+        return await self.store.read(addresses.find, CHANNEL, user.address)
+
+    async def messages(self, user=ANN):
+        if (known := await self.address(user)) is None:
+            return []
+        read = conversations.read_page
+        return (await self.store.read(read, known.customer, before=None, limit=999)).messages
+
+    async def texts(self, user=ANN):
+        return [message.msg for message in await self.messages(user)]
+
+    async def act(self, act):
+        url = f"{self.url}/api/conversations/{(await self.address()).customer}/case"
+        data_of(await ask(url, self.person, {"act": act}))
+
+
+@contextlib.asynccontextmanager
+async def open_shop(folder, kind=Pigeon, **file):
+    async with messenger_node(folder, kind, **file) as shop:
+        yield ReceivingShop(shop.node, shop.person)

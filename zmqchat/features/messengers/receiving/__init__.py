@@ -1,0 +1,1 @@
+"""Stores what customers write in messengers, each message once."""

@@ -1,0 +1,28 @@
+"""Turns a received file into an upload, or into a placeholder that says why it is missing."""
+
+from __future__ import annotations
+
+from zmqchat.errors import Refused
+from zmqchat.features.messengers.interface.updates import OutsideFile
+from zmqchat.protocol.client_events import File
+from zmqchat.store.channels.incoming import describe_missing_file
+from zmqchat.web.rest.services import Services
+from zmqchat.web.uploads.received_file import store_received_file
+
+NOT_DOWNLOADED = "the file could not be downloaded"
+
+
+def make_placeholder(file: OutsideFile, reason: str = NOT_DOWNLOADED) -> str:
+    size = file.size if file.content is None else len(file.content)
+    return describe_missing_file(file.name or file.content_type or "file", size, reason)
+
+
+async def upload(services: Services, customer: str, file: OutsideFile) -> File | str:
+    if file.content is None:
+        return make_placeholder(file)
+    try:
+        return await store_received_file(
+            services.store, services.config, customer, file.name, file.content_type, file.content
+        )
+    except Refused as refused:
+        return make_placeholder(file, refused.code.text)

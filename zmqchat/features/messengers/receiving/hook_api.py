@@ -1,0 +1,93 @@
+"""The route that a messenger's webhook calls."""
+
+from __future__ import annotations
+
+import logging
+
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.messengers.accounts.registry import Messengers
+from zmqchat.features.messengers.interface.errors import MessengerError
+from zmqchat.features.messengers.interface.messenger import HookRequest, Messenger
+from zmqchat.features.messengers.interface.updates import HookResult
+from zmqchat.features.messengers.receiving.intake import MessengerIntake
+from zmqchat.features.messengers.receiving.pollers import MessengerPollers
+from zmqchat.log import RateLimitedLog
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.operations import Only, operation
+from zmqchat.web.rest.streamed import BodyLimit, HeldBytes, StreamedHandler
+
+_throttled_log = RateLimitedLog(logging.getLogger(__name__))
+
+PATH = "/api/messengers/{messenger}/hook"
+MAX_HOOK_BYTES = 3 * 1024 * 1024
+
+
+class HookBytes(HeldBytes):
+    """The size of all webhook bodies that a node is holding."""
+
+
+class MessengerHookHandler(StreamedHandler):
+    """Lets the account verify a request, and responds after its updates are stored."""
+
+    async def admit(self) -> BodyLimit:
+        self._require(self.path_args[0])
+        max_bytes = MAX_HOOK_BYTES if self.request.method == "POST" else 0
+        return BodyLimit(max_bytes, self.services.component(HookBytes))
+
+    @operation(
+        PATH,
+        Right.ANYBODY,
+        "Confirm a messenger's webhook address",
+        only=Only.MESSENGER,
+        response=bytes,
+        accounts_only=True,
+    )
+    async def get(self, account_id: str) -> None:
+        """The messenger defines the query and the response."""
+        await self._handle(account_id)
+
+    @operation(
+        PATH,
+        Right.ANYBODY,
+        "Hand over a messenger's updates",
+        only=Only.MESSENGER,
+        request=bytes,
+        response=bytes,
+        accounts_only=True,
+    )
+    async def post(self, account_id: str) -> None:
+        """The messenger defines the body and its signature. Repeating a request is safe."""
+        await self._handle(account_id)
+
+    def _require(self, account_id: str) -> Messenger:
+        messenger = self.services.component(Messengers).require(account_id)
+        if not messenger.kind.has_hook:
+            raise Refused(ErrorCode.NOT_FOUND, "this messenger has no webhook")
+        return messenger
+
+    async def _handle(self, account_id: str) -> None:
+        services, messenger = self.services, self._require(account_id)
+        result = await self._read(messenger, self.take_body())
+        if result.updates:
+            await services.component(MessengerIntake).receive(messenger, result.updates)
+            if not messenger.kind.is_polled:  # it must not hide a failure of the poller
+                services.component(Messengers).note_receiving(account_id, None)
+        if result.should_poll:
+            await services.component(MessengerPollers).request_poll(messenger)
+        self.set_header("Content-Type", "text/plain; charset=utf-8")
+        self.finish(result.response)
+
+    async def _read(self, messenger: Messenger, body: bytes) -> HookResult:
+        request, account = self.request, messenger.context.config
+        query = {name: self.get_query_argument(name) for name in request.query_arguments}
+        hook = HookRequest(str(request.method), query, request.headers, body)
+        try:
+            return await messenger.read_hook(hook)
+        except Refused as refused:  # anyone can cause this, so the account's health is unchanged
+            self.services.limiter.requests.charge_response(request, len(body))
+            cause = messenger.context.redact(refused.text)
+            _throttled_log.warn("rejected a webhook request", account.channel, cause)
+            raise
+        except MessengerError as error:
+            self.services.component(Messengers).note_receiving(account.id, error)
+            raise Refused(ErrorCode.BUSY, "the request cannot be processed now") from None

@@ -1,0 +1,146 @@
+"""Polls each account whose lease this node holds."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import secrets
+
+from zmqchat.errors import Refused, StoreUnavailable
+from zmqchat.features.messengers.accounts.registry import Messengers
+from zmqchat.features.messengers.interface.errors import MessengerError, OutageError, TooFastError
+from zmqchat.features.messengers.interface.messenger import Messenger
+from zmqchat.features.messengers.receiving.failures import describe_failure
+from zmqchat.features.messengers.receiving.intake import MessengerIntake
+from zmqchat.store.channels import receipts
+from zmqchat.store.db import key_values
+from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.jobs import restore_hold
+from zmqchat.store.jobs.leases import Lease, LeasedTask
+from zmqchat.tasks import PeriodicTask
+from zmqchat.web.rest.services import Services
+
+INTERVAL_S = 1.0
+UNUSED_INTERVAL_S = 3600.0
+EMPTY_POLL_PAUSE_S = 0.05  # in case a service returns at once
+RETRY_DELAYS_S = (1.0, 2.0, 4.0, 8.0, 15.0, 30.0)
+MAX_WAIT_S = 3600.0
+NOTE_INTERVAL_S = 60.0  # a poller that is silent for longer soon counts as failing
+
+
+def _request_key(messenger: Messenger) -> str:
+    return f"wakes_{messenger.context.config.channel}"
+
+
+def _store_request(transactions: Transactions, key: str) -> None:
+    with transactions.write():
+        key_values.put(transactions.database, key, secrets.token_hex(8))
+
+
+class _AccountPoller(LeasedTask):
+    def __init__(self, services: Services, messenger: Messenger) -> None:
+        self.messenger = messenger
+        self._services = services
+        self._account = messenger.context.config
+        self.wake = asyncio.Event()
+        self._last_request: str | None = None
+        self._failures = 0
+        self._note = services.component(Messengers).note_receiving
+        holder = services.outbound.sender_context.lease_holder
+        super().__init__(Lease(services.store, f"reads_{self._account.channel}", holder), self._run)
+
+    async def wake_if_requested(self) -> None:
+        if self.lease.is_held and self.messenger.kind.has_hook:
+            request = await self._services.store.read(key_values.get, _request_key(self.messenger))
+            if request != self._last_request:
+                self._last_request = request
+                self.wake.set()
+
+    async def _run(self) -> None:
+        while self.lease.is_held:
+            self.wake.clear()
+            try:
+                wait_s = await self._poll()
+            except TooFastError as error:
+                await self._wait(min(max(error.wait_s, EMPTY_POLL_PAUSE_S), MAX_WAIT_S))
+            except (StoreUnavailable, Refused):  # the node reports these
+                await self._wait(RETRY_DELAYS_S[0])
+            except Exception as error:  # noqa: BLE001 - a bug is reported like an outage
+                await self._wait_after_failure(error)
+            else:
+                await self._wait_after_success(wait_s)
+
+    async def _wait_after_failure(self, error: Exception) -> None:
+        if not isinstance(error, MessengerError):
+            error = OutageError(describe_failure(self.messenger, error))
+        self._note(self._account.id, error)
+        await self._wait(RETRY_DELAYS_S[min(self._failures, len(RETRY_DELAYS_S) - 1)])
+        self._failures += 1
+
+    async def _wait_after_success(self, wait_s: float) -> None:
+        self._failures = 0
+        self._note(self._account.id, None)
+        while wait_s > NOTE_INTERVAL_S and not self.wake.is_set():
+            await self._wait(NOTE_INTERVAL_S)
+            self._note(self._account.id, None)
+            wait_s -= NOTE_INTERVAL_S
+        await self._wait(wait_s)
+
+    async def _wait(self, wait_s: float) -> None:
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(wait_s):
+                await self.wake.wait()
+
+    async def _poll(self) -> float:
+        # A poll confirms its position to the service, so only a committed one is used.
+        position = await self._services.store.read(receipts.read_position, self._account.channel)
+        polled = await self.messenger.poll(position)
+        if polled.updates or polled.position not in (None, position):
+            intake = self._services.component(MessengerIntake)
+            await intake.receive(self.messenger, polled.updates, polled.position)
+        has_advanced = polled.updates and polled.position != position
+        return polled.wait_s if has_advanced else max(polled.wait_s, EMPTY_POLL_PAUSE_S)
+
+
+class MessengerPollers:
+    """Follows the accounts, the leases and the restore hold."""
+
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._messengers = services.component(Messengers)
+        self._pollers: dict[Messenger, _AccountPoller] = {}
+        self.task = PeriodicTask("poll the messengers", self._update, self._interval_s)
+        services.chat.polls.subscribe(self.task)
+        self._messengers.on_change(self.task.run_soon)
+        self._messengers.on_tested(self._retry_now)
+        self.task.run_soon()
+
+    async def request_poll(self, messenger: Messenger) -> None:
+        """Make the lease's holder poll now. The request is stored, since frames can be lost."""
+        await self._services.store.write(_store_request, _request_key(messenger))
+        self._services.chat.polls.run_on_all_nodes(self.task)
+
+    async def stop(self) -> None:
+        await asyncio.gather(*(poller.stop() for poller in self._pollers.values()))
+
+    def _retry_now(self, account_id: str) -> None:
+        for messenger, poller in self._pollers.items():
+            if messenger.context.config.id == account_id:
+                poller.wake.set()
+
+    def _interval_s(self) -> float:
+        return INTERVAL_S if self._pollers else UNUSED_INTERVAL_S
+
+    async def _update(self) -> None:
+        wanted = {one for one in self._messengers.accounts.values() if one.kind.is_polled}
+        for messenger in self._pollers.keys() - wanted:
+            await self._pollers[messenger].stop()
+            del self._pollers[messenger]
+        for messenger in wanted - self._pollers.keys():
+            self._pollers[messenger] = _AccountPoller(self._services, messenger)
+        if wanted and await self._services.store.read(restore_hold.is_held):
+            await self.stop()
+            return
+        for poller in self._pollers.values():
+            await poller.run_if_leased()
+            await poller.wake_if_requested()
