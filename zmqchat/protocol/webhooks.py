@@ -9,12 +9,16 @@ from __future__ import annotations
 import base64
 import enum
 import hmac
+from collections.abc import Mapping
 
 import msgspec
 
 from zmqchat.protocol.cases import Case
 from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.delivery import DeliveryReport
+
+SECRET_PREFIX = "whsec_"  # nosec B105 # noqa: S105 - not a secret
+MAX_CLOCK_DIFFERENCE_S = 300
 
 
 class EventKind(enum.StrEnum):
@@ -72,3 +76,25 @@ def signature_headers(secret: bytes, event_id: str, now_s: int, body: bytes) -> 
         "Webhook-Timestamp": str(now_s),
         "Webhook-Signature": f"v1,{base64.b64encode(signature).decode()}",
     }
+
+
+def decode_secret(secret: str) -> bytes:
+    """Return the key in a secret of the standard's form: ``whsec_``, then Base64."""
+    try:
+        key = base64.b64decode(secret.strip().removeprefix(SECRET_PREFIX), validate=True)
+    except ValueError:
+        key = b""
+    if not key:
+        raise ValueError(f"secret: expected {SECRET_PREFIX} followed by Base64")
+    return key
+
+
+def is_signed(secret: bytes, headers: Mapping[str, str], now_s: float, body: bytes) -> bool:
+    """Whether a request was signed with this secret, and recently."""
+    found = {name.lower(): value for name, value in headers.items() if value.isascii()}
+    sent_at = found.get("webhook-timestamp", "")[:20]
+    if not sent_at.isdigit() or abs(now_s - int(sent_at)) > MAX_CLOCK_DIFFERENCE_S:
+        return False
+    expected = signature_headers(secret, found.get("webhook-id", ""), int(sent_at), body)
+    signatures = found.get("webhook-signature", "").split()
+    return any(hmac.compare_digest(one, expected["Webhook-Signature"]) for one in signatures)

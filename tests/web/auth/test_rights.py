@@ -69,6 +69,8 @@ DECLARED = {
     Only.INVITED: (403,) * 7 + (401, 401),
     Only.MAIL_RECIPIENT: (401,) * 9,
     Only.MAIL_FORWARDER: (401,) * 9,
+    Only.BRIDGE: (401,) * 9,
+    Only.MESSENGER: OPEN,  # the sample account does not exist
 }
 # Other operations get an invalid body, so that they change nothing.
 BODIES = {"postMe": {"password": PASSWORD, "displayName": "x"}}
@@ -100,6 +102,9 @@ def test_public_operations_are_intended() -> None:
         "/api/mail/rating",
         *("/api/articles", "/api/articles/{slug}"),
         *("/api/mailboxes/{mailbox}/mail", "/api/mailboxes/{mailbox}/mime"),
+        "/api/messengers/{messenger}/hook",
+        *("/api/messengers/{messenger}/messages", "/api/messengers/{messenger}/edits"),
+        *("/api/messengers/{messenger}/deliveries", "/api/messengers/{messenger}/blocks"),
         *("/api/password-reset", "/api/password-reset/check", "/api/password-reset/complete"),
         *("/api/sso/start", "/api/sso/complete", "/api/sso/logout"),
         *("/api/sign-in/second-factor", "/api/sign-in/enrol"),

@@ -1,0 +1,1 @@
+"""The channel for apps, and for bridges to other messengers."""

@@ -1,0 +1,142 @@
+"""The operations with which a bridge passes on what its customers do."""
+
+from __future__ import annotations
+
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.api_channel import updates
+from zmqchat.features.api_channel.messenger import ApiMessenger
+from zmqchat.features.messengers.accounts.registry import Messengers
+from zmqchat.features.messengers.interface.updates import Update
+from zmqchat.features.messengers.receiving.intake import MessengerIntake
+from zmqchat.features.messengers.receiving.records import ReceivedUpdate
+from zmqchat.protocol.api_channel import (
+    BridgeBlock,
+    BridgeDelivery,
+    BridgeEdit,
+    BridgeMessage,
+    BridgeReceipt,
+)
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.handler import Body
+from zmqchat.web.rest.operations import Only, operation
+from zmqchat.web.rest.streamed import BodyLimit, StreamedHandler
+from zmqchat.web.server.http import MAX_BODY_BYTES, MAX_MESSAGE_BODY_BYTES
+
+
+class BridgeHandler(StreamedHandler):
+    """Checks the channel's token before it reads the body."""
+
+    def max_body_bytes(self) -> int:
+        return MAX_BODY_BYTES
+
+    def skips_rate_limit(self) -> bool:
+        """All customers of a bridge share its address."""
+        return self._find_by_token() is not None
+
+    async def admit(self) -> BodyLimit:
+        if self.request.method != "POST":
+            raise Refused(ErrorCode.METHOD_NOT_ALLOWED)
+        return BodyLimit(self.max_body_bytes(), self._authenticate().held_bytes)
+
+    def parse_body(self, kind: type[Body]) -> Body:
+        self.request.body = self.take_body()
+        return super().parse_body(kind)
+
+    async def receive(self, update: Update) -> ReceivedUpdate:
+        messenger = self._authenticate()  # the settings may have changed during the upload
+        (received,) = await self.services.component(MessengerIntake).receive(messenger, [update])
+        return received
+
+    def _find_by_token(self) -> ApiMessenger | None:
+        found = self.services.component(Messengers).configured.get(self.path_args[0])
+        scheme, _, token = self.request.headers.get("Authorization", "").partition(" ")
+        if isinstance(found, ApiMessenger) and scheme.lower() == "bearer" and found.accepts(token):
+            return found
+        return None
+
+    def _authenticate(self) -> ApiMessenger:
+        messengers, channel = self.services.component(Messengers), self.path_args[0]
+        messenger, known = self._find_by_token(), messengers.configured.get(channel)
+        if messenger or (known and known.context.problem):  # its token may be unreadable here
+            messengers.require(channel)
+        if messenger is None:
+            refused = Refused(ErrorCode.UNAUTHENTICATED, "requires the channel's id and token")
+            self.services.access.audit_trail.record_rejection("refused", self.request, refused.text)
+            raise refused
+        return messenger
+
+
+class BridgeMessageHandler(BridgeHandler):
+    """Receives a message with its files."""
+
+    def max_body_bytes(self) -> int:
+        return MAX_MESSAGE_BODY_BYTES + self.services.config.limits.file_bytes * 4 // 3
+
+    @operation(
+        "/api/messengers/{messenger}/messages",
+        Right.ANYBODY,
+        "Pass on a customer's message",
+        only=Only.BRIDGE,
+        request=BridgeMessage,
+        response=BridgeReceipt,
+        accounts_only=True,
+    )
+    async def post(self, _messenger: str) -> None:
+        """Repeating a request is safe; see [the API channel](../developers/api-channel.md)."""
+        received = await self.receive(updates.from_message(self.parse_body(BridgeMessage)))
+        conversation = None if received.is_ignored else received.customer or None
+        self.respond(BridgeReceipt(conversation, received.is_duplicate))
+
+
+class BridgeEditHandler(BridgeHandler):
+    """Receives a customer's edit."""
+
+    def max_body_bytes(self) -> int:
+        return MAX_MESSAGE_BODY_BYTES
+
+    @operation(
+        "/api/messengers/{messenger}/edits",
+        Right.ANYBODY,
+        "Edit or delete a customer's message",
+        only=Only.BRIDGE,
+        request=BridgeEdit,
+        response=None,
+        accounts_only=True,
+    )
+    async def post(self, _messenger: str) -> None:
+        await self.receive(updates.from_edit(self.parse_body(BridgeEdit)))
+        self.respond(None)
+
+
+class BridgeDeliveryHandler(BridgeHandler):
+    """Receives the state of an answer."""
+
+    @operation(
+        "/api/messengers/{messenger}/deliveries",
+        Right.ANYBODY,
+        "Report that an answer was delivered or read, or has failed",
+        only=Only.BRIDGE,
+        request=BridgeDelivery,
+        response=None,
+        accounts_only=True,
+    )
+    async def post(self, _messenger: str) -> None:
+        await self.receive(updates.from_delivery(self.parse_body(BridgeDelivery)))
+        self.respond(None)
+
+
+class BridgeBlockHandler(BridgeHandler):
+    """Receives a customer's block."""
+
+    @operation(
+        "/api/messengers/{messenger}/blocks",
+        Right.ANYBODY,
+        "Report that a customer has blocked or unblocked the shop",
+        only=Only.BRIDGE,
+        request=BridgeBlock,
+        response=None,
+        accounts_only=True,
+    )
+    async def post(self, _messenger: str) -> None:
+        await self.receive(updates.from_block(self.parse_body(BridgeBlock)))
+        self.respond(None)
