@@ -141,7 +141,7 @@ class Outbound:
                 self._now_ms,
             )
             if client.update(webhook, card.secret):
-                self._retry(receiver.name)
+                self.retry(receiver.name)
             clients[receiver.name] = client
         for removed in self._webhook_clients.values():
             removed.close()
@@ -150,14 +150,14 @@ class Outbound:
             receivers.append(mail_receiver)
         if self._mail_server != self.mailer.server:
             self._mail_server = self.mailer.server
-            self._retry(mailer.RECEIVER)
+            self.retry(mailer.RECEIVER)
         self.channels.update()
         for channel in self.channels.transports:
-            self._retry(channel)
+            self.retry(channel)
         self._store.set_receivers([*receivers, self.channels.receiver])
         self._update_task.run_soon()
 
-    def _retry(self, receiver: str) -> None:
+    def retry(self, receiver: str) -> None:
         if receiver in self._event_senders:
             self._event_senders[receiver].retry_soon()
 

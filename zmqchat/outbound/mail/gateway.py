@@ -20,7 +20,7 @@ from typing import NamedTuple
 from zmqchat.outbound.gate import Gate, Priority
 from zmqchat.outbound.mail.oauth import AccessTokens
 from zmqchat.outbound.mail.smtp import MailServer, OutgoingMail, Step, Submission
-from zmqchat.outbound.reporting import Reporter
+from zmqchat.outbound.reporting import Reporter, is_failing
 from zmqchat.outbound.results import ObsoleteError, SendResult, Verdict
 from zmqchat.protocol.delivery import FailureReason
 from zmqchat.settings.live import LiveSettings
@@ -247,9 +247,4 @@ class MailGateway:
 
     async def is_failing(self) -> bool:
         """Whether the last attempt to use the server, with its current settings, has failed."""
-        service = self._service
-        fingerprint = self._store.health.fingerprints.get(service, "")
-        return any(
-            found == service and record.fingerprint == fingerprint and record.failing_since
-            for (found, _), record in (await self._store.read(health.read)).items()
-        )
+        return await is_failing(self._store, self._service)

@@ -362,14 +362,14 @@ class Mailer:
         return Letter(answers, attachments, is_verified, questions, is_closing)
 
     def with_public_names(self, answers: Iterable[Message]) -> list[Message]:
-        return [replace(one, agent=self._public_name(one.agent)) for one in answers]
+        return [replace(one, agent=self.public_name(one.agent)) for one in answers]
 
     def translator(self, customer: str, visit: Visit) -> Translator:
         config = self._settings.config
         fallbacks = config.site_languages(get_customer_site(customer) or visit.site)
         return Translator(visit.used_language, *fallbacks, custom=config.phrases)
 
-    def _public_name(self, agent: str | None) -> str | None:
+    def public_name(self, agent: str | None) -> str | None:
         """Return the name that the chat shows to customers; the desk's own names no person."""
         if agent is None or agent == self._settings.config.support.account:
             return None
