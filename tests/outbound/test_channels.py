@@ -23,7 +23,7 @@ from zmqchat.store.jobs import leases
 from zmqchat.store.messages import delivery_states
 from zmqchat.store.outbound import channel_answers, event_queue
 
-ZOE, CHANNEL = "v-pager-0123456789abcdef", "pager-1"
+ZOE, CHANNEL = "v-email-0123456789abcdef", "pager-1"
 
 
 class Pager:
@@ -39,7 +39,7 @@ class Pager:
     def restart(self, channels):
         context = SenderContext(self.store, "n1", lambda: self.now_ms[0])
         self.channels = Channels(context, lambda *_: None, lambda: None)
-        self.channels.add_kind(ChannelKind("pager", lambda: channels, None))
+        self.channels.add_kind(ChannelKind("email", lambda: channels, None))
         self.channels.update()
         self.store.set_receivers([self.channels.receiver])
 
@@ -138,7 +138,7 @@ async def test_a_bounce_that_is_faster_than_the_result_stands(db):
     async with answered(db) as pager:
         bounce = [delivery_states.DeliveryResult(2, DeliveryState.FAILED, "refused", attempt=1)]
         pager.faults["after"] = lambda: pager.store.write(
-            delivery_states.record, ZOE, "pager", bounce
+            delivery_states.record, ZOE, "email", bounce
         )
         await pager.deliver()
         assert await pager.states() == ["refused"]

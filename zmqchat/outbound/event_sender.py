@@ -34,6 +34,7 @@ class Outcome(NamedTuple):
 
     verdict: Verdict
     events: int = 1
+    wait_ms: int = 0  # for ``DEFERRED``, if the delay is known
 
 
 class Backlog(NamedTuple):
@@ -136,9 +137,12 @@ class EventSender(Sender[int, int]):
     async def _deliver(self, conversation: int, /) -> None:
         events = await self._store.read(event_queue.read_oldest, self.receiver, conversation)
         while events and self._may_send():
-            verdict, count = await self._try_to_send(events)
+            verdict, count, wait_ms = await self._try_to_send(events)
             self.sent += verdict is Verdict.SENT
             self.failed += verdict in (Verdict.DROPPED, Verdict.REFUSED, Verdict.FAILED)
+            if wait_ms:
+                self._deferrals.append(Deferral(conversation, wait_ms))
+                return
             if verdict not in (Verdict.SENT, Verdict.SKIPPED, Verdict.DROPPED):
                 self._postpone(conversation, events[0], verdict)
                 return

@@ -30,6 +30,12 @@ class FailureReason(enum.StrEnum):
     CHANNEL_OFF = "channel_off"  # the channel was removed or disabled, or cannot send
     TOO_MANY = "too_many"  # the limit for this recipient is reached
     TOO_LARGE = "too_large"
+    FILE_TYPE = "file_type"  # the channel does not take such files
+    WINDOW_CLOSED = "window_closed"  # the customer's last message is too old
+    QUOTA_USED = "quota_used"  # the customer must write again first
+    BLOCKED = "blocked"  # the customer has blocked the shop
+    AUTOMATIC_OFF = "automatic_off"  # the channel sends no automatic messages
+    WITHDRAWN = "withdrawn"  # by its author, before it was sent
 
 
 class DeliveryReport(msgspec.Struct, frozen=True, rename="camel"):

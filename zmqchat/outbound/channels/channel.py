@@ -7,12 +7,26 @@ only hands them over. It passes later reports, such as bounces, to `delivery_sta
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from typing import NamedTuple, Protocol
+from typing import NamedTuple, Protocol, runtime_checkable
 
 from zmqchat.outbound.gate import Gate
 from zmqchat.protocol.channels import Capabilities, ChannelStatus, SentAnswers
+from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.delivery import DeliveryState, FailureReason
-from zmqchat.store.outbound.channel_answers import QueuedAnswer
+from zmqchat.store.outbound.channel_answers import ChannelStep, QueuedAnswer
+
+
+class BeginHandover(Protocol):
+    """Claims the answers of a `Handover`."""
+
+    async def __call__(
+        self, step: ChannelStep | None = None, *, is_repeatable: bool = False
+    ) -> None:
+        """Await this right before the answers leave, and do not catch its errors.
+
+        If the node crashes afterwards, their state becomes ``unknown``. If it crashes earlier, or
+        the attempt is repeatable, another node sends them.
+        """
 
 
 class Handover(NamedTuple):
@@ -20,17 +34,17 @@ class Handover(NamedTuple):
 
     answers: Sequence[QueuedAnswer]
     queued_at_ms: int
-    # Await this right before the answers leave, and do not catch its errors. If the node crashes
-    # afterwards, their state becomes ``unknown``; if it crashes earlier, another node sends them.
-    begin: Callable[[], Awaitable[None]]
+    begin: BeginHandover
 
 
 class HandoverResult(NamedTuple):
-    """The result of an attempt. ``queued`` means that nothing has left, and asks for a retry."""
+    """The result of an attempt. ``queued`` asks for another one."""
 
     state: DeliveryState
     reason: FailureReason | None = None
     is_outage: bool = True  # False if a retry is needed only for this recipient
+    wait_ms: int | None = None  # until the next attempt, if this one was no failure
+    step: ChannelStep | None = None  # is committed with the result
 
 
 class Channel(Protocol):
@@ -65,6 +79,17 @@ class Channel(Protocol):
         """Make one attempt."""
 
 
+@runtime_checkable
+class EditingChannel(Protocol):
+    """A `Channel` that also follows edits and withdrawals."""
+
+    def check_edit(self, old: Message, new: Message, age_ms: int) -> str:
+        """Return why it cannot follow a change, or "". This runs in a database thread."""
+
+    async def send_edit(self, message: Message, check: Callable[[], None]) -> HandoverResult:
+        """Make one attempt to update a sent answer. Call ``check`` right before a request."""
+
+
 class ChannelKind(NamedTuple):
     """All channels of one feature."""
 
@@ -72,3 +97,5 @@ class ChannelKind(NamedTuple):
     # Returns the channels in the current settings, by id. An id has at most 32 characters.
     list_channels: Callable[[], Mapping[str, Channel]]
     read_sent: Callable[[str], Awaitable[list[SentAnswers]]]  # receives a customer's name
+    title: str = ""  # "" if the pages have their own name and icon for it
+    icon: str = ""

@@ -9,16 +9,17 @@ import secrets
 from collections.abc import Callable, Sequence
 
 from zmqchat.errors import StoreUnavailable
-from zmqchat.outbound.channels.channel import Channel, Handover, HandoverResult
+from zmqchat.outbound.channels.channel import Channel, EditingChannel, Handover, HandoverResult
 from zmqchat.outbound.event_sender import Backlog, Outcome
 from zmqchat.outbound.gate import Gate
 from zmqchat.outbound.results import ObsoleteError, Verdict
 from zmqchat.outbound.sender import POLL_INTERVAL_S, SenderContext
 from zmqchat.protocol.delivery import DeliveryState
+from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.messages.delivery_states import Recorded
 from zmqchat.store.outbound import channel_answers
-from zmqchat.store.outbound.channel_answers import QueuedAnswer
-from zmqchat.store.outbound.event_queue import BATCH_EVENTS
+from zmqchat.store.outbound.channel_answers import ChannelStep, EditCheck, QueuedAnswer
+from zmqchat.store.outbound.event_queue import BATCH_EVENTS, QueuedEvent
 
 log = logging.getLogger(__name__)
 
@@ -48,8 +49,14 @@ class ChannelTransport:
     def gate(self) -> Gate:
         return self.channel.gate
 
+    @property
+    def check_edit(self) -> EditCheck | None:
+        return self.channel.check_edit if isinstance(self.channel, EditingChannel) else None
+
     async def send(self, backlog: Backlog) -> Outcome:
-        events = backlog.events
+        events = list(itertools.takewhile(lambda one: not _is_edit(one), backlog.events))
+        if not events:
+            return await self._send_edit(backlog)
         messages = {one.row: one.event.message for one in events if one.event and one.event.message}
         if events[0].row not in messages:  # its message was deleted
             return Outcome(Verdict.SKIPPED)
@@ -67,7 +74,18 @@ class ChannelTransport:
             return Outcome(Verdict.DEFERRED)
         alike = list(itertools.takewhile(lambda one: _is_alike(first, one), queued))
         answers = alike[: self.channel.count_together(alike)]
-        return Outcome(_to_verdict(await self._attempt(backlog, answers)), len(answers))
+        return _to_outcome(await self._attempt(backlog, answers), len(answers))
+
+    async def _send_edit(self, backlog: Backlog) -> Outcome:
+        ((row, _, _, event),) = await backlog.reload(1)
+        if not (event and event.message and isinstance(self.channel, EditingChannel)):
+            return Outcome(Verdict.SKIPPED)
+        result = await self.channel.send_edit(event.message, backlog.check)
+        if result.state is not DeliveryState.QUEUED:
+            failed = result.state is DeliveryState.FAILED
+            recorded = await self._store.write(channel_answers.finish_edit, row, has_failed=failed)
+            self._on_recorded(event.conversation, recorded)
+        return _to_outcome(result, 1)
 
     async def _expects_more(self, backlog: Backlog, customer: str) -> bool:
         now_ms, gather_ms = self._now_ms(), self.channel.gather_ms
@@ -85,12 +103,14 @@ class ChannelTransport:
     async def _attempt(self, backlog: Backlog, answers: Sequence[QueuedAnswer]) -> HandoverResult:
         token, has_claimed = secrets.token_hex(8), False
 
-        async def begin() -> None:
+        async def begin(step: ChannelStep | None = None, *, is_repeatable: bool = False) -> None:
             nonlocal has_claimed
             backlog.check()
-            has_claimed = await self._store.write(channel_answers.claim, answers, token)
-            if not has_claimed:
+            if not await self._store.write(
+                channel_answers.claim, answers, token, step, is_repeatable=is_repeatable
+            ):
                 raise ObsoleteError
+            has_claimed = not is_repeatable
 
         try:
             result = await self.channel.send(Handover(answers, backlog.events[0].at_ms, begin))
@@ -108,11 +128,16 @@ class ChannelTransport:
         has_claimed: bool,
     ) -> None:
         """Store a result, however long the database is unavailable."""
-        state, reason, _ = result
         while True:
             try:
                 recorded = await self._store.write(
-                    channel_answers.finish, answers, state, reason, token, has_claimed=has_claimed
+                    channel_answers.finish,
+                    answers,
+                    result.state,
+                    result.reason,
+                    token,
+                    has_claimed=has_claimed,
+                    step=result.step,
                 )
             except StoreUnavailable:
                 await asyncio.sleep(POLL_INTERVAL_S)
@@ -124,6 +149,16 @@ class ChannelTransport:
 def _is_alike(first: QueuedAnswer, other: QueuedAnswer) -> bool:
     is_same = (first.route, first.is_automatic) == (other.route, other.is_automatic)
     return is_same and not other.is_claimed
+
+
+def _is_edit(queued: QueuedEvent) -> bool:
+    return queued.event is not None and queued.event.kind == EventKind.EDITED
+
+
+def _to_outcome(result: HandoverResult, events: int) -> Outcome:
+    if result.wait_ms is None:
+        return Outcome(_to_verdict(result), events)
+    return Outcome(Verdict.DEFERRED if result.wait_ms else Verdict.SKIPPED, 0, result.wait_ms)
 
 
 def _to_verdict(result: HandoverResult) -> Verdict:

@@ -37,6 +37,9 @@ class AnswerRouter(Protocol):
     def has_taken(self, customer: str, seq: int) -> bool:
         """Whether a message is an answer that went to a channel."""
 
+    def take_edit(self, old: MessageRow, new: MessageRow, now_ms: int) -> None:
+        """Queue the edit of an answer for its channel; raise `Refused` if that cannot follow."""
+
 
 class Receiver(NamedTuple):
     """A webhook or the mailer; it receives the selected event kinds after ``delay_ms``."""
@@ -78,6 +81,10 @@ class Events:
 
     def is_channel_answer(self, customer: str, seq: int) -> bool:
         return self._router is not None and self._router.has_taken(customer, seq)
+
+    def route_edit(self, old: MessageRow, new: MessageRow, now_ms: int) -> None:
+        if self._router is not None:
+            self._router.take_edit(old, new, now_ms)
 
     def pin_route(self, draft: Draft, now_ms: int, due_at: int) -> None:
         if self._router is not None and self._router.is_used:

@@ -16,7 +16,7 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.delivery import DeliveryReport, DeliveryState
 from zmqchat.store.cases import case_history, cases, topics
 from zmqchat.store.cases.case_entries import lock_case
-from zmqchat.store.cases.case_events import AnswerFailed, AnswerResent
+from zmqchat.store.cases.case_events import AnswerFailed, AnswerNotChanged, AnswerResent
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages.delivery_rules import Progress, advance, next_attempt
@@ -162,6 +162,7 @@ def _resent_event(database: Database, row: ConversationTable, seq: int) -> Answe
     )
     written_at = min(answer.at, row.waiting_since) if is_scheduled else answer.at
     unread = (message.seq > row.customer_read_seq) & case_history.has_failed()
+    unread &= ~message.is_withdrawn
     is_new = (message.seq > seq) | (message.edit_time >= written_at)
     is_open = messages.where(unread | ((message.author == row.customer) & is_new)).exists(database)
     return None if is_open else AnswerResent(answer)
@@ -183,6 +184,17 @@ def _has_failed_before(database: Database, row: ConversationTable, seq: int, aut
         case_history.has_failed(),
     )
     return bool(failed.exists(database))
+
+
+def note_unchanged(transactions: Transactions, now_ms: int, message_id: int) -> Recorded:
+    """Notify the desk, in an open transaction, that a channel has not followed an edit."""
+    query = MessageTable.select(ConversationTable.customer)
+    query = query.join(ConversationTable).where(MessageTable.id == message_id)
+    updates = [
+        cases.apply_if_exists(transactions, now_ms, customer, AnswerNotChanged())
+        for (customer,) in fetch_rows(transactions.database, query)
+    ]
+    return Recorded(case_updates=[update for update in updates if update is not None])
 
 
 def find_next_attempts(

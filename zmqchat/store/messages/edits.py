@@ -76,16 +76,54 @@ def change(
         if new.to_message() == old.to_message():
             return EditResult(old.to_message())
         _check_editable(old, new, now_ms)
-        _check_channel(transactions, old)
-        new = new._replace(version=old.version + 1, edit_time=now_ms, button_count=0)
-        _replace(database, old, new)
-        _delete_examples(database, row, new)
-        event = _to_event(database, row, new, auto_assign=auto_assign)
-        if isinstance(event, CustomerEdited) and not event.is_thanks:
-            scheduled.mark_outdated(database, conversation, seq)
-        case_change = None if event is None else cases.apply(transactions, now_ms, row, event)
-        transactions.events.add_edit(database.cursor(), new, now_ms)
-        return EditResult(new.to_message(), case_change)
+        _check_received(transactions, old)
+        transactions.events.route_edit(old, new._replace(button_count=0), now_ms)
+        return _store(transactions, now_ms, row, old, new, auto_assign=auto_assign)
+
+
+def change_received(
+    transactions: Transactions,
+    now_ms: int,
+    conversation: str,
+    seq: int,
+    text: str | None,
+    *,
+    auto_assign: bool,
+) -> EditResult:
+    """Apply a customer's change from a channel, in an open transaction.
+
+    A withdrawal has no age limit. `Refused` is raised before anything has changed.
+    """
+    row = cases.lock(transactions.database, conversation, UNRESTRICTED)
+    old = get_message(transactions.database, conversation, seq)
+    _check_author(transactions.database, old, conversation)
+    new = _with_text(old, text, None)
+    if new.to_message() == old.to_message():
+        return EditResult(old.to_message())
+    if text is not None:
+        _check_editable(old, new, now_ms)
+    return _store(transactions, now_ms, row, old, new, auto_assign=auto_assign)
+
+
+def _store(
+    transactions: Transactions,
+    now_ms: int,
+    row: ConversationTable,
+    old: MessageRow,
+    new: MessageRow,
+    *,
+    auto_assign: bool,
+) -> EditResult:
+    database = transactions.database
+    new = new._replace(version=old.version + 1, edit_time=now_ms, button_count=0)
+    _replace(database, old, new)
+    _delete_examples(database, row, new)
+    event = _to_event(database, row, new, auto_assign=auto_assign)
+    if isinstance(event, CustomerEdited) and not event.is_thanks:
+        scheduled.mark_outdated(database, row.customer, old.seq)
+    case_change = None if event is None else cases.apply(transactions, now_ms, row, event)
+    transactions.events.add_edit(database.cursor(), new, now_ms)
+    return EditResult(new.to_message(), case_change)
 
 
 def _check_author(database: Database, row: MessageRow, author: str) -> None:
@@ -106,16 +144,10 @@ def _check_editable(old: MessageRow, new: MessageRow, now_ms: int) -> None:
         raise Refused(ErrorCode.NOT_EDITABLE, f"the message was already edited {MAX_EDITS} times")
 
 
-def _check_channel(transactions: Transactions, row: MessageRow) -> None:
-    """Refuse to change what the other side has as an e-mail. A failed answer has not arrived."""
-    events = transactions.events
+def _check_received(transactions: Transactions, row: MessageRow) -> None:
     is_received = (row.client_id or "").startswith(f"{EMAIL_CHANNEL}:")
-    if events.has_channels and is_received and row.author == row.conversation:
+    if transactions.events.has_channels and is_received and row.author == row.conversation:
         raise Refused(ErrorCode.NOT_EDITABLE, "the message came by e-mail")
-    failed = MessageTable.select().where(MessageTable.id == row.id, case_history.has_failed())
-    is_channel_answer = events.is_channel_answer(row.conversation, row.seq)
-    if is_channel_answer and not failed.exists(transactions.database):
-        raise Refused(ErrorCode.NOT_EDITABLE, "the answer went to a channel that cannot change it")
 
 
 def _with_text(row: MessageRow, text: str | None, formatted: bool | None) -> MessageRow:

@@ -3,21 +3,23 @@
 An answer's event and its state ``queued`` are stored with the message. The event is deleted only
 together with a final state. Right before a node hands an answer over, it writes a *claim* into the
 event's ``target``. A claimed event is never sent again: without a result, it becomes ``unknown``.
+Edits and withdrawals wait in the same queue. They can be repeated, and need no claim.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from peewee import JOIN, fn
 
+from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.client_events import Message, Role
 from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryState, FailureReason
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.protocol.webhooks import EventKind
-from zmqchat.store.cases import cases
+from zmqchat.store.cases import case_history, cases
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
 from zmqchat.store.channels import routes, threads
@@ -26,6 +28,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.queue import MessageJob
 from zmqchat.store.db.records import Draft
+from zmqchat.store.db.rows import MessageRow
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.jobs import leases
@@ -40,10 +43,21 @@ from zmqchat.store.models import (
     UserTable,
     fetch_rows,
 )
-from zmqchat.store.outbound.event_queue import BATCH_EVENTS, IS_CHANNEL_ANSWER, MAX_AGE_MS
+from zmqchat.store.outbound.event_queue import (
+    BATCH_EVENTS,
+    CHANNEL_EDIT,
+    IS_CHANNEL_ANSWER,
+    MAX_AGE_MS,
+)
 
 MAX_STRANDED = 100  # answers per run
 NEW_CHANNEL_MS = 5000  # by then, a node that has a new channel also holds its lease
+
+# A channel's own writes, in a transaction that has locked the conversation. It may run twice.
+ChannelStep = Callable[[Database], None]
+# Receives an answer before and after an edit, and its age in ms. Returns an obstacle, or "".
+EditCheck = Callable[[Message, Message, int], str]
+CANNOT_EDIT = "the answer went to a channel that cannot change it"
 
 
 class QueuedAnswer(NamedTuple):
@@ -68,6 +82,7 @@ class ChannelRouter:
     def __init__(self, database: Database) -> None:
         self.is_used = False
         self.delays_ms: Mapping[str, int] = {}  # by channel id
+        self.edit_checks: Mapping[str, EditCheck | None] = {}
         self._database = database
 
     def take(self, answers: Sequence[MessageJob], now_ms: int) -> Collection[int]:
@@ -119,6 +134,19 @@ class ChannelRouter:
             return False
         return bool(routes.find_for_answers(self._database, customer, [seq]))
 
+    def take_edit(self, old: MessageRow, new: MessageRow, now_ms: int) -> None:
+        if not (self.is_used or get_customer_channel(old.conversation)):
+            return
+        database, is_answer = self._database, MessageTable.id == old.id
+        for answer in _find_routed(database, old.conversation, is_answer):
+            check, age_ms = self.edit_checks.get(answer.channel), now_ms - old.create_time
+            obstacle = check(old.to_message(), new.to_message(), age_ms) if check else CANNOT_EDIT
+            failed = MessageTable.select().where(is_answer, case_history.has_failed())
+            if obstacle and not failed.exists(database):  # a failed answer has not arrived
+                raise Refused(ErrorCode.NOT_EDITABLE, obstacle)
+            if check:
+                _add_event(database, answer, now_ms, 0, is_edit=True)
+
 
 class _RoutedAnswer(NamedTuple):
     """A message with its channel. The first two fields are row ids."""
@@ -140,11 +168,14 @@ def _find_routed(database: Database, customer: str, where: Any) -> list[_RoutedA
     ]
 
 
-def _add_event(database: Database, answer: _RoutedAnswer, now_ms: int, delay_ms: int) -> None:
+def _add_event(
+    database: Database, answer: _RoutedAnswer, now_ms: int, delay_ms: int, *, is_edit: bool = False
+) -> None:
     EventTable.insert(
         receiver=answer.channel,
         conversation=answer.conversation,
-        kind=str(EventKind.ANSWER),
+        kind=str(EventKind.EDITED if is_edit else EventKind.ANSWER),
+        target=CHANNEL_EDIT if is_edit else None,
         about=answer.id,
         at=now_ms,
         due_at=now_ms + delay_ms,
@@ -187,14 +218,24 @@ def has_later(database: Database, row: int) -> bool:
     return bool(query.exists(database))
 
 
-def claim(transactions: Transactions, answers: Sequence[QueuedAnswer], token: str) -> bool:
+def claim(
+    transactions: Transactions,
+    answers: Sequence[QueuedAnswer],
+    token: str,
+    step: ChannelStep | None = None,
+    *,
+    is_repeatable: bool = False,
+) -> bool:
     """Claim all answers, or return False if one is claimed by another node or no longer queued."""
     database = transactions.database
     with transactions.write():
         lock_case(database, answers[0].message.conversation)
         if len(rows := _list_own(database, answers, token)) < len(answers):
             return False
-        EventTable.update(target=token).where(EventTable.id.in_(rows)).execute(database)
+        if step:
+            step(database)
+        if not is_repeatable:
+            EventTable.update(target=token).where(EventTable.id.in_(rows)).execute(database)
         return True
 
 
@@ -213,25 +254,37 @@ def finish(
     token: str,
     *,
     has_claimed: bool,
+    step: ChannelStep | None = None,
 ) -> Recorded:
     """Store the result of an attempt; with ``queued``, another attempt follows."""
     database, customer = transactions.database, answers[0].message.conversation
     with transactions.write() as now_ms:
         lock_case(database, customer)
         rows = _list_own(database, answers, token)
+        if step:
+            step(database)
         is_final = state is not DeliveryState.QUEUED
         change: Any = EventTable.delete() if is_final else EventTable.update(target=None)
         change.where(EventTable.id.in_(rows)).execute(database)
         # If another node has given up on this claim, the result still resolves its ``unknown``.
-        late_state = state if is_final else DeliveryState.FAILED
+        own = (state, reason)
+        late = own if is_final else (DeliveryState.FAILED, reason or FailureReason.UNAVAILABLE)
         results = [
-            DeliveryResult(
-                message.seq, state if row in rows else late_state, reason, message.version, attempt
-            )
+            DeliveryResult(message.seq, *(own if row in rows else late), message.version, attempt)
             for row, message, _, attempt, _, _ in answers
             if has_claimed or row in rows
         ]
         return delivery_states.apply(transactions, now_ms, customer, get_kind(customer), results)
+
+
+def finish_edit(transactions: Transactions, row: int, *, has_failed: bool) -> Recorded:
+    """Delete the event of an edit."""
+    database, is_row = transactions.database, EventTable.id == row
+    with transactions.write() as now_ms:
+        message_id = EventTable.select(EventTable.about).where(is_row).scalar(database)
+        if EventTable.delete().where(is_row).execute(database) and has_failed:
+            return delivery_states.note_unchanged(transactions, now_ms, message_id)
+        return Recorded()
 
 
 def _select_queued(*columns: Any) -> Any:

@@ -42,6 +42,7 @@ BATCH_EVENTS = 20  # events read per conversation; kept small, since messages ma
 LETTER_RECEIVER = "mail"
 IS_ANSWER = EventTable.kind == str(EventKind.ANSWER)
 IS_CHANNEL_ANSWER = IS_ANSWER & (EventTable.receiver != LETTER_RECEIVER)
+CHANNEL_EDIT = "channel edit"  # the ``target`` of an edit that a channel must follow
 _PAUSE_PREFIX = "paused_"
 _CONVERSATION_COLUMNS = (ConversationTable.customer, *CASE_ROW)
 _MESSAGE_KINDS = (EventKind.MESSAGE, EventKind.EDITED, EventKind.ANSWER)
@@ -242,6 +243,9 @@ def discard_expired(transactions: Transactions, receiver: str, display_name: str
         audit_log.add(
             transactions, now_ms, AuditEntry("events_given_up", display_name, detail=detail)
         )
+        edits = EventTable.select(EventTable.about).where(where, EventTable.target == CHANNEL_EDIT)
+        for (message_id,) in fetch_rows(transactions.database, edits.distinct()):
+            delivery_states.note_unchanged(transactions, now_ms, message_id)
     return RowChange(EventTable, where).apply_gradually(transactions)
 
 
