@@ -1,0 +1,1 @@
+"""Sends answers to messengers in parts, and follows their delivery."""
