@@ -1,0 +1,1 @@
+"""WeChat Kefu, the customer service of WeCom."""
