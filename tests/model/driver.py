@@ -189,6 +189,9 @@ class Driver:
         results = [delivery_states.DeliveryResult(seq, failed, "refused") for seq in seqs]
         self._write(delivery_states.record, customer, "email", results)
 
+    def fail_change(self, customer: str) -> None:
+        self._write(cases.handle, customer, case_events.AnswerNotChanged())
+
     def bounce(self, customer: str, seq: int, *, is_outdated: bool = False) -> None:
         """Receive a bounce for an answer's last attempt, or for the one before it."""
         (state,) = self._read(delivery_states.read_by_seq, customer, "email", [seq]).values()

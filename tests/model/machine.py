@@ -243,6 +243,12 @@ class CaseMachine(Shop, RuleBasedStateMachine):
         self.product.fail_delivery(customer, answer.seq)
         record.fail_answer(self.now_ms, answer)
 
+    @event(2, when=lambda record: record.standing("answer"), customer=customers)
+    def edit_does_not_arrive(self, customer):
+        self.product.fail_change(customer)
+        if not self.records[customer].is_blocked:
+            self.records[customer].mark_unanswered(self.now_ms)
+
     @event(4, when=Record.mailed_answers, customer=customers, age=st.integers(0, 1))
     def answer_bounces(self, customer, age):
         record = self.records[customer]

@@ -114,6 +114,7 @@ STORIES = {
     "reply bounces twice": [MAIL, REPLY, CLOSE, LATER, BOUNCE, RETRY, BOUNCE, LATER, RETRY],
     "bounce after automatic closing": [MAIL, REPLY, LATER, LATER, BOUNCE, MAIL, RETRY],
     "mail ends a snooze": [REPLY, SNOOZE, MAIL, SCHEDULE, MAIL, LATER, BOUNCE],
+    "edit that does not arrive": [ANSWER, CLOSE, step("edit_does_not_arrive"), LATER],
     "rated by e-mail": [ANSWER, CLOSE, step("customer_rates_by_mail", kind="bad", age=0)],
     "given back after thanks for no answer": [
         CLOSE,

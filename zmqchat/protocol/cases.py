@@ -88,6 +88,7 @@ class RequeueReason(enum.StrEnum):
     CANCELLED = "cancelled"  # the scheduled answer was cancelled after the case was closed
     UNDELIVERED = "undelivered"  # the answer could not be delivered
     NOT_SENT = "not_sent"  # the scheduled answer failed; set on a note that holds its text
+    NOT_CHANGED = "not_changed"  # an edit or a withdrawal has not reached the customer
 
 
 class ArticleReason(enum.StrEnum):

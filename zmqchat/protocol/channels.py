@@ -3,10 +3,19 @@
 from __future__ import annotations
 
 import enum
+from typing import Literal
 
 import msgspec
 
+from zmqchat.protocol.delivery import EMAIL_CHANNEL, FailureReason
+from zmqchat.protocol.names import get_customer_channel
+
 MAX_COPIES = 10
+
+
+def uses_messenger(customer: str) -> bool:
+    """Whether a customer has neither a chat nor e-mail threads, but one address at a messenger."""
+    return get_customer_channel(customer) not in ("", EMAIL_CHANNEL)
 
 
 class ReplyRoute(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -34,7 +43,16 @@ class Capabilities(msgspec.Struct, frozen=True, rename="camel"):
     edits: bool = False  # whether a sent answer can be edited or withdrawn
     formatting: bool = False
     copies: bool = False
-    max_file_bytes: int = 0
+    max_file_bytes: int = 0  # 0 if it takes no files
+    file_types: tuple[str, ...] = ()  # media types, such as "image/*"; empty for all
+    withdraw_s: int = 0  # how long an answer can be withdrawn; 0 for no limit
+    window_s: int = 0  # how long after the customer's last message it can answer; 0 for no limit
+    quota: int = 0  # messages after each of the customer's; 0 for no limit
+    max_text: int = 0  # a longer answer is split; 0 for no limit
+    max_caption: int = 0  # a longer text is sent separately from its file
+    text_unit: Literal["utf16", "utf8"] = "utf16"  # in which texts are measured
+    max_buttons: int = 0  # with more buttons, their labels stay in the text
+    automatic: bool = True  # whether reminders and other automatic messages are sent
 
 
 class ChannelStatus(enum.StrEnum):
@@ -89,6 +107,17 @@ class ChannelOutlook(msgspec.Struct, frozen=True, rename="camel"):
     seqs: list[int]  # the recent answers that went to a channel, whatever their state
     threads: list[ChannelThread]  # the current one first
     scheduled: list[ScheduledReply]
+    handle: str = ""  # the customer's phone number or user name
+    window_end_time: str | None = None  # ISO 8601
+    messages_left: int | None = None  # of the quota
+    obstacle: FailureReason | None = None  # why an agent's answer would fail
+
+
+class ReplyWindow(msgspec.Struct, frozen=True, rename="camel"):
+    """Until when a customer can be answered."""
+
+    conversation: str
+    end_time: str  # ISO 8601
 
 
 class SentAnswers(msgspec.Struct, frozen=True, rename="camel"):

@@ -7,10 +7,12 @@ import msgspec
 import pytest
 
 from tests.store.stores import draft, one_batch, opened, send
+from tests.support.messengers.customers import add_customer
 from zmqchat.config import Config
 from zmqchat.errors import Refused
 from zmqchat.features.auto_close.job import AutoCloser
 from zmqchat.i18n.translator import Translator
+from zmqchat.protocol.channels import Capabilities
 from zmqchat.protocol.customer_profile import Visit
 from zmqchat.store.cases import cases, closing
 from zmqchat.store.cases.case_events import Close, MarkUnanswered, MarkUrgent, Snooze
@@ -118,3 +120,19 @@ async def test_reminders_wait_for_a_restore_and_use_the_customers_language(db):
         await shop.store.write(restore_hold.confirm, "anna")
         sent = await shop.after(1, reminder={"de": "Noch da?"})
         assert sent == [("de-CH", "Noch da?"), ("zh-CN", Translator("zh")("chat.reminder"))]
+
+
+async def test_case_closes_without_a_reminder_that_its_messenger_does_not_allow(db, monkeypatch):
+    async with closing_shop(db) as shop:
+        shop.store.messengers = {
+            "costly": Capabilities(automatic=False),
+            "short": Capabilities(window_s=DELAY_S),
+            "scarce": Capabilities(quota=1),
+            "free": Capabilities(),
+        }
+        names = [await shop.store.write(add_customer, key, "1") for key in shop.store.messengers]
+        await shop.answer(*names)
+        monkeypatch.setattr(closing, "MAX_CASES_PER_STEP", 3)  # the others must not fill the step
+        assert await shop.after(DELAY_S) == [(names[-1], Translator("en")("chat.reminder"))]
+        assert await shop.after(DELAY_S - 1) == []
+        assert await shop.after(1) == sorted((name, "inactive") for name in names)

@@ -3,6 +3,8 @@
 The job stores no state apart from the reminder message. It sends the reminder or closes the case
 only if the conversation is unchanged since it was read. Each step therefore happens once, and a new
 message from the customer always keeps the case open.
+
+If a messenger does not allow the reminder, the case is closed without one, after both delays.
 """
 
 from __future__ import annotations
@@ -21,6 +23,7 @@ from zmqchat.store.cases.case_events import CloseInactive
 from zmqchat.store.cases.case_rules import is_typing
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
 from zmqchat.store.cases.closing import InactiveCase
+from zmqchat.store.channels import allowance
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import Draft
 from zmqchat.store.jobs import restore_hold
@@ -63,10 +66,19 @@ class AutoCloser:
             return False
         self._checked_at_ms = now_ms
         read, find = self._store.read, closing.find_inactive
+        messengers = self._store.messengers
+        is_barred = allowance.has_bot_obstacle(messengers, now_ms)
         due_ms = now_ms - settings.remind_after_s * 1000
-        self._to_remind = await read(find, due_ms - MAX_REMINDER_LAG_MS, due_ms, is_reminded=False)
+        self._to_remind = await read(
+            find, due_ms - MAX_REMINDER_LAG_MS, due_ms, ~is_barred, is_reminded=False
+        )
         due_ms = now_ms - settings.close_after_s * 1000
         self._to_close = await read(find, due_ms - MAX_CLOSING_LAG_MS, due_ms, is_reminded=True)
+        if messengers:
+            due_ms -= settings.remind_after_s * 1000
+            self._to_close += await read(
+                find, due_ms - MAX_CLOSING_LAG_MS, due_ms, is_barred, is_reminded=False
+            )
         return bool(self._to_remind or self._to_close) and not await read(restore_hold.is_held)
 
     async def _apply(self) -> None:

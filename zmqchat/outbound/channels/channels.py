@@ -5,13 +5,24 @@ from __future__ import annotations
 import logging
 from collections.abc import Callable, Sequence
 
+from msgspec.structs import replace
+
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.outbound.channels.channel import Channel, ChannelKind
 from zmqchat.outbound.channels.transport import ChannelTransport
 from zmqchat.outbound.sender import SenderContext
-from zmqchat.protocol.channels import Capabilities, ChannelOutlook, ChannelStatus, SentAnswers
+from zmqchat.protocol.channels import (
+    Capabilities,
+    ChannelOutlook,
+    ChannelStatus,
+    SentAnswers,
+    uses_messenger,
+)
+from zmqchat.protocol.client_events import iso_time
+from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel
-from zmqchat.store.channels import routes, threads
+from zmqchat.store.channels import addresses, routes, threads
+from zmqchat.store.channels.allowance import get_allowance
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.jobs import restore_hold
@@ -46,14 +57,26 @@ class Channels:
     def update(self) -> None:
         """Apply the current settings."""
         previous, self.transports = self.transports, {}
+        messengers = {}
         for kind in self._kinds.values():
             for key, channel in kind.list_channels().items():
                 new = ChannelTransport(self._context, key, channel, self._on_recorded)
                 self.transports[key] = previous.get(key, new)
                 self.transports[key].channel = channel
+                if kind.name != EMAIL_CHANNEL:
+                    messengers[key] = channel.capabilities
+        self._store.messengers = messengers
         self._router.delays_ms = {key: t.channel.gather_ms for key, t in self.transports.items()}
+        self._router.edit_checks = {key: t.check_edit for key, t in self.transports.items()}
         if self.transports:
             self._router.is_used = True
+
+    def describe_kinds(self) -> dict[str, dict[str, str | bool]]:
+        """Return the kinds by name, for the staff's pages."""
+        return {
+            name: {"title": kind.title, "icon": kind.icon, "isUsed": bool(kind.list_channels())}
+            for name, kind in self._kinds.items()
+        }
 
     async def find_former_channels(self) -> None:
         """Follow the routes of removed channels too."""
@@ -81,7 +104,7 @@ class Channels:
         status = await channel.read_status() if channel else ChannelStatus.OFF
         if status is ChannelStatus.READY and await self._store.read(restore_hold.is_held):
             status = ChannelStatus.FAILING
-        return ChannelOutlook(
+        outlook = ChannelOutlook(
             kind=channel_answers.get_kind(customer),
             name=channel.name if channel else "",
             active=current.is_active,
@@ -93,8 +116,27 @@ class Channels:
             subject=route.subject,
             capabilities=channel.capabilities if channel else Capabilities(),
             seqs=sorted(await self._store.read(routes.find_for_answers, customer, seqs)),
+            threads=[],
+            scheduled=[],
+        )
+        if uses_messenger(customer):
+            return await self._add_allowance(outlook, customer)
+        return replace(
+            outlook,
             threads=await self._store.read(threads.list_recent, customer),
             scheduled=await self._store.read(threads.list_scheduled, customer),
+        )
+
+    async def _add_allowance(self, outlook: ChannelOutlook, customer: str) -> ChannelOutlook:
+        if (address := await self._store.read(addresses.find_by_customer, customer)) is None:
+            return outlook
+        ends_at, left, reason = get_allowance(outlook.capabilities, address, self._context.now_ms())
+        return replace(
+            outlook,
+            handle=address.handle,
+            window_end_time=None if ends_at is None else iso_time(ends_at),
+            messages_left=left,
+            obstacle=reason,
         )
 
     async def read_sent(self, customer: str) -> list[SentAnswers]:

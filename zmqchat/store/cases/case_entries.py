@@ -38,6 +38,7 @@ _ADDED_REASONS = (
     RequeueReason.CANCELLED,
     RequeueReason.UNDELIVERED,
     RequeueReason.NOT_SENT,
+    RequeueReason.NOT_CHANGED,
     *ArticleReason,
 )
 

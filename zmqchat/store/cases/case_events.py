@@ -65,6 +65,10 @@ class AnswerFailed(Event, frozen=True):
     next_answer: Answer | None  # the first later one that stands
 
 
+class AnswerNotChanged(Event, frozen=True):
+    """A channel has given up on editing or withdrawing an answer."""
+
+
 class AnswerResent(Event, frozen=True):
     """The failed answers were sent after all, and nothing else has happened since."""
 

@@ -167,6 +167,13 @@ def _answer_failed(case: CaseState, event: events.AnswerFailed, now_ms: int) -> 
     return _explain_requeue(case, changed, RequeueReason.UNDELIVERED)
 
 
+def _answer_not_changed(case: CaseState, _event: events.AnswerNotChanged, now_ms: int) -> Change:
+    """The customer has a text that the team no longer stands by, and needs a correction."""
+    if not case.is_blocked:
+        case = waits.mark_unanswered(case, now_ms)
+    return Change(case, NewEntry(CaseAction.WAIT, SYSTEM_AUTHOR, reason=RequeueReason.NOT_CHANGED))
+
+
 def _answer_resent(case: CaseState, event: events.AnswerResent, _now_ms: int) -> Change:
     """The answer ends the wait that it had ended before it failed."""
     answer = event.answer
@@ -400,6 +407,7 @@ _RULES: Final[dict[type[events.Event], Callable[[CaseState, Any, int], Change]]]
     events.CustomerEdited: _customer_edited,
     events.AnswerWithdrawn: _answer_withdrawn,
     events.AnswerFailed: _answer_failed,
+    events.AnswerNotChanged: _answer_not_changed,
     events.AnswerResent: _answer_resent,
     events.Rated: _rated,
     events.ArticlesOffered: _articles_offered,

@@ -98,7 +98,7 @@ def _find_last_agents(database: Database, customers: Collection[str]) -> dict[st
 
 
 def find_inactive(
-    database: Database, from_ms: int, to_ms: int, *, is_reminded: bool
+    database: Database, from_ms: int, to_ms: int, *where: Any, is_reminded: bool
 ) -> list[InactiveCase]:
     """List cases that are awaiting the customer's reply and were last active in this period.
 
@@ -133,6 +133,7 @@ def find_inactive(
         ~case_history.has_scheduled_answer(to_latest=False),
         ~case_history.is_assigned_by_hand(by_assignee=False),
         ~case_history.is_assigned_by_hand(by_assignee=True),
+        *where,
     )
     rows = fetch_rows(database, query.order_by(table.updated_at).limit(MAX_CASES_PER_STEP))
     return [InactiveCase(name, Revision(seq, version), at) for name, seq, version, at in rows]

@@ -4,6 +4,7 @@ In a chat conversation, a route ends with the customer's next message. A message
 a channel therefore adds a route for its own seq.
 
 An answer that is scheduled, has a quote or names a route is *pinned*: it has a separate row.
+A messenger's customer has no rows: every answer goes to their current address.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ import msgspec
 from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.channels import MAX_COPIES, ReplyRoute
+from zmqchat.protocol.channels import MAX_COPIES, ReplyRoute, uses_messenger
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.cases import cases
 from zmqchat.store.channels import addresses
@@ -64,7 +65,7 @@ def answer_key(author: str, client_id: str | None, message_id: int = 0) -> str:
 
 def pin(database: Database, at_ms: int, customer: str, key: str, route: ReplyRoute) -> None:
     """Set the route of one answer, unless it has one. Retention counts from ``at_ms``."""
-    if not _select_pinned(database, customer, [key]):
+    if not uses_messenger(customer) and not _select_pinned(database, customer, [key]):
         _insert(database, route, customer=customer, answer=key, seq=0, at=at_ms)
 
 
@@ -133,6 +134,8 @@ def find_for_answers(
 ) -> dict[int, ReplyRoute]:
     """Return, by seq, the routes of those answers that go to a channel."""
     rows = _select_written_after(database, customer, list(seqs))
+    if uses_messenger(customer):
+        return dict.fromkeys((seq for seq, *_ in rows), _default_route(database, customer))
     usual = _find_after(database, customer, {after for _, after, *_ in rows})
     found = {seq: usual[after] for seq, after, *_ in rows if after in usual}
     by_key = {answer_key(*identity): seq for seq, _, *identity in rows}
@@ -182,7 +185,7 @@ def _select_routes(customer: str, first_seq: int, last_seq: int) -> Any:
 
 
 def _default_route(database: Database, customer: str) -> ReplyRoute:
-    """Return the route of a channel's customer after retention has deleted the stored ones."""
+    """Return the route of a channel's customer without stored ones, as after retention."""
     known = addresses.find_by_customer(database, customer)
     return ReplyRoute(known.channel, known.address) if known else ReplyRoute(NO_CHANNEL)
 

@@ -49,6 +49,7 @@ class Batch:
     and e-mail events. ``renumber`` assigns new ids to drafts whose ids are already in use.
     ``router``, if set, selects the teams of new conversations. ``find_thanks``, if set, selects
     the cases that stay closed or snoozed because the customer only said thanks.
+    ``find_bot_obstacle``, if set, returns why a customer's messenger takes no automatic message.
     """
 
     def __init__(
@@ -59,6 +60,7 @@ class Batch:
         renumber: Callable[[Sequence[MessageJob]], None] = lambda _: None,
         router: Router | None = None,
         find_thanks: ThanksFinder | None = None,
+        find_bot_obstacle: Callable[[str, int], object] | None = None,
     ) -> None:
         self.results: list[JobResult] = [None] * len(jobs)
         self.stored = 0
@@ -69,6 +71,7 @@ class Batch:
         self._renumber = renumber
         self._router = router
         self._find_thanks = find_thanks
+        self._find_bot_obstacle = find_bot_obstacle
         # Each job is paired with its index in ``results``.
         self._pending: list[tuple[int, MessageJob]] = []
         # Drafts with the same key as an earlier draft in this batch.
@@ -103,6 +106,7 @@ class Batch:
         self._resolve_existing(cursor, statements, heads.by_customer)
         self._claim_files(cursor, statements)
         self._refuse_outdated(heads.by_customer)
+        self._refuse_bots(cursor, statements, now_ms)
         if not customers <= heads.by_customer.keys():
             self._create_conversations(cursor, statements, heads)
         self._apply(cursor, statements, heads, now_ms)
@@ -264,6 +268,19 @@ class Batch:
                 self._refuse(index, job.draft, ErrorCode.UNREAD, "")
             elif problem := reply_problem(job.draft, head.last_seq if head else 0):
                 self._refuse(index, job.draft, ErrorCode.BAD_EVENT, problem)
+        self._drop_resolved()
+
+    def _refuse_bots(self, cursor: Cursor, statements: Statements, now_ms: int) -> None:
+        """Refuse bots' answers that cannot be delivered, so that the customer keeps waiting."""
+        if self._find_bot_obstacle is None:
+            return
+        for index, job in self._pending:
+            draft = job.draft
+            if draft.by_desk and not draft.assigns_case:
+                reason = self._find_bot_obstacle(draft.conversation, now_ms)
+                if reason and statements.is_bot(cursor, draft.author):
+                    text = f"this customer's channel takes no message from a bot: {reason}"
+                    self._refuse(index, draft, ErrorCode.FORBIDDEN, text)
         self._drop_resolved()
 
     def _apply(self, cursor: Cursor, statements: Statements, heads: Heads, now_ms: int) -> None:

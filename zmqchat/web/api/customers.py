@@ -20,6 +20,7 @@ from zmqchat.protocol.customer_profile import (
     email_for_customer,
     list_addresses,
 )
+from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel, get_customer_site, name_key, parse_name
 from zmqchat.store.accounts import accounts
 from zmqchat.store.accounts.read_log import ReadKind
@@ -180,7 +181,7 @@ class CustomerHandler(ApiHandler):
     async def _list_addresses(
         self, name: str, details: Details, edits: Edits
     ) -> list[CustomerAddress]:
-        if not get_customer_channel(name):
+        if get_customer_channel(name) != EMAIL_CHANNEL:
             return list_addresses(details, edits)
         own = await self.services.store.read(channel_addresses.find_by_customer, name)
         return [CustomerAddress(own.address, "channel", bool(own.is_verified))] if own else []
@@ -215,7 +216,7 @@ class CustomerHandler(ApiHandler):
         name = await self.checked_conversation(user)
         update, services = self.parse_body(ProfileUpdate), self.services
         changes, ignored = self._validate(name, update)
-        if "email" in changes and get_customer_channel(name):
+        if "email" in changes and get_customer_channel(name) == EMAIL_CHANNEL:
             await self._check_same_address(name, changes.pop("email"))
         edit = self._parse_edit(update, changes.pop("email", None) if update.edit else None)
         if edit is None:  # the customer's requests must not use up an agent's edits

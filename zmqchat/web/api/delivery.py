@@ -7,11 +7,12 @@ from typing import Annotated
 import msgspec
 
 from zmqchat.errors import Refused
-from zmqchat.protocol.channels import MAX_COPIES, ChannelOutlook, SentAnswers
+from zmqchat.protocol.channels import MAX_COPIES, ChannelOutlook, ReplyWindow, SentAnswers
 from zmqchat.protocol.client_events import Number, Seq
 from zmqchat.protocol.delivery import DeliveryReport, MailOutlook
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.accounts import accounts
+from zmqchat.store.channels import allowance
 from zmqchat.store.messages import delivery_states
 from zmqchat.store.outbound.event_queue import BATCH_EVENTS
 from zmqchat.web.auth.rights import Right
@@ -126,3 +127,23 @@ class ConversationChannelHandler(ApiHandler):
             name, account.display_name if account else name
         )
         self.respond(await _read_overview(services, name))
+
+
+class ReplyWindowsHandler(ApiHandler):
+    """The waiting customers whom a messenger will soon stop accepting answers for."""
+
+    @operation(
+        "/api/reply-windows",
+        Right.AGENT,
+        "List the reply windows that end soon",
+        response=list[ReplyWindow],
+    )
+    async def get(self) -> None:
+        """These are the windows of waiting customers that end within two hours, or have ended.
+
+        At most 500 are listed, the last end first.
+        """
+        store, now_ms = self.services.store, self.services.clock.now_ms()
+        self.respond(
+            await store.read(allowance.list_ending_windows, store.messengers, self.viewer, now_ms)
+        )
