@@ -16,6 +16,7 @@ import { CaseRequests } from "./state/case-requests.js";
 import { CaseEntries } from "./conversation/entries.js";
 import { Inbox } from "./state/inbox.js";
 import { Lists } from "./lists/lists.js";
+import { EndingWindows } from "./state/ending-windows.js";
 import { AttentionReporter } from "./status/attention.js";
 import { describeBellItem } from "../shell/bell.js";
 import { Mentions } from "./status/mentions.js";
@@ -127,7 +128,7 @@ export const noteForm = new NoteForm(account?.user ?? desk, api, getMentionable,
 renderers.push(() => noteForm.refreshPicker());
 /** @type {Lists} */
 export const lists = new Lists(
-  { roster, presence, names, typingTracker, team, directory, mentions },
+  { roster, presence, names, typingTracker, windows: new EndingWindows(render), team, directory, mentions },
   {
     desk,
     isReadOnly,

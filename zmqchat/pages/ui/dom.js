@@ -105,3 +105,21 @@ export function coalesce(action) {
     }, frameMs);
   };
 }
+
+/** @param {string} path an SVG path of 24 by 24, drawn as an outline */
+export function pathIcon(path) {
+  const stroke = "fill='none' stroke='#000' stroke-width='1.75' stroke-linecap='round' stroke-linejoin='round'";
+  const svg = `<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 24 24' ${stroke}><path d='${path}'/></svg>`;
+  const element = make("span", "icon");
+  element.style.maskImage = `url("data:image/svg+xml,${encodeURIComponent(svg)}")`;
+  return element;
+}
+
+/**
+ * Replace an element only if it has changed, so that a click that has begun on it is not lost.
+ * @param {Element} shown
+ * @param {Element} wanted
+ */
+export function replaceElement(shown, wanted) {
+  if (!shown.isEqualNode(wanted)) shown.replaceWith(wanted);
+}

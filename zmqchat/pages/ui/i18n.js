@@ -88,10 +88,11 @@ export function overridePhrases(texts) {
 /**
  * Translate a key that is only known at run time.
  * @param {string} key
+ * @param {Values} [values]
  * @returns {string | null} null if there is no translation
  */
-export function translateIfKnown(key) {
-  return key in phrases ? t(/** @type {Key} */ (key)) : null;
+export function translateIfKnown(key, values = {}) {
+  return key in phrases ? t(/** @type {Key} */ (key), values) : null;
 }
 
 /**

@@ -151,11 +151,17 @@ async def render_page(
         passwords="yes" if services.config.sso.allows_passwords else "no",
         sends_mail="yes" if services.outbound.can_send_mail else "no",
         mailboxes="yes" if services.config.mailboxes else "no",
+        channels=_channel_kinds_json(services, page),
         articles="yes" if await _may_have_articles(services, page) else "no",
         visits="yes" if services.config.support.visits else "no",
         openings=json.dumps(site_open_periods(services.config, site, services.clock.now_ms())),
     )
     handler.finish(text.replace(b'"/pages/', f'"{asset_origin}/pages/'.encode()))
+
+
+def _channel_kinds_json(services: Services, page: str) -> str:
+    is_needed = page in ("desk", "statistics")
+    return json.dumps(services.outbound.channels.describe_kinds()) if is_needed else ""
 
 
 async def _may_have_articles(services: Services, page: str) -> bool:

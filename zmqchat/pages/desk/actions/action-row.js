@@ -33,6 +33,8 @@ import {
   typingTracker,
 } from "../components.js";
 import { InternalTextGuard } from "../writing/internal-text.js";
+import { getDraftChannel } from "../mail/threads.js";
+import { getObstacle } from "../conversation/allowance.js";
 import { maySendOnRoute, watchRoute } from "../writing/route-guard.js";
 import { ScheduledList } from "../writing/scheduled-list.js";
 import { openSendLaterPanel } from "../writing/send-later-panel.js";
@@ -107,6 +109,7 @@ function activateSendMenu() {
 
 function watchComposer() {
   const internalText = new InternalTextGuard();
+  let hadContent = false;
   chat.composer.hooks = {
     maySend: () => {
       if (actionPause.blocksSending) return false;
@@ -119,12 +122,17 @@ function watchComposer() {
     onChanged: () => {
       internalText.reset();
       watchRoute();
-      const isCleared = !sendDone.disabled && !chat.composer.hasContent;
-      sendMore.disabled = sendDone.disabled = !chat.composer.hasContent;
-      sendSnooze.disabled = sendDone.disabled || snoozeButton.disabled;
-      if (isCleared) answerGuard.reset(chat.name);
+      enableSending();
+      if (hadContent && !chat.composer.hasContent) answerGuard.reset(chat.name);
+      hadContent = chat.composer.hasContent;
     },
   };
+}
+
+function enableSending() {
+  const canSend = chat.composer.hasContent && getObstacle(getDraftChannel()) === null;
+  button("send").disabled = sendMore.disabled = sendDone.disabled = !canSend;
+  sendSnooze.disabled = !canSend || snoozeButton.disabled;
 }
 
 /** An urgent conversation waits even if it has an answer, so a second agent might repeat that. */
@@ -145,7 +153,7 @@ function render(current) {
   if (current === null) return;
   const isDone = current.status === "done";
   snoozeButton.disabled = isDone;
-  sendSnooze.disabled = isDone || sendDone.disabled;
+  enableSending();
   wait.disabled = isDone || current.waitingSince !== null;
   done.classList.toggle("reopens", isDone);
   const assignee = showAssignee(current);

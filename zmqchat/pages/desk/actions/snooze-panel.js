@@ -41,8 +41,9 @@ export function openSnoozePanel(options) {
   /** @returns {import("./action-panel.js").ActionFields | null} */
   const getFields = () => {
     const until = picker.time;
-    if (until && !(until > serverDate())) {
-      panel.showError(t("refused.bad_argument.until"));
+    const problem = until && !(until > serverDate()) ? t("refused.bad_argument.until") : picker.takeWarning();
+    if (problem) {
+      panel.showError(problem);
       return null;
     }
     return { act: "snooze", until: until?.toISOString() ?? null, msg: reminder.value };

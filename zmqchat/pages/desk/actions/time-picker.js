@@ -1,5 +1,6 @@
 /**
  * A list of common future times, and a field for a custom time. Times are in the agent's time zone.
+ * Those after the open conversation's reply window are marked, and need a confirmation.
  *
  * @typedef {import("../../ui/listbox.js").ListOption & {time?: Date, delayMs?: number}} TimeOption
  */
@@ -8,6 +9,9 @@ import { dateFormatter, t } from "../../ui/i18n.js";
 import { serverDate, serverNow } from "../../ui/browser/clock.js";
 import { icon, make } from "../../ui/dom.js";
 import { Listbox } from "../../ui/listbox.js";
+import { names } from "../../chat/session.js";
+import { chat, delivery } from "../components.js";
+import { ENDING_MS, getObstacle, getWindowEnd } from "../conversation/allowance.js";
 import { makeField } from "./action-panel.js";
 
 const MINUTE_MS = 60_000;
@@ -21,6 +25,7 @@ export class TimePicker {
   dateField = makeField(t("snooze.date"), this.#dateInput);
   /** @type {Listbox<TimeOption>} */
   list;
+  #warnedAbout = ""; // the choice
 
   /**
    * @param {object} options
@@ -40,8 +45,7 @@ export class TimePicker {
       onSelect: (option) => (this.dateField.hidden = option?.key !== CUSTOM),
     });
     this.list.show([
-      ...commonTimes(),
-      ...extraOptions,
+      ...[...commonTimes(), ...lastChance(), ...extraOptions].map(markIfTooLate),
       { key: CUSTOM, label: t("snooze.custom"), icon: icon("calendar") },
     ]);
   }
@@ -52,6 +56,35 @@ export class TimePicker {
     if (selected?.delayMs) return new Date(serverNow() + selected.delayMs); // the panel may be old
     return selected?.key === CUSTOM ? new Date(this.#dateInput.value) : selected?.time;
   }
+
+  /** Return a warning if the time is too late to answer, once for each choice; otherwise "". */
+  takeWarning() {
+    const choice = `${this.list.selected?.key} ${this.#dateInput.value}`;
+    if (!isTooLate(this.time) || choice === this.#warnedAbout) return "";
+    this.#warnedAbout = choice;
+    return t("allowance.confirm", { time: formatTime(new Date(getDeadline())), name: names.get(chat.name ?? "") });
+  }
+}
+
+/** Return the end of the reply window. If answers are impossible already, waiting loses nothing. */
+function getDeadline() {
+  const channel = delivery.getChannel(chat.name);
+  return getObstacle(channel) ? Infinity : getWindowEnd(channel);
+}
+
+/** @param {Date | undefined} time */
+export function isTooLate(time) {
+  return Number(time) >= getDeadline();
+}
+
+/** @param {TimeOption} option */
+function markIfTooLate(option) {
+  return isTooLate(option.time) ? { ...option, detail: t("allowance.too_late") } : option;
+}
+
+function lastChance() {
+  const time = getDeadline() - ENDING_MS;
+  return time > serverNow() && time < Infinity ? [timeOption(t("allowance.last_chance"), new Date(time))] : [];
 }
 
 /**

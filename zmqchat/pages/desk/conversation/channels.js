@@ -1,7 +1,16 @@
 /**
- * The kinds of channel, and their names. The kind "" is the website's chat.
+ * The channel of a conversation. The kind "" is the website's chat.
  *
- * @typedef {import("../../ui/i18n.js").Key} Key
+ * @typedef {object} Capabilities See protocol/channels.py.
+ * @property {boolean} edits
+ * @property {boolean} formatting
+ * @property {boolean} copies
+ * @property {number} maxFileBytes
+ * @property {string[]} [fileTypes]
+ * @property {number} quota
+ * @property {number} maxText
+ * @property {number} maxCaption
+ * @property {"utf16" | "utf8"} textUnit
  *
  * @typedef {object} ThreadPart A mail and its answers.
  * @property {number} replyRoute
@@ -27,34 +36,34 @@
  * @property {ChannelThread[]} threads the current one first
  * @property {{clientId: string, to: string, copies: string[], subject: string}[]} scheduled
  * @property {number} [replyRoute] that of the chosen mail
- * @property {{edits: boolean, formatting: boolean, copies: boolean, maxFileBytes: number}} capabilities
+ * @property {Capabilities} capabilities
+ * @property {string} [handle] the customer's phone number or user name
+ * @property {string | null} [windowEndTime]
+ * @property {number | null} [messagesLeft]
+ * @property {string | null} [obstacle]
  */
 
-/** @type {Readonly<Record<string, {icon: string, name: Key, via: Key}>>} */
-const KINDS = Object.freeze({
-  "": { icon: "chat", name: "route.chat", via: "route.via_chat" },
-  email: { icon: "email", name: "route.email", via: "route.via_email" },
-});
+import { isMessenger } from "../../shell/channel-kinds.js";
 
 const CHANNEL_CUSTOMER = /^v-([a-z]+)-[0-9a-f]{16}(?:@[^:]+)?$/; // as in protocol/names.py
 
-/** @param {string} kind */
-export function describeKind(kind) {
-  return KINDS[kind] ?? KINDS[""];
+/** @param {string | null} conversation */
+export function getCustomerChannel(conversation) {
+  return CHANNEL_CUSTOMER.exec(conversation ?? "")?.[1] ?? "";
 }
 
 /** @param {string | null} conversation */
-export function getCustomerChannel(conversation) {
-  return knownKind(CHANNEL_CUSTOMER.exec(conversation ?? "")?.[1]);
+export function usesMessenger(conversation) {
+  return isMessenger(getCustomerChannel(conversation));
 }
 
 /**
  * Return the channel that a message claims. This is only a reason to ask the node, since a chat
- * client can claim one too.
+ * client can claim one too. Only e-mail can continue a chat.
  * @param {import("../../net/protocol.js").Message} message
  */
 export function getChannelHint({ clientId, sender, conversation }) {
-  return sender === conversation ? knownKind(/^([a-z]+):/.exec(clientId ?? "")?.[1]) : "";
+  return sender === conversation && clientId?.startsWith("email:") ? "email" : "";
 }
 
 /**
@@ -64,10 +73,6 @@ export function getChannelHint({ clientId, sender, conversation }) {
  */
 export function isUnproven({ channel, verified, address }, open) {
   return channel === "" && !(verified && address.toLowerCase() === (open?.to ?? address).toLowerCase());
-}
-
-function knownKind(kind = "") {
-  return Object.keys(KINDS).includes(kind) ? kind : "";
 }
 
 /** @param {(string | false | null | undefined)[]} parts */

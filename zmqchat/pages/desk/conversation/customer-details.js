@@ -65,7 +65,7 @@ export class CustomerDetails {
 
   /** An e-mail conversation belongs to its address. */
   get isEmailFixed() {
-    return getCustomerChannel(this.#name) !== "";
+    return getCustomerChannel(this.#name) === "email";
   }
 
   /** The last address that the customer wrote in a message; "" if there is none, or it is known. */

@@ -7,12 +7,14 @@
  */
 
 import { names } from "../../chat/session.js";
+import { isMessenger, kindIcon, kindName } from "../../shell/channel-kinds.js";
 import { serverDate } from "../../ui/browser/clock.js";
 import { byId, icon, make, setText } from "../../ui/dom.js";
 import { currentLocale, t } from "../../ui/i18n.js";
 import { languageName } from "../../ui/languages.js";
-import { buttons, details, isReadOnly } from "../components.js";
+import { buttons, delivery, details, isReadOnly } from "../components.js";
 import { showPerson } from "../persons/person-panel.js";
+import { joinParts } from "./channels.js";
 import { openField } from "./customer-field.js";
 import { activateCustomerMenu } from "./customer-menu.js";
 
@@ -57,6 +59,7 @@ export function showCustomer(name, isOnline) {
   element("known").hidden = name === null;
   setText(element("name"), name === null ? "" : names.get(name));
   setText(element("blocked"), details.current?.blocked ? t("details.blocked") : "");
+  replaceIfChanged(element("handle"), describeHandle());
   showAddresses();
   showPerson();
   showFacts(isOnline);
@@ -88,6 +91,15 @@ function editEmail() {
     canRemove: Boolean(details.current?.email), // the site's addresses cannot be removed here
     save: (email) => details.save({ email }),
   });
+}
+
+/** Name the customer's account at a messenger, and the shop's. */
+function describeHandle() {
+  const channel = delivery.getChannel(customer);
+  if (channel === null || !isMessenger(channel.kind)) return [];
+  const { kind, name, handle, to } = channel;
+  const account = joinParts(...new Set([kindName(kind), name]));
+  return [kindIcon(kind), make("span", "", make("bdi", "", handle || to)), make("small", "", account)];
 }
 
 function showAddresses() {

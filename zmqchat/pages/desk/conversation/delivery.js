@@ -9,6 +9,7 @@
  *
  * @typedef {object} DeliveryReport
  * @property {number} seq
+ * @property {string} channel its kind
  * @property {string} state
  * @property {string | null} reason
  * @property {string} time
@@ -39,7 +40,11 @@ import { describeError } from "../../net/failures.js";
 import { nullIfNotFound, rethrowUnexpected } from "../../net/rest.js";
 import { showError } from "../../ui/toasts.js";
 import { currentLocale, dateFormatter, formatList, t } from "../../ui/i18n.js";
-import { getChannelHint, getCustomerChannel, joinParts } from "./channels.js";
+import { isMessenger, kindName } from "../../shell/channel-kinds.js";
+import { getObstacle } from "./allowance.js";
+import { describeAllowance } from "./allowance-line.js";
+import { getChannelHint, getCustomerChannel, joinParts, usesMessenger } from "./channels.js";
+import { describeFailure, describeTrouble } from "./delivery-failures.js";
 
 /** @type {Readonly<Record<string, Key>>} why no e-mail is sent, by status */
 const OBSTACLES = Object.freeze({
@@ -50,46 +55,14 @@ const OBSTACLES = Object.freeze({
   failing: "delivery.failing",
 });
 
-/** @type {Readonly<Record<string, Key>>} */
-const REASONS = Object.freeze({
-  no_such_address: "delivery.no_such_address",
-  mailbox_full: "delivery.mailbox_full",
-  unavailable: "delivery.unavailable",
-  channel_off: "delivery.channel_off",
-  too_many: "delivery.too_many",
-  too_large: "delivery.too_large",
-});
-
 const RECHECK_MS = 5000; // no event reports that a channel works again
 const MAX_SUBJECT_CHARS = 80;
 const MAX_RETRIED = 20; // answers in one request
+const FINAL_REASONS = ["too_large", "file_type", "automatic_off"]; // another attempt would fail too
 const SENDING_STATUSES = ["ready", "bad_address", "failing"];
 
 const formatClock = dateFormatter({ timeStyle: "short" });
 const formatDateTime = dateFormatter({ dateStyle: "medium", timeStyle: "short" });
-
-/** @param {string | null} [reason] why an answer was not delivered */
-export function describeFailure(reason) {
-  return t(REASONS[reason ?? ""] ?? "delivery.refused");
-}
-
-/**
- * @param {DeliveryReport | undefined} report
- * @returns {Receipt | null} null unless the answer is delayed, has failed, or may have
- */
-export function describeTrouble(report) {
-  const reason = describeFailure(report?.reason);
-  switch (report?.state) {
-    case "queued":
-      return report.reason ? { status: t("delivery.retrying", { reason }), tone: "warning" } : null;
-    case "unknown":
-      return { status: t("delivery.unknown"), tone: "warning" };
-    case "failed":
-      return { status: t("delivery.failed", { reason }), tone: "alarm", icon: "failed" };
-    default:
-      return null;
-  }
-}
 
 /**
  * @param {import("../../net/api.js").Api} api
@@ -183,7 +156,7 @@ export class DeliveryStatus {
   /** @param {import("../../net/protocol.js").Message} message answers follow the customer's channel */
   async onQuestion(message) {
     if (message.conversation !== this.#conversation) return;
-    if (!this.#channel?.active && getChannelHint(message) === "") return;
+    if (!this.#channel?.active && getChannelHint(message) === "" && !usesMessenger(message.conversation)) return;
     this.#routeVersion += 1;
     this.#keptSeq = 0;
     await this.#loader.request();
@@ -256,7 +229,7 @@ export class DeliveryStatus {
   showOutlook(name, details, quotedSeq) {
     const channel = this.getChannel(this.#conversation, quotedSeq);
     this.#editAddress = () => details.editEmail();
-    const line = make("span", "", ...(channel?.active ? describeChannel(channel) : this.#describeOutlook(name, details)));
+    const line = make("span", "", ...(channel?.active ? describeChannel(channel, name) : this.#describeOutlook(name, details)));
     if (!line.isEqualNode(this.#line.firstChild)) this.#line.replaceChildren(line);
   }
 
@@ -367,8 +340,10 @@ export class DeliveryStatus {
     const isPaused = report.state === "queued" && this.#channel?.status === "paused";
     const trouble = describeTrouble(isPaused ? { ...report, reason: "channel_off" } : report);
     if (report.state === "queued") return trouble ?? { status: t("message.sending") };
-    if (trouble === null) return describeSent(report, this.#sent.get(seq));
-    const canRetry = !this.#isReadOnly && report.reason !== "too_large";
+    if (trouble === null) {
+      return isMessenger(report.channel) ? describeProgress(report) : describeSent(report, this.#sent.get(seq));
+    }
+    const canRetry = !this.#isReadOnly && !FINAL_REASONS.includes(report.reason ?? "") && !getObstacle(this.#channel);
     return { ...trouble, remedy: canRetry ? makeRetry(report.state) : undefined };
   }
 
@@ -413,8 +388,20 @@ export class DeliveryStatus {
   }
 }
 
+/**
+ * @param {Channel} channel
+ * @param {string} customer the display name
+ */
+function describeChannel(channel, customer) {
+  if (!isMessenger(channel.kind)) return describeRoute(channel);
+  const route = describeRoute({ ...channel, name: channel.name || kindName(channel.kind), to: customer });
+  const limits = describeAllowance(channel, customer);
+  if (limits.length === 0 || channel.status === "off") return route;
+  return channel.status === "ready" || getObstacle(channel) ? limits : [...route, " · ", ...limits];
+}
+
 /** @param {Channel} channel */
-function describeChannel({ status, name, to: email, copies, subject }) {
+function describeRoute({ status, name, to: email, copies, subject }) {
   const about = subject ? [" · ", make("bdi", "", truncate(subject, MAX_SUBJECT_CHARS))] : [];
   if (status === "off") return [make("strong", "", t("route.off")), " ", t("route.undeliverable")];
   if (status !== "ready") {
@@ -442,6 +429,15 @@ function describeSent({ time }, sent) {
     failures.join(" "),
   );
   return { status, icon: "mailed", tone: failures.length > 0 ? "warning" : undefined };
+}
+
+/**
+ * @param {DeliveryReport} report of an answer that a messenger has accepted
+ * @returns {Receipt}
+ */
+function describeProgress({ state }) {
+  if (state === "read") return { status: t("message.read"), icon: "read" };
+  return state === "delivered" ? { status: t("delivery.delivered"), icon: "unread" } : { status: t("message.sent") };
 }
 
 /** @param {string} state */

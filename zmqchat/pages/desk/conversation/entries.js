@@ -52,6 +52,7 @@ const REASON_LABELS = Object.freeze({
   edited: "entry.edited",
   withdrawn: "entry.withdrawn",
   undelivered: "entry.undelivered",
+  not_changed: "entry.not_changed",
   cancelled: "entry.cancelled",
   not_sent: "entry.not_sent",
   inactive: "entry.inactive",

@@ -13,7 +13,8 @@ import { Envelopes } from "../mail/envelopes.js";
 import { showAsMails } from "../mail/mail-bubble.js";
 import { markThreads, takeReplyRoute } from "../mail/threads.js";
 import { LinkedHistory } from "../persons/history.js";
-import { describeKind, getCustomerChannel, isUnproven, joinParts } from "./channels.js";
+import { describeVia } from "../../shell/channel-kinds.js";
+import { getCustomerChannel, isUnproven, joinParts } from "./channels.js";
 
 const renderThread = () => chat.extraRowsChanged();
 /** @type {Map<string, LinkedHistory>} */
@@ -69,13 +70,13 @@ function arrange(own, { isLoaded, hasOlder }) {
   showAsMails(own, envelopes);
   markThreads(own);
   if (!isLoaded || (histories.size === 0 && envelopes.isEmpty)) return own;
-  const via = t(describeKind(getCustomerChannel(conversation)).via);
+  const via = describeVia(getCustomerChannel(conversation));
   const labels = new Map(own.map((entry) => [entry, entry.isOwn ? "" : via])); // answers have receipts
   const linked = person.linked.flatMap((other) => {
     const history = histories.get(other.conversation);
     if (own.length > 0) history?.fillBackTo(own[0].date);
     const entries = history?.getEntries(chat.view) ?? [];
-    const otherVia = t(describeKind(other.channel).via);
+    const otherVia = describeVia(other.channel);
     const warning = isUnproven(other, delivery.getChannel(conversation)) && t("route.not_proved");
     for (const entry of entries) labels.set(entry, joinParts(otherVia, !entry.isOwn && warning));
     return entries;

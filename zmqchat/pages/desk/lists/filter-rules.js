@@ -8,8 +8,10 @@
  * @property {string} [assignee] an account; "" for unassigned conversations
  * @property {string} [team] a team's id
  * @property {string} [label] a label's id
+ * @property {string} [channel] a kind; "" for the chat
  */
 
+import { getCustomerChannel } from "../conversation/channels.js";
 import { sortSnoozed, sortWaiting } from "../state/queue.js";
 
 /** @type {Readonly<Record<string, (state: Case) => boolean | undefined>>} */
@@ -22,13 +24,15 @@ const STATUSES = Object.freeze({
 
 /**
  * @param {ListFilter} filter
+ * @param {string} name the conversation
  * @param {Case | null} state null for a customer who has not written
  */
-export function matchesFilter({ status, assignee, team, label }, state) {
+export function matchesFilter({ status, assignee, team, label, channel }, name, state) {
   return Boolean(
     (status === undefined || (state && STATUSES[status](state))) &&
       (assignee === undefined || (state?.assignee ?? "") === assignee) &&
       (team === undefined || state?.team === team) &&
+      (channel === undefined || getCustomerChannel(name) === channel) &&
       (label === undefined || state?.labels?.includes(Number(label))),
   );
 }

@@ -1,8 +1,8 @@
 /**
  * The filter beside the tabs. It survives a reload, and is described in a strip above the lists.
  *
- * Team and label apply to every list. Status and assignee apply only to "All", and end when another
- * tab is chosen, since they would hide the customers who are waiting.
+ * Team, label and channel apply to every list. Status and assignee apply only to "All", and end when
+ * another tab is chosen, since they would hide the customers who are waiting.
  *
  * @typedef {import("./filter-rules.js").ListFilter} ListFilter
  *
@@ -15,6 +15,7 @@
 
 import { staffName } from "../../shell/staff-name.js";
 import { linkedAssignee } from "../../shell/address.js";
+import { kindName, listUsedKinds } from "../../shell/channel-kinds.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { Popover } from "../../ui/popover.js";
@@ -68,6 +69,7 @@ function dropDeletedLabel() {
 function listFields() {
   const colleagues = (team?.others ?? []).map(({ user }) => choice(user, team?.getName(user) ?? user));
   const own = account && !account.auditor ? [choice(account.user, staffName(account.displayName))] : [];
+  const kinds = listUsedKinds();
   return [
     {
       name: "status",
@@ -97,6 +99,12 @@ function listFields() {
       title: t("filter.label"),
       any: t("labels.all"),
       choices: labels.all.map(({ id, name }) => choice(String(id), name)),
+    },
+    {
+      name: "channel",
+      title: t("filter.channel"),
+      any: t("desk.all"),
+      choices: kinds.length > 0 ? ["", ...kinds].map((kind) => choice(kind, kindName(kind))) : [],
     },
   ];
 }

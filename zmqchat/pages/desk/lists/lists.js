@@ -14,6 +14,7 @@
  * @property {import("../state/presence.js").Presence} presence
  * @property {import("../../chat/display-names.js").DisplayNames} names
  * @property {import("../../chat/typing.js").TypingTracker} typingTracker
+ * @property {import("../state/ending-windows.js").EndingWindows} windows
  * @property {import("../state/team.js").Team | null} team
  * @property {import("../state/team-directory.js").TeamDirectory | null} directory
  * @property {import("../status/mentions.js").Mentions | null} mentions
@@ -122,10 +123,11 @@ export class Lists {
       online: isLoaded ? t("desk.nobody_online") : "",
       all: t("desk.all_empty"),
     };
+    this.#sources.windows.follow([...waiting, ...others], (name) => this.#sources.roster.summary(name).lastTime);
     const unfiltered = this.#buildLists(this.#showsReserved ? [...waiting, ...others] : waiting);
     for (const list of LISTS) {
-      const filter = list === "all" ? this.filter : { team: this.filter.team, label: this.filter.label };
-      const shown = unfiltered[list].filter((name) => matchesFilter(filter, this.#getCase(name)));
+      const filter = list === "all" ? this.filter : { ...this.filter, status: undefined, assignee: undefined };
+      const shown = unfiltered[list].filter((name) => matchesFilter(filter, name, this.#getCase(name)));
       this.#accountsByList[list] = shown;
       if (list === this.#currentList) this.#overdue = findOverdue(shown, this.#getCase, serverNow());
       const hasMore = inbox.isLoaded && inbox.hasMore && list === "all";

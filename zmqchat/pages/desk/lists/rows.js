@@ -17,10 +17,13 @@ import { displayText } from "../../chat/quote.js";
 import { makeFileMarker, updateFileMarker } from "../../chat/attachment.js";
 import { typingText } from "../../chat/typing.js";
 import { makeAvatar, updateAvatar } from "../../ui/avatar.js";
-import { icon, make, setText } from "../../ui/dom.js";
+import { icon, make, replaceElement, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { describeKind, getChannelHint, getCustomerChannel } from "../conversation/channels.js";
-import { describeFailure } from "../conversation/delivery.js";
+import { kindIcon, kindName } from "../../shell/channel-kinds.js";
+import { serverNow } from "../../ui/browser/clock.js";
+import { ENDING_MS, formatTimeLeft } from "../conversation/allowance.js";
+import { getChannelHint, getCustomerChannel } from "../conversation/channels.js";
+import { describeFailure } from "../conversation/delivery-failures.js";
 import { presenceText } from "../state/presence.js";
 import { isWoken } from "../state/queue.js";
 import { formatDueTime, formatWaitTime, relativeTime, showTime } from "../../shell/relative-time.js";
@@ -79,7 +82,7 @@ export class RowRenderer {
    * @param {RowState} state
    */
   update(item, name, state) {
-    const { roster, presence, names, mentions } = this.#sources;
+    const { roster, presence, names, mentions, windows } = this.#sources;
     /** @type {ElementLookup} */
     const find = (className) => /** @type {HTMLElement} */ (item.querySelector(`.${className}`));
     const summary = roster.summary(name);
@@ -97,6 +100,7 @@ export class RowRenderer {
     showText(find("presence"), online ? presenceText(online) : "");
     showKind(find("symbol"), getCustomerChannel(name), summary.case, state);
     showRowTime(/** @type {HTMLTimeElement} */ (find("when")), summary, state);
+    showWindow(find("when"), summary.case?.waitingSince ? windows.ends.get(name) : undefined);
     this.#showPreview(find, name, state);
     const origin = task?.kind === "assigned" ? describeOrigin(task) : "";
     showText(find("tag"), origin || this.#getTag(name));
@@ -122,7 +126,7 @@ export class RowRenderer {
     const emptyText = roster.hasExpired(name) ? t("desk.expired") : "";
     const text = reminder || (newest ? this.#previewText(newest) : emptyText);
     const reason = typing ? null : roster.getFailure(name);
-    const failure = reason && t("people.not_delivered", { reason: describeFailure(reason) });
+    const failure = reason && reason !== "withdrawn" && t("people.not_delivered", { reason: describeFailure(reason, getCustomerChannel(name)) });
     const line = find("line");
     const due = answerTime && t("people.scheduled", { time: formatDueTime(new Date(answerTime)) });
     const notice = typing || failure || due;
@@ -180,9 +184,8 @@ function describeOrigin({ author, authorName }) {
 function showKind(element, channel, caseState, { answerTime }) {
   const kind = caseState?.snoozed ? "clock" : answerTime ? "calendar" : caseState?.urgent ? "flag" : "channel";
   const [symbol, label] = /** @type {HTMLElement[]} */ ([...element.children]);
-  const { icon: channelIcon, name } = describeKind(channel);
-  symbol.className = icon(kind === "channel" ? channelIcon : kind).className;
-  element.title = { clock: t("desk.snoozed"), flag: t("case.urgent"), calendar: "", channel: channel && t(name) }[kind];
+  replaceElement(symbol, kind === "channel" ? kindIcon(channel) : icon(kind));
+  element.title = { clock: t("desk.snoozed"), flag: t("case.urgent"), calendar: "", channel: channel && kindName(channel) }[kind];
   setText(label, element.title);
 }
 
@@ -199,6 +202,18 @@ function showRowTime(element, { lastTime, case: caseState }, { isOverdue = false
   else if (snoozedUntil) showTime(element, snoozedUntil, formatDueTime);
   else showTime(element, lastTime, () => t("people.until_reply"));
   if (waitingSince) element.title += `\n${t("people.overdue_hint")}`;
+}
+
+/**
+ * Replace the time of a wait with the rest of the reply window, if that is short.
+ * @param {HTMLElement} element
+ * @param {number} [end]
+ */
+function showWindow(element, end = Infinity) {
+  const leftMs = end - serverNow();
+  element.classList.toggle("ending", leftMs > 0 && leftMs <= ENDING_MS);
+  if (leftMs > ENDING_MS) return;
+  setText(element, leftMs > 0 ? t("allowance.row_left", { time: formatTimeLeft(end) }) : t("allowance.too_late"));
 }
 
 /**

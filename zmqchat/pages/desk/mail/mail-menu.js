@@ -36,7 +36,7 @@ export function activateMailMenu() {
   });
 }
 
-/** @param {{to?: string, subject?: string}} [fields] */
+/** @param {{to?: string, subject?: string, msg?: string}} [fields] */
 export function writeMail(fields) {
   openNewMail({ api, user: account?.user ?? "", ...fields, onOpen });
 }

@@ -7,6 +7,7 @@
  * @property {string} user the agent
  * @property {string} [to] has a separate draft, so that it replaces no other
  * @property {string} [subject]
+ * @property {string} [msg]
  * @property {(conversation: string) => unknown} onOpen
  */
 
@@ -48,12 +49,12 @@ class NewMailDialog {
   #draft;
 
   /** @param {Options} options */
-  constructor({ api, user, to = "", subject = "" }) {
+  constructor({ api, user, to = "", subject = "", msg = "" }) {
     this.#api = api;
     this.#drafts = new Drafts(user, MAIL_PREFIX);
     this.#draftKey = to;
     const stored = JSON.parse(this.#drafts.get(to, () => false) || "{}");
-    this.#draft = { to, subject: subject.slice(0, MAX_SUBJECT_LENGTH), msg: "", ...stored };
+    this.#draft = { to, subject: subject.slice(0, MAX_SUBJECT_LENGTH), msg, ...stored };
     for (const [name, field] of Object.entries(this.#fields)) field.value = this.#draft[name];
     this.#layOut();
   }

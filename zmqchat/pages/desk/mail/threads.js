@@ -2,7 +2,7 @@
 
 import { formatList, isolate, t } from "../../ui/i18n.js";
 import { chat, delivery } from "../components.js";
-import { getCustomerChannel, joinParts } from "../conversation/channels.js";
+import { getCustomerChannel, joinParts, usesMessenger } from "../conversation/channels.js";
 import { hasMailbox } from "./mail-menu.js";
 
 /** Return the channel, with the recipients and the subject of the draft's thread. */
@@ -12,6 +12,7 @@ export function getDraftChannel() {
 
 /** Return the route that the composer shows. An answer names it, however late it is stored. */
 function getReplyRoute() {
+  if (usesMessenger(chat.name)) return undefined; // it has only one
   const channel = getDraftChannel();
   if (channel?.active) return channel.replyRoute ?? 0;
   return channel || hasMailbox() || getCustomerChannel(chat.name) ? 0 : undefined;

@@ -11,7 +11,8 @@ import { api } from "../../chat/session.js";
 import { CoalescedLoad } from "../../net/coalesced-load.js";
 import { KEY } from "../../net/protocol.js";
 import { rethrowUnexpected } from "../../net/rest.js";
-import { describeTrouble, loadOverview } from "../conversation/delivery.js";
+import { describeTrouble } from "../conversation/delivery-failures.js";
+import { loadOverview } from "../conversation/delivery.js";
 import { Envelopes } from "../mail/envelopes.js";
 import { showAsMails } from "../mail/mail-bubble.js";
 

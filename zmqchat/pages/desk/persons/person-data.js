@@ -7,7 +7,7 @@ import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { showError, showToast } from "../../ui/toasts.js";
 import { removal, render } from "../components.js";
-import { getCustomerChannel } from "../conversation/channels.js";
+import { getCustomerChannel, usesMessenger } from "../conversation/channels.js";
 import { personPath } from "./person.js";
 import { chooseConversations } from "./person-dialogs.js";
 
@@ -70,7 +70,8 @@ async function confirmErasure(customer, name) {
   const sizes = await Promise.all(all.map(loadErasureSize));
   const describe = (/** @type {string[]} */ chosen) => {
     const sum = (/** @type {"messages" | "files"} */ kind) => chosen.reduce((total, one) => total + sizes[all.indexOf(one)][kind], 0);
-    return t(chosen.every(getCustomerChannel) ? "customer.erase_mail_question" : "customer.erase_question", {
+    const outside = chosen.some(usesMessenger) ? "customer.erase_messenger_question" : "customer.erase_mail_question";
+    return t(chosen.every(getCustomerChannel) ? outside : "customer.erase_question", {
       messages: t("customer.message_count", { count: sum("messages") }),
       files: t("customer.file_count", { count: sum("files") }),
     });

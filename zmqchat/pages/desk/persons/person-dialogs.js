@@ -12,7 +12,8 @@ import { openDialog } from "../../ui/dialog.js";
 import { make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { details, person } from "../components.js";
-import { describeKind, getCustomerChannel } from "../conversation/channels.js";
+import { kindName } from "../../shell/channel-kinds.js";
+import { getCustomerChannel } from "../conversation/channels.js";
 import { personPath } from "./person.js";
 
 const SEARCH_DELAY_MS = 250;
@@ -20,7 +21,7 @@ const MAX_QUERY_CHARS = 254;
 
 /** @param {Related} related */
 export function describeRelated({ displayName, channel, address, verified, updateTime }) {
-  const facts = [t(describeKind(channel).name), formatDay(new Date(updateTime))];
+  const facts = [kindName(channel), formatDay(new Date(updateTime))];
   return makeSummary(displayName, { address, verified }, facts);
 }
 
@@ -45,7 +46,7 @@ function makeSummary(name, { address = "", verified = false }, facts) {
  * @param {Related} other
  */
 export async function confirmLink(customer, other) {
-  const channel = t(describeKind(getCustomerChannel(customer)).name);
+  const channel = kindName(getCustomerChannel(customer));
   const own = makeSummary(names.get(customer), details.addresses[0] ?? {}, [channel]);
   const content = [
     make("div", "person-pair", own, describeRelated(other)),

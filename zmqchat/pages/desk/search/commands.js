@@ -33,7 +33,7 @@ import { t } from "../../ui/i18n.js";
 import { currentTheme } from "../../ui/theme.js";
 import { showError } from "../../ui/toasts.js";
 import { submitAction } from "../actions/case-actions.js";
-import { commonTimes } from "../actions/time-picker.js";
+import { commonTimes, isTooLate } from "../actions/time-picker.js";
 import {
   account,
   away,
@@ -317,7 +317,7 @@ function listAssignments() {
 
 function listSnoozes() {
   const { snoozed, reminder } = currentCase() ?? {};
-  return (snoozed ? [] : commonTimes()).map((option) =>
+  return (snoozed ? [] : commonTimes().filter(({ time }) => !isTooLate(time))).map((option) =>
     onConversation({
       text: () => t("palette.choice", { command: t("snooze.title"), choice: option.key }),
       argument: option.key,

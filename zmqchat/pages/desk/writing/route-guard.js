@@ -1,16 +1,21 @@
 /**
  * Ensures that an answer goes only to recipients whom the agent has seen. If they change during a
  * draft, or are still loading, the first attempt to send is blocked. A copy that is added while the
- * conversation is open blocks it too, even before the draft begins.
+ * conversation is open blocks it too, even before the draft begins. A draft that the channel would
+ * refuse is always blocked.
  */
 
-import { formatSize } from "../../compose/file-kinds.js";
+import { plainText } from "../../chat/formatting/parse.js";
+import { names } from "../../chat/session.js";
+import { formatSize, getMediaType } from "../../compose/file-kinds.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { chat, delivery } from "../components.js";
-import { getChannelHint, getCustomerChannel } from "../conversation/channels.js";
+import { getChannelHint, getCustomerChannel, usesMessenger } from "../conversation/channels.js";
 import { bareSubject } from "../mail/headers.js";
 import { getDraftChannel } from "../mail/threads.js";
+import { countParts, takesFileType } from "../conversation/allowance.js";
+import { describeObstacle } from "../conversation/allowance-line.js";
 
 const notice = byId("route-changed", HTMLElement);
 /** @type {Map<string | null, string>} the route that each conversation's draft was written for */
@@ -31,7 +36,8 @@ export function watchRoute() {
   // While a conversation opens, the field is empty before it gets its draft.
   if (!composer.hasContent && route !== null) draftRoutes.delete(name);
   else if (route !== null && !draftRoutes.has(name)) draftRoutes.set(name, route);
-  setText(notice, hasChanged() ? t("route.changed") : blocked === null ? "" : t("route.check"));
+  if (usesMessenger(name)) setText(notice, blocked === null ? "" : describeLimit());
+  else setText(notice, hasChanged() ? t("route.changed") : blocked === null ? "" : t("route.check"));
 }
 
 /**
@@ -51,9 +57,10 @@ export function acceptQuote(seq) {
 }
 
 export function maySendOnRoute() {
+  if (usesMessenger(chat.name)) return fitsChannel(); // its recipient never changes
   const isUnknown = !delivery.isCurrent(chat.name) && blocked !== chat.name && mayUseChannel();
   if (seen) seen.parts = listParts();
-  if (!isUnknown && !hasChanged()) return filesFit();
+  if (!isUnknown && !hasChanged()) return fitsChannel();
   blocked = chat.name;
   if (hasChanged() && chat.composer.hasContent) acceptRoute(blocked);
   else watchRoute();
@@ -87,12 +94,32 @@ function hasChanged() {
   return route !== null && (draftRoutes.get(chat.name) ?? route) !== route;
 }
 
-function filesFit() {
+function fitsChannel() {
   const channel = delivery.getChannel(chat.name);
-  const maxBytes = (channel?.active && channel.capabilities.maxFileBytes) || Infinity;
-  const file = chat.composer.files.find(({ size }) => size > maxBytes);
-  if (file === undefined) return true;
-  const values = { name: file.name, size: formatSize(file.size), most: formatSize(maxBytes) };
-  setText(byId("file-problem", HTMLElement), t("files.too_large", values));
-  return false;
+  if (!channel?.active || channel.status === "off") return true;
+  const problem = chat.composer.files.map((file) => describeFileProblem(channel, file)).find(Boolean);
+  if (problem) setText(byId("file-problem", HTMLElement), problem);
+  if (describeLimit()) blocked = chat.name;
+  watchRoute();
+  return !problem && !describeLimit();
+}
+
+/**
+ * @param {import("../conversation/channels.js").Channel} channel
+ * @param {File} file
+ */
+function describeFileProblem({ capabilities }, file) {
+  const [{ name, size }, { maxFileBytes }] = [file, capabilities];
+  if (!takesFileType(capabilities, getMediaType(file))) return t("files.bad_type", { name });
+  return size > maxFileBytes ? t("files.too_large", { name, size: formatSize(size), most: formatSize(maxFileBytes) }) : "";
+}
+
+/** Return why the messenger would refuse the draft, or "". */
+function describeLimit() {
+  const [channel, { text, files }] = [delivery.getChannel(chat.name), chat.composer];
+  if (channel === null) return "";
+  const obstacle = describeObstacle(channel, names.get(chat.name ?? ""));
+  if (obstacle || !channel.messagesLeft) return obstacle;
+  const plain = plainText({ msg: text.trim(), formatted: true });
+  return countParts(channel.capabilities, plain, files.length) > channel.messagesLeft ? t("allowance.too_long") : "";
 }

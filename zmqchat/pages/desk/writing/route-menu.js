@@ -7,13 +7,16 @@
 
 import { names } from "../../chat/session.js";
 import { describeError } from "../../net/failures.js";
-import { byId, icon, make, setText } from "../../ui/dom.js";
+import { kindIcon, kindName } from "../../shell/channel-kinds.js";
+import { byId, icon, make, replaceElement, setText } from "../../ui/dom.js";
 import { formatList, isolate, t } from "../../ui/i18n.js";
 import { Menu, makeMenuItem } from "../../ui/menu.js";
 import { showError } from "../../ui/toasts.js";
-import { chat, delivery, navigation, person, presence, render as renderDesk, renderers, roster } from "../components.js";
-import { describeKind, getCustomerChannel, isUnproven, joinParts } from "../conversation/channels.js";
+import { chat, delivery, details, navigation, person, presence, render as renderDesk, renderers, roster } from "../components.js";
+import { getCustomerChannel, isUnproven, joinParts } from "../conversation/channels.js";
+import { canWriteMail, writeMail } from "../mail/mail-menu.js";
 import { findForgotten, getDraftChannel } from "../mail/threads.js";
+import { getObstacle } from "../conversation/allowance.js";
 import { openCopiesPanel } from "./copies-panel.js";
 import { acceptQuote, acceptRoute, watchRoute } from "./route-guard.js";
 
@@ -58,12 +61,11 @@ function render() {
   const channel = getDraftChannel();
   const active = channel?.active ? channel : null;
   const kind = active?.kind ?? getCustomerChannel(chat.name);
-  const { icon: iconName, name } = describeKind(kind);
   const [symbol, label] = /** @type {HTMLElement[]} */ ([...opener.children]);
   opener.hidden = kind === "" && channel === null && person.linked.length === 0;
-  opener.setAttribute("aria-label", t("route.choose", { channel: t(name) }));
-  symbol.className = icon(iconName).className;
-  setText(label, t(name));
+  opener.setAttribute("aria-label", t("route.choose", { channel: kindName(kind) }));
+  replaceElement(symbol, kindIcon(kind));
+  setText(label, kindName(kind));
   const { classList } = byId("composer", HTMLElement);
   classList.toggle("has-route", !opener.hidden);
   classList.toggle("plain-text", active?.capabilities.formatting === false);
@@ -71,9 +73,19 @@ function render() {
   showHint("route-offered", offered.length > 0 ? t("route.offered", { copies: formatList(offered) }) : "");
   const email = person.unprovenAddress;
   setText(byId("route-unproven", HTMLElement), email && t("route.unproven", { email }));
+  offerMail(getObstacle(active) !== null);
   const forgotten = findForgotten();
   if (forgotten) showForgotten(forgotten);
   else showLatestElsewhere();
+}
+
+/** @param {boolean} isNeeded whether the channel accepts no answer */
+function offerMail(isNeeded) {
+  const hint = byId("route-by-mail", HTMLElement);
+  const linked = person.linked.find(({ channel }) => channel === "email");
+  hint.hidden = !(isNeeded && (linked || (details.email && canWriteMail())));
+  /** @type {HTMLElement} */ (hint.firstElementChild).onclick = () =>
+    linked ? answerIn(linked.conversation) : writeMail({ to: details.email, msg: chat.composer.text });
 }
 
 /** @param {{seq: number, subject: string}} mail */
@@ -91,7 +103,7 @@ function showLatestElsewhere() {
   const [latest] = [...person.linked].sort((a, b) => time(b.conversation).localeCompare(time(a.conversation)));
   const name = latest?.conversation ?? "";
   const isNewer = roster.summary(name).newest?.sender === name && time(name) > time(chat.name);
-  const text = isNewer ? t("route.wrote_elsewhere", { channel: t(describeKind(latest.channel).name) }) : "";
+  const text = isNewer ? t("route.wrote_elsewhere", { channel: kindName(latest.channel) }) : "";
   showHint("route-elsewhere", text);
   byId("route-answer-there", HTMLElement).onclick = () => answerIn(name);
 }
@@ -128,9 +140,9 @@ function makeItems() {
 }
 
 /** @param {Channel} channel */
-function describeRecipients({ name, to, copies }) {
+function describeRecipients({ name, to, handle, copies }) {
   const copied = copies.length > 0 && t("delivery.copied", { copies: formatList(copies) });
-  return joinParts(isolate(to), copied, name && t("route.from", { address: name }));
+  return joinParts(isolate(handle || to), copied, name && t("route.from", { address: name }));
 }
 
 /** @param {string} conversation */
@@ -146,7 +158,8 @@ function describeChat(conversation) {
  * @param {() => unknown} action
  */
 function makeChoice(kind, detail, isChosen, action) {
-  const item = makeMenuItem(describeKind(kind).icon, t(describeKind(kind).name), action);
+  const item = makeMenuItem("chat", kindName(kind), action);
+  replaceElement(item.children[0], kindIcon(kind));
   item.lastElementChild?.append(make("small", "", detail));
   item.setAttribute("role", "menuitemradio");
   item.setAttribute("aria-checked", String(isChosen));

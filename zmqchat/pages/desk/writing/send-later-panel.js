@@ -48,8 +48,10 @@ export function openSendLaterPanel(anchor, onAttempt) {
       }
       const time = Number(picker.time);
       // If the time were in the past, the node would deliver the message immediately.
-      if (time > serverNow() && time < serverNow() + MAX_DELAY_MS) return time;
-      panel.showError(t("refused.bad_argument.until"));
+      const isValid = time > serverNow() && time < serverNow() + MAX_DELAY_MS;
+      const problem = isValid ? picker.takeWarning() : t("refused.bad_argument.until");
+      if (problem === "") return time;
+      panel.showError(problem);
       return null;
     },
     submit: (time) => schedule(time).finally(onAttempt),
