@@ -147,3 +147,17 @@ async def test_the_cost_does_not_grow_with_other_periods(db):
         selects = [one for one in asked if one[0].startswith("SELECT")]
         assert selects
         assert [scan for one in selects for scan in db.scans(*one, may_walk=False)] == []
+
+
+async def test_groups_by_kind_of_channel(db):
+    now = 10**12
+    async with opened(db, clock=lambda: now) as store:
+        names = ["v-pigeon-{}", "v-pigeon-{}@my-shop", "v-email-{}", "v-{}@my-shop"]
+        for name in (*(one.format("a" * 16) for one in names), "v-pigeon-lover"):
+            await store_draft(store, draft(name, "?"))
+            await store_draft(store, draft(name, "Yes", agent="anna"))
+        period = make_period("2001-09-09", "2001-09-09", "UTC", now, hours={})
+        rows = await store.read(overview.read_groups, period, "channel")
+        assert {row.key: row.conversations for row in rows} == {"pigeon": 2, "email": 1, "": 2}
+        for row in rows:
+            await assert_lists_match(store, period, row, "channel")

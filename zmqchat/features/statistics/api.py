@@ -189,14 +189,15 @@ class GroupsHandler(_ReportHandler):
     @operation(
         "/api/numbers/groups",
         Right.LEAD,
-        "Get the main figures by label, agent, team or site",
+        "Get the main figures by label, agent, team, site or channel",
         query={**_FILTERS, "by": Grouping},
         response=list[overview.Summary],
     )
     async def get(self) -> None:
         """The filters are those of `/api/numbers`. The default of `by` is `label`.
 
-        If `desk.agent_statistics` is off, `by=agent` is refused.
+        If `desk.agent_statistics` is off, `by=agent` is refused. With `by=channel`, `key` is the
+        kind of the conversation's channel, and empty for the chat.
         """
         period, by = self._parse_period(), self._parse_grouping()
         await self.respond_large(await self.services.store.read(overview.read_groups, period, by))

@@ -29,7 +29,7 @@ from zmqchat.store.models import (
     fetch_rows,
 )
 
-Grouping = Literal["label", "agent", "team", "site"]
+Grouping = Literal["label", "agent", "team", "site", "channel"]
 
 _DAYS_PER_QUERY = 7  # limits the rows in memory
 _QUARTER_MS = 15 * 60_000  # every time zone's hours begin on a quarter of a UTC hour
@@ -65,7 +65,7 @@ class Fact(NamedTuple):
 
     @property
     def group_key(self) -> str:
-        """A label's id, an account, a team's id or a site; "" for none."""
+        """A label's id, an account, a team's id, a site or a kind of channel; "" for none."""
         return "" if self.group is None else str(self.group)
 
 
@@ -135,6 +135,7 @@ def _select(
         "agent": source.agent,
         "team": ConversationTable.team,
         "site": source.site,
+        "channel": sources.customer_channel(),
     }
     agent = source.agent if scope.per_agent else SQL("NULL")
     return query.select(

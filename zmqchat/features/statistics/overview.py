@@ -22,7 +22,7 @@ _MAX_SCHEDULE_DAYS = 28  # enough to see past days off
 class Summary(msgspec.Struct, rename="camel"):
     """The figures of a period, a day or a group."""
 
-    key: str  # a date, a label's id, an account, a team's id or a site; "" for the total or none
+    key: str  # a date, or a `Fact.group_key`; "" for the total or none
     name: str  # the display name of a label or an agent; otherwise the key
     conversations: int  # conversations with at least one answer
     unanswered: int  # waits that ended without an answer, because the case was closed

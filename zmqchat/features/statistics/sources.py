@@ -27,6 +27,7 @@ from zmqchat.store.models import (
 )
 
 DAY_MS = 24 * 3600 * 1000
+_NAME_DIGITS = 16  # the random part of a visitor's name
 
 
 class DayRange(NamedTuple):
@@ -211,3 +212,14 @@ def _customer_site() -> Any:
     is_visitor = fn.INSTR(name, VISITOR_PREFIX) == 1
     visitor_site = (is_visitor & (at_sign > 0), fn.SUBSTR(name, at_sign + 1))
     return peewee.Case(None, [user_site, visitor_site], "")
+
+
+def customer_channel() -> Any:
+    """Return the SQL equivalent of `names.get_customer_channel`, with NULL for the chat."""
+    name = ConversationTable.customer  # unlike the address, it outlasts retention
+    end = fn.COALESCE(fn.NULLIF(fn.INSTR(name, "@"), 0) - 1, fn.LENGTH(name))
+    rest = fn.SUBSTR(fn.SUBSTR(name, 1, end), len(VISITOR_PREFIX) + 1)
+    hyphen = fn.INSTR(rest, "-")
+    is_visitor = (fn.INSTR(name, VISITOR_PREFIX) == 1) & (fn.INSTR(name, ":") == 0)
+    has_kind = is_visitor & (hyphen > 1) & (fn.LENGTH(rest) == hyphen + _NAME_DIGITS)
+    return peewee.Case(None, [(has_kind, fn.SUBSTR(rest, 1, hyphen - 1))])

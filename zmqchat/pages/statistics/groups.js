@@ -1,5 +1,5 @@
 /**
- * The table of "Over time", grouped by agent, label, team or site.
+ * The table of "Over time", grouped by agent, label, team, site or channel.
  *
  * @typedef {import("./requests.js").Summary} Summary
  * @typedef {import("./requests.js").Report} Report
@@ -7,6 +7,7 @@
  * @typedef {{report: Report, by: Grouping, rows: Summary[]}} Table
  */
 
+import { kindName, listUsedKinds } from "../shell/channel-kinds.js";
 import { byId, make } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 import { getTeamName, hasChoices, offerAgents } from "./filters.js";
@@ -28,6 +29,7 @@ const GROUPINGS = /** @type {const} */ ({
   label: { name: "table.by_label", heading: "trend.label", none: "table.no_label" },
   team: { name: "table.by_team", heading: "trend.team", none: "table.no_team" },
   site: { name: "table.by_site", heading: "details.site", none: "table.no_site" },
+  channel: { name: "table.by_channel", heading: "filter.channel", none: "route.chat" },
 });
 
 const [section, container] = ["groups", "breakdown"].map((id) => byId(id, HTMLElement));
@@ -56,6 +58,7 @@ export function showGroups(newReport) {
     label: hasChoices("label"),
     team: hasChoices("team"),
     site: report.hasSites,
+    channel: listUsedKinds().length > 0,
   };
   for (const button of buttons) button.hidden = !isOffered[button.value];
   const offered = buttons.filter(({ hidden }) => !hidden);
@@ -97,7 +100,8 @@ function show(table) {
  */
 function makeRow({ report: { filters, total }, by }, row) {
   const { key, name } = row;
-  const partName = key === "" ? t(GROUPINGS[by].none) : by === "team" ? getTeamName(key) : name;
+  const title = by === "team" ? getTeamName(key) : by === "channel" ? kindName(key) : name;
+  const partName = key === "" ? t(GROUPINGS[by].none) : title;
   const cells = METRICS.map((metric) => {
     const [{ figure }, text] = [metric, formatMetric(metric, row)];
     const value = hasConversations(metric, row)
