@@ -16,6 +16,7 @@ from urllib.parse import urlsplit
 
 import msgspec
 
+from zmqchat.config import MailboxConfig, MessengerConfig
 from zmqchat.config.cards import (
     GROUP_CHAT_SECTION,
     LIST_SECTIONS,
@@ -155,14 +156,18 @@ def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
                 edit.change(routing, {"default_team": None})
 
 
+def _site_and_team(channel: MailboxConfig | MessengerConfig) -> list[CardId]:
+    return [CardId("site", channel.site or ""), CardId("team", channel.team or "")]
+
+
 def _check_not_used_by_channel(card_id: CardId, merged: MergedSettings) -> None:
     for account in merged.mail_accounts.values():
         mailbox = account.config
-        if card_id in (("site", mailbox.site), ("team", mailbox.team)):
+        if card_id in _site_and_team(mailbox):
             text = f"the mailbox {mailbox.address} uses this {card_id.section}"
             raise InvalidSetting([make_problem(card_id, "name", "has_mailbox", text)])
     for card in merged.messengers.values():
-        if card_id in (("site", card.config.site), ("team", card.config.team)):
+        if card_id in _site_and_team(card.config):
             text = f"the messenger account {card.config.id} uses this {card_id.section}"
             raise InvalidSetting([make_problem(card_id, "name", "has_messenger", text)])
 

@@ -1,4 +1,4 @@
-"""Keeps a restore from bringing back erased mail, and from sending an answer twice."""
+"""Keeps a restore from bringing back erased messages, and from sending an answer twice."""
 
 from __future__ import annotations
 
@@ -6,17 +6,24 @@ from zmqchat.store.channels import receipts
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models import EventTable, fetch_rows
-from zmqchat.store.models.channels import ChannelKeyTable
+from zmqchat.store.models.channels import ChannelKeyTable, MessengerMessageTable
 from zmqchat.store.models.incoming_mail import IncomingMailTable
 from zmqchat.store.outbound.event_queue import IS_CHANNEL_ANSWER
 
 
-def copy_keys_of_deleted_mail(transactions: Transactions, replaced: Database) -> None:
-    """Make deleted mail count as received, since mailboxes are read from the backup's position."""
+def copy_keys_of_deleted_messages(transactions: Transactions, replaced: Database) -> None:
+    """Make deleted messages count as received, since channels are read from the backup's position.
+
+    So do messages that their customer has changed, which would return with their original text.
+    """
     keys = ChannelKeyTable.select(ChannelKeyTable.key_hash)
     mails = IncomingMailTable.select(IncomingMailTable.key_hash)
+    table = MessengerMessageTable
+    unchanged = table.select(table.key_hash).where(table.changed_at == 0)
     with replaced.connection_context():
-        deleted = set(fetch_rows(replaced, keys)).difference(fetch_rows(replaced, mails))
+        deleted = set(fetch_rows(replaced, keys)).difference(
+            fetch_rows(replaced, mails), fetch_rows(replaced, unchanged)
+        )
     with transactions.write():
         for (key_hash,) in deleted.difference(fetch_rows(transactions.database, keys)):
             receipts.add_key(transactions.database, key_hash)

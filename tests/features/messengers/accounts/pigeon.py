@@ -14,6 +14,8 @@ TOKEN = "7:feathers-and-seeds"
 
 
 class Pigeon(Messenger):
+    """Its test raises ``error``, if that is set."""
+
     kind = MessengerKind(
         name="pigeon",
         title="Pigeon",

@@ -49,8 +49,7 @@ async def test_shared_values_are_secret_and_end_with_the_credentials(tmp_path):
         assert await shop.store.read(shared_values.read, CARD, "pass") is None
 
 
-async def test_one_node_at_a_time_creates_a_shared_value(store):
-    nodes = [SharedValues(store, SecretCipher(b"k"), lambda: 0, CARD, "") for _ in range(3)]
+async def test_one_node_at_a_time_creates_a_shared_value(tmp_path, db):
     tokens = iter(["first", "second"])
 
     async def create():
@@ -59,8 +58,12 @@ async def test_one_node_at_a_time_creates_a_shared_value(store):
     async def fail():
         raise UnconfirmedError("connection closed")
 
-    with pytest.raises(OutageError, match="connection closed"):
-        await nodes[0].get("pass", fail, None)
-    for stale, expected in ((None, "first"), ("first", "second"), ("first", "second")):
-        results = await asyncio.gather(*(node.get("pass", create, stale) for node in nodes * 3))
-        assert set(results) == {expected}
+    async with pigeon_node(tmp_path, database=db.url) as shop:
+        nodes = [
+            SharedValues(shop.store, SecretCipher(b"k"), lambda: 0, CARD, "") for _ in range(3)
+        ]
+        with pytest.raises(OutageError, match="connection closed"):
+            await nodes[0].get("pass", fail, None)
+        for stale, expected in ((None, "first"), ("first", "second"), ("first", "second")):
+            results = await asyncio.gather(*(node.get("pass", create, stale) for node in nodes * 3))
+            assert set(results) == {expected}

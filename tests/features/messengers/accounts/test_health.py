@@ -1,14 +1,17 @@
 """The test, the probes and the status of an account."""
 
-import pytest
+import asyncio
 
-from tests.features.messengers.accounts.pigeon import TOKEN, pigeon_node
+import pytest
+from msgspec.structs import replace
+
+from tests.features.messengers.accounts.pigeon import TOKEN, Pigeon, pigeon_node
 from tests.support.accounts import ask
 from tests.support.client import DESK
 from zmqchat.features.messengers.interface.errors import OutageError, TooFastError
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.notifications import service_notifications
-from zmqchat.web.monitoring import health_report
+from zmqchat.web.monitoring import health_monitor, health_report
 
 REVOKED = OutageError(f"401 for {TOKEN}", "credentials")
 
@@ -40,7 +43,8 @@ async def test_the_test_names_the_problem_or_the_account(tmp_path, caplog):
 async def test_an_outage_has_a_deadline_and_rings_once(tmp_path, monkeypatch, caplog):
     monkeypatch.setattr(health_report, "FAILURE_GRACE_MS", 0)
     async with pigeon_node(tmp_path, account={"name": "Loft"}) as shop:
-        shop.messengers.note_sending("shop", REVOKED)
+        shop.messenger.error = REVOKED
+        await shop.test()
         assert (await shop.status())["fixBy"] is None
         shop.messengers.note_receiving("shop", OutageError("502"))
         status = await shop.status()
@@ -54,6 +58,15 @@ async def test_an_outage_has_a_deadline_and_rings_once(tmp_path, monkeypatch, ca
         assert "messenger shop (receiving)" in metrics
         assert TOKEN not in metrics + caplog.text
         assert (await shop.save(values={"token": "7:new"}))["account"]["state"] == "untested"
+
+
+async def test_a_silent_reader_counts_as_failing(tmp_path, monkeypatch):
+    monkeypatch.setattr(Pigeon, "kind", replace(Pigeon.kind, is_polled=True))
+    monkeypatch.setattr(Pigeon, "poll", lambda *_: asyncio.Event().wait())
+    monkeypatch.setattr(health_monitor, "MAX_SILENCE_MS", 0)
+    async with pigeon_node(tmp_path) as shop:
+        await shop.services.monitor.health.check()
+        assert (await shop.status())["detail"] == health_monitor.NOT_READ
 
 
 @pytest.mark.parametrize(

@@ -33,11 +33,13 @@ async def test_secrets_are_shown_once_and_changed_one_by_one(tmp_path):
         values = shop.messenger.context.values
         assert values["token"] == TOKEN
         assert values["ring"] == shop.generated["ring"] != ring
-        for path in ("messengers", "settings", "services", "audit"):
+        for path in ("messengers", "settings", "services"):
             text = str(data_of(await ask(f"{shop.url}/api/{path}", shop.person)))
             assert TOKEN not in text
             assert values["ring"] not in text
-        assert "https://loft.invalid/…" in text
+        audit = await shop.store.read(lambda db: list(db.execute_sql("SELECT * FROM audit")))
+        assert "https://loft.invalid/" in str(audit)
+        assert "hidden" not in str(audit)
     assert all(TOKEN.encode() not in file.read_bytes() for file in tmp_path.glob("chat.db*"))
 
 
@@ -73,8 +75,8 @@ async def test_invalid_input_is_explained_and_changes_nothing(tmp_path):
         assert await shop.cards() == before
 
 
-async def test_an_id_stays_with_its_outside_account(tmp_path):
-    async with pigeon_node(tmp_path) as shop:
+async def test_an_id_stays_with_its_outside_account(tmp_path, db):
+    async with pigeon_node(tmp_path, database=db.url) as shop:
         await shop.save(values={"token": "8:corrected"})
         await use(shop)
         await shop.save(values={"token": "8:renewed"})
@@ -141,7 +143,9 @@ async def test_an_imported_account_waits_for_its_secrets(tmp_path):
 async def test_beside_an_old_node_an_account_can_only_be_paused(tmp_path, monkeypatch):
     async with pigeon_node(tmp_path) as shop:
         monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.MESSENGERS_LEVEL - 1)
-        await shop.store.write(lambda tx: nodes.register(tx, "old", http="", url="", mesh=""))
+        await shop.store.write(
+            lambda tx: nodes.register(tx, "old", http=shop.node.record.http, url="", mesh="")
+        )
         assert data_of(await shop.request())["oldNodes"] == ["old"]
         assert (await shop.save(enabled=False))["account"]["state"] == "paused"
         assert not shop.messengers.accounts

@@ -157,18 +157,13 @@ class Messengers:
             callback(account_id)
 
     def note_receiving(self, account_id: str, error: Exception | None) -> None:
-        self._note(ServiceKind.MESSENGER, "receiving", account_id, error)
-
-    def note_sending(self, account_id: str, error: Exception | None) -> None:
-        self._note(ServiceKind.MESSENGER_OUT, "sending", account_id, error)
-
-    def _note(self, kind: ServiceKind, side: str, account_id: str, error: Exception | None) -> None:
+        """Record and log a result. A polled account fails if it has none for three minutes."""
         if (messenger := self.configured.get(account_id)) is None:
             return
         cause = causes.to_cause(causes.describe(messenger.context, error)) if error else ""
         self._reporter.report(
-            self._services.store.health.begin(kind, account_id),
-            f"messenger {account_id} ({side})",
+            self._services.store.health.begin(ServiceKind.MESSENGER, account_id),
+            f"messenger {account_id} (receiving)",
             SendResult(ok=error is None, status=None, response=cause),
         )
 
