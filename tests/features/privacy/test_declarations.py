@@ -86,7 +86,8 @@ NOT_EXPORTED = {
 # The tables about conversations, or with free text, that have no purge rule, and why.
 NOT_PURGED = {
     **dict.fromkeys(
-        ("message_edit", "delivery_state", "reply_example"), "deleted with its message"
+        ("message_edit", "delivery_state", "reply_example", "messenger_part"),
+        "deleted with its message",
     ),
     **dict.fromkeys(("reply_details", "reply_section"), "settings"),
     **dict.fromkeys(("label", "saved_reply", "reply_translation", "shop_setting"), "settings"),

@@ -272,6 +272,10 @@ PLANTED = {
     " VALUES ('u0', 'u1', 'linked', 0)",
     "channel_address": "INSERT INTO channel_address (channel, address, customer, is_verified,"
     " created_at) VALUES ('c', 'a', 'u1', 0, 0)",
+    "messenger_message": "INSERT INTO messenger_message (key_hash, customer, seq, last_seq,"
+    " is_editable, changed_at, outside_id, at) VALUES ('k', 'u1', 1, 1, 0, 0, 'o', 0)",
+    "messenger_backlog": "INSERT INTO messenger_backlog (customer, content, at)"
+    " VALUES ('u1', '{}', 0)",
     "reply_route": "INSERT INTO reply_route (customer, answer, seq, route, at)"
     " VALUES ('u1', '', 0, '{}', 0)",
     "incoming_mail": "INSERT INTO incoming_mail (`key`, mailbox, customer, address, at, envelope,"

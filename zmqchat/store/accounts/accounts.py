@@ -322,10 +322,15 @@ def get_or_create(
     check_name(display_name, "display name")
     if erased_names.is_erased(database, name):
         raise Refused(ErrorCode.ERASED, repr(name))
-    values = {"name": name, "role": role, "display_name": display_name}
-    times = {"changed_at": now_ms, "created_at": now_ms}
-    UserTable.insert(values | times).on_conflict_ignore().execute(database)
+    _insert_if_new(database, now_ms, name, str(role), display_name)
     return get(database, name)
+
+
+@PreparedQuery
+def _insert_if_new(now_ms: int, name: str, role: str, display_name: str) -> Any:
+    times = {"changed_at": now_ms, "created_at": now_ms}
+    query = UserTable.insert(name=name, role=role, display_name=display_name, **times)
+    return query.on_conflict_ignore()
 
 
 def change(database: Database, now_ms: int, name: str, **values: Any) -> AccountRecord:

@@ -77,14 +77,8 @@ def get_or_create(transactions: Transactions, now_ms: int, contact: Contact) -> 
     database = transactions.database
     while (found := find(database, contact.channel, contact.address)) is None:
         name = f"{VISITOR_PREFIX}{contact.kind}-{secrets.token_hex(8)}"
-        ChannelAddressTable.insert(
-            channel=contact.channel,
-            address=contact.address,
-            customer=f"{name}@{contact.site}" if contact.site else name,
-            is_verified=False,
-            handle=contact.handle,
-            created_at=now_ms,
-        ).on_conflict_ignore().execute(database)
+        name += f"@{contact.site}" if contact.site else ""
+        _insert_if_new(database, now_ms, contact.channel, contact.address, name, contact.handle)
     # Retention may have deleted the account or the details of a known address.
     customer = found.customer
     display_name = clean_name(contact.display_name) or clean_name(contact.address)
@@ -93,6 +87,18 @@ def get_or_create(transactions: Transactions, now_ms: int, contact: Contact) -> 
         details, edits = customer_profile.lock(transactions, now_ms, customer)
         customer_profile.save(database, customer, replace(details, email=contact.email), edits)
     return customer
+
+
+@PreparedQuery
+def _insert_if_new(now_ms: int, channel: str, address: str, customer: str, handle: str) -> Any:
+    return ChannelAddressTable.insert(
+        channel=channel,
+        address=address,
+        customer=customer,
+        is_verified=False,
+        handle=handle,
+        created_at=now_ms,
+    ).on_conflict_ignore()
 
 
 def mark_verified(database: Database, customer: str) -> None:

@@ -19,7 +19,7 @@ _Args = ParamSpec("_Args")
 
 
 class PreparedQuery(Generic[_Args]):
-    """Decorates a function that builds a SELECT or an UPDATE from positional arguments.
+    """Decorates a function that builds a statement from positional arguments.
 
     The function is called once per kind of database, with placeholders instead of values. It may
     compare them with columns, calculate with them, and use them as a limit or an offset. It must

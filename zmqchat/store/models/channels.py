@@ -64,7 +64,7 @@ class MessengerMessageTable(Table):
     seq = peewee.BigIntegerField()
     last_seq = peewee.BigIntegerField()
     is_editable = peewee.BooleanField()  # message ``seq`` has the whole text, and no other
-    changed_at = peewee.BigIntegerField()  # the sender's time of the last edit, or 0
+    changed_at = peewee.BigIntegerField()  # the time of the last edit or of the deletion, or 0
     outside_id = no_names(peewee.CharField(255))
     at = peewee.BigIntegerField()
 

@@ -132,9 +132,9 @@ async def test_windows_and_blocks_follow_the_senders_time(tmp_path, db):
         assert (await after(says("c", sent_at_ms=2**50)))[0] <= await shop.store.time_ms()
 
 
-async def test_a_customer_keeps_the_conversation_and_proves_no_email_address(tmp_path):
+async def test_a_customer_keeps_the_conversation_and_proves_no_email_address(tmp_path, db):
     first = OutsideUser("victim@example.com", "", "+49", "de_CH", "ann@example.com")
-    async with open_shop(tmp_path) as shop:
+    async with open_shop(tmp_path, database=db.url) as shop:
         labels = ("Hallo", "Mit einem Menschen sprechen", "talk to a person")
         name = (await shop.receive(*(says(one, first) for one in labels)))[0].customer
         assert await shop.store.read(list_owned, name) == []

@@ -102,6 +102,7 @@ class MessageAppender:
         self._pending.append((written, drafts, is_editable))
 
     def _withdraw(self, rows: list[ReceivedRow]) -> None:
+        queries.mark_changed(self._database, rows[0].key_hash, self._now_ms)
         for row in rows:
             for seq in row.seqs:
                 self._change(row.customer, seq, None)

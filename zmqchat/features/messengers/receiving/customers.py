@@ -11,17 +11,16 @@ from typing import Any
 
 import msgspec
 import peewee
-from msgspec.structs import replace
 
 from zmqchat.features.messengers.interface.updates import BlockUpdate, OutsideUser
 from zmqchat.features.messengers.receiving.records import SourceAccount
+from zmqchat.protocol.customer_profile import Details, Visit
 from zmqchat.protocol.names import clean_name
 from zmqchat.store.accounts import accounts
 from zmqchat.store.channels import addresses
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.messages import customer_profile
-from zmqchat.store.models import UserTable
+from zmqchat.store.models import CustomerDetailsTable, UserTable
 from zmqchat.store.models.channels import ChannelAddressTable, MessengerBacklogTable
 
 
@@ -62,6 +61,12 @@ def _select(channel: str, wanted: list[str]) -> Any:
 def _open_window(at_ms: int, rows: list[int]) -> Any:
     table = ChannelAddressTable
     return table.update(last_received_at=at_ms, sent_count=0).where(table.id.in_(rows))
+
+
+@PreparedQuery
+def _insert_details(now_ms: int, customer: str, details: str) -> Any:
+    query = CustomerDetailsTable.insert(customer=customer, details_json=details, changed_at=now_ms)
+    return query.on_conflict_ignore()
 
 
 class LockedCustomers:
@@ -138,12 +143,11 @@ class LockedCustomers:
     def _create(self, user: OutsideUser) -> LockedCustomer:
         source, shown = self._source, user.name or user.handle or clean_name(user.address) or "?"
         contact = addresses.Contact(
-            source.kind, source.channel, user.address, shown, source.site, user.email, user.handle
+            source.kind, source.channel, user.address, shown, source.site, handle=user.handle
         )
         name = addresses.get_or_create(self._transactions, self._now_ms, contact)
-        if user.language:
-            details, edits = customer_profile.lock(self._transactions, self._now_ms, name)
-            details = replace(details, visit=replace(details.visit, language=user.language))
-            customer_profile.save(self._database, name, details, edits)
+        if user.language or user.email:
+            details = msgspec.json.encode(Details(user.email, Visit(language=user.language)))
+            _insert_details(self._database, self._now_ms, name, details.decode())
         self.lock([user.address])
         return self.by_address[user.address]

@@ -138,7 +138,9 @@ class MessengerPollers:
             del self._pollers[messenger]
         for messenger in wanted - self._pollers.keys():
             self._pollers[messenger] = _AccountPoller(self._services, messenger)
-        if wanted and await self._services.store.read(restore_hold.is_held):
+        if not wanted:
+            return
+        if await self._services.store.read(restore_hold.is_held):
             await self.stop()
             return
         for poller in self._pollers.values():
