@@ -32,6 +32,9 @@ _throttled_log = RateLimitedLog(logging.getLogger(__name__))
 
 MAX_BATCH_UPDATES = 100  # per transaction
 MAX_WAITING_CALLS = 1000  # per account
+# Under load, a small batch waits for more calls, since a commit costs as much as ten messages.
+SMALL_BATCH_CALLS = 30
+COLLECT_S = 0.005
 
 
 class _QueuedCall(NamedTuple):
@@ -110,6 +113,8 @@ class MessengerIntake:
         try:
             while queue:
                 await self._commit(source, calls := _take_batch(queue))
+                if 0 < len(queue) < SMALL_BATCH_CALLS:
+                    await asyncio.sleep(COLLECT_S)
         except Exception as error:  # noqa: BLE001 - the callers raise it
             failure = error
         finally:
