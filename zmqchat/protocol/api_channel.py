@@ -12,7 +12,8 @@ from zmqchat.protocol.delivery import FailureReason
 
 MAX_ID_CHARS = 255
 MAX_DETAIL_CHARS = 255
-MAX_FILES = 10
+MAX_FILES = 10  # per request
+MAX_BATCH_MESSAGES = 100
 
 _Id = Annotated[str, Meta(min_length=1, max_length=MAX_ID_CHARS)]
 _Detail = Annotated[str, Meta(max_length=MAX_DETAIL_CHARS)]
@@ -54,6 +55,9 @@ class BridgeMessage(_BridgeRequest, frozen=True):
     files: Annotated[tuple[BridgeFile, ...], Meta(max_length=MAX_FILES)] = ()
     time: _Time | None = None
     reply_to: _Id | None = None
+
+
+BridgeBatch = Annotated[list[BridgeMessage], Meta(min_length=1, max_length=MAX_BATCH_MESSAGES)]
 
 
 class BridgeReceipt(msgspec.Struct, frozen=True):

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.api_channel import updates
 from zmqchat.features.api_channel.messenger import ApiMessenger
@@ -10,6 +12,7 @@ from zmqchat.features.messengers.interface.updates import Update
 from zmqchat.features.messengers.receiving.intake import MessengerIntake
 from zmqchat.features.messengers.receiving.records import ReceivedUpdate
 from zmqchat.protocol.api_channel import (
+    BridgeBatch,
     BridgeBlock,
     BridgeDelivery,
     BridgeEdit,
@@ -21,6 +24,13 @@ from zmqchat.web.rest.handler import Body
 from zmqchat.web.rest.operations import Only, operation
 from zmqchat.web.rest.streamed import BodyLimit, StreamedHandler
 from zmqchat.web.server.http import MAX_BODY_BYTES, MAX_MESSAGE_BODY_BYTES
+
+_MESSAGES: Any = BridgeMessage | BridgeBatch
+
+
+def _to_receipt(received: ReceivedUpdate) -> BridgeReceipt:
+    conversation = None if received.is_ignored else received.customer or None
+    return BridgeReceipt(conversation, received.is_duplicate)
 
 
 class BridgeHandler(StreamedHandler):
@@ -42,10 +52,9 @@ class BridgeHandler(StreamedHandler):
         self.request.body = self.take_body()
         return super().parse_body(kind)
 
-    async def receive(self, update: Update) -> ReceivedUpdate:
+    async def receive(self, *batch: Update) -> list[ReceivedUpdate]:
         messenger = self._authenticate()  # the settings may have changed during the upload
-        (received,) = await self.services.component(MessengerIntake).receive(messenger, [update])
-        return received
+        return await self.services.component(MessengerIntake).receive(messenger, batch)
 
     def _find_by_token(self) -> ApiMessenger | None:
         found = self.services.component(Messengers).configured.get(self.path_args[0])
@@ -75,17 +84,21 @@ class BridgeMessageHandler(BridgeHandler):
     @operation(
         "/api/messengers/{messenger}/messages",
         Right.ANYBODY,
-        "Pass on a customer's message",
+        "Pass on a customer's message, or a list of messages",
         only=Only.BRIDGE,
-        request=BridgeMessage,
-        response=BridgeReceipt,
+        request=_MESSAGES,
+        response=BridgeReceipt | list[BridgeReceipt],
         accounts_only=True,
     )
     async def post(self, _messenger: str) -> None:
         """Repeating a request is safe; see [the API channel](../developers/api-channel.md)."""
-        received = await self.receive(updates.from_message(self.parse_body(BridgeMessage)))
-        conversation = None if received.is_ignored else received.customer or None
-        self.respond(BridgeReceipt(conversation, received.is_duplicate))
+        body = self.parse_body(_MESSAGES)
+        if isinstance(body, BridgeMessage):
+            (received,) = await self.receive(updates.from_message(body))
+            self.respond(_to_receipt(received))
+        else:
+            batch = await self.receive(*updates.from_batch(body))
+            self.respond([_to_receipt(received) for received in batch])
 
 
 class BridgeEditHandler(BridgeHandler):

@@ -15,6 +15,8 @@ from zmqchat.features.messengers.interface.updates import (
 )
 from zmqchat.features.messengers.receiving.cleaning import is_valid_id
 from zmqchat.protocol.api_channel import (
+    MAX_FILES,
+    BridgeBatch,
     BridgeBlock,
     BridgeDelivery,
     BridgeEdit,
@@ -41,6 +43,18 @@ def from_message(message: BridgeMessage) -> NewMessage:
         sent_at_ms=_to_ms(message.time) if message.time else None,
         quoted_id=message.reply_to or "",
     )
+
+
+def from_batch(messages: BridgeBatch) -> list[NewMessage]:
+    if sum(len(message.files) for message in messages) > MAX_FILES:
+        raise Refused(ErrorCode.BAD_ARGUMENT, f"files: expected at most {MAX_FILES} per request")
+    checked = []
+    for index, message in enumerate(messages):
+        try:
+            checked.append(from_message(message))
+        except Refused as error:
+            raise Refused(error.code, f"{error.detail} - at `$[{index}]`") from None
+    return checked
 
 
 def from_edit(edit: BridgeEdit) -> ChangedMessage:
