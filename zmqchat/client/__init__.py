@@ -5,6 +5,7 @@ This package imports no server modules, so it can be used standalone.
 
 from __future__ import annotations
 
+from zmqchat.client.bridge import Bridge, read_bridge_event
 from zmqchat.client.client import Client
 from zmqchat.client.events import (
     CaseChange,
@@ -24,9 +25,16 @@ from zmqchat.client.events import (
 )
 from zmqchat.client.logins import Account, Name, SiteUser, Token, Visitor
 from zmqchat.errors import Closed, ErrorCode, Refused, Unanswered, Unreachable
+from zmqchat.protocol.api_channel import (
+    BridgeEvent,
+    BridgeFile,
+    BridgeMessage,
+    BridgeReceipt,
+    BridgeUser,
+)
 from zmqchat.protocol.cases import Case, CaseAction, Entry
 from zmqchat.protocol.client_events import Announcement, MarkRead, Message, Rate, Typing
-from zmqchat.protocol.delivery import DeliveryReport
+from zmqchat.protocol.delivery import DeliveryReport, FailureReason
 from zmqchat.protocol.server_events import PresenceChange, Receipt, ScheduledMessage, Welcome
 
 # Aliases for programs that use the former names.

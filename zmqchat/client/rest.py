@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import asyncio
+import io
 from collections.abc import Awaitable, Callable, Iterable
 from http import HTTPStatus
 from ssl import SSLContext
-from typing import Generic, TypeVar
+from typing import Any, Generic, TypeVar
 from urllib.parse import quote, urlencode
 
 import msgspec
@@ -22,6 +23,8 @@ from zmqchat.protocol.client_events import Message
 
 REQUEST_TIMEOUT_S = 5.0
 PAGE_SIZE = 500
+LARGE_BODY_BYTES = 256 * 1024
+LARGE_BODY_TIMEOUT_S = 120.0
 
 T = TypeVar("T")
 
@@ -79,6 +82,15 @@ def node_url(address: str) -> str:
     return address.partition("/websocket/")[0].replace("ws", "http", 1)
 
 
+def _body_arguments(body: object) -> dict[str, Any]:
+    data = None if body is None else msgspec.json.encode(body)
+    if data is None or len(data) <= LARGE_BODY_BYTES:
+        return {"data": data}
+    timeout = ClientTimeout(total=LARGE_BODY_TIMEOUT_S, sock_connect=REQUEST_TIMEOUT_S)
+    # Wait for "100 Continue": a refusal during the upload would look like a lost connection.
+    return {"data": io.BytesIO(data), "timeout": timeout, "expect100": True}
+
+
 class Rest:
     """Sends REST requests on behalf of one user."""
 
@@ -92,6 +104,10 @@ class Rest:
             cookie_jar=CookieJar(unsafe=True),  # accept cookies from IP addresses
             timeout=ClientTimeout(total=REQUEST_TIMEOUT_S),
         )
+
+    @property
+    def is_closed(self) -> bool:
+        return self._session.closed
 
     async def close(self) -> None:
         await self._session.close()
@@ -138,6 +154,12 @@ class Rest:
 
         return await self._with_failover(try_node)
 
+    async def post_without_login(self, path: str, decoder: Decoder[T], body: object) -> T:
+        """Like `request`, for a `token` that no login can renew."""
+        return await self._with_failover(
+            lambda url: self._request(url, path, decoder, body, self.token)
+        )
+
     async def _with_failover(self, request: Callable[[str], Awaitable[T]]) -> T:
         failure = Unreachable("no node address is known")
         for url in self.nodes.in_order():
@@ -163,19 +185,21 @@ class Rest:
     async def _request(
         self, url: str, target: str, decoder: Decoder[T], body: object, token: str | None
     ) -> T:
-        if self._session.closed:
+        if self.is_closed:
             raise Unreachable("the client is closed")
         headers = {} if token is None else {"Authorization": f"Bearer {token}"}
         try:
             async with self._session.request(
                 "GET" if body is None else "POST",
                 URL(url + target, encoded=True),
-                data=None if body is None else msgspec.json.encode(body),
                 headers=headers,
+                **_body_arguments(body),
             ) as response:
                 text = await response.read()
             if response.status == HTTPStatus.OK:
                 return decoder.decode(text)
+            if response.status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE and text[:1] != b"{":
+                raise Refused(ErrorCode.MESSAGE_TOO_LARGE, "a proxy refused it")
             error_body = _decode_error(text)
         except (ClientError, OSError, msgspec.DecodeError) as error:
             raise Unreachable(f"{url}: {error_text(error)}") from None
