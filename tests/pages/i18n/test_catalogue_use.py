@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from html.parser import HTMLParser
+from itertools import count, takewhile
 
 import pytest
 from playwright.sync_api import expect
@@ -13,12 +14,14 @@ from tests.support.browser.marked_texts import OWN_NAMES, UNMARKED, is_time, mar
 from tests.support.browser.pages import Windows
 from tests.support.browser.staff import Staff
 from zmqchat.errors import CloseCode, ErrorCode, may_reconnect
+from zmqchat.features.installed import FEATURES
 from zmqchat.i18n.catalogues import read_catalogue
 from zmqchat.web.assets.bundle import PAGE_CATALOGUES, page_script
 from zmqchat.web.assets.static import version
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
+MESSENGER_KINDS = [one.messenger.kind for one in FEATURES if hasattr(one, "messenger")]
 KEY = re.compile(r'"([a-z]\w*\.\w+)"')
 WIDGET = [*PAGES.glob("widget/*.js")]  # has its own catalogue
 SAMPLES = PAGES / "settings/website/code-samples.js"  # source code, the same in every language
@@ -46,8 +49,8 @@ TECHNICAL = {
     "noopener noreferrer nofollow",
     "<script async ${attributeText}></script>",
 }
-# Character tables and styles.
-CODE = re.compile(r"^(?:\S=\S+ ?)+$|^:root\{")
+# Character tables, styles and icons.
+CODE = re.compile(r"^(?:\S=\S+ ?)+$|^:root\{|^<svg ")
 LITERAL = re.compile(r'"((?:[^"\\\n]|\\.)*)"|`((?:[^`\\]|\\.)*)`')
 # Error messages are for the console; pages show translated texts instead.
 THROWN = re.compile(r"(?:new (?:Error|Refused|Unreachable|Limited)\()[^;]*;", re.DOTALL)
@@ -70,6 +73,27 @@ def test_every_error_and_terminal_close_code_is_translated() -> None:
     assert {f"closed.{int(code)}" for code in CloseCode if not may_reconnect(code)} <= keys
 
 
+def messenger_steps(kind, stage: str, keys) -> list[str]:
+    return [*takewhile(keys.__contains__, (f"{kind.name}.{stage}_{n}" for n in count(1)))]
+
+
+def messenger_keys(kind, keys) -> set[str]:
+    names = ["about", "guide_1", *(field.name for field in kind.fields)]
+    steps = messenger_steps(kind, "guide", keys) + messenger_steps(kind, "finish", keys)
+    return {*steps, *(f"{kind.name}.{name}" for name in names)}
+
+
+@pytest.mark.parametrize("kind", MESSENGER_KINDS, ids=lambda kind: kind.name)
+def test_a_messenger_has_its_texts_and_shows_each_generated_secret(kind) -> None:
+    texts = read_catalogue("en", "settings")
+    assert messenger_keys(kind, texts) <= set(texts)
+    steps = " ".join(texts[key] for key in messenger_steps(kind, "finish", texts))
+    shown = set(re.findall(r"\{(\w+)\}", steps))
+    generated = {field.name for field in kind.fields if field.random_chars}
+    assert shown - {"id", "public_url", "hook_url"} == generated
+    assert ("hook_url" in shown) == kind.has_hook
+
+
 def test_every_phrase_is_used() -> None:
     """There are no missing and no unused keys."""
     asked = set()
@@ -83,6 +107,9 @@ def test_every_phrase_is_used() -> None:
     assert sorted(keys) == sorted(keys_in(PAGE_CATALOGUES))  # no duplicates
     assert set(re.findall(r'data-i18n[\w-]*="(.*?)"', html)) <= keys
     composed = {key for key in keys if key.startswith(("refused.", "closed.", "invalid."))}
+    for kind in MESSENGER_KINDS:
+        composed |= messenger_keys(kind, keys) | {f"{kind.name}.{f.name}_hint" for f in kind.fields}
+    composed |= {key for key in keys if ".problem_" in key}
     assert keys - asked - composed == {"entry.note"}  # transcripts share the desk's entry texts
 
 

@@ -64,7 +64,7 @@ export function messengerPath(query) {
 export class Account {
   /** @type {Record<string, string>} the secrets that were generated on this page */
   generated = {};
-  /** @type {() => unknown} called when its health may have changed */
+  /** Called when its health may have changed. */
   onChanged = () => {};
   #status;
   #publicUrl;
@@ -88,6 +88,10 @@ export class Account {
 
   get isEnabled() {
     return this.#status?.enabled ?? false;
+  }
+
+  get hasReceived() {
+    return Boolean(this.#status?.lastMessageAt);
   }
 
   /** @returns {string} */

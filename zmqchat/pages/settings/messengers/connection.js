@@ -21,7 +21,7 @@ export class Connection {
   #account;
   #form;
   #guide;
-  #finishTitle = Object.assign(make("h2", "", t("messenger.finish")), { tabIndex: -1 });
+  #finishTitle = Object.assign(make("h2"), { tabIndex: -1 });
   #finishCard = Object.assign(make("section", "form-card", this.#finishTitle), { id: "messenger-finish", hidden: true });
   #testTitle = Object.assign(make("h2"), { tabIndex: -1 });
   #result = make("div", "form-stack");
@@ -147,11 +147,13 @@ export class Connection {
 
   /** A paused account shows them too if it has secrets, so that a leaked one can be replaced. */
   #showFinishSteps() {
-    const { isNew, isEnabled, generatedFields } = this.#account;
+    const { isNew, isEnabled, hasReceived, generatedFields } = this.#account;
     if (isNew || !this.#finishCard.hidden || !(isEnabled || generatedFields.length > 0)) return;
     const steps = makeSteps(this.#account, "finish");
     this.#finishCard.replaceChildren(this.#finishTitle, steps);
-    this.#finishCard.hidden = !steps.hasChildNodes();
+    // Once messages arrive, only steps with addresses and keys are still of use.
+    this.#finishCard.hidden = !steps.querySelector(hasReceived ? "[role=group]" : "li");
+    setText(this.#finishTitle, t(hasReceived ? "messenger.details" : "messenger.finish"));
     this.#guide.open = false;
   }
 

@@ -56,7 +56,9 @@ export class MessengerForm {
       const { setup, control } = entry;
       entry.saved = setup.isSecret ? "" : (account.options[setup.name] ?? setup.default ?? "");
       control.set(entry.saved);
-      if (setup.isSecret) control.element.setAttribute("placeholder", account.hasSecret(setup.name) ? t("channels.url_stored") : "");
+      if (account.hasSecret(setup.name) && !account.isLocked(setup.name)) {
+        control.element.setAttribute("placeholder", t("channels.url_stored"));
+      }
     }
   }
 
@@ -88,7 +90,8 @@ export class MessengerForm {
   /** @param {SetupField} setup */
   #makeEntry(setup) {
     const [account, control] = [this.#account, makeControl(setup)];
-    const field = new Field(account.text(setup.name) ?? setup.name, control.element, account.text(`${setup.name}_hint`) ?? "");
+    const label = account.text(setup.name) ?? setup.name;
+    const field = new Field(label, control.element, account.text(`${setup.name}_hint`) ?? "");
     if (account.isLocked(setup.name)) field.lock(t("form.locked"));
     control.element.addEventListener("input", () => field.clear());
     return { setup, control, field, saved: "" };

@@ -25,7 +25,7 @@ export async function makeMessengerPage(errorLabel) {
   const account = await loadAccount(errorLabel);
   if (!account) return { cards: [make("p", "form-card", t("messenger.missing"))] };
   const connection = new Connection(account);
-  const aside = make("div", "form-stack", connection.testCard);
+  const aside = Object.assign(make("div", "form-stack", connection.testCard), { id: "messenger-aside" });
   /** @type {HTMLElement | undefined} */
   let options;
   account.card.watch(() => {

@@ -28,11 +28,12 @@ export function makeOptionsCard(account, onPaused) {
   const automatic = switchControl();
   /** @param {boolean | null} value */
   const set = (value) => automatic.set(value ?? kind.sendsAutomatic);
+  const help = t("messenger.automatic_hint");
   return formCard(
     t("messenger.options"),
-    settingField(card, "name", t("channels.name"), textControl({ dir: "auto" })),
+    settingField(card, "name", t("channels.name"), textControl({ dir: "auto", placeholder: kind.title })),
     ...listRoutingControls(card.values).map((routing) => settingField(card, ...routing)),
-    settingField(card, "automatic", t("messenger.automatic"), { ...automatic, set }, { help: t("messenger.automatic_hint") }),
+    settingField(card, "automatic", t("messenger.automatic"), { ...automatic, set }, { help }),
     row(pauseButton, card.inFile ? hint(t("form.locked")) : removeButton),
     errorLabel,
   );

@@ -78,7 +78,8 @@ function makeSecret(account, name) {
   if (account.isLocked(name)) return hint(t("secret.file"));
   const errorLabel = liveRegion("problem", "alert");
   const exists = account.hasSecret(name);
-  const replaceButton = button(t(exists ? "secret.replace" : "secret.create"), () => attempt(errorLabel, replace, describeProblem));
+  const label = t(exists ? "secret.replace" : "secret.create");
+  const replaceButton = button(label, () => attempt(errorLabel, replace, describeProblem));
   const state = hint(t(exists ? "secret.stored" : "secret.none"));
   const element = make("div", "", row(replaceButton, state), errorLabel);
   let [shown, isUncopied] = ["", false];

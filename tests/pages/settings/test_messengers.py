@@ -1,0 +1,185 @@
+"""Connecting messengers. Each node has the address of a local mock for the kind that it uses."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.pages.settings.forms import (
+    add_channel,
+    box,
+    click,
+    confirm,
+    enter,
+    field,
+    fits_a_phone,
+    go_to,
+    is_saved,
+    open_as,
+    stored,
+    unfold,
+)
+from tests.support.browser.accessibility import is_accessible
+from tests.support.messengers.api import MockBridge
+from tests.support.messengers.telegram import MockTelegram
+from tests.support.messengers.whatsapp import MockWhatsApp
+from tests.support.processes import wait_until
+from zmqchat.store.db.health import ServiceId
+from zmqchat.store.notifications import service_notifications
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
+
+
+def account(page):
+    (only,) = page.evaluate("fetch('/api/messengers').then((r) => r.json())")["data"]["accounts"]
+    return only
+
+
+def wait_for(page, key):
+    wait_until(lambda: account(page)[key], key, state=lambda: str(account(page)))
+
+
+def submit(page, label, text):
+    expect(page.locator("#messenger-test button")).to_be_enabled()
+    box(page, label).fill(text)
+    box(page, label).press("Enter")
+
+
+def outcome(page):
+    return page.locator("#messenger-test")
+
+
+def let_the_failure_last(staff, account_id, name):
+    staff.execute("UPDATE service_health SET failing_since = failing_since - 300000")
+    with staff.transactions() as transactions:
+        with transactions.write() as now_ms:
+            problems = {ServiceId("messenger", account_id): name}
+        changes = service_notifications.plan(transactions.database, problems, now_ms)
+        service_notifications.apply(transactions, changes)
+
+
+def connect_a_bot(page, token):
+    add_channel(page, "Telegram")
+    expect(page.get_by_text("not been tried with a real Telegram account")).to_be_visible()
+    expect(page.get_by_role("link", name="t.me/BotFather")).to_be_visible()
+    page.get_by_role("combobox", name="Team").select_option("Sales")
+    click(page, "Save and test")
+    expect(box(page, "Bot token")).to_be_focused()
+    submit(page, "Bot token", "123")
+    expect(field(page, "Bot token")).to_contain_text("expected format")
+    submit(page, "Bot token", f"1{token}")
+    expect(outcome(page)).to_contain_text("does not accept this token")
+    expect(outcome(page).get_by_role("heading")).to_be_focused()
+    assert (account(page)["enabled"], account(page)["team"]) == (False, "sales")
+    submit(page, "Bot token", f" {token} ")
+    expect(outcome(page).get_by_role("link")).to_have_text("t.me/example_shop_bot")
+    expect(page.locator(".channel-status")).to_have_text("Waiting for the first message")
+    expect(box(page, "Name")).to_have_value(re.compile("shop", re.IGNORECASE))
+    expect(box(page, "Bot token")).to_be_empty()
+    assert token not in page.evaluate("JSON.stringify([localStorage, sessionStorage])")
+
+
+def test_a_bot_is_connected_repaired_paused_and_removed(windows, start):
+    with MockTelegram() as bot:
+        staff = start(
+            messenger_urls={"telegram": bot.url}, teams=[{"id": "sales", "name": "Sales"}]
+        )
+        page = open_as(windows, staff, "Greta", "/settings")
+        connect_a_bot(page, bot.secrets["token"])
+        enter(page, "Name", "<b>Wool</b>")
+        is_saved(page, "Name")
+        bot.write(1, "Hello")
+        wait_for(page, "lastMessageAt")
+        go_to(page, "Channels")
+        row = page.get_by_role("listitem").filter(has_text="<b>Wool</b>")
+        expect(row).to_contain_text("WorkingLast message")
+
+        bot.secrets["token"] += "new"
+        bot.write(1, "This ends the running poll")
+        wait_for(page, "fixBy")
+        let_the_failure_last(staff, account(page)["id"], "Wool")
+        page.reload()
+        page.get_by_role("button", name="For me").click()
+        with page.expect_navigation():
+            page.get_by_text("The channel Wool needs your attention").click()
+        expect(row).to_contain_text(re.compile("Not working since.*this token.*fix this by"))
+        click(page, "Add a channel")
+        is_accessible(page)
+        page.keyboard.press("Escape")
+        row.get_by_role("link").click()
+        submit(page, "Bot token", f"2{bot.secrets['token']}")
+        expect(outcome(page)).to_contain_text("belongs to another account")
+        expect(page.locator("#messenger-finish")).to_be_hidden()
+        submit(page, "Bot token", bot.secrets["token"])
+        expect(outcome(page)).to_contain_text("The test passed")
+
+        confirm(page, "Pause")
+        expect(page.locator(".channel-status")).to_have_text("Off")
+        expect(page.get_by_role("button", name="Test and turn on")).to_be_focused()
+        click(page, "Test and turn on")
+        expect(page.locator(".channel-status")).to_have_text("Working")
+        url = page.url
+        confirm(page, "Remove")
+        expect(page.locator(".channels > li")).to_have_count(3)
+        page.goto(url)
+        expect(page.get_by_text("This channel was removed")).to_be_visible()
+
+
+def test_generated_keys_work_are_shown_once_and_can_be_replaced(windows, start):
+    with MockBridge() as bridge:
+        staff = start(messenger_urls={"api": bridge.url})
+        page = open_as(windows, staff, "Greta", "/settings/messenger?kind=api")
+        unfold(page, "Buttons per message")
+        page.get_by_role("switch", name="can be edited").check()
+        enter(page, "Buttons per message", "many")
+        unfold(page, "Buttons per message")
+        submit(page, "URL for answers", bridge.options["url"])
+        expect(box(page, "Buttons per message")).to_be_focused()
+        submit(page, "Buttons per message", "3")
+        expect(page.get_by_role("heading", name="Finish the setup")).to_be_focused()
+        assert account(page)["values"].items() >= {"edits": "true", "max_buttons": "3"}.items()
+        click(page, "Test the connection")
+        expect(outcome(page)).to_contain_text("Check that it has the signing secret")
+        secret = page.get_by_role("group", name="signing secret")
+        bridge.secrets["secret"] = secret.locator("pre").inner_text()
+        click(page, "Test the connection")
+        expect(outcome(page)).to_contain_text("The test passed")
+
+        with page.expect_event("dialog"):  # the keys were not copied
+            page.reload()
+        expect(secret).to_contain_text("A key is in use")
+        assert bridge.secrets["secret"] not in page.content()
+        secret.get_by_role("button").click()
+        page.get_by_role("dialog").get_by_role("button", name="Replace the key").click()
+        expect(secret.get_by_role("button", name="Copy")).to_be_focused()
+        click(page, "Test the connection")
+        expect(outcome(page)).to_contain_text("The test found a problem")
+        page.emulate_media(color_scheme="dark")
+        fits_a_phone(page)
+
+
+def test_an_account_from_the_file_gets_a_public_address(windows, start, tmp_path):
+    with MockWhatsApp() as service:
+        staff = start(**service.settings(tmp_path))
+        page = open_as(windows, staff, "Greta", "/settings/messenger?id=whatsapp")
+        for label in ("Phone number ID", "Access token"):
+            expect(box(page, label)).not_to_be_editable()
+        expect(page.get_by_role("button", name=re.compile("Remove|Replace"))).to_have_count(0)
+        warning = page.get_by_text("only deliver messages to a public address")
+        expect(warning).to_be_visible()
+        enter(page, "Address of the chat in links", "https://chat.wool.example")
+        expect(warning).to_be_hidden()
+        expect(page.locator("pre")).to_have_text(f"https://chat.wool.example{service.hook_path}")
+        click(page, "Test the connection")
+        expect(outcome(page)).to_contain_text("The test passed")
+        page.get_by_role("switch", name="Send automatic messages").click()
+        is_saved(page, "Send automatic messages")
+        assert stored(page, "messenger", "whatsapp")["automatic"] is True
+        page.evaluate("document.dir = 'rtl'")
+        fits_a_phone(page)
+
+        staff.execute("DELETE FROM setting WHERE key LIKE 'feature_level%'")
+        page.goto(f"{staff.urls[0]}/settings/messenger?kind=whatsapp")
+        expect(page.get_by_text("Messengers can be added once")).to_be_visible()
