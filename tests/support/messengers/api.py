@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import json
+import threading
 import uuid
 from concurrent.futures import Future
 from pathlib import Path
@@ -26,6 +27,7 @@ class MockBridge(MockService):
         self.events: list[dict[str, Any]] = []  # with repeats, but without tests
         self._capabilities = capabilities
         self._taken: set[str] = set()
+        self._locks: dict[str, threading.Lock] = {}
 
     @property
     def options(self) -> dict[str, str]:
@@ -61,6 +63,10 @@ class MockBridge(MockService):
         assert event["id"] == request.headers["Webhook-Id"]
         if event["kind"] != "test":
             self.events.append(event)
+        with self._locks.setdefault(event["id"], threading.Lock()):  # a retry can overlap
+            return self._show_once(event)
+
+    def _show_once(self, event: dict[str, Any]) -> Response:
         if event["kind"] != "answer" or event["id"] in self._taken:
             return Response()
         match self.take(_shown(event)):
