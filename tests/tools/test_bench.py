@@ -196,3 +196,9 @@ def test_mail(tmp_path: Path) -> None:
     assert figures["mail_connect"]["enabled_to_first_mail_s"]["median"] > 0
     assert figures["large_mail"]["parser_peak_mb"]["median"] > 0
     assert figures["chat_alone"].keys() == figures["mail_to_desk"].keys()
+
+
+def test_channels(tmp_path: Path) -> None:
+    figures = _measured(tmp_path, "--only", "channels", "--quick", "--messages", "50")
+    assert figures["channel_messages"]["messages_per_cpu_s"]["median"] > 0
+    assert figures["answers_alone"].keys() == figures["answers_beside_stalled_channel"].keys()

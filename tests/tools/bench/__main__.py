@@ -16,15 +16,16 @@ import click
 
 from tests.tools.bench import report
 from tests.tools.bench.builds import CHECKOUT, Build
+from tests.tools.bench.channels import channels
 from tests.tools.bench.load import Settings
 from tests.tools.bench.mail import mail
 from tests.tools.bench.scenarios import SCENARIOS, peers
 from tests.tools.bench.servers import BenchError
 
-_KNOWN = {**SCENARIOS, "mail": mail}  # mail needs root, and runs only if it is named
+_KNOWN = {**SCENARIOS, "mail": mail, "channels": channels}  # these two run only if they are named
 _DEFAULTS = Settings()
 _QUICK = Settings(seconds=1.0, warm_up=1000, rates=(500, 2000), connects=500, agents=50)
-_QUICK = _QUICK._replace(old_mails=100, mail_mb=1, mail_rounds=1)
+_QUICK = _QUICK._replace(old_mails=100, mail_mb=1, mail_rounds=1, channel_messages=500)
 _ON_DISK = Path("/var/tmp")  # kept between reboots, so never in memory, as /tmp may be
 
 

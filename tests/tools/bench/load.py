@@ -56,6 +56,7 @@ class Settings(NamedTuple):
     old_mails: int = 100_000  # in the mailbox before it is connected
     mail_mb: int = 25  # of files in a large mail
     mail_rounds: int = 5
+    channel_messages: int = 10_000
     pin: bool = False
     shop: str = ""  # `routing.visibility` of a shop with teams, alerts and a webhook
     events: Sequence[str] = EVENTS  # the events that the shop's webhook subscribes to
