@@ -1,0 +1,1 @@
+"""What all messengers share: their accounts, receiving exactly once, and sending."""

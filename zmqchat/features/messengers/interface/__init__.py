@@ -1,0 +1,1 @@
+"""What the folder of a messenger implements, and what it can use."""
