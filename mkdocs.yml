@@ -36,6 +36,7 @@ nav:
   - Agents:
       - docs/agents/desk.md
       - docs/agents/e-mail.md
+      - docs/agents/messengers.md
       - docs/agents/customers.md
       - docs/agents/push.md
       - docs/agents/second-factor.md
@@ -53,6 +54,10 @@ nav:
       - docs/owners/mailboxes.md
       - docs/owners/mail.md
       - docs/owners/mail-rules.md
+      - docs/owners/messengers.md
+      - docs/owners/telegram.md
+      - docs/owners/whatsapp.md
+      - docs/owners/wechat.md
       - docs/owners/alerts.md
       - docs/owners/group-chats.md
       - docs/owners/statistics.md
@@ -71,6 +76,7 @@ nav:
       - docs/developers/formatted-text.md
       - docs/developers/buttons.md
       - docs/developers/raw-mail.md
+      - docs/developers/api-channel.md
   - Operators:
       - docs/operators/deploy.md
       - docs/operators/https.md

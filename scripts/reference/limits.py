@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from zmqchat.config import Limits, days_off, formats, text_file, yaml_file
-from zmqchat.config.sections import mailboxes
+from zmqchat.config.sections import mailboxes, messengers
 from zmqchat.features.announcements import queries as announcements
 from zmqchat.features.email.answers import channel as replies_by_mail
 from zmqchat.features.email.intake import content, storing
@@ -13,6 +13,8 @@ from zmqchat.features.email.mailboxes import posted_mail
 from zmqchat.features.email.reading import limits as mail
 from zmqchat.features.help_centre import search as help_search
 from zmqchat.features.labels import queries as labels
+from zmqchat.features.messengers.receiving import cleaning, hook_api
+from zmqchat.features.messengers.sending import pieces
 from zmqchat.features.persons import graph
 from zmqchat.features.replies import csv_file, sections, transfer
 from zmqchat.features.replies import queries as replies
@@ -21,9 +23,11 @@ from zmqchat.features.self_service import matcher
 from zmqchat.features.statistics import api as statistics
 from zmqchat.features.suggestions import examples
 from zmqchat.features.suggestions.model import files as model
+from zmqchat.features.wechat import notices
 from zmqchat.i18n import language_files
 from zmqchat.outbound.mail import letter
 from zmqchat.protocol import (
+    api_channel,
     buttons,
     channels,
     client_events,
@@ -132,6 +136,24 @@ SECTIONS = {
         "file in a reply": f"{replies_by_mail.MAX_FILE_BYTES // 10**6} MB",
         "replies to one address": f"{replies_by_mail.MAX_PER_HOUR} per hour, and"
         f" {replies_by_mail.MAX_AUTOMATIC_PER_DAY} automatic ones per day; further ones fail",
+    },
+    "Messengers": {
+        "accounts": f"{messengers.MAX_MESSENGERS}",
+        "option or secret of an account": _chars(messengers.MAX_VALUE_CHARS),
+        "webhook request": f"{_size(hook_api.MAX_HOOK_BYTES)}; from WeChat"
+        f" {_size(notices.MAX_NOTICE_BYTES)}",
+        "id of a customer or message": f"{_chars(cleaning.MAX_ID_CHARS)}; an update with a longer"
+        " one is ignored and logged",
+        "incoming message": f"{_chars(cleaning.MAX_TEXT_CHARS)} and {cleaning.MAX_FILES} files;"
+        " a note replaces the rest",
+        "parts of a long answer": f"{pieces.MAX_PARTS}, or the remaining quota",
+    },
+    "The API channel": {
+        "id of a customer or message": _chars(api_channel.MAX_ID_CHARS),
+        "customer's detail, or file name": _chars(api_channel.MAX_DETAIL_CHARS),
+        "text": _size(client_events.MAX_MESSAGE_BYTES),
+        "request": f"{api_channel.MAX_BATCH_MESSAGES} messages and {api_channel.MAX_FILES} files",
+        "its body": f"`limits.file_bytes` in Base64, plus {_size(http.MAX_MESSAGE_BODY_BYTES)}",
     },
     "The desk": {
         "linked conversations of one person": f"{graph.MAX_CONVERSATIONS}",
