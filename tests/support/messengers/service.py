@@ -116,7 +116,7 @@ class MockService(Resource):
 
     @abc.abstractmethod
     def respond(self, request: Request) -> Response:
-        """Serve a node's request, in a thread of its own. Pass each answer to `take`."""
+        """Serve a node's request, in a separate thread. Pass each answer to `take`."""
 
     def settings(self, folder: Path, **changes: Any) -> dict[str, Any]:
         """Return the keys of nodes.yaml that connect this account."""

@@ -51,5 +51,6 @@ async def test_each_channel(check_contract, kind):
 
 
 @pytest.mark.large
-async def test_on_a_database_server(check_contract, tmp_path, server_type):
-    await check_contract(KINDS, 1000, ServerDatabase(tmp_path, server_type))
+@pytest.mark.parametrize("kinds", [["email"], list(MOCKS)], ids=["email", "messengers"])
+async def test_on_a_database_server(check_contract, tmp_path, server_type, kinds):
+    await check_contract(kinds, 1000, ServerDatabase(tmp_path, server_type))
