@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import itertools
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from tornado.web import Application
@@ -82,7 +83,7 @@ def make_app(
                 ChatSocketHandler,
                 {"services": services, "sockets": sockets},
             ),
-            *(
+            *_group_by_prefix(
                 (route.pattern, route.handler, {"services": services, "rights": route.rights})
                 for route in routes
                 if has_accounts or not route.accounts_only
@@ -116,3 +117,12 @@ def make_app(
     )
     app.add_transform(Compression)
     return app
+
+
+def _group_by_prefix(rules: Iterable[tuple[Any, ...]]) -> Iterator[Any]:
+    """Nest sorted rules by their first letter, since Tornado tries all rules in turn."""
+    for prefix, group in itertools.groupby(rules, lambda rule: rule[0][: len("/api/x")]):
+        if prefix.startswith("/api/"):
+            yield f"{prefix}.*", list(group)
+        else:
+            yield from group
