@@ -52,7 +52,9 @@ class NodeSession:
     async def welcome(self) -> Welcome:
         """Wait for WELCOME; raise `Unreachable` after a timeout."""
         try:
-            return await asyncio.wait_for(asyncio.shield(self._welcome), WELCOME_TIMEOUT_S)
+            # In Python 3.11, `wait_for` ignores a cancellation that arrives with the result.
+            async with asyncio.timeout(WELCOME_TIMEOUT_S):
+                return await asyncio.shield(self._welcome)
         except TimeoutError:
             raise Unreachable("timeout: no WELCOME from the node") from None
 
@@ -61,7 +63,8 @@ class NodeSession:
         interval_s = (await self.welcome()).ping_interval_ms / 1000
         while True:
             with contextlib.suppress(TimeoutError):
-                await asyncio.wait_for(self._ping_requested.wait(), interval_s)
+                async with asyncio.timeout(interval_s):
+                    await self._ping_requested.wait()
             self._ping_requested.clear()
             sent_at = self._now()
             self._ping_times.append(sent_at)
