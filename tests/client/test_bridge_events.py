@@ -43,3 +43,8 @@ def test_invalid_signatures_are_refused():
 def test_an_invalid_secret_is_reported(secret):
     with pytest.raises(ValueError, match="expected whsec_"):
         read_bridge_event(secret, signed(), BODY)
+
+
+def test_a_parsed_body_is_reported():
+    with pytest.raises(TypeError, match="body: expected bytes, got dict"):
+        read_bridge_event(SECRET, signed(), {})

@@ -4,20 +4,23 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import io
 import time
 from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
 from datetime import UTC, datetime
+from http import HTTPStatus
 from ssl import SSLContext
-from typing import TypeVar
+from typing import Any, TypeVar
 from urllib.parse import quote
 from weakref import WeakValueDictionary
 
 import msgspec
+from aiohttp import ClientTimeout
 from msgspec.json import Decoder
 
 from zmqchat.client.connection import retry_delay_s
 from zmqchat.client.logins import Token
-from zmqchat.client.rest import Rest, RestResponse
+from zmqchat.client.rest import REQUEST_TIMEOUT_S, Rest, RestResponse
 from zmqchat.errors import ErrorCode, Limited, Refused, Unreachable
 from zmqchat.protocol.api_channel import (
     BridgeBlock,
@@ -29,9 +32,13 @@ from zmqchat.protocol.api_channel import (
     BridgeReceipt,
     BridgeUser,
     ReportedState,
+    check_bytes,
 )
 from zmqchat.protocol.delivery import FailureReason
 from zmqchat.protocol.webhooks import decode_secret, is_signed
+
+LARGE_BODY_BYTES = 256 * 1024
+LARGE_BODY_TIMEOUT_S = 120.0
 
 _MAX_DOUBLINGS = 10
 _RECEIPT_DECODER = Decoder(RestResponse[BridgeReceipt])
@@ -41,13 +48,36 @@ _ANY_DECODER = Decoder(RestResponse[object])
 T = TypeVar("T")
 
 
+class _BridgeRest(Rest):
+    """Posts bodies that can be large, with a token that no login can renew."""
+
+    async def post(self, path: str, decoder: Decoder[T], body: object) -> T:
+        return await self._with_failover(
+            lambda url: self._request(url, path, decoder, body, self.token)
+        )
+
+    def _body_arguments(self, body: object) -> dict[str, Any]:
+        data = msgspec.json.encode(body)
+        if len(data) <= LARGE_BODY_BYTES:
+            return {"data": data}
+        timeout = ClientTimeout(total=LARGE_BODY_TIMEOUT_S, sock_connect=REQUEST_TIMEOUT_S)
+        # Wait for "100 Continue": a refusal during the upload would look like a lost connection.
+        return {"data": io.BytesIO(data), "timeout": timeout, "expect100": True}
+
+    def _check_failure(self, url: str, status: int, text: bytes) -> None:
+        if status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE and text[:1] != b"{":
+            raise Refused(ErrorCode.MESSAGE_TOO_LARGE, "a proxy refused it")
+        if status == HTTPStatus.NOT_FOUND:
+            raise Unreachable(f"{url}: no API channels here: check the URL and the node's version")
+
+
 class Bridge:
     """Passes on what the customers of one channel do. Use `connect` to create one.
 
     Each call returns after the commit, or raises `Refused` or `Unreachable`.
     """
 
-    def __init__(self, rest: Rest, channel: str, retry_s: float) -> None:
+    def __init__(self, rest: _BridgeRest, channel: str, retry_s: float) -> None:
         self._rest = rest
         self._path = f"/api/messengers/{quote(channel, safe='')}"
         self._retry_s = retry_s
@@ -65,7 +95,7 @@ class Bridge:
         tls: SSLContext | None = None,
     ) -> AsyncIterator[Bridge]:
         """After a temporary failure, a call is retried on all nodes for ``retry_s`` seconds."""
-        rest = Rest([nodes] if isinstance(nodes, str) else list(nodes), Token(token), tls)
+        rest = _BridgeRest([nodes] if isinstance(nodes, str) else list(nodes), Token(token), tls)
         try:
             rest.token = token.strip()
             yield cls(rest, channel, retry_s)
@@ -115,7 +145,7 @@ class Bridge:
         deadline, failures = time.monotonic() + self._retry_s, 0
         while True:
             try:
-                return await self._rest.post_without_login(f"{self._path}/{name}", decoder, body)
+                return await self._rest.post(f"{self._path}/{name}", decoder, body)
             except (Unreachable, Limited) as error:
                 delay_s = max(error.retry_after_s, retry_delay_s(min(failures, _MAX_DOUBLINGS)))
                 if self._rest.is_closed or time.monotonic() + delay_s > deadline:
@@ -126,8 +156,11 @@ class Bridge:
 
 def read_bridge_event(secret: str, headers: Mapping[str, str], body: bytes) -> BridgeEvent:
     """Verify and decode a channel's webhook request, or raise `Refused`."""
+    check_bytes("body", body)
     if not is_signed(decode_secret(secret), headers, time.time(), body):
-        raise Refused(ErrorCode.UNAUTHENTICATED, "invalid or expired signature")
+        raise Refused(
+            ErrorCode.UNAUTHENTICATED, "invalid signature: check the secret and the clock"
+        )
     try:
         return msgspec.json.decode(body, type=BridgeEvent)
     except msgspec.DecodeError as error:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import io
 from collections.abc import Awaitable, Callable, Iterable
 from http import HTTPStatus
 from ssl import SSLContext
@@ -23,8 +22,6 @@ from zmqchat.protocol.client_events import Message
 
 REQUEST_TIMEOUT_S = 5.0
 PAGE_SIZE = 500
-LARGE_BODY_BYTES = 256 * 1024
-LARGE_BODY_TIMEOUT_S = 120.0
 
 T = TypeVar("T")
 
@@ -80,15 +77,6 @@ def node_url(address: str) -> str:
     'https://n1.example'
     """
     return address.partition("/websocket/")[0].replace("ws", "http", 1)
-
-
-def _body_arguments(body: object) -> dict[str, Any]:
-    data = None if body is None else msgspec.json.encode(body)
-    if data is None or len(data) <= LARGE_BODY_BYTES:
-        return {"data": data}
-    timeout = ClientTimeout(total=LARGE_BODY_TIMEOUT_S, sock_connect=REQUEST_TIMEOUT_S)
-    # Wait for "100 Continue": a refusal during the upload would look like a lost connection.
-    return {"data": io.BytesIO(data), "timeout": timeout, "expect100": True}
 
 
 class Rest:
@@ -154,12 +142,6 @@ class Rest:
 
         return await self._with_failover(try_node)
 
-    async def post_without_login(self, path: str, decoder: Decoder[T], body: object) -> T:
-        """Like `request`, for a `token` that no login can renew."""
-        return await self._with_failover(
-            lambda url: self._request(url, path, decoder, body, self.token)
-        )
-
     async def _with_failover(self, request: Callable[[str], Awaitable[T]]) -> T:
         failure = Unreachable("no node address is known")
         for url in self.nodes.in_order():
@@ -182,6 +164,12 @@ class Rest:
         if isinstance(self._login, Visitor) and identity.token is not None:
             self._login = Token(identity.token)  # the next login must not create another visitor
 
+    def _body_arguments(self, body: object) -> dict[str, Any]:
+        return {"data": None if body is None else msgspec.json.encode(body)}
+
+    def _check_failure(self, url: str, status: int, text: bytes) -> None:
+        """A subclass can raise its own error for a response."""
+
     async def _request(
         self, url: str, target: str, decoder: Decoder[T], body: object, token: str | None
     ) -> T:
@@ -193,13 +181,12 @@ class Rest:
                 "GET" if body is None else "POST",
                 URL(url + target, encoded=True),
                 headers=headers,
-                **_body_arguments(body),
+                **self._body_arguments(body),
             ) as response:
                 text = await response.read()
             if response.status == HTTPStatus.OK:
                 return decoder.decode(text)
-            if response.status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE and text[:1] != b"{":
-                raise Refused(ErrorCode.MESSAGE_TOO_LARGE, "a proxy refused it")
+            self._check_failure(url, response.status, text)
             error_body = _decode_error(text)
         except (ClientError, OSError, msgspec.DecodeError) as error:
             raise Unreachable(f"{url}: {error_text(error)}") from None

@@ -22,6 +22,11 @@ _Time = Annotated[datetime, Meta(tz=True)]
 ReportedState = Literal["delivered", "read", "failed"]
 
 
+def check_bytes(name: str, value: object) -> None:
+    if not isinstance(value, bytes | bytearray | memoryview):
+        raise TypeError(f"{name}: expected bytes, got {type(value).__name__}")
+
+
 class _BridgeRequest(
     msgspec.Struct, frozen=True, rename="camel", omit_defaults=True, forbid_unknown_fields=True
 ):
@@ -32,10 +37,10 @@ class BridgeUser(_BridgeRequest, frozen=True):
     """A customer. `id` is permanent, and `handle` is a phone number or user name for agents."""
 
     id: _Id
-    name: _Detail = ""
-    handle: _Detail = ""
-    language: _Detail = ""
-    email: _Detail = ""
+    name: _Detail | None = ""
+    handle: _Detail | None = ""
+    language: _Detail | None = ""
+    email: _Detail | None = ""
 
 
 class BridgeFile(msgspec.Struct, frozen=True, rename="camel"):
@@ -43,7 +48,10 @@ class BridgeFile(msgspec.Struct, frozen=True, rename="camel"):
 
     name: _Detail
     content: bytes
-    content_type: _Detail = ""
+    content_type: _Detail | None = ""
+
+    def __post_init__(self) -> None:
+        check_bytes("content", self.content)  # a node would decode a string as Base64
 
 
 class BridgeMessage(_BridgeRequest, frozen=True):
@@ -51,8 +59,8 @@ class BridgeMessage(_BridgeRequest, frozen=True):
 
     user: BridgeUser
     id: _Id
-    text: str = ""
-    files: Annotated[tuple[BridgeFile, ...], Meta(max_length=MAX_FILES)] = ()
+    text: str | None = ""
+    files: Annotated[tuple[BridgeFile, ...], Meta(max_length=MAX_FILES)] | None = ()
     time: _Time | None = None
     reply_to: _Id | None = None
 

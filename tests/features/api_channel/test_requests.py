@@ -23,6 +23,7 @@ from zmqchat.client import (
     Unreachable,
 )
 from zmqchat.config import Limits
+from zmqchat.store.db import health
 
 HELLO = {"user": {"id": ANN.id}, "id": "m1", "text": "Hello"}
 SMALL_FILES = Limits(file_bytes=1000)
@@ -66,6 +67,37 @@ async def test_files_are_stored_or_named(tmp_path):
         assert (await ask(f"{shop.url}/api/files/{ann}/{file['id']}", shop.person)).body == PDF
         assert "".join(await shop.texts(ann)).count("setup.exe") == 1
         assert shop.messenger.held_bytes.total == 0
+
+
+def test_a_string_is_not_taken_for_base64():
+    with pytest.raises(TypeError, match="content: expected bytes, got str"):
+        BridgeFile("a.txt", "text")
+
+
+async def test_optional_fields_can_be_null(tmp_path):
+    user = {"id": ANN.id} | dict.fromkeys(("name", "handle", "language", "email"))
+    empty = {"user": user} | dict.fromkeys(("text", "files", "time", "replyTo"))
+    file = {"name": "a.txt", "content": "aGk=", "contentType": None}
+    body = [empty | {"id": "1", "text": "Hi"}, empty | {"id": "2", "files": [file]}]
+    async with bridged(tmp_path) as shop:
+        ann = data_of(await shop.as_bridge("messages", body))[0]["conversation"]
+        assert await shop.texts(ann) == ["Hi", "a.txt"]
+
+
+async def test_a_node_without_the_route_is_skipped(tmp_path):
+    async with bridged(tmp_path) as shop:
+        nodes = [f"{shop.url}/api/older", shop.url]
+        async with Bridge.connect(nodes, shop.id, shop.generated["token"]) as bridge:
+            assert (await bridge.send(ANN, "m1", "Hello")).conversation
+
+
+async def test_a_message_is_recorded_in_the_health_record(tmp_path):
+    async with bridged(tmp_path) as shop:
+        await shop.question()
+        store = shop.services.store
+        await store.health.flush()
+        recorded = [service for service, _ in await store.read(health.read)]
+        assert health.ServiceId("messenger", shop.id) in recorded
 
 
 async def test_the_latest_edit_wins(tmp_path):

@@ -54,7 +54,9 @@ class BridgeHandler(StreamedHandler):
 
     async def receive(self, *batch: Update) -> list[ReceivedUpdate]:
         messenger = self._authenticate()  # the settings may have changed during the upload
-        return await self.services.component(MessengerIntake).receive(messenger, batch)
+        received = await self.services.component(MessengerIntake).receive(messenger, batch)
+        self.services.component(Messengers).note_receiving(messenger.context.config.id, None)
+        return received
 
     def _find_by_token(self) -> ApiMessenger | None:
         found = self.services.component(Messengers).configured.get(self.path_args[0])

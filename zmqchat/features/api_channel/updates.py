@@ -29,16 +29,17 @@ from zmqchat.protocol.names import is_blank
 
 
 def from_message(message: BridgeMessage) -> NewMessage:
-    _check_size(message.text)
-    if not message.files and is_blank(message.text):
+    text = message.text or ""
+    _check_size(text)
+    if not message.files and is_blank(text):
         raise Refused(ErrorCode.EMPTY_MESSAGE, "expected text or files")
     return NewMessage(
         _to_user(message.user),
         _checked_id("id", message.id),
-        message.text,
+        text,
         tuple(
-            OutsideFile("", file.name, file.content_type, len(file.content), file.content)
-            for file in message.files
+            OutsideFile("", file.name, file.content_type or "", len(file.content), file.content)
+            for file in message.files or ()
         ),
         sent_at_ms=_to_ms(message.time) if message.time else None,
         quoted_id=message.reply_to or "",
@@ -46,7 +47,7 @@ def from_message(message: BridgeMessage) -> NewMessage:
 
 
 def from_batch(messages: BridgeBatch) -> list[NewMessage]:
-    if sum(len(message.files) for message in messages) > MAX_FILES:
+    if sum(len(message.files or ()) for message in messages) > MAX_FILES:
         raise Refused(ErrorCode.BAD_ARGUMENT, f"files: expected at most {MAX_FILES} per request")
     checked = []
     for index, message in enumerate(messages):
@@ -76,7 +77,9 @@ def from_block(block: BridgeBlock) -> BlockUpdate:
 
 def _to_user(user: BridgeUser) -> OutsideUser:
     address = _checked_id("user.id", user.id)
-    return OutsideUser(address, user.name, user.handle, user.language, user.email)
+    return OutsideUser(
+        address, user.name or "", user.handle or "", user.language or "", user.email or ""
+    )
 
 
 def _checked_id(field: str, value: str) -> str:
