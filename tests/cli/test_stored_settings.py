@@ -57,7 +57,7 @@ def test_restore_needs_confirmation_and_the_same_cluster_secret(
     assert "; 0 conversations, 0 messages" in run("backup", "chat.backup")
     assert not [one for one in secrets if one.encode() in Path("chat.backup").read_bytes()]
     assert "zmqchat confirm-restore" in run("restore", "chat.backup")
-    assert "! a backup was restored" in run("status")
+    assert "! a backup was restored: e-mail, messengers" in run("status")
     assert "warning  cluster: a backup was restored" in run("doctor")
     assert "restore confirmed" in run("confirm-restore")
     assert "no restore is waiting" in run("confirm-restore")

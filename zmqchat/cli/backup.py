@@ -87,7 +87,8 @@ def restore(config: Config, path: Path, yes: bool) -> int:
     if erasures:
         click.echo(f"re-applied {format_count(erasures, 'erasure')} made after the backup")
     click.echo(
-        "e-mail, webhooks and automatic deletion are paused until you run zmqchat confirm-restore"
+        "e-mail, messengers, webhooks and automatic deletion are paused"
+        " until you run zmqchat confirm-restore"
     )
     return SUCCESS
 
@@ -97,7 +98,7 @@ def restore(config: Config, path: Path, yes: bool) -> int:
 def confirm_restore(config: Config) -> None:
     """Confirm that the restored database is now the live one.
 
-    Resumes e-mail, webhooks and automatic deletion, which a restore pauses.
+    Resumes e-mail, messengers, webhooks and automatic deletion, which a restore pauses.
     """
     from zmqchat.store.db.transactions import OPERATOR
     from zmqchat.store.jobs import restore_hold
@@ -105,7 +106,9 @@ def confirm_restore(config: Config) -> None:
     with open_database(config) as transactions:
         was_paused = restore_hold.confirm(transactions, OPERATOR)
     if was_paused:
-        click.echo("restore confirmed: e-mail, webhooks and automatic deletion have resumed")
+        click.echo(
+            "restore confirmed: e-mail, messengers, webhooks and automatic deletion have resumed"
+        )
     else:
         click.echo("no restore is waiting for confirmation")
 

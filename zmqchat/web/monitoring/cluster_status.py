@@ -70,8 +70,8 @@ MESSAGES = {
     ProblemKind.MISSING_HEARTBEATS: "{subject} is not receiving heartbeats from {detail}",
     ProblemKind.DUPLICATE_NODE: "{subject} was started twice: another instance was running"
     " at {detail}",
-    ProblemKind.RESTORE: "a backup was restored: e-mail, webhooks and automatic deletion are paused"
-    " until an admin confirms it, at the desk or with zmqchat confirm-restore",
+    ProblemKind.RESTORE: "a backup was restored: e-mail, messengers, webhooks and automatic"
+    " deletion are paused until an admin confirms it, at the desk or with zmqchat confirm-restore",
     ProblemKind.OTHER_SECRET: "{subject} has another ZMQCHAT_SECRET than {detail}, and refuses"
     " their visitors",
     ProblemKind.SECRET: "ZMQCHAT_SECRET was replaced without a rotation at {detail}: visitors have"
