@@ -8,12 +8,14 @@ from msgspec.structs import replace
 from tests.features.messengers.receiving.shop import ANN, Pigeon, eventually, open_shop, says
 from tests.support.accounts import ask
 from tests.support.client import PATIENCE_S
+from zmqchat.config import Limits
 from zmqchat.features.messengers.interface.errors import OutageError, TooFastError
 from zmqchat.features.messengers.interface.updates import NewMessage, Polled
 from zmqchat.features.messengers.receiving import pollers
 from zmqchat.features.messengers.receiving.hook_api import MAX_HOOK_BYTES, HookBytes
 from zmqchat.store.db import key_values
 from zmqchat.store.jobs import leases, restore_hold
+from zmqchat.web.limits.requests import RequestLimiter
 
 
 class Polling(Pigeon):
@@ -54,6 +56,14 @@ async def test_the_hook_responds_after_the_commit_or_refuses(tmp_path):
         await shop.hook(says("two"))
         assert await shop.texts() == ["one", "two"]
         assert shop.services.component(HookBytes).total == 0
+
+
+async def test_only_signed_hooks_are_exempt_from_the_rate_limit(tmp_path, monkeypatch):
+    monkeypatch.setattr(RequestLimiter, "throttle", lambda *_: asyncio.sleep(0))
+    async with open_shop(tmp_path, limits=Limits(requests_per_address_per_s=1)) as shop:
+        assert {(await shop.hook(says("one"))).code for _ in range(30)} == {200}
+        forged = await asyncio.gather(*(shop.hook(signature="wrong") for _ in range(40)))
+        assert {response.code for response in forged} == {401, 429}
 
 
 async def test_a_large_body_is_refused_before_it_is_sent(tmp_path):

@@ -20,14 +20,32 @@ _throttled_log = RateLimitedLog(logging.getLogger(__name__))
 
 PATH = "/api/messengers/{messenger}/hook"
 MAX_HOOK_BYTES = 3 * 1024 * 1024
+MAX_SENDERS = 1000
 
 
 class HookBytes(HeldBytes):
     """The size of all webhook bodies that a node is holding."""
 
 
+class HookSenders(set[str]):
+    """The IP addresses whose last webhook request had a valid signature."""
+
+    def remember(self, address: str) -> None:
+        if address not in self and len(self) >= MAX_SENDERS:
+            self.pop()
+        self.add(address)
+
+
 class MessengerHookHandler(StreamedHandler):
     """Lets the account verify a request, and responds after its updates are stored."""
+
+    @property
+    def _sender(self) -> str:
+        return self.services.access.proxies.client_address(self.request)
+
+    def skips_rate_limit(self) -> bool:
+        """All customers of a messenger share its few addresses."""
+        return self._sender in self.services.component(HookSenders)
 
     async def admit(self) -> BodyLimit:
         self._require(self.path_args[0])
@@ -68,6 +86,8 @@ class MessengerHookHandler(StreamedHandler):
     async def _handle(self, account_id: str) -> None:
         services, messenger = self.services, self._require(account_id)
         result = await self._read(messenger, self.take_body())
+        if result.updates or result.should_poll:
+            services.component(HookSenders).remember(self._sender)
         if result.updates:
             await services.component(MessengerIntake).receive(messenger, result.updates)
             if not messenger.kind.is_polled:  # it must not hide a failure of the poller
@@ -84,6 +104,7 @@ class MessengerHookHandler(StreamedHandler):
         try:
             return await messenger.read_hook(hook)
         except Refused as refused:  # anyone can cause this, so the account's health is unchanged
+            self.services.component(HookSenders).discard(self._sender)
             self.services.limiter.requests.charge_response(request, len(body))
             cause = messenger.context.redact(refused.text)
             _throttled_log.warn("rejected a webhook request", account.channel, cause)

@@ -15,7 +15,13 @@ from zmqchat.web.rest.services import Services
 def _components(services: Services) -> list[object]:
     backlog = BacklogWorker(services)
     intake = MessengerIntake(services, backlog.wake)
-    return [backlog, intake, MessengerPollers(services), hook_api.HookBytes()]
+    return [
+        backlog,
+        intake,
+        MessengerPollers(services),
+        hook_api.HookBytes(),
+        hook_api.HookSenders(),
+    ]
 
 
 def _tasks(services: Services) -> list[PeriodicTask]:
