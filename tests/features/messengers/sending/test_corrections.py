@@ -9,6 +9,7 @@ from zmqchat.features.messengers.interface.errors import (
     RejectedError,
     UnconfirmedError,
 )
+from zmqchat.features.messengers.sending import late_edits
 from zmqchat.outbound.results import ObsoleteError
 from zmqchat.store.outbound import event_queue
 
@@ -63,6 +64,21 @@ async def test_a_repeatable_part_is_changed_although_it_was_not_confirmed(db, te
         await talk.edit(text)
         await talk.deliver()
         assert pager.texts == ([text] if text else [])
+
+
+async def test_a_late_edit_is_reported_once_and_still_arrives(db):
+    async with talking(db, OutageError("503"), edits=True) as (talk, pager):
+        await talk.answer("Unsent.")
+        await talk.step()
+        await talk.edit("Old.")
+        assert not await talk.store.read(late_edits.list_pending)
+        await talk.deliver()
+        await talk.edit("New.")
+        await talk.edit("Newer.")
+        for customer, message_id, _ in await talk.store.read(late_edits.list_pending):
+            await talk.store.write(late_edits.report, customer, message_id)
+        await talk.deliver()
+        assert (await talk.reasons(), pager.texts) == (["not_changed"], ["Newer."])
 
 
 async def test_an_impossible_change_is_refused_at_once(db):

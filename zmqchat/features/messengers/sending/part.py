@@ -6,6 +6,7 @@ from zmqchat.features.messengers.accounts.registry import Messengers
 from zmqchat.features.messengers.interface.messenger import Messenger
 from zmqchat.features.messengers.sending.channel import MessengerChannel
 from zmqchat.features.messengers.sending.data import DATA
+from zmqchat.features.messengers.sending.late_edits import LateEditReporter
 from zmqchat.features.record import Feature
 from zmqchat.outbound.channels.channel import ChannelKind
 from zmqchat.protocol.channels import SentAnswers
@@ -57,4 +58,8 @@ async def _read_sent(_customer: str) -> list[SentAnswers]:
     return []
 
 
-PART = Feature(data=DATA, components=lambda services: [MessengerChannels(services)])
+PART = Feature(
+    data=DATA,
+    components=lambda services: [MessengerChannels(services), LateEditReporter(services)],
+    tasks=lambda services: [services.component(LateEditReporter).task],
+)
