@@ -4,11 +4,13 @@ import asyncio
 import contextlib
 
 import msgspec
+from msgspec.structs import replace
 
 from tests.features.messengers.nodes import Shop, messenger_node
 from tests.support.accounts import ask, data_of
 from tests.support.client import PATIENCE_S
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.messengers.interface.errors import OutageError, RejectedError
 from zmqchat.features.messengers.interface.kinds import CheckOutcome, MessengerKind
 from zmqchat.features.messengers.interface.messenger import Messenger
 from zmqchat.features.messengers.interface.updates import (
@@ -25,6 +27,7 @@ from zmqchat.store.messages import conversations
 
 ANN, BOB = OutsideUser("1", "Ann"), OutsideUser("2", "Bob")
 CHANNEL = "messenger-shop"
+ERRORS = {"gone": RejectedError, "down": OutageError, "bug": KeyError}
 
 
 class Pigeon(Messenger):
@@ -44,6 +47,29 @@ class Pigeon(Messenger):
             raise Refused(ErrorCode.UNAUTHENTICATED, "wrong signature")
         updates = msgspec.json.decode(request.body or b"[]", type=list[Update])
         return HookResult(updates, request.query.get("echo", ""), self.kind.is_polled)
+
+
+class Fast(Pigeon):
+    """Its first download fails."""
+
+    has_failed = False
+
+    async def download(self, file, _):
+        if file.reference in ERRORS:
+            raise ERRORS[file.reference]("failed")
+        if not self.has_failed:
+            self.has_failed = True
+            raise OutageError("the link has expired")
+        return replace(file, content=b"42")
+
+
+class Stalled(Fast):
+    """The download of one file never ends."""
+
+    async def download(self, file, max_bytes):
+        if file.reference == "slow":
+            await asyncio.Event().wait()
+        return await super().download(file, max_bytes)
 
 
 def says(text, user=ANN, **fields):

@@ -2,14 +2,15 @@
 
 import asyncio
 
-import pytest
 from msgspec.structs import replace
 
 from tests.features.messengers.receiving.shop import (
     ANN,
     BOB,
-    Pigeon,
+    ERRORS,
+    Fast,
     ReceivingShop,
+    Stalled,
     eventually,
     open_shop,
     says,
@@ -21,43 +22,12 @@ from tests.support.accounts import data_of
 from zmqchat.config import Retention
 from zmqchat.errors import ErrorCode
 from zmqchat.features.installed import DATA
-from zmqchat.features.messengers.interface.errors import OutageError, RejectedError
 from zmqchat.features.messengers.interface.updates import ChangedMessage, NewMessage, OutsideUser
 from zmqchat.features.messengers.receiving import downloads, queries
 from zmqchat.features.messengers.receiving.committing import UpdateCommitter
 from zmqchat.features.messengers.receiving.files import NOT_DOWNLOADED
 from zmqchat.features.privacy import privacy
 from zmqchat.store.db.transactions import open_database
-
-ERRORS = {"gone": RejectedError, "down": OutageError, "bug": KeyError}
-
-
-class Fast(Pigeon):
-    """Its first download fails."""
-
-    has_failed = False
-
-    async def download(self, file, _):
-        if file.reference in ERRORS:
-            raise ERRORS[file.reference]("failed")
-        if not self.has_failed:
-            self.has_failed = True
-            raise OutageError("the link has expired")
-        return replace(file, content=b"42")
-
-
-class Stalled(Fast):
-    """The download of one file never ends."""
-
-    async def download(self, file, max_bytes):
-        if file.reference == "slow":
-            await asyncio.Event().wait()
-        return await super().download(file, max_bytes)
-
-
-@pytest.fixture(autouse=True)
-def quick_retries(monkeypatch):
-    monkeypatch.setattr(downloads, "RETRY_DELAYS_S", (0.01, 0.01))
 
 
 async def test_a_slow_file_delays_only_its_customer_and_survives_a_restart(tmp_path, db):

@@ -54,7 +54,8 @@ class BacklogWorker:
         )
         self._tasks = Tasks()
         self._running: dict[str, asyncio.Task[None]] = {}  # by customer
-        self._is_in_use = False  # it stays in use for the backlog of a removed account
+        # Without accounts, check once for the backlog of a removed one.
+        self._is_in_use = not services.settings.merged.messengers
         self.task = PeriodicTask("download files from messengers", self._update, self._interval_s)
         services.chat.polls.subscribe(self.task)
         self._messengers.on_change(self.task.run_soon)
@@ -108,7 +109,7 @@ class BacklogWorker:
         for attempt, delay_s in enumerate((0, *RETRY_DELAYS_S)):
             await asyncio.sleep(delay_s)
             async with self._slots[account]:
-                messenger = self._messengers.accounts.get(account)
+                messenger = self._messengers.configured.get(account)  # also during a pause
                 if messenger and (part := await self._try(messenger, entry.customer, file)):
                     return part
             if attempt and self._services.clock.now_ms() > entry.at + RETRY_FOR_MS:
