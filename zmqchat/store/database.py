@@ -18,6 +18,7 @@ from zmqchat.config import Routing, TeamConfig
 from zmqchat.errors import Refused, StoreUnavailable
 from zmqchat.protocol.channels import Capabilities
 from zmqchat.store.cases.closing import find_thanks
+from zmqchat.store.channels.allowance import find_bot_obstacle
 from zmqchat.store.db import migrate, nodes
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.dialects.base import Clock, Database, Dialect
@@ -83,6 +84,7 @@ class Store:
         self.file_limits = files.FileLimits(file_quota, reserved_bytes, dialect.free_bytes)
         self._statements = dialect.statements
         self.search_statements = dialect.search
+        self._messengers: Mapping[str, Capabilities] = {}
         events = Events(dialect.statements, receivers)
         self._writer = Writer(
             dialect,
@@ -189,11 +191,13 @@ class Store:
     @property
     def messengers(self) -> Mapping[str, Capabilities]:
         """The capabilities of the connected messengers, by channel id."""
-        return self._writer.messengers
+        return self._messengers
 
     @messengers.setter
     def messengers(self, messengers: Mapping[str, Capabilities]) -> None:
-        self._writer.messengers = messengers
+        self._messengers = messengers
+        find = functools.partial(find_bot_obstacle, self._writer.database, messengers)
+        self._writer.find_bot_obstacle = find if messengers else None
 
     def mask(self, text: str) -> str:
         """Return a person's text as it may be stored or sent on; `append` does this by itself."""

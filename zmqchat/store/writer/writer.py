@@ -15,20 +15,17 @@ from __future__ import annotations
 import asyncio
 import collections
 import contextlib
-import functools
 import logging
 import sys
 import threading
 import time
-from collections.abc import Callable, Mapping, Sequence, Sized
+from collections.abc import Callable, Sequence, Sized
 
 import peewee
 import prometheus_client
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.channels import Capabilities
 from zmqchat.store.cases.closing import ThanksFinder
-from zmqchat.store.channels.allowance import find_bot_obstacle
 from zmqchat.store.db.dialects.base import MAX_BACKOFF_S, Clock, Dialect, ErrorKind, retry_delays_s
 from zmqchat.store.db.events import Events
 from zmqchat.store.db.ids import MessageIds
@@ -103,7 +100,7 @@ class Writer:
         self.events = events
         self.router: Router | None = None
         self.find_thanks: ThanksFinder | None = None
-        self.messengers: Mapping[str, Capabilities] = {}  # by channel id
+        self.find_bot_obstacle: Callable[[str, int], object] | None = None
         self._now_ms = 0
         self._ids_lock = threading.Lock()
         self._queue = JobQueue(max_jobs, max_bytes)
@@ -230,9 +227,6 @@ class Writer:
         return _error_results(jobs, ErrorCode.BUSY, "the node is shutting down")
 
     def _make_batch(self, jobs: Sequence[Job]) -> Batch:
-        find_obstacle = None
-        if self.messengers:
-            find_obstacle = functools.partial(find_bot_obstacle, self.database, self.messengers)
         return Batch(
             jobs,
             self._name_hash,
@@ -240,7 +234,7 @@ class Writer:
             self._assign_ids,
             self.router,
             self.find_thanks,
-            find_obstacle,
+            self.find_bot_obstacle,
         )
 
     def _attempt(self, jobs: Sequence[Job], *, is_retry: bool) -> list[JobResult]:
