@@ -27,7 +27,7 @@ from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
-from zmqchat.store.models.channels import ReplyRouteTable
+from zmqchat.store.models.channels import ChannelAddressTable, ReplyRouteTable
 
 NO_CHANNEL = "no-channel"  # no channel has this id, so the answers fail
 RECENT = 200  # routes that are searched for a thread
@@ -112,7 +112,7 @@ def find_newest(database: Database, customer: str, route: ReplyRoute) -> ReplyRo
 
 
 def has_any(database: Database) -> bool:
-    return bool(ReplyRouteTable.select().exists(database))
+    return any(table.select().exists(database) for table in (ReplyRouteTable, ChannelAddressTable))
 
 
 def filter_customers(database: Database, customers: Collection[str]) -> set[str]:
