@@ -84,8 +84,17 @@ export class Person {
     else if (key === KEY.CUSTOMER && this.#includes(name)) this.reload();
     else if (key === KEY.HIDDEN || key === KEY.ERASED) this.#forget(name);
     // A mail can add a link, and a handover can make a linked conversation visible.
-    else if (key === KEY.MESSAGE && (getCustomerChannel(name) || (name === this.name && data.seq === 1))) this.#reloadSoon();
+    else if (key === KEY.MESSAGE && this.#mayChangeLinks(name, data.seq)) this.#reloadSoon();
     else if (key === KEY.CASE && data.entry?.kind === "give") this.#reloadSoon();
+  }
+
+  /**
+   * @param {string} name a conversation with a new message
+   * @param {number} seq
+   */
+  #mayChangeLinks(name, seq) {
+    const kind = getCustomerChannel(name);
+    return kind === "email" || (seq === 1 && (kind !== "" || name === this.name));
   }
 
   /** @param {string} name */
