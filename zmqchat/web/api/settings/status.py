@@ -58,7 +58,7 @@ class ConfirmRestoreHandler(ApiHandler):
     @operation(
         "/api/restore/confirm",
         Right.ADMIN,
-        "Resume e-mail, webhooks and automatic deletion after a restore",
+        "Resume e-mail, messengers, webhooks and automatic deletion after a restore",
         response=SetupStatus,
         accounts_only=True,
     )
