@@ -69,6 +69,12 @@ def test_a_forwarded_chat_is_readable():
     assert read("merged_msg", {"title": "Chat", "item": items}).text == "Li: 你好\nLi: [image]"
 
 
+def test_a_forwarded_link_is_readable_with_its_type_outside_the_content():
+    content = json.dumps({"link": {"title": "Tea", "url": "https://shop.example"}})
+    items = [{"sender_name": "Li", "msgtype": "link", "msg_content": content}]
+    assert read("merged_msg", {"item": items}).text == "Li: [link] Tea, https://shop.example"
+
+
 @pytest.mark.parametrize(
     ("fail_type", "reason"),
     [(4, "window_closed"), (6, "quota_used"), (10, "blocked"), (99, "refused")],

@@ -72,7 +72,9 @@ def _describe(kind: str, content: LooseJson) -> Unshown:
 def _forwarded_line(item: LooseJson) -> str:
     """Each message of a forwarded chat is JSON inside a string."""
     message = LooseJson.decode(item["msg_content"].text.encode(errors="replace"))
-    text = message["text"]["content"].text or f"[{message['msgtype'].text}]"
+    kind = (message["msgtype"] or item["msgtype"]).text
+    detail = message[kind].join(*_LINES.get(kind, ())[1:])
+    text = message["text"]["content"].text or f"[{kind}] {detail}".rstrip()
     return f"{item['sender_name'].text}: {text}"
 
 
