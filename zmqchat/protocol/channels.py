@@ -53,6 +53,7 @@ class Capabilities(msgspec.Struct, frozen=True, rename="camel"):
     text_unit: Literal["utf16", "utf8"] = "utf16"  # in which texts are measured
     max_buttons: int = 0  # with more buttons, their labels stay in the text
     automatic: bool = True  # whether reminders and other automatic messages are sent
+    audio_captions: bool = True  # otherwise any text is sent separately from a recording
 
 
 class ChannelStatus(enum.StrEnum):

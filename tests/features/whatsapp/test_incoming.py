@@ -149,12 +149,11 @@ def test_a_new_number_is_no_message():
     assert read(written("system", system)) == [AddressChange(user)]
 
 
-def test_ignored_events(caplog):
+def test_ignored_events():
     assert not read(written("reaction", {"message_id": "wamid.1"}))
     assert not read(written("system", {"type": "customer_identity_changed"}))
     assert not read(written("text", {"body": "Hi"}, group_id="1"))
     assert not read_updates(LooseJson(written("text", {"body": "Hi"})), "12345", 0)
-    assert NUMBER_ID in caplog.text
 
 
 @pytest.mark.parametrize("junk", [None, True, 1e999, "\ud800", [[]], {"body": {}}])

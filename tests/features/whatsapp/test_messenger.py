@@ -4,11 +4,12 @@ import asyncio
 import json
 
 import pytest
+from tornado.httpclient import AsyncHTTPClient
 
 from tests.features.messengers.served import OnlyConversation, served
-from tests.support.accounts import ask
+from tests.support.accounts import ask, data_of
 from tests.support.messengers.service import Fault, MockFile
-from tests.support.messengers.whatsapp import MockWhatsApp
+from tests.support.messengers.whatsapp import BUSINESS_ACCOUNT_ID, NUMBER_ID, MockWhatsApp
 from zmqchat.features.messengers.interface.errors import OutageError, RejectedError
 from zmqchat.features.messengers.interface.parts import AnswerPart, PartFile
 from zmqchat.features.messengers.interface.updates import OutsideFile
@@ -36,6 +37,46 @@ async def test_the_test_names_the_wrong_setting(tmp_path, meta, caplog):
             result = await shop.test()
             assert result["problem"] == problem
             assert token not in f"{result} {await shop.status()} {caplog.text}"
+
+
+async def test_the_test_finds_a_missing_subscription(tmp_path, meta):
+    async with served(tmp_path, meta) as shop:
+        for meta.subscribed_apps in ([], ["2202427980234937"]):
+            result = await shop.test()
+            assert result.get("problem") == "subscription"
+            assert f"{BUSINESS_ACCOUNT_ID}/subscribed_apps" in result["detail"]
+        await shop.messenger.probe()  # answers still work
+        meta.subscribed_apps = None
+        assert (await shop.test())["link"]
+
+
+async def test_the_numbers_of_an_app_share_its_webhook(tmp_path, meta, caplog):
+    entries = []
+    for number_id in ("22222", "33333", "44444", NUMBER_ID):
+        meta.options["phone_number_id"] = number_id
+        entries += meta.payload(messages=[meta.message(1, "text", {"body": number_id})])["entry"]
+    body = json.dumps(meta.payload() | {"entry": entries}).encode()
+
+    async def read(path):
+        return data_of(await ask(f"{shop.url}/{path}", shop.person))
+
+    async def deliver():
+        response = await AsyncHTTPClient().fetch(
+            shop.hook_url, method="POST", body=body, headers=meta.headers(body), raise_error=False
+        )
+        names = [one["conversation"] for one in await read("api/conversations")]
+        histories = [await read(f"chatMsg/getHistoryChat/{name}") for name in names]
+        return response.code, sorted([one["msg"] for one in history] for history in histories)
+
+    async with served(tmp_path, meta) as shop:
+        same_app = meta.secrets | {"phone_number_id": "22222"}
+        other_app = meta.secrets | {"phone_number_id": "33333", "app_secret": "0" * 32}
+        await shop.add("whatsapp", same_app, id="second", enabled=False)
+        await shop.add("whatsapp", other_app, id="third")
+        assert await deliver() == (503, [[NUMBER_ID]])
+        data_of(await shop.request("/second", {"enabled": True}))
+        assert await deliver() == (200, [[NUMBER_ID], ["22222"]])
+        assert "33333, 44444" in caplog.text
 
 
 async def test_the_webhook_needs_the_token_or_the_signature(tmp_path, meta):

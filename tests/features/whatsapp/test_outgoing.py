@@ -58,7 +58,6 @@ def test_buttons():
         ("image/png", "image", {"caption": "Look"}),
         ("video/mp4", "video", {}),
         ("audio/mpeg", "audio", {}),
-        ("audio/mpeg", "document", {"caption": "Listen", "filename": "name"}),
         ("application/pdf", "document", {"filename": "name"}),
     ],
 )

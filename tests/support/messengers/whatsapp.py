@@ -11,6 +11,8 @@ import uuid
 from tests.support.messengers.service import Fault, MockFile, MockService, Request, Response, Shown
 
 NUMBER_ID = "106540352242922"
+BUSINESS_ACCOUNT_ID = "102290129340398"
+APP_ID = "670843887433847"
 WINDOW_S = 24 * 3600
 _UPLOAD_TYPES = (
     r"image/(jpeg|png|webp)|audio/(aac|mp4|mpeg|amr|ogg)|video/(mp4|3gpp)|text/plain"
@@ -43,6 +45,7 @@ class MockWhatsApp(MockService):
             "verify_token": "mockVerifyToken0123456789abcdefg",
         }
         self.statuses = ("delivered", "sent")  # reported for each answer
+        self.subscribed_apps: list[str] | None = [APP_ID]  # None if the token cannot list them
         self.expired_links = 0  # so many of the next media links do not work
         self.media: dict[str, MockFile] = {}
         self.written_at: dict[str, float] = {}
@@ -92,7 +95,7 @@ class MockWhatsApp(MockService):
         number_id = self.options["phone_number_id"]
         metadata = {"display_phone_number": "15550783881", "phone_number_id": number_id}
         value = {"messaging_product": "whatsapp", "metadata": metadata, **value}
-        entry = {"id": "102290129340398", "changes": [{"field": "messages", "value": value}]}
+        entry = {"id": BUSINESS_ACCOUNT_ID, "changes": [{"field": "messages", "value": value}]}
         return {"object": "whatsapp_business_account", "entry": [entry]}
 
     def status(self, answer: Shown, state: str, tracker: str = "", code: int = 0) -> dict:
@@ -121,6 +124,8 @@ class MockWhatsApp(MockService):
         if target == "attachments":
             file = self._links.get(edge)
             return Response(file.content) if file else Response(status=404)
+        if (target, edge) == (BUSINESS_ACCOUNT_ID, "subscribed_apps"):
+            return self._subscriptions()
         if target in self.media:
             return self._link(self.media[target])
         if target != self.options["phone_number_id"]:
@@ -144,7 +149,17 @@ class MockWhatsApp(MockService):
             self._links[key] = file
         return Response({"url": f"{self.url}/attachments/{key}", "file_size": len(file.content)})
 
-    def _number(self, _request: Request) -> Response:
+    def _subscriptions(self) -> Response:
+        if self.subscribed_apps is None:
+            return graph_error(200, "Permissions error", 403)
+        apps = [{"whatsapp_business_api_data": {"id": one}} for one in self.subscribed_apps]
+        return Response({"data": apps})
+
+    def _number(self, request: Request) -> Response:
+        if request.query["fields"] == "health_status":
+            ids = {"WABA": BUSINESS_ACCOUNT_ID, "APP": APP_ID}
+            entities = [{"entity_type": kind, "id": one} for kind, one in ids.items()]
+            return Response({"health_status": {"entities": entities}})
         return Response({"display_phone_number": "+1 555-078-3881", "verified_name": "Tea Shop"})
 
     def _upload(self, request: Request) -> Response:

@@ -35,7 +35,7 @@ def read_updates(payload: LooseJson, number_id: str, now_ms: int) -> list[Update
     """Return the messages to this number in the order of their times, and then the statuses."""
     messages: list[tuple[int, Update | None]] = []
     statuses: list[Update | None] = []
-    for value in _own_values(payload, number_id):
+    for value in group_by_number(payload).get(number_id, ()):
         for message, contact in _with_contacts(list(value["messages"]), list(value["contacts"])):
             time_ms = (message["timestamp"].number or 0) * 1000 or now_ms
             user = _read_user(message, contact)
@@ -45,16 +45,14 @@ def read_updates(payload: LooseJson, number_id: str, now_ms: int) -> list[Update
     return [update for update in (*ordered, *statuses) if update]
 
 
-def _own_values(payload: LooseJson, number_id: str) -> Iterator[LooseJson]:
+def group_by_number(payload: LooseJson) -> dict[str, list[LooseJson]]:
     """An app receives the events of all its numbers at one address."""
+    groups: dict[str, list[LooseJson]] = {}
     for change in (change for entry in payload["entry"] for change in entry["changes"]):
-        if change["field"].text != "messages":
-            continue
-        target = change["value"]["metadata"]["phone_number_id"].text
-        if target == number_id:
-            yield change["value"]
-        elif change["value"]["messages"]:
-            log.warning("ignored WhatsApp messages to number ID %.40r, not %s", target, number_id)
+        if change["field"].text == "messages":
+            value = change["value"]
+            groups.setdefault(value["metadata"]["phone_number_id"].text, []).append(value)
+    return groups
 
 
 def _with_contacts(

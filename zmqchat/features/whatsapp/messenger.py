@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hmac
 from collections.abc import Mapping
+from contextlib import suppress
 from http import HTTPStatus
 from urllib.parse import quote, urlencode
 
@@ -12,8 +13,10 @@ import msgspec
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.messengers.interface.context import TIMEOUT_S
 from zmqchat.features.messengers.interface.errors import (
+    MessengerError,
     OutageError,
     RejectedError,
+    TooFastError,
     UnconfirmedError,
 )
 from zmqchat.features.messengers.interface.kinds import CheckOutcome, MessengerKind, SetupField
@@ -22,7 +25,7 @@ from zmqchat.features.messengers.interface.messenger import HookRequest, Messeng
 from zmqchat.features.messengers.interface.parts import AnswerPart, Pace, PartFile
 from zmqchat.features.messengers.interface.updates import HookResult, OutsideFile
 from zmqchat.features.whatsapp.failures import UnknownObjectError, to_error
-from zmqchat.features.whatsapp.incoming import read_updates
+from zmqchat.features.whatsapp.incoming import group_by_number, read_updates
 from zmqchat.features.whatsapp.outgoing import CAPABILITIES, MAX_PICTURE_BYTES, to_request
 from zmqchat.outbound.http_messages import Payload
 from zmqchat.outbound.multipart import encode_form
@@ -62,6 +65,31 @@ class WhatsAppMessenger(Messenger):
         return CAPABILITIES
 
     async def check(self) -> CheckOutcome:
+        outcome = await self._read_number()
+        if path := await self._find_missing_subscription():
+            raise OutageError(f"to subscribe the app: POST {path}", "subscription")
+        return outcome
+
+    async def probe(self) -> None:
+        with suppress(TooFastError):
+            await self._read_number()  # a missing subscription does not stop answers
+
+    async def _find_missing_subscription(self) -> str:
+        """Return the path that subscribes the app; "" if it is subscribed, or that is unknown."""
+        with suppress(MessengerError):
+            number = await self._call(self._number_id, query={"fields": "health_status"})
+            entities = number["health_status"]["entities"]
+            ids = {one["entity_type"].text: one["id"].number for one in entities}
+            if ids.get("WABA") and ids.get("APP"):
+                path = f"{ids['WABA']}/subscribed_apps"
+                apps = (await self._call(path))["data"]
+                if all(
+                    one["whatsapp_business_api_data"]["id"].number != ids["APP"] for one in apps
+                ):
+                    return path
+        return ""
+
+    async def _read_number(self) -> CheckOutcome:
         query = {"fields": "display_phone_number,verified_name"}
         try:
             number = await self._call(self._number_id, query=query)
@@ -81,7 +109,9 @@ class WhatsAppMessenger(Messenger):
         payload = LooseJson.decode(request.body)
         if not payload["object"]:
             raise Refused(ErrorCode.BAD_JSON, "expected a webhook payload of WhatsApp")
-        return HookResult(read_updates(payload, self._number_id, self.context.now_ms()))
+        updates = read_updates(payload, self._number_id, self.context.now_ms())
+        others = frozenset(group_by_number(payload)) - {self._number_id}
+        return HookResult(updates, other_identities=others)
 
     async def download(self, file: OutsideFile, max_bytes: int, /) -> OutsideFile:
         """Request a new link in each attempt, because it expires after five minutes."""

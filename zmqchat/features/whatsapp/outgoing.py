@@ -24,6 +24,7 @@ CAPABILITIES = Capabilities(
     window_s=24 * 3600,
     max_text=4096,
     max_caption=1024,
+    audio_captions=False,
     max_buttons=3,
 )
 
@@ -47,7 +48,7 @@ def _file_content(part: AnswerPart, file: PartFile) -> tuple[str, object]:
     kind, content = file.content_type.partition("/")[0], {"id": part.upload_id}
     if caption := _render(part, CAPABILITIES.max_caption, part.buttons):
         content["caption"] = caption
-    if kind in ("image", "video") or (kind == "audio" and not caption):  # audio has no caption
+    if kind in ("image", "video", "audio"):
         return kind, content
     return "document", {**content, "filename": file.name}
 

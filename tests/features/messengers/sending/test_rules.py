@@ -56,6 +56,12 @@ def test_formatting_stays_unless_a_break_would_show_its_markers():
     assert cut("**One** **two**", formatting=False) == [Piece("One two")]
 
 
+def test_a_recording_may_take_no_caption():
+    can, voice = Capabilities(max_caption=5, audio_captions=False), File("f", "a", "audio/ogg", 9)
+    assert pieces.cut(answer("Hi", file=voice), can) == [Piece("", file=voice), Piece("Hi")]
+    assert pieces.cut(answer("Hi", file=PICTURE), can) == [Piece("Hi", file=PICTURE)]
+
+
 def test_captions_and_buttons():
     can, bare = Capabilities(max_caption=5, max_buttons=2), Piece("", file=PICTURE)
     assert pieces.cut(answer("a.png", file=PICTURE), can) == [bare]

@@ -103,3 +103,5 @@ class HookResult(NamedTuple):
     updates: Sequence[Update] = ()
     response: str = ""
     should_poll: bool = False
+    # The other accounts that the request has updates for; see `Messenger.identify`.
+    other_identities: frozenset[str] = frozenset()

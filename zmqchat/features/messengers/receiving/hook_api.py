@@ -84,9 +84,42 @@ class MessengerHookHandler(StreamedHandler):
         return messenger
 
     async def _handle(self, account_id: str) -> None:
-        services, messenger = self.services, self._require(account_id)
-        result = await self._read(messenger, self.take_body())
-        if result.updates or result.should_poll:
+        messenger, request = self._require(account_id), self.request
+        query = {name: self.get_query_argument(name) for name in request.query_arguments}
+        hook = HookRequest(str(request.method), query, request.headers, self.take_body())
+        result = await self._read(messenger, hook)
+        await self._apply(messenger, result)
+        if result.other_identities:
+            await self._forward(messenger, hook, set(result.other_identities))
+        self.set_header("Content-Type", "text/plain; charset=utf-8")
+        self.finish(result.response)
+
+    async def _forward(self, first: Messenger, hook: HookRequest, identities: set[str]) -> None:
+        """Serve the accounts that share this address. Each verifies the request itself."""
+        messengers, must_repeat = self.services.component(Messengers), False
+        for account_id, other in messengers.configured.items():
+            identity = other.identify(other.context.values)
+            if other.kind != first.kind or identity not in identities:
+                continue
+            if account_id not in messengers.accounts:
+                must_repeat = True
+                continue
+            try:
+                result = await other.read_hook(hook)
+            except Refused:
+                continue
+            await self._apply(other, result)
+            identities.remove(identity)
+        if must_repeat:
+            raise Refused(ErrorCode.UNAVAILABLE, "a channel is paused or not fully set up")
+        if identities:
+            text = "ignored updates for accounts that are not connected with the same secret"
+            listed = f"{', '.join(sorted(identities))!r:.200}"
+            _throttled_log.warn(text, first.context.config.channel, listed)
+
+    async def _apply(self, messenger: Messenger, result: HookResult) -> None:
+        services, account_id = self.services, messenger.context.config.id
+        if result.updates or result.should_poll or result.other_identities:
             services.component(HookSenders).remember(self._sender)
         if result.updates:
             await services.component(MessengerIntake).receive(messenger, result.updates)
@@ -94,18 +127,14 @@ class MessengerHookHandler(StreamedHandler):
                 services.component(Messengers).note_receiving(account_id, None)
         if result.should_poll:
             await services.component(MessengerPollers).request_poll(messenger)
-        self.set_header("Content-Type", "text/plain; charset=utf-8")
-        self.finish(result.response)
 
-    async def _read(self, messenger: Messenger, body: bytes) -> HookResult:
-        request, account = self.request, messenger.context.config
-        query = {name: self.get_query_argument(name) for name in request.query_arguments}
-        hook = HookRequest(str(request.method), query, request.headers, body)
+    async def _read(self, messenger: Messenger, hook: HookRequest) -> HookResult:
+        account = messenger.context.config
         try:
             return await messenger.read_hook(hook)
         except Refused as refused:  # anyone can cause this, so the account's health is unchanged
             self.services.component(HookSenders).discard(self._sender)
-            self.services.limiter.requests.charge_response(request, len(body))
+            self.services.limiter.requests.charge_response(self.request, len(hook.body))
             cause = messenger.context.redact(refused.text)
             _throttled_log.warn("rejected a webhook request", account.channel, cause)
             raise

@@ -40,7 +40,8 @@ def cut(message: Message, can: Capabilities) -> list[Piece]:
         return _cut_text(message, can)
     texts = [] if message.msg == file.name else _cut_text(message, can)
     is_single = len(texts) == 1 and not texts[0].buttons
-    if is_single and measure(texts[0].text, can.text_unit) <= can.max_caption:
+    takes_caption = can.audio_captions or not file.type.startswith("audio/")
+    if is_single and takes_caption and measure(texts[0].text, can.text_unit) <= can.max_caption:
         return [texts[0]._replace(file=file)]
     return [Piece("", file=file), *texts]
 
