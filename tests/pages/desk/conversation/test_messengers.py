@@ -27,6 +27,7 @@ def bridge():
 
 @pytest.fixture
 def staff(tmp_path, bridge, shared_mail_servers):
+    """Request this before ``windows``, so that the pages close before the node stops."""
     keys = bridge.settings(tmp_path, name="Wool app")
     keys["mailboxes"] = [shared_mail_servers.account("support").settings()]
     with ClusterProcesses(tmp_path, nodes=1, auth={"mode": "accounts"}, **keys) as cluster:
@@ -49,7 +50,7 @@ def age_question(staff, address, minutes):
         change.where(table.address == address).execute(transactions.database)
 
 
-def test_quota_and_delivery_states(windows, staff, bridge):
+def test_quota_and_delivery_states(staff, bridge, windows):
     user = {"id": bridge.address(1), "name": "Mario", "handle": "<b>+44 7700</b>"}
     response = bridge.post(
         "messages", {"user": user, "id": "1", "text": "Is the cashmere in?"}
@@ -94,7 +95,7 @@ def test_quota_and_delivery_states(windows, staff, bridge):
     expect(page.locator("#breakdown tbody th")).to_contain_text("API")
 
 
-def test_reply_window(windows, staff, bridge):
+def test_reply_window(staff, bridge, windows):
     bridge.write(2, "Do you ship to Japan?")
     desk = open_desk(windows, staff, "Customer 2")
     page, outlook = desk.page, desk.page.locator("#outlook")
