@@ -119,6 +119,34 @@ async def test_texts_keep_links_and_authors(open_bot, telegram):
         ]
 
 
+async def test_a_rich_message_keeps_its_files_and_details(open_bot, telegram):
+    photo = {"type": "photo", "photo": [{**MEDIA, "width": 1, "height": 1}]}
+    emoji = {"type": "custom_emoji", "custom_emoji_id": "1", "alternative_text": "👎"}
+    mail = {"type": "email_address", "text": "me", "email_address": "a@b.example"}
+    item = {"label": "3.", "blocks": [{"type": "paragraph", "text": [emoji, mail]}, photo]}
+    blocks = [
+        {"type": "list", "items": [{**item, "has_checkbox": True, "is_checked": True}]},
+        {"type": "voice_note", "voice_note": {**MEDIA, "duration": 1}},
+        {"type": "animation", "animation": {**MEDIA, "width": 1, "height": 1, "duration": 1}},
+        {"type": "collage", "blocks": [photo], "caption": {"text": "Torn", "credit": "Bob"}},
+        {"type": "map", "location": POINT, "zoom": 13, "width": 1, "height": 1},
+    ]
+    telegram.post(1, rich_message={"blocks": blocks})
+    async with open_bot() as bot:
+        [message] = (await bot.poll(None)).updates
+    assert [one.name for one in message.files] == ["photo.jpg", "voice.ogg", "video", "photo.jpg"]
+    assert message.text == "3. ☑ 👎me (a@b.example)\nTorn\nBob\n52.5, 13.4"
+
+
+async def test_a_quote_from_another_chat_is_shown(open_bot, telegram):
+    chat = {"id": -5, "type": "channel", "title": "Offers"}
+    origin = {"type": "channel", "date": 1, "chat": chat, "message_id": 1}
+    quote = {"text": "Red tent", "position": 0}
+    telegram.post(1, text="In stock?", external_reply={"origin": origin}, quote=quote)
+    async with open_bot() as bot:
+        assert (await bot.poll(None)).updates[0].text == "↪ Offers · Red tent\n\nIn stock?"
+
+
 async def test_other_content_becomes_a_line(open_bot, telegram):
     shape = {"type": "regular", "width": 1, "height": 1, "is_animated": False, "is_video": False}
     telegram.post(1, sticker={**MEDIA, **shape, "emoji": "👍"})

@@ -15,8 +15,9 @@ from zmqchat.features.messengers.interface.updates import (
     Unshown,
     Update,
 )
+from zmqchat.features.telegram.rich_messages import flatten, walk_blocks
 
-# The name and type of a file that has none. An animation is also a document.
+# The name and type of a file that has none.
 _FILES = {
     "photo": ("photo.jpg", "image/jpeg"),
     "voice": ("voice.ogg", "audio/ogg"),
@@ -24,6 +25,8 @@ _FILES = {
     "video": ("video", "video/mp4"),
     "audio": ("audio", "audio/mpeg"),
     "document": ("file", ""),
+    "animation": ("video", "video/mp4"),
+    "voice_note": ("voice.ogg", "audio/ogg"),
 }
 # A customer has changed a setting of the chat, and expects no answer.
 _NOTICES = {
@@ -35,12 +38,6 @@ _NOTICES = {
     "pinned_message",
     "write_access_allowed",
 }
-# The fields of a rich message that lead to text, and what separates their items.
-_RICH_FIELDS = {
-    **dict.fromkeys(("summary", "text", "expression", "caption"), ""),
-    **dict.fromkeys(("blocks", "items", "cells"), "\n"),
-}
-_MAX_RICH_DEPTH = 50
 
 
 def read_update(update: LooseJson) -> Update | None:
@@ -110,18 +107,23 @@ def _read_user(content: LooseJson) -> OutsideUser:
 
 
 def _with_origin(message: LooseJson, text: str) -> str:
-    """Name the author of a forwarded message, so that it is not taken for the customer's own."""
-    if not (origin := message["forward_origin"]):
-        return text
+    """Name the author of what is forwarded, or quoted from another chat."""
+    if origin := message["external_reply"]["origin"]:
+        text = f"↪ {_list(_author(origin), message['quote']['text'].text)}\n\n{text}".rstrip()
+    if origin := message["forward_origin"]:
+        text = f"↪ {_author(origin)}\n{text}".rstrip()
+    return text
+
+
+def _author(origin: LooseJson) -> str:
     author = origin["sender_user"] or origin["sender_chat"] or origin["chat"]
-    name = origin["sender_user_name"].text or author["title"].text or _name(author)
-    return f"↪ {name}\n{text}".rstrip()
+    return origin["sender_user_name"].text or author["title"].text or _name(author)
 
 
 def _read_text(message: LooseJson) -> str:
     """Return the text or caption, with the target of each link after its label."""
     if rich := message["rich_message"]:
-        return _flatten(rich).strip()
+        return flatten(rich).strip()
     units = bytearray((message["text"] or message["caption"]).text.encode("utf-16-le", "replace"))
     links = (
         ((entity["offset"].number or 0) + (entity["length"].number or 0), entity["url"].text)
@@ -133,24 +135,19 @@ def _read_text(message: LooseJson) -> str:
     return units.decode("utf-16-le", "replace")
 
 
-def _flatten(node: LooseJson, gap: str = "", depth: int = 0) -> str:
-    if not node or node.text or depth > _MAX_RICH_DEPTH:
-        return node.text
-    if items := list(node):  # a list in a list of lines is the row of a table
-        return gap.join(_flatten(item, gap and " | ", depth + 1) for item in items)
-    parts = (_flatten(node[name], between, depth + 1) for name, between in _RICH_FIELDS.items())
-    text = "\n".join(filter(None, parts))
-    return f"{text} ({node['url'].text})" if node["url"] else text
-
-
 def _read_files(message: LooseJson) -> tuple[OutsideFile, ...]:
+    holders = (message, *walk_blocks(message["rich_message"]))
+    return tuple(filter(None, map(_read_file, holders)))
+
+
+def _read_file(holder: LooseJson) -> OutsideFile | None:
     for key, (name, content_type) in _FILES.items():
         # A photo is a list of its sizes.
-        file = max(message[key], key=lambda size: size["width"].number or 0, default=message[key])
+        file = max(holder[key], key=lambda size: size["width"].number or 0, default=holder[key])
         if reference := file["file_id"].text:
             details = file["file_name"].text or name, file["mime_type"].text or content_type
-            return (OutsideFile(reference, *details, file["file_size"].number or 0),)
-    return ()
+            return OutsideFile(reference, *details, file["file_size"].number or 0)
+    return None
 
 
 def _describe(message: LooseJson) -> Unshown:
