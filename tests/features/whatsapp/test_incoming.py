@@ -115,6 +115,7 @@ def test_edits_and_deletions(parse):
         ("played", 0, ("read", None)),
         ("failed", 131047, ("failed", "window_closed")),
         ("failed", 131042, ("failed", "unavailable")),
+        ("failed", 131064, ("failed", "too_many")),
         ("failed", 131026, ("failed", "refused")),
     ],
 )
@@ -147,6 +148,13 @@ def test_a_new_number_is_no_message():
     }
     user = OutsideUser("DE.2", handle="+492", former_address="DE.1")
     assert read(written("system", system)) == [AddressChange(user)]
+
+
+@pytest.mark.parametrize("flag", ["forwarded", "frequently_forwarded"])
+def test_a_forwarded_message_is_marked(parse, flag):
+    payload = written("text", {"body": "Paid"}, context={flag: True})
+    assert parse(payload).forwarded
+    assert read(payload)[0].text == "↪ Paid"
 
 
 def test_ignored_events():

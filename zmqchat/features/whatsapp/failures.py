@@ -26,7 +26,7 @@ _PROBLEMS: dict[int | None, str] = {
 }
 _REASONS: dict[int | None, FailureReason] = {
     **dict.fromkeys((*_PROBLEMS, *_UNKNOWN_ERRORS), FailureReason.UNAVAILABLE),
-    **dict.fromkeys((*_WAITS_S, 131048), FailureReason.TOO_MANY),
+    **dict.fromkeys((*_WAITS_S, 131048, 131064), FailureReason.TOO_MANY),
     131047: FailureReason.WINDOW_CLOSED,
     131053: FailureReason.FILE_TYPE,
 }

@@ -101,12 +101,17 @@ def _read_message(message: LooseJson, user: OutsideUser, time_ms: int) -> Update
     return NewMessage(
         user,
         message["id"].text,
-        text,
+        _mark_forwarded(message["context"], text),
         files,
         unshown=_describe_origin(message) if is_shown else _describe(kind, content),
         sent_at_ms=time_ms,
         quoted_id=(content["message_id"] or message["context"]["id"]).text,
     )
+
+
+def _mark_forwarded(context: LooseJson, text: str) -> str:
+    is_forwarded = context["forwarded"] or context["frequently_forwarded"]
+    return f"↪ {text}".rstrip() if is_forwarded else text
 
 
 def _read_address_change(system: LooseJson, sender: OutsideUser, old_phone: str) -> Update | None:
