@@ -10,6 +10,7 @@ from zmqchat.features.messengers.interface.loose_json import LooseJson
 from zmqchat.features.messengers.interface.parts import AnswerPart, PartFile
 from zmqchat.features.messengers.interface.updates import Unshown
 from zmqchat.features.wechat import notices
+from zmqchat.features.wechat.failures import code_error
 from zmqchat.features.wechat.incoming import read_update
 from zmqchat.features.wechat.outgoing import media_kind, to_request
 
@@ -77,7 +78,7 @@ def test_a_forwarded_link_is_readable_with_its_type_outside_the_content():
 
 @pytest.mark.parametrize(
     ("fail_type", "reason"),
-    [(4, "window_closed"), (6, "quota_used"), (10, "blocked"), (99, "refused")],
+    [(4, "window_closed"), (6, "quota_used"), (8, "unavailable"), (10, "blocked"), (99, "refused")],
 )
 def test_late_failures(fail_type, reason):
     update = read(
@@ -111,3 +112,8 @@ def test_the_limits_of_a_menu_are_in_bytes(text, label, kind):
 )
 def test_unsupported_media_are_sent_as_files(mime, size, kind):
     assert media_kind(PartFile("1", "a", mime, bytes(size))) == kind
+
+
+def test_errors_name_their_cause():
+    assert code_error(95031, "").reason == "window_closed"
+    assert code_error(95023, "").problem == "permission"

@@ -22,13 +22,13 @@ _PROBLEMS = {
     -1: "unavailable",
     **dict.fromkeys((*STALE_ACCESS_TOKEN, 40013, 40091), "credentials"),
     **dict.fromkeys((40164, 60020), "address"),
-    **dict.fromkeys((48002, 48007, 50003, 60030, 95011, 95012, 95017), "permission"),
+    **dict.fromkeys((48002, 48007, 50003, 60030, 95011, 95012, 95017, 95023), "permission"),
     **dict.fromkeys((95000, 95004), "account"),
 }
 _REASONS = {
     **dict.fromkeys((40003, 40096), FailureReason.NO_SUCH_ADDRESS),
     **dict.fromkeys((40006, 40009, 40011, 45001), FailureReason.TOO_LARGE),
-    **dict.fromkeys((95002, 95013), FailureReason.WINDOW_CLOSED),
+    **dict.fromkeys((95002, 95013, 95031), FailureReason.WINDOW_CLOSED),
     40004: FailureReason.FILE_TYPE,
     95001: FailureReason.QUOTA_USED,
 }

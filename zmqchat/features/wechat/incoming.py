@@ -24,6 +24,7 @@ _FAIL_TYPES: dict[int | None, FailureReason] = {
     **dict.fromkeys((1, 2), FailureReason.UNAVAILABLE),  # the account or the app is off
     **dict.fromkeys((4, 5), FailureReason.WINDOW_CLOSED),
     6: FailureReason.QUOTA_USED,
+    **dict.fromkeys((7, 8, 9), FailureReason.UNAVAILABLE),  # the company is not verified
     10: FailureReason.BLOCKED,
 }
 # For each message type: the kind of its line, and the fields that the line lists.
