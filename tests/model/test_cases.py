@@ -115,6 +115,12 @@ STORIES = {
     "bounce after automatic closing": [MAIL, REPLY, LATER, LATER, BOUNCE, MAIL, RETRY],
     "mail ends a snooze": [REPLY, SNOOZE, MAIL, SCHEDULE, MAIL, LATER, BOUNCE],
     "edit that does not arrive": [ANSWER, CLOSE, step("edit_does_not_arrive"), LATER],
+    "failed edit outlasts a scheduled answer": [
+        ANSWER,
+        SCHEDULE,
+        step("edit_does_not_arrive"),
+        LATER,
+    ],
     "rated by e-mail": [ANSWER, CLOSE, step("customer_rates_by_mail", kind="bad", age=0)],
     "given back after thanks for no answer": [
         CLOSE,

@@ -7,7 +7,7 @@ from typing import Any
 from msgspec.structs import replace
 from peewee import JOIN, fn
 
-from zmqchat.protocol.cases import ASSIGNMENT_ACTIONS, CaseAction, SnoozeReason
+from zmqchat.protocol.cases import ASSIGNMENT_ACTIONS, CaseAction, RequeueReason, SnoozeReason
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.store.accounts import accounts
@@ -153,7 +153,7 @@ def _find_edit_time(database: Database, row: ConversationTable) -> int:
 
 
 def find_requeue_time(database: Database, row: ConversationTable, after_ms: int) -> int | None:
-    """Return when a person first queued the customer after a time."""
+    """Return when a person, or a failed edit, first queued the customer after a time."""
     entry = CaseEntryTable
     kind = fn.COALESCE(entry.kind, "")  # avoids the large index on kind
     is_for_team = (kind == str(CaseAction.ASSIGN)) & entry.assignee.is_null()
@@ -161,7 +161,7 @@ def find_requeue_time(database: Database, row: ConversationTable, after_ms: int)
     query = entry.select(fn.MIN(entry.create_time + 0)).where(
         entry.conversation == row.id,
         entry.create_time + 0 > after_ms,
-        entry.author != SYSTEM_AUTHOR[0],
+        (entry.author != SYSTEM_AUTHOR[0]) | (entry.added_reason == str(RequeueReason.NOT_CHANGED)),
         is_for_team | is_marked,
     )
     at: int | None = query.scalar(database)

@@ -17,6 +17,7 @@ said that an article helped.
     an answer is withdrawn       (3)     again, if no later one stands   -
     an answer is not delivered   (3)     yes, if no later one stands     -
       is sent after all          -       no, if nothing else happened    -
+    an edit is not delivered     open    again                           -
     a scheduled answer is sent   -       only for what came since (5)    -
       fails                      open    yes                             -
       is cancelled               (3)     again, if closed unanswered     -
@@ -41,7 +42,7 @@ said that an article helped.
 2. After "done", or during a snooze with a time; see docs/owners/closing.md.
 3. Open, if the customer waits.
 4. An unanswered question is snoozed for `UNANSWERED_SNOOZE_MS` if the agent sets no time.
-5. A question, or a person's decision to queue the customer.
+5. A question, an undelivered edit, or a person's decision to queue the customer.
 6. See `wants_person`. The message is *interim*, and the bot cannot take, snooze or close the case.
 7. Only noted if the customer waits for anything else. A topic that has an answer stays open.
 
