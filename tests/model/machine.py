@@ -293,9 +293,9 @@ class CaseMachine(Shop, RuleBasedStateMachine):
         answer = self._pick([s for s in record.scheduled if self.staff[s.author] == "agent"])
         if send_now:
             seq = self.product.release(answer.author, answer.written_ms)
-            self.note_answer(
-                customer, Message(seq, "answer", answer.author, self.now_ms, self.now_ms)
-            )
+            sent = Message(seq, "answer", answer.author, self.now_ms, self.now_ms)
+            sent.scheduled_ms = answer.written_ms
+            self.note_answer(customer, sent)
         else:
             self.product.cancel(answer.author, answer.written_ms)
             record.drop_scheduled(self.now_ms, answer, is_cancelled=True)

@@ -24,6 +24,7 @@ class Message:
     written_ms: int  # earlier for a scheduled answer, later for an edited question
     is_withdrawn: bool = False
     has_failed: bool = False
+    scheduled_ms: int = 0  # of a scheduled answer that its author sent early
     is_mailed: bool = False  # a mail server has accepted it at some time
 
 
@@ -141,7 +142,8 @@ class Record:
         self.messages.append(answer)
         queued = [ms for ms in self.queued_ms if ms > answer.written_ms]
         missed_ms = min(filter(None, [self._first_missed_ms(answer), *queued]), default=None)
-        if self._last_wait_closed_as("done", "blocked", since_ms=answer.written_ms):
+        promised_ms = answer.scheduled_ms or answer.written_ms
+        if self._last_wait_closed_as("done", "blocked", since_ms=promised_ms):
             closed = self.waits[-1]
             if missed_ms is None or closed.since_ms < missed_ms:
                 self.waits[-1] = Wait(closed.since_ms, answer.sent_ms, answer)

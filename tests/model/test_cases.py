@@ -115,6 +115,7 @@ STORIES = {
     "bounce after automatic closing": [MAIL, REPLY, LATER, LATER, BOUNCE, MAIL, RETRY],
     "mail ends a snooze": [REPLY, SNOOZE, MAIL, SCHEDULE, MAIL, LATER, BOUNCE],
     "edit that does not arrive": [ANSWER, CLOSE, step("edit_does_not_arrive"), LATER],
+    "sent early after closing": [SCHEDULE, CLOSE, step("unschedule_answer", send_now=True)],
     "failed edit outlasts a scheduled answer": [
         ANSWER,
         SCHEDULE,
