@@ -1,4 +1,4 @@
-"""Prefix search over customer names and e-mail addresses.
+"""Prefix search over customer names, e-mail addresses, and handles in messengers.
 
 Words are normalised like message text, and indexed shortly after an account or a customer's details
 change. ``tom mei`` finds Tom Meier, and so do ``t.meier@ex`` and ``meier@example.com``.
@@ -31,6 +31,7 @@ from zmqchat.store.models import (
     UserWordTable,
     fetch_rows,
 )
+from zmqchat.store.models.channels import ChannelAddressTable
 
 MAX_WORD_CHARS = 64  # longer words are truncated
 MAX_WORDS = 100  # maximum indexed words per customer
@@ -139,8 +140,10 @@ def _by_words(
     return [name for (name,) in fetch_rows(database, query.limit(MAX_CANDIDATES))]
 
 
-def _user_words(role: str, display_name: str) -> set[str]:
-    return extract_words(display_name) if role == Role.CUSTOMER else set()
+def _user_words(role: str, display_name: str, handle: str | None) -> set[str]:
+    if role != Role.CUSTOMER:
+        return set()
+    return extract_words(display_name) | extract_words(handle or "")
 
 
 def _details_words(encoded: str) -> set[str]:
@@ -150,9 +153,12 @@ def _details_words(encoded: str) -> set[str]:
     return extract_words(f"{details.email} {verified.email} {unverified.email}")
 
 
+_HANDLE = ChannelAddressTable.select(ChannelAddressTable.handle).where(
+    ChannelAddressTable.customer == UserTable.name
+)
 NAME_SOURCE = WordSource(
     changed_at=UserTable.changed_at,
-    columns=(UserTable.role, UserTable.display_name),
+    columns=(UserTable.role, UserTable.display_name, _HANDLE),
     extract_words=_user_words,
     word=UserWordTable,
     since=key_values.USER_WORDS_SINCE,

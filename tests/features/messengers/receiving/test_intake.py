@@ -6,6 +6,7 @@ import itertools
 import pytest
 
 from tests.features.messengers.receiving.shop import ANN, BOB, CHANNEL, open_shop, says, text_file
+from tests.features.search.searching import index_customers
 from zmqchat.errors import Refused, StoreUnavailable
 from zmqchat.features.email.intake.placement import list_owned
 from zmqchat.features.messengers.interface.updates import (
@@ -21,6 +22,7 @@ from zmqchat.features.messengers.interface.updates import (
 from zmqchat.features.messengers.receiving import intake, queries
 from zmqchat.features.messengers.receiving.committing import UNSTORABLE
 from zmqchat.features.persons import profiles
+from zmqchat.features.search import customers as customer_search
 from zmqchat.protocol.client_events import WITHDRAWN_TEXT
 from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.store.accounts import accounts
@@ -147,6 +149,18 @@ async def test_a_customer_keeps_the_conversation_and_proves_no_email_address(tmp
         assert [one.wants_person for one in await shop.messages()] == [False, True, True, False]
         assert (await shop.address()).handle == "+41"
         assert (await shop.store.read(accounts.find, name)).display_name == "Ann"
+
+
+async def test_search_finds_the_current_handle(tmp_path, db):
+    async with open_shop(tmp_path, database=db.url) as shop:
+        changes = set()
+        for handle, counts in ("+491517700", [1, 0]), ("@wool_fan", [0, 1]):
+            (received,) = await shop.receive(says(handle, OutsideUser("1", "Ann 2", handle)))
+            changes.add((await shop.store.read(accounts.get, received.customer)).changed_at_ms)
+            await index_customers(shop.store)
+            for query, count in zip(("+49 151 7700", "ann @wool"), counts, strict=True):
+                assert len(await shop.store.read(customer_search.find, query)) == count
+        assert len(changes) == 2  # the indexer reads only recent changes
 
 
 async def test_a_blocked_customers_messages_never_arrive(tmp_path):

@@ -107,6 +107,7 @@ class LockedCustomers:
             found.display_name, self.changed[found.name] = user.name, found
         if user.handle not in ("", found.handle):
             self._update(found, handle=user.handle)
+            accounts.change(self._database, self._now_ms, found.name)  # for the search index
             found.handle = user.handle
         return found
 
