@@ -14,6 +14,7 @@ from tests.support.cluster_processes import ClusterProcesses
 from tests.support.messengers.api import MockBridge
 from tests.support.messengers.service import Fault
 from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.names import VISITOR_PREFIX
 from zmqchat.store.models.channels import ChannelAddressTable
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -80,6 +81,7 @@ def test_quota_and_delivery_states(staff, bridge, windows):
     desk.say("wool " * 30)
     expect(outlook).to_contain_text("No messages left.")
     desk.say("One more thing")
+    expect(page.locator("#route-changed.unseen")).to_contain_text("No messages left.")
     expect(page.locator("#send")).to_be_disabled()
     bridge.write(1, "And the price?")
     expect(outlook).to_contain_text("3 of 3")
@@ -87,6 +89,16 @@ def test_quota_and_delivery_states(staff, bridge, windows):
     expect(page.locator("#text")).to_have_value("One more thing")
     bridge.post("blocks", {"user": user, "blocked": True, "time": datetime.now(UTC).isoformat()})
     expect(outlook).to_contain_text("Blocked by the customer.")
+
+    bridge.write(3, "Mario again")
+    expect(desk.person("Customer 3")).to_be_visible()
+    page.get_by_role("button", name="Actions for this customer").click()
+    page.get_by_role("menuitem", name="Link with…").click()
+    search = page.get_by_role("textbox", name="Name or e-mail address")
+    search.fill(f"{VISITOR_PREFIX}api")  # an account's name needs no search index
+    page.locator(".person-results button").click()
+    expect(page.locator(".person-pair")).to_contain_text(user["handle"])
+    page.keyboard.press("Escape")
 
     desk.filter_by("Channel", "Chat")
     expect(page.locator("#all-panel .person")).to_have_count(0)
@@ -117,6 +129,8 @@ def test_reply_window(staff, bridge, windows):
     too_late.click()
     expect(page.locator("#later-panel")).to_contain_text("Press again")
     too_late.click()
+    expect(page.locator("#scheduled")).to_contain_text("Too late")
+    expect(desk.person("Customer 2")).to_contain_text("Do you ship to Japan?")
     age_question(staff, bridge.address(2), 38)
     page.locator("#scheduled").get_by_role("button", name="Send now").click()
     expect(desk.log).to_contain_text("the time to answer had ended")

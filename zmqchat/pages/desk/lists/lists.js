@@ -153,12 +153,15 @@ export class Lists {
   /**
    * @param {string} name
    * @returns {string | undefined} when a scheduled answer is due. Undefined if the row must show a
-   *   message instead: an unread one, or a colleague's answer that was faster.
+   *   message instead: an unread one, or a colleague's answer that was faster. Also undefined if
+   *   the reply window ends first.
    */
   getAnswerTime(name) {
-    const { roster } = this.#sources;
+    const { roster, windows } = this.#sources;
+    const due = this.#scheduled.get(name);
+    if (!due || Date.parse(due) >= (windows.ends.get(name) ?? Infinity)) return undefined;
     const isCurrent = roster.unreadCount(name) === 0 && isUnanswered(roster.summary(name));
-    return isCurrent ? this.#scheduled.get(name) : undefined;
+    return isCurrent ? due : undefined;
   }
 
   #toggleReserved() {

@@ -11,7 +11,7 @@ import { rethrowUnexpected } from "../../net/rest.js";
 import { openDialog } from "../../ui/dialog.js";
 import { make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { details, person } from "../components.js";
+import { delivery, details, person } from "../components.js";
 import { kindName } from "../../shell/channel-kinds.js";
 import { getCustomerChannel } from "../conversation/channels.js";
 import { personPath } from "./person.js";
@@ -47,7 +47,8 @@ function makeSummary(name, { address = "", verified = false }, facts) {
  */
 export async function confirmLink(customer, other) {
   const channel = kindName(getCustomerChannel(customer));
-  const own = makeSummary(names.get(customer), details.addresses[0] ?? {}, [channel]);
+  const address = details.addresses[0] ?? { address: delivery.getChannel(customer)?.handle };
+  const own = makeSummary(names.get(customer), address, [channel]);
   const content = [
     make("div", "person-pair", own, describeRelated(other)),
     other.proven ? "" : make("p", "", t("person.unproven")),

@@ -14,7 +14,7 @@ import { chat, delivery } from "../components.js";
 import { getChannelHint, getCustomerChannel, usesMessenger } from "../conversation/channels.js";
 import { bareSubject } from "../mail/headers.js";
 import { getDraftChannel } from "../mail/threads.js";
-import { countParts, takesFileType } from "../conversation/allowance.js";
+import { countParts, getObstacle, takesFileType } from "../conversation/allowance.js";
 import { describeObstacle } from "../conversation/allowance-line.js";
 
 const notice = byId("route-changed", HTMLElement);
@@ -36,6 +36,8 @@ export function watchRoute() {
   // While a conversation opens, the field is empty before it gets its draft.
   if (!composer.hasContent && route !== null) draftRoutes.delete(name);
   else if (route !== null && !draftRoutes.has(name)) draftRoutes.set(name, route);
+  // The line above the field already shows an obstacle; only screen readers need it again.
+  notice.classList.toggle("unseen", getObstacle(delivery.getChannel(name)) !== null);
   if (usesMessenger(name)) setText(notice, blocked === null ? "" : describeLimit());
   else setText(notice, hasChanged() ? t("route.changed") : blocked === null ? "" : t("route.check"));
 }

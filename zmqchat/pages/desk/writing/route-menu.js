@@ -140,9 +140,10 @@ function makeItems() {
 }
 
 /** @param {Channel} channel */
-function describeRecipients({ name, to, handle, copies }) {
+function describeRecipients({ kind, name, to, handle, copies }) {
   const copied = copies.length > 0 && t("delivery.copied", { copies: formatList(copies) });
-  return joinParts(isolate(handle || to), copied, name && t("route.from", { address: name }));
+  const sender = name && name !== kindName(kind) && t("route.from", { address: name });
+  return joinParts(isolate(handle || to), copied, sender);
 }
 
 /** @param {string} conversation */

@@ -15,6 +15,7 @@ import { showError } from "../../ui/toasts.js";
 import { dateFormatter, t, watchLanguage } from "../../ui/i18n.js";
 import { chat, delivery, lists, ownMessages, renderers, reportErrors } from "../components.js";
 import { plainText } from "../../chat/formatting/parse.js";
+import { getWindowEnd } from "../conversation/allowance.js";
 import { joinParts } from "../conversation/channels.js";
 import { describeScheduledRoute } from "../mail/threads.js";
 
@@ -22,9 +23,10 @@ const PATH = "/api/messages/scheduled";
 
 const formatTime = dateFormatter({ month: "short", day: "numeric", hour: "numeric", minute: "2-digit" });
 
-/** @param {string} dueAt ISO 8601 */
+/** @param {string} dueAt ISO 8601, of an answer in the open conversation */
 export function dueText(dueAt) {
-  return t("schedule.due", { time: formatTime(new Date(dueAt)) });
+  const isTooLate = Date.parse(dueAt) >= getWindowEnd(delivery.getChannel(chat.name));
+  return joinParts(isTooLate && t("allowance.too_late"), t("schedule.due", { time: formatTime(new Date(dueAt)) }));
 }
 
 export class ScheduledList {
