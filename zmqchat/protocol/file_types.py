@@ -42,6 +42,7 @@ class FileFormat(enum.Enum):
     WEBM = "a WebM file"
     MP3 = "an MP3 recording"
     WAV = "a WAV recording"
+    AMR = "an AMR recording"
     TEXT = "a text file"
     OTHER = "an unknown format"
 
@@ -81,6 +82,7 @@ FILE_TYPES: dict[str, FileType] = {
         FileType("audio/mp4", FileFormat.MP4, (".m4a",)),
         FileType("audio/mpeg", FileFormat.MP3, (".mp3",)),
         FileType("audio/wav", FileFormat.WAV, (".wav",)),
+        FileType("audio/amr", FileFormat.AMR, (".amr",)),
         FileType("audio/webm", FileFormat.WEBM, (".weba", ".webm")),
         FileType("video/mp4", FileFormat.MP4, (".mp4", ".m4v")),
         FileType("video/quicktime", FileFormat.MOV, (".mov",)),
@@ -89,7 +91,7 @@ FILE_TYPES: dict[str, FileType] = {
 }
 # Upgrade from 0.3: the types that its nodes do not know.
 NEW_FILE_TYPES = frozenset(
-    {"audio/wav", "audio/webm", "video/mp4", "video/quicktime", "video/webm"}
+    {"audio/wav", "audio/amr", "audio/webm", "video/mp4", "video/quicktime", "video/webm"}
 )
 _MIME_ALIASES = {
     "image/jpg": "image/jpeg",
@@ -117,6 +119,7 @@ _SIGNATURES = (
     (b"PK\x03\x04", FileFormat.ZIP),
     (b"PK\x05\x06", FileFormat.ZIP),  # an empty archive
     (b"OggS", FileFormat.OGG),
+    (b"#!AMR", FileFormat.AMR),  # RFC 4867, section 5
     (b"ID3", FileFormat.MP3),
     *((bytes((0xFF, second)), FileFormat.MP3) for second in (0xFB, 0xFA, 0xF3, 0xF2)),
 )

@@ -372,7 +372,7 @@ class SettingsEdit:
         for path, is_new, kind in (
             ("hours.closed", is_yearly, "yearly dates"),
             ("pages", lambda rule: "#" in rule, "rules with #"),
-            ("types", lambda mime: mime in NEW_FILE_TYPES, "videos, WAV and WebM"),
+            ("types", lambda mime: mime in NEW_FILE_TYPES, "videos, WAV, AMR and WebM"),
             ("events", lambda kind: kind in NEW_WEBHOOK_KINDS, "these events"),
         ):
             if any(map(is_new, changes.get(path, ()))) and (

@@ -56,6 +56,7 @@ def test_the_tracks_decide_between_sound_and_video():
         (WEBM, "", "", "video/webm"),
         (WEBM_SOUND, "video/webm", "a.webm", "audio/webm"),
         (wav()[:1000], "audio/x-wav", "", "audio/wav"),
+        (b"#!AMR\n" + (b"\x3c" + bytes(31)) * 50, "voice/amr", "", "audio/amr"),
     ):
         assert upload(content, mime, name)[0] == detected
 

@@ -51,6 +51,7 @@ const MEDIA_TYPES = Object.freeze({
   m4a: "audio/mp4",
   mp3: "audio/mpeg",
   wav: "audio/wav",
+  amr: "audio/amr",
   weba: "audio/webm",
   mp4: "video/mp4",
   m4v: "video/mp4",
@@ -67,7 +68,7 @@ export function isPicture(type) {
 
 /** @param {string} type */
 export function isPlayable(type) {
-  return /^(audio|video)\//.test(type);
+  return /^(audio|video)\//.test(type) && type !== "audio/amr";
 }
 
 /**

@@ -24,6 +24,7 @@ export const FILE_TYPES = Object.freeze({
   "audio/mp4": "M4A",
   "audio/mpeg": "MP3",
   "audio/wav": "WAV",
+  "audio/amr": "AMR",
   "audio/webm": "WEBM",
   "video/mp4": "MP4",
   "video/quicktime": "MOV",
