@@ -1,0 +1,1 @@
+"""Imports the history of another system, or of an archive."""

@@ -1,0 +1,1 @@
+"""The records that every source yields, and the report of an import."""
