@@ -24,6 +24,7 @@ from tests.pages.settings.forms import (
 from tests.support.browser.accessibility import is_accessible
 from tests.support.messengers.api import MockBridge
 from tests.support.messengers.telegram import MockTelegram
+from tests.support.messengers.wechat import MockWeChat
 from tests.support.messengers.whatsapp import MockWhatsApp
 from tests.support.processes import wait_until
 from zmqchat.store.db.health import ServiceId
@@ -73,7 +74,7 @@ def connect_a_bot(page, token):
     expect(outcome(page)).to_contain_text("does not accept this token")
     expect(outcome(page).get_by_role("heading")).to_be_focused()
     assert (account(page)["enabled"], account(page)["team"]) == (False, "sales")
-    submit(page, "Bot token", f" {token} ")
+    submit(page, "Bot token", f"Use this token:\n{token}\nKeep it secure.")
     expect(outcome(page).get_by_role("link")).to_have_text("t.me/example_shop_bot")
     expect(page.locator(".channel-status")).to_have_text("Waiting for the first message")
     expect(box(page, "Name")).to_have_value(re.compile("shop", re.IGNORECASE))
@@ -158,6 +159,21 @@ def test_generated_keys_work_are_shown_once_and_can_be_replaced(windows, start):
         expect(outcome(page)).to_contain_text("The test found a problem")
         page.emulate_media(color_scheme="dark")
         fits_a_phone(page)
+
+
+def test_an_unfinished_setup_shows_the_next_step(windows, start):
+    with MockWeChat() as service:
+        staff = start(messenger_urls={"wechat": service.url})
+        page = open_as(windows, staff, "Greta", "/settings/messenger?kind=wechat")
+        box(page, "Company ID").fill(service.options["corp_id"])
+        submit(page, "App secret", service.secrets["secret"])
+        expect(page.get_by_role("heading", name="Finish the setup")).to_be_focused()
+        wait_for(page, "problem")
+        click(page, "Test the connection")
+        expect(page.locator(".channel-status")).to_have_text("Finish the setup")
+        submit(page, "Account ID", page.locator(".test-trouble bdi").inner_text())
+        expect(outcome(page)).to_contain_text(re.compile("The test passed.*public address"))
+        expect(outcome(page)).not_to_contain_text("Now write")
 
 
 def test_an_account_from_the_file_gets_a_public_address(windows, start, tmp_path):

@@ -43,6 +43,15 @@ async def test_secrets_are_shown_once_and_changed_one_by_one(tmp_path):
     assert all(TOKEN.encode() not in file.read_bytes() for file in tmp_path.glob("chat.db*"))
 
 
+async def test_a_value_is_extracted_from_pasted_text_unless_it_is_ambiguous(tmp_path):
+    async with pigeon_node(tmp_path) as shop:
+        token = TOKEN + "x" * 15
+        await shop.save(values={"token": f"Done at 9:30! Your token:\n{token}\nKeep it safe."})
+        assert shop.messenger.context.values["token"] == token
+        for text in ("Done at 9:30", f"Use {token} or {token}2"):
+            assert await problems(shop, values={"token": text}) == {"token": "invalid"}
+
+
 async def test_invalid_input_is_explained_and_changes_nothing(tmp_path):
     async with pigeon_node(tmp_path) as shop, loft() as url:
         before = await shop.cards()

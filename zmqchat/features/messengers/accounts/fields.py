@@ -15,6 +15,7 @@ from zmqchat.settings.editing import INTERNAL_ADDRESS_MESSAGE, is_internal
 from zmqchat.settings.merging import Card
 
 MIN_CHOSEN_CHARS = 16  # of a secret that is entered instead of generated
+_MIN_EXTRACTED_CHARS = 15  # shorter words match by chance, such as part of a phone number
 _ALPHABET = string.ascii_letters + string.digits
 
 
@@ -28,6 +29,16 @@ class FieldProblem(NamedTuple):
 
 def generate(field: SetupField) -> str:
     return field.prefix + "".join(secrets.choice(_ALPHABET) for _ in range(field.random_chars))
+
+
+def extract_value(field: SetupField, pasted: str) -> str:
+    """Drop the text around a value, if exactly one long word has the field's format."""
+    text = pasted.strip()
+    if not field.pattern or re.fullmatch(field.pattern, text, re.ASCII):
+        return text
+    words = {word for word in text.split() if len(word) >= _MIN_EXTRACTED_CHARS}
+    matches = [word for word in words if re.fullmatch(field.pattern, word, re.ASCII)]
+    return matches[0] if len(matches) == 1 else text
 
 
 def read_values(kind: MessengerKind, card: Card) -> dict[str, str]:

@@ -122,7 +122,7 @@ def _merge_values(
         name = field.name
         if name in entered:
             fallback = current[name] if field.is_secret else field.default or ""
-            values[name] = entered[name].strip() or fallback
+            values[name] = fields.extract_value(field, entered[name]) or fallback
         if field.random_chars and (name in change.renew or not values[name]):
             values[name] = generated[name] = fields.generate(field)
     locked = [name for name in locked_fields(kind, card) if values[name] != current[name]]

@@ -68,6 +68,7 @@ export class Account {
   onChanged = () => {};
   #status;
   #publicUrl;
+  #isPublic = true;
 
   /**
    * @param {Kind} kind
@@ -92,6 +93,10 @@ export class Account {
 
   get hasReceived() {
     return Boolean(this.#status?.lastMessageAt);
+  }
+
+  get needsPublicUrl() {
+    return this.kind.hasHook && !this.#isPublic && !this.hasReceived;
   }
 
   /** @returns {string} */
@@ -128,7 +133,8 @@ export class Account {
   }
 
   /** @param {Overview} overview */
-  update({ accounts, publicUrl }) {
+  update({ accounts, publicUrl, isPublic }) {
+    this.#isPublic = isPublic;
     this.#publicUrl = publicUrl;
     this.#status = accounts.find(({ id }) => id === this.card.item) ?? this.#status;
     this.card.update();

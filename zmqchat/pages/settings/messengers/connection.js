@@ -110,7 +110,9 @@ export class Connection {
     const line = make("p", "state-line", t("mail_test.connected"), ...(name ? [" · ", make("bdi", "", name)] : []));
     line.dataset["tone"] = "good";
     const invitation = make("p", "", t("messenger.try"), " ", link.startsWith("https://") ? makeAddressLink(link) : "");
-    this.#show(t("mail_test.passed"), line, this.#account.isEnabled ? invitation : "");
+    const { kind, isEnabled, needsPublicUrl } = this.#account;
+    const nextStep = needsPublicUrl ? make("p", "form-panel", explainProblem(kind, "no_public_url")) : invitation;
+    this.#show(t("mail_test.passed"), line, isEnabled ? nextStep : "");
     this.#button.className = "light";
     this.#showFinishSteps();
   }

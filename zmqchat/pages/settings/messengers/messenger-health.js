@@ -21,6 +21,10 @@ export function assessMessenger(kind, status) {
     return { state: "unknown", title: t(enabled ? "overview.paused" : "form.off"), detail: waiting || detail };
   }
   if (state === "failing") {
+    // An account with a hook is on during its setup, and can fail until the last step.
+    if (kind.hasHook && !lastMessageAt && problem !== "unavailable") {
+      return { state: "broken", title: t("messenger.finish"), trouble: explainProblem(kind, problem), cause: status.detail };
+    }
     const title = failingSince ? t("overview.failing_since", { time: formatUpcoming(failingSince) }) : t("overview.failing");
     const lines = [explainProblem(kind, problem), waiting, fixBy && describeDeadline(kind, fixBy)];
     return { state: "broken", title, detail, trouble: lines.filter(Boolean).join(" "), cause: status.detail };
