@@ -12,6 +12,8 @@
  * @property {string} uploader the sender's account, needed in open mode (no authentication)
  * @property {File} file
  * @property {string} type
+ *
+ * @typedef {{onProgress: (fraction: number) => void, signal: AbortSignal}} UploadOptions
  */
 
 import { toWellFormed } from "./protocol.js";
@@ -25,10 +27,22 @@ const STALLED_MS = 30_000; // abort an upload that makes no progress for this lo
  * @param {string} node the node's origin
  * @param {Auth} auth
  * @param {UploadRequest} payload
- * @param {{onProgress: (fraction: number) => void, signal: AbortSignal}} options
+ * @param {UploadOptions} options
  * @returns {Promise<FileMetadata>} the file metadata returned by the node
  */
-export function upload(node, auth, payload, { onProgress, signal }) {
+export function upload(node, auth, payload, options) {
+  return postFile(uploadUrl(node, payload), auth, payload, options);
+}
+
+/**
+ * @param {URL} url
+ * @param {Auth} auth
+ * @param {{file: File, type: string}} payload
+ * @param {UploadOptions} options
+ * @returns {Promise<any>} the response's data
+ */
+export function postFile(url, auth, payload, { onProgress, signal }) {
+  const node = url.origin;
   return new Promise((resolve, reject) => {
     const request = new XMLHttpRequest();
     const fail = () => reject(new Unreachable(`${node}: upload failed`));
@@ -47,7 +61,7 @@ export function upload(node, auth, payload, { onProgress, signal }) {
     for (const type of ["error", "abort", "timeout"]) request.addEventListener(type, fail);
     request.addEventListener("loadend", () => stallTimer.stop());
     signal.addEventListener("abort", () => request.abort());
-    request.open("POST", uploadUrl(node, payload));
+    request.open("POST", url);
     const name = encodeURIComponent(toWellFormed(payload.file.name));
     const headers = { ...auth.headers, "Content-Type": payload.type, "X-File-Name": name };
     for (const [header, value] of Object.entries(headers)) request.setRequestHeader(header, value);

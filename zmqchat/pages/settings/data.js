@@ -71,7 +71,7 @@ export function makeDataPage() {
  * @param {"conversations" | "files" | "audit"} kind
  * @param {string} label
  */
-function makeRetentionField(kind, label) {
+export function makeRetentionField(kind, label) {
   const menu = menuControl(RETENTION_DAYS, (days) => {
     return kind === "files" && days === null ? t("data.with_conversation") : describePeriod(days);
   });

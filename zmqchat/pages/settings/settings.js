@@ -83,7 +83,7 @@ if (await loadCards(errorLabel)) {
 function showFrame() {
   const { title, under } = PAGES[pageName];
   const path = `/settings/${pageName}`;
-  showMenu(under ?? path, under === "/team" ? path : undefined);
+  showMenu(under ?? path, path);
   byId("frame", HTMLElement).classList.toggle("shows-menu", !requestedName);
   showTitle(t(title));
   if (under !== CHANNELS_PATH) return;

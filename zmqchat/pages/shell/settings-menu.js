@@ -18,15 +18,14 @@ const menu = byId("settings-nav", HTMLElement);
 
 /**
  * @param {string} path the address of the menu's current entry
- * @param {string} [tabPath] the address of the current tab, on the "Team" page
+ * @param {string} [tabPath] the address of the current tab, on a page with tabs
  */
-export function showMenu(path, tabPath) {
+export function showMenu(path, tabPath = path) {
   menu.hidden = false;
   menu.querySelector(`[href="${path}"]`)?.setAttribute("aria-current", "page");
-  if (!tabPath) return;
-  const tabs = byId("team-tabs", HTMLElement);
-  tabs.hidden = false;
-  tabs.querySelector(`[href="${tabPath}"]`)?.setAttribute("aria-current", "page");
+  const tab = document.querySelector(`.settings-tabs [href="${tabPath}"]`);
+  tab?.setAttribute("aria-current", "page");
+  tab?.parentElement?.removeAttribute("hidden");
 }
 
 /** @param {{kind: string, isProblem: boolean}[]} services */

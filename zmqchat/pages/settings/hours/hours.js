@@ -6,7 +6,6 @@
  */
 
 import { describeNextOpening } from "../../customer/availability.js";
-import { menuControl } from "../../shell/forms/controls.js";
 import { button, formCard, hint, link, liveRegion, row } from "../../shell/forms/parts.js";
 import { serverNow } from "../../ui/browser/clock.js";
 import { make, setText } from "../../ui/dom.js";
@@ -17,8 +16,8 @@ import { daysOffControl } from "./days-off.js";
 import { dayName } from "../../shell/forms/formats.js";
 import { Setting, settingField } from "../setting.js";
 import { makeSiteMenu, requestedSite } from "../website/sites.js";
+import { timeZoneControl } from "./time-zone.js";
 import {
-  BROWSER_ZONE,
   dayControl,
   DAYS,
   hasHours,
@@ -122,12 +121,7 @@ function makeWeekCard(card) {
 
 /** @param {Card} card */
 function makeTimeZoneField(card) {
-  const timeZones = /** @type {any} */ (Intl).supportedValuesOf?.("timeZone") ?? [];
-  const menu = menuControl([...new Set([BROWSER_ZONE, "UTC", ...timeZones])], (name) => {
-    const zone = name.replaceAll("_", " ");
-    return name === BROWSER_ZONE ? t("hours.own_zone", { zone }) : zone;
-  });
-  const field = settingField(card, TIME_ZONE_PATH, t("hours.zone"), menu);
+  const field = settingField(card, TIME_ZONE_PATH, t("hours.zone"), timeZoneControl());
   card.watch(() => (field.hidden = !hasHours(card))); // the first save sets the time zone
   return field;
 }
