@@ -11,7 +11,7 @@ from zmqchat.config import Config
 from zmqchat.errors import Refused
 from zmqchat.features.email.intake.records import RefusedFile
 from zmqchat.features.email.reading.limits import describe_problem
-from zmqchat.features.email.reading.mail import Mail
+from zmqchat.features.email.reading.mail import Mail, MailFile
 from zmqchat.protocol.client_events import File
 from zmqchat.protocol.names import is_blank, one_line
 from zmqchat.store.channels.incoming import describe_missing_file, split_into_messages
@@ -31,13 +31,24 @@ class Content:
     refused: list[RefusedFile] = dataclasses.field(default_factory=list)
 
 
-def make_content(mail: Mail, other_sender: str, *, has_new_subject: bool) -> Content:
-    """Start with the text. It names another sender and a new subject, for search and programs."""
+def make_text(mail: Mail, *, has_new_subject: bool) -> str:
     text = f"[not read: {describe_problem(mail.problem)}]" if mail.problem else mail.text
     if is_blank(text[:1000]) and len(text) <= 1000:
-        text = mail.subject or "[no text]"
-    elif has_new_subject:
-        text = f"{mail.subject}\n\n{text}"
+        return mail.subject or "[no text]"
+    return f"{mail.subject}\n\n{text}" if has_new_subject else text
+
+
+def is_logo(file: MailFile, mail: Mail) -> bool:
+    return file.is_inline and bool(mail.text) and len(file.content) <= MAX_LOGO_BYTES
+
+
+def hash_logo(file: MailFile) -> str:
+    return hashlib.sha256(file.content).hexdigest()[:16]
+
+
+def make_content(mail: Mail, other_sender: str, *, has_new_subject: bool) -> Content:
+    """Start with the text. It names another sender and a new subject, for search and programs."""
+    text = make_text(mail, has_new_subject=has_new_subject)
     pieces = split_into_messages(f"[from {other_sender}]\n\n{text}" if other_sender else text)
     content = Content([*itertools.islice(pieces, MAX_TEXT_MESSAGES)] or ["[no text]"])
     if next(pieces, None):
@@ -57,12 +68,11 @@ async def add_files(
 
     Logos go before the text, since lists and alerts show the last message.
     """
-    logos = [file for file in mail.attachments if file.is_inline and mail.text]
-    logos = [file for file in logos if len(file.content) <= MAX_LOGO_BYTES]
+    logos = [file for file in mail.attachments if is_logo(file, mail)]
     for file in sorted(mail.attachments, key=lambda file: file not in logos):
         seq, size = len(content.parts), len(file.content)
         if file in logos:
-            seq, digest = len(content.logos), hashlib.sha256(file.content).hexdigest()[:16]
+            seq, digest = len(content.logos), hash_logo(file)
             if digest in known_logos or digest in content.logos.values():
                 continue
             content.logos[seq] = digest

@@ -122,8 +122,8 @@ def find_parent(mail: Mail, routes: Sequence[ReplyRoute]) -> ReplyRoute | None:
 
 def find_first_seq(mail: Mail, routes: Sequence[ReplyRoute], *, answers_us: bool) -> int:
     """Return where a mail's thread starts, or 0. A changed subject starts a new thread."""
-    subject = _strip_prefixes(mail.subject)
-    alike = [route for route in routes if _strip_prefixes(route.subject) == subject]
+    subject = strip_prefixes(mail.subject)
+    alike = [route for route in routes if strip_prefixes(route.subject) == subject]
     ours = (route for route in alike if answers_us and not route.question_seqs)
     thread = find_thread(mail, alike) or next(ours, None)
     return thread.first_seq if thread else 0
@@ -133,10 +133,10 @@ def has_new_subject(mail: Mail, known: Collection[str]) -> bool:
     """Whether a reply's subject says something new. If ours is unknown, ``Re:`` decides."""
     if not REPLY_SUBJECT.match(mail.subject):
         return True
-    return bool(known) and _strip_prefixes(mail.subject) not in map(_strip_prefixes, known)
+    return bool(known) and strip_prefixes(mail.subject) not in map(strip_prefixes, known)
 
 
-def _strip_prefixes(subject: str) -> str:
+def strip_prefixes(subject: str) -> str:
     while prefix := REPLY_SUBJECT.match(subject):
         subject = subject[prefix.end() :]
     return subject.strip()

@@ -11,13 +11,15 @@ from msgspec.structs import replace
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.email.answers import sent_mails
+from zmqchat.features.email.answers.own_addresses import OwnAddresses
 from zmqchat.features.email.intake import originals
 from zmqchat.features.email.intake.content import Content
 from zmqchat.features.email.intake.originals import MailRow
 from zmqchat.features.email.intake.placement import Arrival, Aside, Placement, place
 from zmqchat.features.email.intake.records import Envelope
-from zmqchat.features.email.intake.rules import Relation
+from zmqchat.features.email.intake.rules import Relation, find_writer
 from zmqchat.features.email.intake.set_aside import KEPT_MS
+from zmqchat.features.email.reading.mail import Mail
 from zmqchat.features.persons import links
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
@@ -149,14 +151,18 @@ def _set_aside(
 
 
 def _make_envelope(arrival: Arrival) -> Envelope:
-    mail, date_ms = arrival.mail, arrival.mail.date_ms or 0
+    return make_envelope(arrival.mail, arrival.own, is_verified=arrival.is_verified)
+
+
+def make_envelope(mail: Mail, own: OwnAddresses, *, is_verified: bool | None) -> Envelope:
+    date_ms = mail.date_ms or 0
     return Envelope(
-        sender=arrival.writer or mail.sender,
-        to=[one.address for one in mail.to if one.address not in arrival.own],
-        cc=[one.address for one in mail.cc if one.address not in arrival.own],
+        sender=find_writer(mail, own) or mail.sender,
+        to=[one.address for one in mail.to if one.address not in own],
+        cc=[one.address for one in mail.cc if one.address not in own],
         subject=mail.subject,
         kind=mail.kind,
-        verified=arrival.is_verified,
+        verified=is_verified,
         sent_time=iso_time(date_ms) if 0 < date_ms < _MAX_DATE_MS else None,
         problem=mail.problem,
         original_bytes=len(mail.original),
@@ -175,8 +181,8 @@ def _complete_row(
         "expires_at": None,
         "aside_reason": None,
         "envelope": msgspec.json.encode(envelope).decode(),
-        "body": _shorten(arrival.mail.body),
-        "folded": _shorten(arrival.mail.folded),
+        "body": shorten(arrival.mail.body),
+        "folded": shorten(arrival.mail.folded),
     }
     if not arrival.is_taken:
         values["key_hash"] = arrival.mail.identity
@@ -185,5 +191,5 @@ def _complete_row(
         raise originals.deleted_error()
 
 
-def _shorten(text: str) -> str:
+def shorten(text: str) -> str:
     return text if len(text) <= MAX_STORED_CHARS else f"{text[:MAX_STORED_CHARS]}…"
