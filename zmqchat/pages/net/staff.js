@@ -16,6 +16,7 @@
  * @property {boolean} hasSecondFactor
  * @property {boolean} disabled
  * @property {boolean} auditor
+ * @property {boolean} [imported] created by an import, and not yet invited
  * @property {"here" | "away" | "gone"} presence available, away or offline, respectively
  *
  * @typedef {object} SignInLink
