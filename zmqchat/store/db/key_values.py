@@ -14,6 +14,7 @@ USER_WORDS_SINCE = "user_words_since"  # accounts changed before this time are f
 DETAILS_WORDS_SINCE = "details_words_since"  # indexing progress for customer details
 NOTE_WORDS_SINCE = "note_words_since"  # indexing progress for notes
 INDEX_PROGRESS_KEYS = (SEARCH_SINCE, USER_WORDS_SINCE, DETAILS_WORDS_SINCE, NOTE_WORDS_SINCE)
+IMPORTED_AT = "imported_at"  # when the last import ended
 ERASE_KEY = "erase_key"  # the HMAC key for hashing erased names
 CLUSTER_SECRET = "cluster_secret"  # nosec B105 # noqa: S105 - a key name, not a secret
 

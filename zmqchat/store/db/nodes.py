@@ -27,11 +27,13 @@ REPLACED_TTL_MS = 600_000  # how long a replaced instance is reported and blocke
 # Incremented by each release whose features need all nodes to be upgraded.
 # 1: settings in the database; 2: teams and auditors; 3: sign-in rules; 4: masking; 5: channels;
 # 6: messengers
-FEATURE_LEVEL = 6
+# 7: imports
+FEATURE_LEVEL = 7
 LEVEL_OF_0_3 = 3
 MASKING_LEVEL = 4
 CHANNELS_LEVEL = 5
 MESSENGERS_LEVEL = 6
+IMPORT_LEVEL = 7
 
 
 def register(

@@ -81,6 +81,7 @@ class Message(Record, kw_only=True):
     agent: str | None = None  # the display name
     file: File | None = None
     reply_to: Seq | None = None
+    after_seq: Seq | None = None  # the last message when a scheduled answer was written
     formatted: bool | None = None
     version: Count = 0
     edit_time: Time | None = None
@@ -165,3 +166,4 @@ class CustomerDetails(Record, kw_only=True):
 
     customer: str
     details: dict[str, Any]
+    edits: dict[str, Any] | None = None

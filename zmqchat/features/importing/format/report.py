@@ -41,6 +41,7 @@ class Caution(enum.StrEnum):
     INCOMPLETE = "incomplete"
     AS_NOTE = "as_note"
     UNKNOWN_TEAM = "unknown_team"
+    GUESSED_ADDRESS = "guessed_address"
 
 
 DESCRIPTIONS: dict[str, str] = {
@@ -64,6 +65,7 @@ DESCRIPTIONS: dict[str, str] = {
     Caution.INCOMPLETE: "conversations of which the source provides only a part",
     Caution.AS_NOTE: "texts that become notes, since they may be private",
     Caution.UNKNOWN_TEAM: "conversations of a team that does not exist here",
+    Caution.GUESSED_ADDRESS: "addresses that are taken to be your own",
 }
 
 

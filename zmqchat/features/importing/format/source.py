@@ -47,6 +47,7 @@ class History:
     waits: Iterable[records.Wait] | None = None  # None: derived from the messages
     account: records.Account | None = None
     details: dict[str, Any] | None = None  # see `records.CustomerDetails`
+    edits: dict[str, Any] | None = None
     address: records.ChannelAddress | None = None  # its customer here gets the history
     agents: Sequence[records.Account] = ()  # those that the catalog may lack
     # For a generated name: the kind of the customer's channel, and the site.
@@ -54,7 +55,8 @@ class History:
     site: str | None = None
     marks: Sequence[str] = ()  # such as "conversation 7 at 1700000000"; see `Known`
     place: str = ""  # for the report, such as "contact 7"; never a name or an address
-    store_extras: Callable[[Placement], None] | None = None  # writes the rows of other tables
+    # Writes the rows of other tables. It may run after later histories, and again after a rollback.
+    store_extras: Callable[[Placement], None] | None = None
 
 
 @dataclass(kw_only=True)

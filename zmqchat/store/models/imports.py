@@ -1,0 +1,41 @@
+"""Tables that let an import add only what is new."""
+
+from __future__ import annotations
+
+import peewee
+
+from zmqchat.store.models.base import Table, free_text, no_names
+
+
+class ImportOriginTable(Table):
+    """A person in another system, and their account here."""
+
+    id = peewee.BigAutoField()
+    origin_hash = no_names(peewee.CharField(64, unique=True))
+    name = peewee.CharField(64, index=True)  # a pseudonym after an erasure
+    is_erased = peewee.BooleanField()
+    case_version = peewee.BigIntegerField()  # equals the case's until that is changed here
+
+
+class ImportKeyTable(Table):
+    """The hash of an imported record's id. It outlasts retention, so the record never returns."""
+
+    id = peewee.BigAutoField()
+    origin = peewee.BigIntegerField()  # 0 if the record belongs to no customer
+    key_hash = peewee.BigIntegerField()
+    number = peewee.BigIntegerField()  # a message's seq, a label's id, an erasure's time, or 0
+
+    class Meta:
+        indexes = ((("origin", "key_hash"), True),)
+
+
+class ImportRunTable(Table):
+    """The running or last import."""
+
+    id = peewee.BigAutoField()
+    holder = no_names(peewee.CharField(64))
+    process = no_names(peewee.CharField(128))
+    renewed_at = peewee.BigIntegerField()
+    state = no_names(peewee.CharField(16))
+    summary = no_names(peewee.TextField())
+    details = free_text(peewee.TextField(null=True))
