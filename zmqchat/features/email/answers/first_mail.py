@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from zmqchat.config import MailboxConfig
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.email.answers import imported
 from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.store.cases import topics
@@ -34,6 +35,7 @@ def add(transactions: Transactions, store: Store, viewer: Viewer, mail: FirstMai
     database, mailbox, to = transactions.database, mail.mailbox, mail.to
     contact = addresses.Contact(EMAIL_CHANNEL, mailbox.channel, to, site=mailbox.site, email=to)
     with transactions.write() as now_ms:
+        imported.claim(database, mailbox.channel, to)
         customer = addresses.get_or_create(transactions, now_ms, contact)
         lock_case(database, customer)
         row = topics.find_conversation(database, customer)

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from zmqchat.config.sections.mailboxes import MailboxConfig
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
-from zmqchat.features.email.answers import sent_mails
+from zmqchat.features.email.answers import imported, sent_mails
 from zmqchat.features.email.answers.own_addresses import get_own_addresses
 from zmqchat.features.email.intake import originals, queries, rules, storing
 from zmqchat.features.email.intake.content import add_files, make_content
@@ -47,7 +47,7 @@ class Intake:
             arrival = (await self._parse(mailbox, raw, size))._replace(position=position)
             if rules.is_for_team(arrival.mail, arrival.own):
                 receipt = IntakeResult.IGNORED
-            elif await self._store.read(receipts.has_key, arrival.mail.identity):
+            elif await self._store.read(imported.is_known, arrival.mail.identity):
                 receipt = IntakeResult.DUPLICATE
             else:
                 return (await self._store_or_replace(arrival)).receipt
@@ -97,6 +97,7 @@ class Intake:
 
     async def _store_new(self, arrival: Arrival) -> Committed:
         store, address = self._store, storing.get_address(arrival)
+        await imported.claim_writer(store, arrival.mailbox.channel, address)
         try:
             original = await originals.prepare(store, address, arrival.mail.original)
             placement = await store.read(place, arrival)

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from zmqchat.config import MailboxConfig
 from zmqchat.errors import StoreUnavailable
 from zmqchat.features.email.accounts.accounts import MailAccounts
+from zmqchat.features.email.answers import imported
 from zmqchat.features.email.intake.intake import Intake
 from zmqchat.features.email.mailboxes.connection import ImapConnection, get_credentials, sign_in
 from zmqchat.features.email.mailboxes.position import (
@@ -56,6 +57,7 @@ class MailboxReader:
         self._failed_uids: Sequence[int] = ()  # of the last request that failed
         self._attempts = Counter[int]()  # of that request, by the limit that applies
         self._retry_postponed_at = 0.0  # monotonic time
+        self._has_claimed = False  # the customers who were imported for this mailbox
 
     def retry_now(self) -> None:
         self._retry_now.set()
@@ -82,6 +84,9 @@ class MailboxReader:
         accounts, mailbox = self._services.component(MailAccounts), self.mailbox
         credentials = await get_credentials(accounts, mailbox)
         async with sign_in(accounts, mailbox, credentials) as imap:
+            if not self._has_claimed:
+                await imported.claim_all(self._services.store, mailbox)
+                self._has_claimed = True
             stored = await self._services.store.read(receipts.read_position, mailbox.channel)
             position = decode_position(stored)
             while credentials == await get_credentials(accounts, mailbox):

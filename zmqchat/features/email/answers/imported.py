@@ -1,0 +1,83 @@
+"""Connects imported mail with the mailboxes.
+
+Customers who were imported before their mailbox was connected have a placeholder for its channel.
+The mailbox claims them when it is first read. Any mailbox claims one who writes to it.
+"""
+
+from __future__ import annotations
+
+import hashlib
+
+from peewee import fn
+
+from zmqchat.config import MailboxConfig
+from zmqchat.features.email.answers.own_addresses import to_stored
+from zmqchat.store.channels import addresses, receipts
+from zmqchat.store.channels.addresses import ChannelAddress
+from zmqchat.store.database import Store
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.models import fetch_rows
+from zmqchat.store.models.channels import ChannelAddressTable, ReplyRouteTable
+
+UNCLAIMED_PREFIX = "imported-mail-"
+_CLAIM_ROWS = 20  # per transaction
+
+
+def to_unclaimed_channel(own_address: str) -> str:
+    return UNCLAIMED_PREFIX + hashlib.sha256(own_address.encode()).hexdigest()[:16]
+
+
+def to_key(identity: str) -> str:
+    """Return an imported mail's key. It differs, so that an import can recognise received mail."""
+    return hashlib.sha256(f"imported {identity}".encode()).hexdigest()
+
+
+def is_known(database: Database, identity: str) -> bool:
+    """Whether a mail has been received or imported."""
+    return receipts.has_key(database, identity) or receipts.has_key(database, to_key(identity))
+
+
+def find_unclaimed(database: Database, channel: str, address: str) -> ChannelAddress | None:
+    """Return the imported customer of an address that has none in this channel."""
+    found = addresses.find_all(database, address)
+    if any(one.channel == channel for one in found):
+        return None
+    return next((one for one in found if one.channel.startswith(UNCLAIMED_PREFIX)), None)
+
+
+def claim(database: Database, channel: str, address: str) -> None:
+    """Move an imported customer to a mailbox's channel, in an open transaction."""
+    if (found := find_unclaimed(database, channel, address)) is None:
+        return
+    table, routes = ChannelAddressTable, ReplyRouteTable
+    table.update(channel=channel).where(table.customer == found.customer).execute(database)
+    old, new = (f'"channel":"{one}"' for one in (found.channel, channel))
+    update = routes.update(route=fn.REPLACE(routes.route, old, new))
+    update.where(routes.customer == found.customer).execute(database)
+
+
+async def claim_writer(store: Store, channel: str, address: str) -> None:
+    if await store.read(find_unclaimed, channel, address):
+        await store.write(_claim_each, channel, [address])
+
+
+async def claim_all(store: Store, mailbox: MailboxConfig) -> None:
+    unclaimed, after = to_unclaimed_channel(to_stored(mailbox.address)), ""
+    while page := await store.read(_list_addresses, unclaimed, after):
+        await store.write(_claim_each, mailbox.channel, page)
+        after = page[-1]
+
+
+def _list_addresses(database: Database, channel: str, after: str) -> list[str]:
+    table = ChannelAddressTable
+    query = table.select(table.address).where(table.address > after, table.channel == channel)
+    return [
+        one for (one,) in fetch_rows(database, query.order_by(table.address).limit(_CLAIM_ROWS))
+    ]
+
+
+def _claim_each(transactions: Transactions, channel: str, page: list[str]) -> None:
+    with transactions.write():
+        for address in page:
+            claim(transactions.database, channel, address)
