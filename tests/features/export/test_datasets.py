@@ -14,10 +14,10 @@ TABLES = {one.name: one for one in (*datasets.DATASETS, *DATA.datasets) if isins
 
 
 def test_every_field_is_documented():
-    manual = (Path(__file__).parents[3] / "docs/owners/export.md").read_text()
+    manual = (Path(__file__).parents[3] / "docs/developers/archive-format.md").read_text()
     rows = dict(re.findall(r"^\| `([\w-]+)` \|(.*)", manual, re.MULTILINE))
     for name, dataset in TABLES.items():
-        assert name in rows, "add a row to docs/owners/export.md"
+        assert name in rows, "add a row to docs/developers/archive-format.md"
         assert set(re.findall(r"`(\w+)`", rows[name])) == set(dataset.fields), name
 
 

@@ -57,6 +57,7 @@ DATASETS = (
             "conversation": "customer",
             "afterSeq": "seq",
             "route": ("route", decode),
+            "pinned": ("answer", bool),
             "createTime": ("at", iso_time),
         },
     ),
@@ -86,6 +87,7 @@ DATASETS = (
             "version": "version",
             "editTime": ("edit_time", iso_time),
             "withdrawn": ("is_withdrawn", bool),
+            "afterSeq": "after_seq",
         },
     ),
     Dataset(
@@ -107,6 +109,7 @@ DATASETS = (
         {
             **same_names("id", "conversation", "kind", "author", "agent", "team", "reason", "msg"),
             "to": "assignee",
+            "seq": "seq",
             "createTime": ("create_time", iso_time),
         },
     ),
@@ -114,7 +117,7 @@ DATASETS = (
         "waits",
         models.EndedWaitTable,
         {
-            **same_names("conversation", "site", "agent"),
+            **same_names("conversation", "site", "agent", "reason"),
             "since": ("since", iso_time),
             "endedAt": ("ended_at", iso_time),
         },
@@ -148,7 +151,7 @@ DATASETS = (
     Dataset(
         "customer-details",
         models.CustomerDetailsTable,
-        {"customer": "customer", "details": ("details_json", decode)},
+        {"customer": "customer", "details": ("details_json", decode), "edits": ("edits", decode)},
     ),
     Dataset(
         "team-members",
@@ -212,6 +215,8 @@ def read_page(
 
 def _column(table: type[Table], spec: ColumnSpec) -> Any:
     column = getattr(table, spec if isinstance(spec, str) else spec[0])
+    if column is models.CaseEntryTable.reason:
+        return fn.COALESCE(column, models.CaseEntryTable.added_reason)
     if getattr(column, "rel_model", None) is not ConversationTable:
         return column
     return ConversationTable.select(ConversationTable.customer).where(
