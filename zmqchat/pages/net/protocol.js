@@ -115,6 +115,7 @@
  * @property {string} [reason] the cause of an automatic change, or a subtype such as "snoozed"
  * @property {string} msg
  * @property {string} createTime
+ * @property {number} [afterSeq] the message before it; only in imported history
  *
  * @typedef {object} CaseChange `data` of CASE.
  * @property {string} conversation
