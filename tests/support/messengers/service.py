@@ -165,7 +165,7 @@ class MockService(Resource):
         return push
 
     def held(self) -> Iterator[None]:
-        with _Server(self._serve) as server, ThreadPoolExecutor(PUSHERS) as self._pushers:
+        with MockServer(self._serve) as server, ThreadPoolExecutor(PUSHERS) as self._pushers:
             self.url = f"http://127.0.0.1:{server.server_port}"
             threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
             try:
@@ -212,7 +212,9 @@ def _post(url: str, path: str, body: bytes, headers: Mapping[str, str]) -> Respo
 _current = threading.local()  # the request that this thread serves
 
 
-class _Server(ThreadingHTTPServer):
+class MockServer(ThreadingHTTPServer):
+    """Serves on a free port. Without a response, it closes the connection."""
+
     request_queue_size = 128
 
     def __init__(self, serve: Callable[[Request], Response | None]) -> None:
@@ -221,7 +223,7 @@ class _Server(ThreadingHTTPServer):
 
 
 class _Handler(BaseHTTPRequestHandler):
-    server: _Server
+    server: MockServer
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
 
