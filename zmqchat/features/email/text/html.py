@@ -64,6 +64,13 @@ def html_to_text(markup: str) -> str:
     return converter.finish()
 
 
+def find_elements(markup: str, tag: str) -> Iterator[dict[str, str]]:
+    """Yield the attributes of each element with this lower-case name."""
+    for match in _MARKUP.finditer(markup):
+        if not match["end"] and (match["tag"] or "").lower() == tag:
+            yield _read_attributes(match["attributes"])
+
+
 def _unescape(text: str) -> str:
     return html.unescape(_HUGE_REFERENCE.sub("\ufffd", text)) if "&" in text else text
 

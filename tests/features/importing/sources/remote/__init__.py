@@ -1,0 +1,1 @@
+"""The readers of help desk APIs, against their mocks."""

@@ -1,0 +1,88 @@
+"""The particulars of Intercom."""
+
+from contextlib import closing
+
+import pytest
+
+from tests.features.importing.sources.remote.reading import Reading, source_of
+from tests.support.help_desks.desk import NOT_FOUND
+from tests.support.help_desks.intercom import author
+from tests.support.messengers.service import Response
+from zmqchat.features.importing.format.errors import BadImport
+
+
+def test_whatever_may_be_private_is_a_note(intercom):
+    number = intercom.start(1, "Hi")
+    for kind in ("note", "note_and_reopen", "conversation_summary", "a_future_type", None):
+        intercom.answer(number, "Secret", part_type=kind)
+    for writer in (None, {"type": "a_future_type"}, author(2)):
+        intercom.answer(number, "Secret", author=writer)
+    intercom.answer(number, "Removed", redacted=True)
+    for kind in ("assignment", "open", "close"):
+        intercom.answer(number, kind, part_type=kind)
+    intercom.write(number, "merged", author={"type": "lead", "id": "former", "email": ""})
+    read = Reading(intercom)
+    assert read.texts == ["Hi", "assignment", "open", "close", "merged"]
+    assert read.notes == ["Secret"] * 8
+    assert read.report.warnings["as_note"].count == 6
+
+
+@pytest.mark.parametrize("category", ["Customer", "Back-office", "Tracker"])
+def test_internal_tickets_are_notes(intercom, category):
+    number = intercom.start(1, "Hi")
+    intercom.answer(number, "Text")
+    intercom.conversations[number]["ticket"] = {"type": "ticket", "id": 5}
+    intercom.ticket_categories["5"] = category
+    assert Reading(intercom).notes == ([] if category == "Customer" else ["Text"])
+
+
+def test_a_group_belongs_to_the_contact_who_started_it(intercom):
+    number = intercom.start(2, "Hi")
+    intercom.conversations[number]["contacts"]["contacts"].insert(0, {"id": author(1)["id"]})
+    intercom.write(number, "Me too", author=author(1))
+    read = Reading(intercom)
+    assert read.histories[0].account.display_name == "Customer 2"
+    assert [(one.agent, one.msg) for one in read.entries] == [("Customer 1", "Me too")]
+
+
+def test_more_than_500_parts_are_reported(intercom):
+    number = intercom.start(1, "First")
+    for index in range(501):
+        intercom.write(number, str(index))
+    read = Reading(intercom)
+    assert read.texts[:2] == ["First", "1"]
+    assert read.report.warnings["incomplete"].examples == [f"conversation {number}"]
+
+
+def test_html_becomes_text_and_its_pictures_become_files(intercom):
+    url = intercom.host("shot.png", b"")
+    body = f'<p>a &lt;b&gt;<br>c</p><IMG src="{url}?a=1&amp;b=2"><img src="https://x.invalid/p">'
+    intercom.write(intercom.start(1, "Hi"), None, body=body)
+    _, message = Reading(intercom).messages
+    assert (message.msg, message.file.name) == ("a <b>\nc", "shot.png")
+    assert message.file.id == f"{url}?a=1&b=2"
+
+
+def test_its_storage_is_recognised_by_name(intercom):
+    with closing(source_of(intercom)) as source:
+        assert source.is_own_file("https://downloads.intercomcdn.com/i/o/1/a.png")
+        assert source.is_own_file("https://shop.intercom-attachments-7.com/i/o/1/a.png")
+        assert not source.is_own_file("https://intercomcdn.com.invalid/a.png")
+
+
+def test_missing_records_do_not_end_the_import(intercom):
+    intercom.start(1, "Hi")
+    deleted = intercom.start(2, "Deleted after it was listed")
+    intercom.conversations[intercom.start(3, "Tracker")].update(source=None, contacts=None)
+    intercom.faults = {author(1)["id"]: [NOT_FOUND], f"/{deleted}": [NOT_FOUND]}
+    intercom.faults["/macros"] = [Response(status=403)]
+    read = Reading(intercom)
+    assert [one.account.email for one in read.histories] == ["customer1@example.com"]
+    counts = {reason: found.count for reason, found in read.report.skipped.items()}
+    assert counts == {"invalid": 3, "no_customer": 1}
+
+
+def test_errors_mention_the_region(intercom):
+    for changes, cause in [({"region": "ch"}, "us, eu, au"), ({"token": "x"}, "check the region")]:
+        with pytest.raises(BadImport, match=cause):
+            Reading(intercom, **changes)

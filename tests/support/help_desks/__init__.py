@@ -1,0 +1,1 @@
+"""Mocks of the help desks that zmqchat imports from."""

@@ -1,0 +1,1 @@
+"""Reads a Chatwoot account through its application API."""

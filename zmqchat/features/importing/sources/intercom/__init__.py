@@ -1,0 +1,1 @@
+"""Reads an Intercom workspace through its REST API."""

@@ -1,0 +1,122 @@
+"""Turns the parts of an Intercom conversation into messages, notes and a rating."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from urllib.parse import unquote_plus
+
+from msgspec.structs import asdict
+
+from zmqchat.features.email.text.html import find_elements, html_to_text
+from zmqchat.features.importing.format import records
+from zmqchat.features.importing.format.report import Caution, ImportReport, Skip
+from zmqchat.features.importing.sources.intercom import wire
+from zmqchat.features.importing.sources.remote import conversion
+from zmqchat.features.importing.sources.remote.conversion import AgentRoster, join_texts, to_time
+from zmqchat.features.importing.sources.threads import ThreadItem, attach_files
+
+MAX_PARTS = 500  # Intercom returns only the newest
+MAX_PICTURES = 50  # in the text of a part
+# A reply that also changes the state or the assignee has the type of that change.
+PUBLIC_TYPES = ("comment", "quick_reply", "open", "close", "assignment", "assign_and_reopen")
+_TEAM_TYPES = ("admin", "bot", "team")
+
+
+@dataclass
+class IntercomConverter:
+    """Converts one conversation."""
+
+    conversation: wire.IntercomConversation
+    customer: records.Account
+    roster: AgentRoster
+    report: ImportReport
+    is_own_file: Callable[[str], bool]
+    is_internal: bool
+
+    def convert(self) -> Iterator[ThreadItem]:
+        conversation, parts = self.conversation, self.conversation.conversation_parts
+        count = len(parts.conversation_parts)
+        if count >= MAX_PARTS or (parts.total_count or 0) > count:
+            self.report.warn(Caution.INCOMPLETE, f"conversation {conversation.id}")
+        if conversation.source:
+            content, time = asdict(conversation.source), conversation.created_at
+            first = wire.IntercomPart(id="source", part_type="comment", created_at=time, **content)
+            yield from self._convert_part(first)
+        for part in parts.conversation_parts:
+            yield from self._convert_part(part)
+        if (rating := conversation.conversation_rating) and rating.rating:
+            yield records.Entry(
+                id=f"{conversation.id}/rating",
+                kind=conversion.to_rating_kind(rating.rating),
+                author=self.customer.name,
+                to=self.roster.find(str(rating.teammate.id)) if rating.teammate else None,
+                create_time=to_time(rating.created_at or conversation.updated_at),
+                msg=rating.remark or "",
+            )
+
+    def _convert_part(self, part: wire.IntercomPart) -> Iterator[ThreadItem]:
+        place = f"conversation {self.conversation.id}, part {part.id}"
+        text = join_texts(html_to_text(part.subject or ""), html_to_text(part.body or ""))
+        files = [*_read_attachments(part), *self._read_pictures(part, place)]
+        if part.redacted or not (text or files):
+            is_text = part.redacted or part.part_type in ("comment", "note")
+            self.report.skip(Skip.EMPTY if is_text else Skip.ACTIVITY, place)
+            return
+        author = part.author or wire.IntercomPerson()
+        message = self._build_message(part, author, text)
+        is_note = "note" in (part.part_type or "")
+        is_answer = author.type in _TEAM_TYPES and part.part_type in PUBLIC_TYPES
+        if self._is_customer(author) and not is_note:
+            message.author, message.agent = self.customer.name, None
+            yield from attach_files(message, files)
+        elif is_answer and not self.is_internal:
+            yield from attach_files(message, files)
+        else:
+            if not is_note:
+                self.report.warn(Caution.AS_NOTE, place)
+            yield conversion.to_note(message, files, self.report, place)
+
+    def _build_message(
+        self, part: wire.IntercomPart, author: wire.IntercomPerson, text: str
+    ) -> records.Message:
+        name, is_bot = "", author.type == "bot"
+        if author.id and (is_bot or author.type == "admin"):
+            name = self.roster.add(str(author.id), author.name, author.email, is_bot=is_bot)
+        return records.Message(
+            id=f"{self.conversation.id}/{part.id}",
+            author=name,
+            agent=author.name,
+            create_time=to_time(part.created_at),
+            msg=text,
+            interim=is_bot and not author.from_ai_agent,
+        )
+
+    def _is_customer(self, author: wire.IntercomPerson) -> bool:
+        if author.type not in wire.CONTACT_TYPES:
+            return False
+        if str(author.id) == self.conversation.contact_id:
+            return True
+        # A lead that was merged into the contact can still have its former id.
+        if author.email:
+            return author.email.lower() == (self.customer.email or "").lower()
+        return len(self.conversation.contact_ids) == 1
+
+    def _read_pictures(self, part: wire.IntercomPart, place: str) -> Iterator[records.File]:
+        """Pictures on other servers are not fetched: in e-mails, they may track the reader."""
+        pictures = find_elements(part.body or "", "img")
+        urls = dict.fromkeys(picture.get("src", "") for picture in pictures)
+        own = list(filter(self.is_own_file, urls))
+        self.report.skip(Skip.UNSUPPORTED, f"{place}: external picture", len(urls) - len(own))
+        self.report.skip(Skip.LIMIT, f"{place}: pictures", len(own[MAX_PICTURES:]))
+        attached = {attachment.url for attachment in part.attachments or ()}
+        for url in own[:MAX_PICTURES]:
+            if url not in attached:
+                name = unquote_plus(url.partition("?")[0].rpartition("/")[2])
+                yield records.File(id=url, name=name or "picture")
+
+
+def _read_attachments(part: wire.IntercomPart) -> Iterator[records.File]:
+    for one in part.attachments or ():
+        name, content_type = one.name or "file", one.content_type or ""
+        yield records.File(id=one.url or "", name=name, type=content_type, bytes=one.filesize)

@@ -1,0 +1,195 @@
+"""The fields that we read from Intercom's responses. Ids arrive as strings or as numbers."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any
+
+from msgspec import Meta, Struct
+
+from zmqchat.features.importing.sources.remote.conversion import UnixTime
+
+PathId = Annotated[str, Meta(pattern=r"^[\w-]{1,100}\Z")] | int
+CONTACT_TYPES = ("user", "lead", "contact", "visitor")
+
+
+class IntercomApp(Struct):
+    """A workspace."""
+
+    id_code: str
+
+
+class IntercomProfile(Struct):
+    """The owner of the token."""
+
+    app: IntercomApp
+
+
+class IntercomPerson(Struct):
+    """A contact, a teammate, a team or a bot."""
+
+    id: str | int | None = None
+    type: str | None = None
+    name: str | None = None
+    email: str | None = None
+    phone: str | None = None
+    from_ai_agent: bool | None = None
+    custom_attributes: dict[str, Any] | None = None
+
+
+class IntercomAdmins(Struct):
+    """All teammates."""
+
+    admins: list[IntercomPerson | None]
+
+
+class IntercomCursor(Struct):
+    """The start of the next page."""
+
+    starting_after: str | None = None
+
+
+class IntercomPaging(Struct):
+    """The position in a list."""
+
+    next: IntercomCursor | None = None
+
+
+class IntercomPage(Struct, kw_only=True):
+    """The base of paged lists."""
+
+    pages: IntercomPaging | None = None
+    total_count: int | None = None
+
+
+class IntercomConversations(IntercomPage):
+    """A page of conversations."""
+
+    conversations: list[dict[str, Any]]
+
+
+class IntercomMacro(Struct):
+    """A saved reply. One that only has actions has no text."""
+
+    name: str
+    body_text: str | None = None
+
+
+class IntercomMacros(IntercomPage):
+    """A page of saved replies."""
+
+    data: list[IntercomMacro | None]
+
+
+class IntercomReference(Struct):
+    """Refers to a contact or a ticket."""
+
+    id: PathId
+
+
+class IntercomContacts(Struct):
+    """The contacts of a conversation."""
+
+    contacts: list[IntercomReference] = []
+
+
+class IntercomTag(Struct):
+    """A label."""
+
+    name: str
+
+
+class IntercomTags(Struct):
+    """The labels of a conversation."""
+
+    tags: list[IntercomTag] = []
+
+
+class IntercomRating(Struct):
+    """A request for a rating, and the response."""
+
+    rating: int | None = None
+    remark: str | None = None
+    created_at: UnixTime | None = None
+    teammate: IntercomPerson | None = None
+
+
+class IntercomAttachment(Struct):
+    """A file."""
+
+    url: str | None = None
+    name: str | None = None
+    content_type: str | None = None
+    filesize: int | None = None
+
+
+class IntercomAuthored(Struct):
+    """The first message without its content, whose signed links change in each response."""
+
+    author: IntercomPerson | None = None
+
+
+class IntercomContent(IntercomAuthored):
+    """The first message."""
+
+    subject: str | None = None
+    body: str | None = None
+    attachments: list[IntercomAttachment] | None = None
+    redacted: bool | None = None
+
+
+class IntercomPart(IntercomContent, kw_only=True):
+    """A later message, a note or an event."""
+
+    id: str | int
+    created_at: UnixTime
+    part_type: str | None = None
+
+
+class IntercomParts(Struct):
+    """The newest parts."""
+
+    conversation_parts: list[IntercomPart]
+    total_count: int | None = None
+
+
+class IntercomTicket(Struct):
+    """Only the category ``Customer`` is a conversation with the customer."""
+
+    category: str | None = None
+
+
+class IntercomSummary(Struct):
+    """A conversation in the list."""
+
+    id: PathId
+    created_at: UnixTime
+    updated_at: UnixTime
+    state: str
+    source: IntercomAuthored | None = None
+    contacts: IntercomContacts | None = None
+    priority: str | None = None
+    admin_assignee_id: str | int | None = None
+    tags: IntercomTags | None = None
+    conversation_rating: IntercomRating | None = None
+    ticket: IntercomReference | None = None
+
+    @property
+    def contact_ids(self) -> list[str]:
+        return [str(contact.id) for contact in self.contacts.contacts] if self.contacts else []
+
+    @property
+    def starter(self) -> IntercomPerson | None:
+        """The contact who wrote the first message."""
+        author = self.source.author if self.source else None
+        return author if author and str(author.id) in self.contact_ids else None
+
+    @property
+    def contact_id(self) -> str | None:
+        return str(self.starter.id) if self.starter else next(iter(self.contact_ids), None)
+
+
+class IntercomConversation(IntercomSummary, kw_only=True):
+    """A conversation with its content."""
+
+    conversation_parts: IntercomParts
+    source: IntercomContent | None = None

@@ -1,0 +1,1 @@
+"""What the readers of help desk APIs share."""
