@@ -93,3 +93,12 @@ def test_every_entry_has_a_text():
         for team in (None, "", "sales")
     }
     assert used == {key for key in read_catalogue("en", "desk") if key.startswith("entry.")}
+
+
+def test_imported_entry_stays_in_its_topic():
+    note = cases.Entry(1, "note", "bo", "Bo", None, "first note", LATE, after_seq=1)
+    transcript = Transcript("u1", "", LATE, True, 0, {}, [note])
+    page = TranscriptPage([message(1, None, "first", EARLY), message(2, None, "second", EARLY)], {})
+    text = TranscriptDocument(transcript, "en", ZoneInfo("UTC"), {}, {}).to_text(page).decode()
+    quoted = [line for line in text.splitlines() if line.startswith(">")]
+    assert quoted == ["> first", "> first note", "> second"]

@@ -110,7 +110,7 @@ class TranscriptDocument:
         """Yield each message after the entries before it; an empty page yields the rest."""
         entries = self._remaining_entries
         for message in page.messages:
-            while entries and entries[0].create_time < message.create_time:
+            while entries and _precedes(entries[0], message):
                 yield self._entry_item(entries.popleft())
             yield self._message_item(message, page.earlier_texts.get(message.id, []))
         while entries and not page.messages:
@@ -194,3 +194,9 @@ def entry_key_suffix(entry: Entry) -> str:
     if entry.team:
         return "give_both" if entry.to else "give_team"
     return "no_team" if entry.team == "" and not entry.to else entry.kind
+
+
+def _precedes(entry: Entry, message: Message) -> bool:
+    if entry.after_seq is None:
+        return entry.create_time < message.create_time
+    return entry.after_seq < message.seq
