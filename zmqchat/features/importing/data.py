@@ -1,0 +1,61 @@
+"""What an erasure leaves for later imports: hashes that keep the person from returning."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from zmqchat.features.importing.loading import keys
+from zmqchat.protocol.customer_profile import list_addresses
+from zmqchat.store.accounts import accounts
+from zmqchat.store.channels import addresses
+from zmqchat.store.db.bulk import RowChange
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.declarations import FeatureData, PersonalData, Record
+from zmqchat.store.messages import customer_profile
+from zmqchat.store.models import fetch_rows
+from zmqchat.store.models.imports import ImportKeyTable, ImportOriginTable
+from zmqchat.store.person import Person
+
+
+def _read_origins(database: Database, name: str) -> dict[int, str]:
+    table = ImportOriginTable
+    query = table.select(table.id, table.origin_hash).where(table.name == name)
+    return dict(fetch_rows(database, query))
+
+
+def _export(database: Database, name: str) -> Iterator[Record]:
+    return ({"hash": origin_hash} for origin_hash in _read_origins(database, name).values())
+
+
+def _list_addresses(database: Database, name: str) -> Iterator[tuple[str, str]]:
+    for one in list_addresses(*customer_profile.find_with_edits(database, name)):
+        yield one.address, ""
+    if (account := accounts.find(database, name)) and account.email:
+        yield account.email, ""
+    if found := addresses.find_by_customer(database, name):
+        yield found.address, found.channel
+
+
+def _block_imports(transactions: Transactions, person: Person) -> int:
+    """Run before any row is deleted, so that an interrupted erasure cannot be undone either."""
+    database, table = transactions.database, ImportOriginTable
+    with transactions.write() as now_ms:
+        table.update(is_erased=True).where(table.name == person.name).execute(database)
+        for address, channel in _list_addresses(database, person.name):
+            key = keys.address_key(transactions, address, channel)
+            row = {"origin": keys.SHARED, "key_hash": key, "number": now_ms}
+            ImportKeyTable.replace(row).execute(database)
+    return 0
+
+
+def _erase(database: Database, person: Person) -> Iterator[RowChange]:
+    for origin in _read_origins(database, person.name):
+        yield RowChange(ImportKeyTable, ImportKeyTable.origin == origin, is_counted=False)
+    values = {"name": person.pseudonym, "is_erased": True}
+    yield RowChange(ImportOriginTable, ImportOriginTable.name == person.name, values)
+
+
+DATA = FeatureData(
+    personal_data=[PersonalData("import origin", _export, rows=_erase, prepare=_block_imports)]
+)

@@ -1,0 +1,103 @@
+"""Imports labels and saved replies. One that was renamed or deleted here stays so."""
+
+from __future__ import annotations
+
+import functools
+import itertools
+from collections.abc import Iterable, Sequence
+
+from zmqchat.errors import Refused
+from zmqchat.features.importing.format.records import SavedReply
+from zmqchat.features.importing.format.report import Skip
+from zmqchat.features.importing.loading import keys
+from zmqchat.features.importing.loading.context import Context
+from zmqchat.features.labels import queries as labels
+from zmqchat.features.replies import queries as replies
+from zmqchat.features.replies import rules
+from zmqchat.features.replies.records import COMMAND_LINE, Reply, ReplyFields
+from zmqchat.protocol.names import clean_name, name_key
+
+_CACHED_LABELS = 2000
+_REPLIES_PER_TRANSACTION = 20
+
+
+class Labels:
+    """Finds or creates labels by name."""
+
+    def __init__(self, context: Context) -> None:
+        self._context = context
+        self._ids = {name_key(label.name): label.id for label in labels.read(context.database)}
+        self.find = functools.lru_cache(_CACHED_LABELS)(self.add)
+
+    def add(self, text: str, colour: int | None = None) -> int | None:
+        """Return the label's id, or None if it cannot be used."""
+        context, name = self._context, clean_name(text)[: labels.MAX_CHARS].rstrip()
+        key = context.keys.number(f"label {name_key(name)}")
+        if (label_id := self._ids.get(name_key(name))) is None:
+            if (earlier := keys.find_shared(context.database, key)) is not None:
+                return earlier if earlier in self._ids.values() else None
+            if not name or len(self._ids) >= labels.MAX_LABELS:
+                context.report.skip(Skip.LIMIT if name else Skip.INVALID, "labels")
+                return None
+            label_id = self._ids[name_key(name)] = self._create(name, colour)
+            context.report.added.labels += 1
+        if not context.report.dry_run:
+            with context.turn(), context.transactions.write():
+                keys.add_shared(context.database, key, label_id)
+        return label_id
+
+    def _create(self, name: str, colour: int | None) -> int:
+        if self._context.report.dry_run:
+            return -1 - len(self._ids)
+        colour = colour if colour in range(1, labels.COLOUR_COUNT + 1) else None
+        with self._context.turn():
+            return labels.create(self._context.transactions, name, colour).id
+
+
+def load_replies(context: Context, records: Iterable[SavedReply]) -> None:
+    names = {reply.name for reply in replies.read(context.database)}
+    checked = (_check_reply(context, record, names) for record in records)
+    new = (fields for fields in checked if fields is not None)
+    while batch := list(itertools.islice(new, _REPLIES_PER_TRANSACTION)):
+        count = len(batch) if context.report.dry_run else _save_replies(context, batch)
+        context.report.added.replies += count
+
+
+def _reply_key(context: Context, name: str) -> int:
+    return context.keys.number(f"reply {name}")
+
+
+def _check_reply(context: Context, record: SavedReply, names: set[str]) -> ReplyFields | None:
+    """Return None unless the reply is new and valid."""
+    fields = ReplyFields(**{name: getattr(record, name) for name in ReplyFields.__struct_fields__})
+    fields.name = clean_name(record.name)
+    try:
+        reply = rules.apply(Reply.from_texts("", {}), fields, context.transactions.mask)
+    except Refused:
+        reply = None
+    if reply is None or not reply.texts:
+        context.report.skip(Skip.INVALID, "saved replies")
+        return None
+    key = _reply_key(context, fields.name)
+    if reply.name in names or keys.find_shared(context.database, key) is not None:
+        return None
+    if len(names) >= replies.MAX_REPLIES:
+        context.report.skip(Skip.LIMIT, "saved replies")
+        return None
+    names.add(reply.name)
+    return fields
+
+
+def _save_replies(context: Context, batch: Sequence[ReplyFields]) -> int:
+    count = 0
+    with context.turn(), replies.editing(context.transactions, COMMAND_LINE) as edit:
+        for fields in batch:
+            fields.section = fields.section if fields.section in edit.sections else ""
+            try:
+                edit.save(None, fields)
+            except Refused:
+                context.report.skip(Skip.INVALID, "saved replies")
+            else:
+                keys.add_shared(context.database, _reply_key(context, fields.name))
+                count += 1
+    return count
