@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from datetime import datetime
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -18,7 +19,13 @@ from zmqchat.features.importing.format.source import History
 from zmqchat.features.importing.format.spool import Spool
 
 ThreadItem = records.Message | records.Entry
-_Stored = tuple[records.Message | None, records.Entry | None]
+
+
+class _SpooledItem(NamedTuple):
+    """An item in a form that can be decoded: one of the two is set."""
+
+    message: records.Message | None
+    entry: records.Entry | None
 
 
 @dataclass(kw_only=True)
@@ -48,7 +55,7 @@ class _Outline:
 @contextmanager
 def join_threads(customer: str, threads: Iterable[OutsideThread]) -> Iterator[History]:
     """Read the threads, in any order. The history can be read until the block ends."""
-    with closing(Spool[_Stored](_Stored)) as spool:
+    with closing(Spool(_SpooledItem)) as spool:
         outlines = [found for thread in threads if (found := _store(spool, thread, customer))]
         outlines.sort(key=lambda one: (one.thread.is_open, one.started_at, one.thread.id))
         yield History(
@@ -70,11 +77,11 @@ def attach_files(message: records.Message, files: Sequence[records.File]) -> lis
     return [replace(message, file=files[0]), *further]
 
 
-def _store(spool: Spool[_Stored], thread: OutsideThread, customer: str) -> _Outline | None:
+def _store(spool: Spool[_SpooledItem], thread: OutsideThread, customer: str) -> _Outline | None:
     earliest = None
     for item in thread.items:
-        stored: _Stored = (item, None) if isinstance(item, records.Message) else (None, item)
-        spool.add(thread.id, stored, records.to_ms(item.create_time))
+        pair = (item, None) if isinstance(item, records.Message) else (None, item)
+        spool.add(thread.id, _SpooledItem(*pair), records.to_ms(item.create_time))
         earliest = min(earliest or item.create_time, item.create_time)
     if earliest is None:
         return None
@@ -91,7 +98,7 @@ def _store(spool: Spool[_Stored], thread: OutsideThread, customer: str) -> _Outl
     return outline
 
 
-def _number(spool: Spool[_Stored], outlines: list[_Outline]) -> Iterator[ThreadItem]:
+def _number(spool: Spool[_SpooledItem], outlines: list[_Outline]) -> Iterator[ThreadItem]:
     seq = 0
     for outline in outlines:
         for message, entry in spool.read(outline.thread.id):

@@ -77,3 +77,9 @@ def test_a_list_that_changes_or_never_ends(chatwoot):
     chatwoot.faults["/conversations"] = [page] * 20
     with pytest.raises(BadImport, match="repeats itself"):
         Reading(chatwoot)
+
+
+def test_a_conversation_without_its_newest_message_is_reported(chatwoot):
+    number = chatwoot.start(1, "Hi")
+    chatwoot.items[number].remove(chatwoot.answer(number, "Listed, but not returned"))
+    assert Reading(chatwoot).report.warnings["incomplete"].examples == [f"conversation {number}"]

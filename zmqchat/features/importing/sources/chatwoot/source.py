@@ -11,6 +11,7 @@ from zmqchat.config import OutgoingProxy
 from zmqchat.config.formats import LANGUAGE
 from zmqchat.features.importing.format import records
 from zmqchat.features.importing.format.errors import BadImport
+from zmqchat.features.importing.format.report import Caution
 from zmqchat.features.importing.format.source import Catalog
 from zmqchat.features.importing.format.spool import Spool
 from zmqchat.features.importing.sources.chatwoot import messages, wire
@@ -98,9 +99,13 @@ class ChatwootSource(RemoteSource[wire.ChatwootConversation]):
             listed, customer, self.roster, self.report, self.client.origin
         )
         assignee = listed.meta.assignee if listed.meta.assignee_type in (None, "User") else None
+        unseen = {latest.id for latest in listed.messages if latest}
         with closing(Spool(wire.ChatwootMessage)) as spool:
             for message in self._fetch_messages(listed.id):
                 spool.add("", message, message.id)
+                unseen.discard(message.id)
+            if unseen:
+                self.report.warn(Caution.INCOMPLETE, f"conversation {listed.id}")
             yield OutsideThread(
                 id=str(listed.id),
                 items=converter.convert(spool.read("")),
@@ -115,6 +120,7 @@ class ChatwootSource(RemoteSource[wire.ChatwootConversation]):
         """Split the range of ids until each part fits into a response.
 
         Chatwoot filters by id but sorts by time, so a cursor would miss backdated messages.
+        Ranges are a feature of its `MessageFinder` that its API reference does not mention.
         """
         path = f"{self._root}/conversations/{conversation}/messages"
         ranges = [(0, _END_OF_IDS)]
