@@ -1,0 +1,43 @@
+"""The parser of incoming e-mail, with its separate process and limits, for blocking code."""
+
+from __future__ import annotations
+
+import asyncio
+from urllib.parse import urlsplit
+
+from zmqchat.config import Config
+from zmqchat.features.email.reading.mail import Mail
+from zmqchat.features.email.reading.worker import MailParser
+from zmqchat.features.importing.format.errors import BadImport
+
+
+class BlockingMailParser:
+    """Use it in a thread without a running event loop."""
+
+    def __init__(self, config: Config) -> None:
+        self._runner = asyncio.Runner(loop_factory=asyncio.new_event_loop)
+        self._parser: MailParser | None = None
+        self._mask_cards = config.masking.card_numbers
+        urls = (config.mail.url, *(node.url for node in config.nodes))
+        self._hosts = sorted({host for url in urls if (host := urlsplit(url or "").hostname)})
+
+    def parse(self, raw: bytes, size: int) -> Mail:
+        self._parser = parser = self._parser or MailParser()
+        parsed: list[Mail] = []
+
+        async def parse() -> None:  # without a result, which `Runner` would format as text
+            parsed.append(
+                await parser.parse(raw, mask_cards=self._mask_cards, hosts=self._hosts, size=size)
+            )
+
+        try:
+            self._runner.run(parse())
+        except OSError as error:
+            raise BadImport(str(error)) from None
+        return parsed.pop()
+
+    def close(self) -> None:
+        parser, self._parser = self._parser, None
+        if parser is not None:
+            self._runner.run(parser.close())
+        self._runner.close()
