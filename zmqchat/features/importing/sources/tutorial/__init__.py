@@ -1,0 +1,1 @@
+"""Reads the message table of the ATP chat room tutorial, which zmqchat replaces."""
