@@ -64,7 +64,7 @@ MAX_MESSAGE_BODY_BYTES = 3 * MAX_MESSAGE_BYTES + 8 * 1024
 UPLOADS_PATH = "/api/files/"
 # These bodies are streamed, and their handlers set the size limit.
 STREAMED_PATHS = (
-    rf"{UPLOADS_PATH}|/api/(mailboxes/[^/?]+/(mail|mime)|replies/import"
+    rf"{UPLOADS_PATH}|/api/(mailboxes/[^/?]+/(mail|mime)|replies/import|import/uploads/[^/?]+"
     r"|messengers/[^/?]+/(hook|messages|edits))(\?|$)"
 )
 MAX_HEADER_BYTES = 16 * 1024

@@ -1,0 +1,145 @@
+"""REST API for imports."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import msgspec
+from msgspec import Meta
+
+from zmqchat.features.importing.runs import state
+from zmqchat.features.importing.runs.launcher import ImportLauncher
+from zmqchat.features.importing.runs.state import ImportRun
+from zmqchat.features.importing.runs.uploads import MAX_UPLOAD_BYTES, PIECE_BYTES, ImportUpload
+from zmqchat.features.importing.sources.request import MAX_NAME_CHARS, ImportRequest
+from zmqchat.store.db import nodes
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.handler import ApiHandler
+from zmqchat.web.rest.operations import operation
+from zmqchat.web.rest.streamed import BodyLimit, StreamedHandler
+
+
+class ImportStatus(msgspec.Struct, rename="camel"):
+    """The cluster's latest run, and this node's uploads."""
+
+    run: ImportRun | None
+    old_nodes: list[str]
+    uploads: list[ImportUpload]
+    max_upload_bytes: int
+    piece_bytes: int
+
+
+class NewImportUpload(msgspec.Struct, forbid_unknown_fields=True):
+    """A file's name, and its size in bytes."""
+
+    name: Annotated[str, Meta(min_length=1, max_length=MAX_NAME_CHARS)]
+    size: Annotated[int, Meta(ge=0)]
+
+
+class _LauncherHandler(ApiHandler):
+    @property
+    def launcher(self) -> ImportLauncher:
+        return self.services.component(ImportLauncher)
+
+
+class ImportHandler(_LauncherHandler):
+    """The latest run."""
+
+    @operation(
+        "/api/import",
+        Right.ADMIN,
+        "Get the progress or result of the latest import",
+        response=ImportStatus,
+        accounts_only=True,
+    )
+    async def get(self) -> None:
+        store = self.services.store
+        run = await store.read(state.read, self.services.clock.now_ms())
+        old_nodes = await store.read(nodes.list_outdated, nodes.IMPORT_LEVEL)
+        uploads = list(self.launcher.uploads)
+        self.respond(ImportStatus(run, old_nodes, uploads, MAX_UPLOAD_BYTES, PIECE_BYTES))
+
+    @operation(
+        "/api/import",
+        Right.ADMIN,
+        "Start an import or a dry run",
+        request=ImportRequest,
+        response=ImportRun,
+        accounts_only=True,
+    )
+    async def post(self) -> None:
+        """See [Import](../owners/import.md). To continue a run, repeat its request.
+
+        `archive`, `tutorial` and `mbox` need `uploads` on this node. `chatwoot` and `intercom` need
+        a `token`, which is never stored. During another run, the error is `setting_conflict`.
+        """
+        self.respond(await self.launcher.launch(self.parse_body(ImportRequest), self.caller.user))
+
+
+class ImportStopHandler(ApiHandler):
+    """Stops the run, wherever it was started."""
+
+    @operation(
+        "/api/import/stop",
+        Right.ADMIN,
+        "Stop the running import",
+        response=ImportRun | None,
+        accounts_only=True,
+    )
+    async def post(self) -> None:
+        self.respond(await self.services.store.write(state.request_stop))
+
+
+class ImportClearHandler(_LauncherHandler):
+    """Cleans up after a run."""
+
+    @operation(
+        "/api/import/clear",
+        Right.ADMIN,
+        "Delete the latest import report and this node's uploads",
+        response=None,
+        accounts_only=True,
+    )
+    async def post(self) -> None:
+        """The imported data remains."""
+        await self.services.store.write(state.clear)
+        await self.launcher.uploads.delete_all()
+        self.respond(None)
+
+
+class ImportUploadsHandler(_LauncherHandler):
+    """Creates an upload."""
+
+    @operation(
+        "/api/import/uploads",
+        Right.ADMIN,
+        "Begin to upload a file for an import",
+        request=NewImportUpload,
+        response=ImportUpload,
+        accounts_only=True,
+    )
+    async def post(self) -> None:
+        """The file is deleted after its import, after a day, or when this node stops."""
+        file = self.parse_body(NewImportUpload)
+        self.respond(await self.launcher.uploads.add(file.name, file.size))
+
+
+class ImportPieceHandler(StreamedHandler, _LauncherHandler):
+    """Receives a file in pieces, so that no request needs a long timeout."""
+
+    async def admit(self) -> BodyLimit:
+        return BodyLimit(PIECE_BYTES, self.launcher.held_bytes)
+
+    @operation(
+        "/api/import/uploads/{id}",
+        Right.ADMIN,
+        "Upload the next piece of a file",
+        query={"offset": int},
+        request=bytes,
+        response=ImportUpload,
+        accounts_only=True,
+    )
+    async def post(self, upload_id: str) -> None:
+        """The body has at most `pieceBytes` bytes. A repeated piece is ignored."""
+        offset = self.int_argument("offset", 0, MAX_UPLOAD_BYTES) or 0
+        self.respond(await self.launcher.uploads.write(upload_id, offset, self.take_body()))

@@ -1,0 +1,65 @@
+"""Describes what to import."""
+
+from __future__ import annotations
+
+import re
+from typing import Annotated, Literal
+
+import msgspec
+from msgspec import Meta
+
+from zmqchat.errors import ErrorCode, Refused
+
+MAX_UPLOADS = 20
+MAX_ADDRESSES = 50
+MAX_NAME_CHARS = 255
+MAX_TOKEN_CHARS = 1000
+
+_Name = Annotated[str, Meta(max_length=MAX_NAME_CHARS)]
+
+
+class ImportRequest(msgspec.Struct, frozen=True, rename="camel", forbid_unknown_fields=True):
+    """A source with its options."""
+
+    source: Literal["archive", "tutorial", "chatwoot", "intercom", "mbox"]
+    dry_run: bool = False
+    uploads: Annotated[list[_Name], Meta(max_length=MAX_UPLOADS)] = []
+    url: _Name = ""
+    token: Annotated[str, Meta(max_length=MAX_TOKEN_CHARS)] = ""
+    account: Annotated[int, Meta(ge=1, lt=2**53)] | None = None
+    region: Literal["us", "eu", "au"] = "us"
+    table: _Name = "chat_msg"
+    time_zone: _Name = "UTC"
+    addresses: Annotated[list[_Name], Meta(max_length=MAX_ADDRESSES)] = []
+
+    def without_secrets(self) -> ImportRequest:
+        url = re.split("[?#]", self.url)[0]
+        return msgspec.structs.replace(self, url=url, token="")  # nosec B106
+
+
+class SourceAccess(msgspec.Struct, frozen=True):
+    """What a reader may reach on this machine and its network. It never comes from a browser."""
+
+    paths: list[str] = []
+    url: str = ""  # of the tutorial's database, or in place of Intercom's
+    allow_internal: bool = False
+
+
+def check_request(request: ImportRequest, access: SourceAccess) -> None:
+    """Raise `Refused` unless the request is complete. The readers check the values."""
+    if problem := _find_problem(request, access):
+        raise Refused(ErrorCode.BAD_ARGUMENT, problem)
+
+
+def _find_problem(request: ImportRequest, access: SourceAccess) -> str | None:
+    source = request.source
+    if source != "chatwoot" and request.url:
+        return f"url: only the command accepts it for the source {source}"
+    if source == "chatwoot" and not re.match(r"https?://[^\s@/]+(/|$)", request.url):
+        return "url: expected an address such as https://chat.example.com, without a password"
+    if source in ("chatwoot", "intercom"):
+        is_token = re.fullmatch("[!-~]+", request.token)
+        return None if is_token else "token: expected an access token, without spaces"
+    if source == "mbox":
+        return None if access.paths else "uploads: expected at least one file"
+    return None if access.url or len(access.paths) == 1 else "uploads: expected one file"
