@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import re
+import signal
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
@@ -24,6 +25,7 @@ if TYPE_CHECKING:
 SUCCESS = 0
 ERROR = 1
 USAGE = 2
+INTERRUPTED = 128 + signal.SIGINT
 
 DEFAULT_FILE = config_file.DEFAULT_FILE
 
@@ -40,13 +42,17 @@ config_option = click.option(
 
 
 def load_config(
-    file: Path | None, warnings: list[str] | None = None, *, read_keys: bool = True
+    file: Path | None,
+    warnings: list[str] | None = None,
+    *,
+    read_keys: bool = True,
+    may_be_new: bool = False,
 ) -> config.Config:
     """Load ``file``, or the default configuration file; see `zmqchat.config.load`."""
     if file is None:
         config_file.warn_if_ambiguous()
     if (path := file or config_file.find_file()) is None:
-        cfg = config_file.default_config()
+        cfg = config_file.default_config(may_be_new=may_be_new)
     else:
         config_file.load_environment(path.with_name("environment"))
         cfg = config.load(path, warnings=warnings, read_keys=read_keys)

@@ -54,8 +54,11 @@ def warn_if_ambiguous() -> None:
             click.echo(f"note: using ./{DEFAULT_FILE}, not {SERVICE_FILE}", err=True)
 
 
-def default_config() -> config.Config:
-    """Return the configuration that `zmqchat up` uses in this directory when there is no file."""
+def default_config(*, may_be_new: bool = False) -> config.Config:
+    """Return the configuration that `zmqchat up` uses in this directory when there is no file.
+
+    Its database must exist, unless ``may_be_new`` is set.
+    """
     cfg = config.default_config(f"127.0.0.1:{DEFAULT_PORT}")
     database = config.sqlite_path(cfg.database)
     if database is not None and not os.path.exists(database):  # noqa: PTH110
@@ -66,6 +69,8 @@ def default_config() -> config.Config:
             raise ConfigError(
                 f"{SERVICE_FILE}: cannot be read: {describe_os_error(error)}"
             ) from error
+        if may_be_new:
+            return cfg
         raise click.UsageError(
             f"no --config given, no {DEFAULT_FILE} in this directory, and no {SERVICE_FILE}:"
             " run zmqchat init to create one",

@@ -24,6 +24,7 @@ from zmqchat.cli.bundle import bundle
 from zmqchat.cli.common import (
     DEFAULT_FILE,
     ERROR,
+    INTERRUPTED,
     SUCCESS,
     USAGE,
     config_option,
@@ -34,6 +35,7 @@ from zmqchat.cli.common import (
 from zmqchat.cli.config import config_commands
 from zmqchat.cli.db import db_commands
 from zmqchat.cli.doctor import doctor
+from zmqchat.cli.importing import import_commands
 from zmqchat.cli.mail import mail_commands
 from zmqchat.cli.model import model_commands
 from zmqchat.cli.ops import ops_commands
@@ -56,8 +58,6 @@ from zmqchat.process import (
     raise_file_limit,
 )
 from zmqchat.protocol.client_events import Recipients
-
-INTERRUPTED = 128 + signal.SIGINT  # exit code after a Ctrl-C that no command handled
 
 # The parent's PID, passed by `zmqchat up`. This process is killed when the parent exits.
 _parent_option = click.option("--parent", type=int, hidden=True)
@@ -122,6 +122,7 @@ for command in (
     config_commands,
     settings_commands,
     replies_commands,
+    import_commands,
     db_commands,
     user_commands,
     token_commands,

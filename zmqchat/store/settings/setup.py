@@ -17,6 +17,7 @@ from zmqchat.store.jobs import restore_hold
 from zmqchat.store.models import ConversationTable, DeviceTable, WidgetLoadTable
 
 _FINISHED_KEY = "first_start_finished"
+_IMPORTED_FIRST_KEY = "imported_before_first_start"
 
 
 class SetupSteps(msgspec.Struct, frozen=True, rename="camel"):
@@ -56,7 +57,8 @@ def read(
         enabled_alerts=_has_alert_target(database, config),
         set_up_mail=can_send_mail,
     )
-    is_in_use = config.auth.sites or steps.set_hours or conversations.exists(database)
+    has_chats = conversations.exists(database) and not key_values.get(database, _IMPORTED_FIRST_KEY)
+    is_in_use = config.auth.sites or steps.set_hours or has_chats
     is_new = not is_in_use and key_values.get(database, _FINISHED_KEY) is None
     return SetupStatus(
         restore_hold.is_held(database),
@@ -76,6 +78,14 @@ def _has_alert_target(database: Database, config: Config) -> bool:
         or any(group_chat.enabled for group_chat in config.group_chats)
         or DeviceTable.select().where(DeviceTable.endpoint.is_null(False)).exists(database)
     )
+
+
+def preserve_first_start(transactions: Transactions) -> None:
+    """Call this before an import, whose conversations must not hide the welcome page."""
+    database = transactions.database
+    with database.connection_context():
+        if not ConversationTable.select().exists(database):
+            key_values.set_default(database, _IMPORTED_FIRST_KEY, "1")
 
 
 def mark_finished(transactions: Transactions) -> None:

@@ -1,0 +1,151 @@
+"""Imports through REST, with real child processes."""
+
+import asyncio
+import functools
+import os
+import signal
+
+import pytest
+from tornado.httpclient import AsyncHTTPClient
+
+from tests.features.importing.runs.inputs import TOKEN, silent_server, start_import, write_tutorial
+from tests.features.privacy.copies import places
+from tests.store.stores import TempSqlite
+from tests.support.accounts import data_of, error_of
+from tests.support.processes import PATIENCE_S
+from tests.web.one_node import GENEROUS
+from tests.web.teams import call, request
+from tests.web.world import world
+from zmqchat.cli.common import INTERRUPTED
+from zmqchat.features.importing.runs import launcher, state
+from zmqchat.features.importing.runs.uploads import PIECE_BYTES
+
+API = "/api/import"
+SETTINGS = {"limits": GENEROUS}
+
+
+async def upload(here, name, data):
+    file = await call(here, "root", f"{API}/uploads", {"name": name, "size": len(data)})
+    for offset in range(0, len(data), PIECE_BYTES):
+        response = await AsyncHTTPClient().fetch(
+            f"{here.url}{API}/uploads/{file['id']}?offset={offset}",
+            method="POST",
+            body=data[offset : offset + PIECE_BYTES],
+            headers=here["root"].headers | {"X-XSRF-Token": here["root"].xsrf},
+        )
+    assert data_of(response)["received"] == len(data)
+    return file["id"]
+
+
+async def status_when(here, condition):
+    async with asyncio.timeout(PATIENCE_S):
+        while True:
+            if condition(status := await call(here, "root", API)):
+                return status
+            await asyncio.sleep(0.1)
+
+
+async def ended(here):
+    return (await status_when(here, lambda now: now["run"]["state"] not in state.ACTIVE))["run"]
+
+
+async def run_through(here, **body):
+    await call(here, "root", API, body)
+    return await ended(here)
+
+
+@pytest.mark.long
+async def test_an_upload_serves_the_dry_run_and_the_import(tmp_path):
+    db, data = TempSqlite(tmp_path), write_tutorial(tmp_path / "old.db").read_bytes()
+    async with world(tmp_path, SETTINGS) as here:
+        file = await upload(here, "old chat?.db", data)
+        run = await run_through(here, source="tutorial", uploads=[file], dryRun=True)
+        assert (run["error"], run["report"]["added"]["messages"]) == (None, 2)
+        assert not db.run("SELECT id FROM message")
+
+        run = await run_through(here, **run["request"] | {"dryRun": False})
+        assert (run["state"], len(db.run("SELECT id FROM message"))) == ("done", 2)
+        await status_when(here, lambda status: not status["uploads"])
+    assert db.run("SELECT actor, detail FROM audit WHERE action LIKE 'import%' ORDER BY id") == [
+        ("root", "tutorial, dry run"),
+        ("root", "tutorial"),
+        ("root", "tutorial, done, messages: 2"),
+    ]
+
+
+async def test_a_bad_file_fails_and_is_cleared(tmp_path):
+    async with world(tmp_path, SETTINGS) as here:
+        file = await upload(here, "old.zip", bytes(PIECE_BYTES + 1))
+        run = await run_through(here, source="archive", uploads=[file])
+        assert (run["state"], run["error"].partition(":")[0]) == ("failed", "old.zip")
+        await call(here, "root", f"{API}/clear", {})
+        assert (await call(here, "root", API))["run"] is None
+        assert not list(tmp_path.rglob("old.zip"))
+
+
+async def test_a_browser_reaches_neither_local_files_nor_internal_hosts(tmp_path):
+    local = str(write_tutorial(tmp_path / "old.db"))
+    with silent_server() as (listener, url):
+        chatwoot = {"source": "chatwoot", "url": url.replace("http", "https"), "token": TOKEN}
+        async with world(tmp_path, SETTINGS) as here:
+            for body, code in (
+                ({"source": "archive"}, "bad_argument"),
+                ({"source": "mbox"}, "bad_argument"),
+                ({"source": "mbox", "paths": [local]}, "bad_json"),
+                ({"source": "tutorial", "uploads": [local]}, "not_found"),
+                ({"source": "tutorial", "url": f"sqlite:///{local}"}, "bad_argument"),
+                (chatwoot | {"allowInternal": True}, "bad_json"),
+                (chatwoot | {"token": "a\r\nb"}, "bad_argument"),
+                (chatwoot | {"url": url.replace("//", "//me:secret@")}, "bad_argument"),
+            ):
+                assert error_of(await request(here, "root", API, body))[1] == code, body
+            assert "public" in (await run_through(here, **chatwoot))["error"]
+        listener.setblocking(False)
+        with pytest.raises(BlockingIOError):
+            listener.accept()
+
+
+@pytest.mark.long
+async def test_the_page_follows_and_stops_a_blocked_command(tmp_path):
+    options = {"db": TempSqlite(tmp_path), "ZMQCHAT_IMPORT_TOKEN": TOKEN}
+    async with world(tmp_path, SETTINGS) as here:
+        with (
+            silent_server() as (listener, url),
+            start_import(
+                tmp_path, "chatwoot", "--url", url, "--allow-internal", **options
+            ) as command,
+            (await asyncio.to_thread(listener.accept))[0],
+        ):
+            run = (await call(here, "root", API))["run"]
+            assert (run["state"], run["node"]) == ("running", "")
+            second = await request(here, "root", API, run["request"] | {"token": TOKEN})
+            assert error_of(second) == (409, "setting_conflict")
+            assert (await call(here, "root", f"{API}/stop", {}))["state"] == "stopping"
+            assert (await ended(here))["state"] == "stopped"
+            assert await asyncio.to_thread(command.wait) == INTERRUPTED
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("is_killed", [True, False])
+async def test_a_killed_child_or_a_stopped_node_interrupts_the_run(
+    tmp_path, monkeypatch, is_killed
+):
+    access = functools.partial(launcher.SourceAccess, allow_internal=True)  # to pause the child
+    monkeypatch.setattr(launcher, "SourceAccess", access)
+    db = TempSqlite(tmp_path)
+    with silent_server() as (listener, url):
+        async with world(tmp_path, SETTINGS) as here:
+            await upload(here, "unused.zip", b"x")
+            await call(here, "root", API, {"source": "chatwoot", "url": url, "token": TOKEN})
+            connection, _ = await asyncio.to_thread(listener.accept)
+            pid = int(db.run("SELECT process FROM import_run")[0][0].split()[0])
+            assert pid != os.getpid()
+            if is_killed:
+                os.kill(pid, signal.SIGKILL)
+                assert (await ended(here))["state"] == "interrupted"
+        connection.close()
+    assert db.run("SELECT state FROM import_run") == [("interrupted",)]
+    with pytest.raises(ProcessLookupError):
+        os.kill(pid, 0)
+    assert not places(db, TOKEN)
+    assert not list(tmp_path.rglob("unused.zip"))

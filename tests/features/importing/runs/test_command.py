@@ -1,0 +1,99 @@
+"""`zmqchat import`."""
+
+import asyncio
+import json
+import signal
+
+import pytest
+
+from tests.features.importing.runs.inputs import (
+    TOKEN,
+    run_import,
+    silent_server,
+    start_import,
+    write_tutorial,
+)
+from tests.store.stores import TempSqlite
+from tests.support.help_desks.chatwoot import MockChatwoot
+from tests.support.help_desks.intercom import MockIntercom
+from tests.support.template_database import copy_template
+from tests.web.teams import call
+from tests.web.world import world
+from zmqchat.cli.common import ERROR, INTERRUPTED, USAGE
+
+TUTORIAL = ("tutorial", "sqlite:///old.db")
+
+
+@pytest.fixture
+def folder(tmp_path):
+    """A folder with an empty installation."""
+    copy_template(tmp_path / "zmqchat.db")
+    return tmp_path
+
+
+async def test_import_before_the_first_start(tmp_path):
+    write_tutorial(tmp_path / "old.db")
+    output = await asyncio.to_thread(run_import, tmp_path, *TUTORIAL, "--dry-run")
+    assert "creating the new database" in output
+    assert "Would import:\n          1 customer\n" in output
+    assert "2 messages, from 2019-05-01 to 2019-05-02\n" in output
+    assert "between one customer and the team: 1\n" in output
+    result = json.loads(await asyncio.to_thread(run_import, tmp_path, *TUTORIAL, "--json"))
+    assert (result["state"], result["added"]["messages"]) == ("done", 2)
+    assert "Nothing new" in await asyncio.to_thread(run_import, tmp_path, *TUTORIAL)
+
+    async with world(tmp_path, {"database": f"sqlite:///{tmp_path}/zmqchat.db"}, sites=[]) as here:
+        assert (await call(here, "root", "/api/setup"))["isNew"]
+        history = await call(here, "root", "/chatMsg/getHistoryChat/mei")
+        assert [one["msg"] for one in history] == ["Hello", "Good day"]
+
+
+@pytest.mark.parametrize(
+    ("source", "mock"), [("chatwoot", MockChatwoot), ("intercom", MockIntercom)]
+)
+def test_a_service_with_a_token_file(folder, source, mock):
+    with mock() as service:
+        service.fill(customers=2)
+        (folder / "token").write_text(f"{service.token}\r\n", encoding="utf-8-sig")
+        args = (source, "--url", service.url, "--token-file", "token")
+        assert "--allow-internal" in run_import(folder, *args, code=ERROR)
+        assert " 2 customers\n" in run_import(folder, *args, "--allow-internal")
+
+
+def test_bad_input_is_one_line_that_names_the_file(folder):
+    (folder / "old.zip").write_text("not an archive")
+    (line,) = run_import(folder, "archive", "old.zip", code=ERROR).splitlines()
+    assert line.startswith("zmqchat: old.zip: ")
+
+
+@pytest.mark.parametrize(
+    ("args", "cause"),
+    [
+        (("archive", "missing.zip"), "does not exist"),
+        (("mbox",), "Missing argument"),
+        (("tutorial", ""), "it is empty"),
+        ((*TUTORIAL, "--table", "x" * 256), "table"),
+        (("chatwoot", "--url", "invalid"), "ZMQCHAT_IMPORT_TOKEN"),
+    ],
+)
+def test_a_usage_error_creates_no_database(run, tmp_path, args, cause):
+    result = run("import", *args)
+    assert (result.code, len(result.err)) == (USAGE, 1)
+    assert cause in result.err[0]
+    assert not list(tmp_path.iterdir())
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_a_signal_stops_a_blocked_run(tmp_path, number):
+    db = TempSqlite(tmp_path)
+    copy_template(db.path)
+    with silent_server() as (listener, url):
+        args = ("chatwoot", "--url", url, "--allow-internal")
+        with (
+            start_import(tmp_path, *args, db=db, ZMQCHAT_IMPORT_TOKEN=TOKEN) as command,
+            listener.accept()[0],
+        ):
+            command.send(number)
+            assert command.wait() == INTERRUPTED
+    assert command.output == "zmqchat: the import was stopped\n"
+    assert db.run("SELECT state FROM import_run") == [("stopped",)]
