@@ -36,6 +36,7 @@ async def test_account_lifecycle(tmp_path: Path) -> None:
         changed = data_of(await post(here, root, f"{ACCOUNTS}/rosa", changes))
         assert changed == {
             "hasSecondFactor": False,
+            "imported": False,
             "user": "rosa",
             **changes,
             "hasPassword": True,

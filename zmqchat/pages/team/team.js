@@ -46,7 +46,7 @@ const rowOptions = {
 const activeList = new KeyedList(byId("working", HTMLElement), rowOptions);
 const disabledList = new KeyedList(byId("disabled-list", HTMLElement), rowOptions);
 let rowCount = 0;
-/** @type {Colleague | null} the colleague being edited, null for an invitation */
+/** @type {Colleague | null} the colleague being edited, null for a new one */
 let editTarget = null;
 let suggestedAccount = "";
 
@@ -137,7 +137,7 @@ function getName({ displayName }) {
  * @param {Colleague} colleague
  */
 function updateRow(row, colleague) {
-  const { user, picture, role, hasPassword, hasSecondFactor, presence } = colleague;
+  const { user, picture, role, hasPassword, hasSecondFactor, presence, imported } = colleague;
   const displayName = getName(colleague);
   const isDisabled = colleague.disabled;
   const isSelf = user === account.user;
@@ -156,16 +156,17 @@ function updateRow(row, colleague) {
   setText(findElement("memberships"), describeTeams(colleague));
   // An agent who has no desk page open counts as offline ("gone"). Hide that on the user's own row.
   const isSelfOffline = isSelf && presence === "gone";
-  setText(findElement("state"), isInvited ? t("team.invited") : presenceTexts[presence]);
+  const state = isInvited ? t("team.invited") : presenceTexts[presence];
+  setText(findElement("state"), imported ? t("team.imported") : state);
   findElement("more").setAttribute("aria-label", t("case.more"));
-  setText(findElement("edit"), t("message.edit"));
+  setText(findElement("edit"), t(imported ? "team.invite_imported" : "message.edit"));
   setText(findElement("link"), t("team.link"));
   setText(findElement("reset"), t("factor.reset"));
   setText(findElement("switch"), t(isDisabled ? "team.enable" : "team.disable"));
   setText(findElement("profile"), t("header.profile"));
   findElement("profile").hidden = !isSelf;
-  findElement("state").hidden = isDisabled || isSelfOffline;
-  findElement("edit").hidden = isDisabled || isSelf;
+  findElement("state").hidden = (isDisabled && !imported) || isSelfOffline;
+  findElement("edit").hidden = (isDisabled && !imported) || isSelf;
   findElement("link").hidden = isDisabled || isSelf || role === "bot";
   findElement("reset").hidden = isSelf || !hasSecondFactor;
   findElement("switch").hidden = isSelf;
@@ -196,7 +197,7 @@ function findColleague(user) {
   return /** @type {Colleague} */ (roster.colleagues.find((member) => member.user === user));
 }
 
-/** @param {Colleague | null} colleague null for an invitation */
+/** @param {Colleague | null} colleague null for a new one; an imported one is invited too */
 function edit(colleague) {
   editTarget = colleague;
   fields.user.value = colleague?.user ?? "";
@@ -209,7 +210,7 @@ function edit(colleague) {
   dialog.classList.toggle("built-in", isDeskAccount);
   fields.role.disabled = isDeskAccount || colleague?.role === "bot";
   setText(byId("colleague-title", HTMLElement), colleague ? getName(colleague) : t("team.invite"));
-  setText(saveButton, t(colleague ? "replies.save" : "team.create_link"));
+  setText(saveButton, t(colleague && !colleague.imported ? "replies.save" : "team.create_link"));
   setText(byId("colleague-problem", HTMLElement), "");
   dialog.showModal();
 }
@@ -238,10 +239,11 @@ async function onSubmit(event) {
     email: fields.email.value.trim(),
     role: auditor ? "agent" : fields.role.value,
     auditor,
+    imported: editTarget?.imported,
   };
   saveButton.disabled = true;
   const link = await attempt(
-    () => (editTarget ? saveChanges(editTarget, values) : staff.invite(values, currentLanguage())),
+    () => (editTarget && !values.imported ? saveChanges(editTarget, values) : staff.invite(values, currentLanguage())),
     byId("colleague-problem", HTMLElement),
   );
   saveButton.disabled = false;

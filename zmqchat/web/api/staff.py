@@ -5,6 +5,8 @@ This API excludes customer accounts, whose names are chosen by the customer or t
 
 from __future__ import annotations
 
+import functools
+from collections.abc import Callable
 from typing import Annotated
 
 import msgspec
@@ -13,7 +15,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.customer_profile import check_email
 from zmqchat.protocol.names import parse_name
-from zmqchat.store.accounts import accounts, factors, profiles
+from zmqchat.store.accounts import accounts, factors, imported_agents, profiles
 from zmqchat.store.db.records import AccountRecord
 from zmqchat.store.jobs import restore_hold
 from zmqchat.web.auth.rights import Right
@@ -35,6 +37,7 @@ class Invitation(msgspec.Struct, rename="camel"):
     auditor: bool = False  # requires the agent role
     send_email: bool = False  # also e-mail the link, if a mail server is set up
     language: Annotated[str, msgspec.Meta(max_length=35)] = "en"  # of that e-mail
+    imported: bool = False  # enable the imported account with this name, instead of adding one
 
 
 class AccountChange(msgspec.Struct, rename="camel"):
@@ -70,6 +73,7 @@ class StaffAccount(msgspec.Struct, rename="camel"):
     auditor: bool
     sso: bool  # linked to an identity provider
     has_second_factor: bool
+    imported: bool  # by an import, and not yet invited
 
 
 class StaffHandler(ApiHandler):
@@ -89,7 +93,14 @@ class StaffHandler(ApiHandler):
         await self.services.settings.propagate_change()
         return SignInLink(user, link, expires_at)
 
-    def to_staff_account(self, account: AccountRecord, users_with_factor: set[str]) -> StaffAccount:
+    async def describe(self, members: list[AccountRecord]) -> list[StaffAccount]:
+        users_with_factor = await self.services.store.read(factors.enrolled_users)
+        uninvited = await self.services.store.read(imported_agents.list_uninvited)
+        return [self._to_staff_account(one, users_with_factor, uninvited) for one in members]
+
+    def _to_staff_account(
+        self, account: AccountRecord, users_with_factor: set[str], uninvited: set[str]
+    ) -> StaffAccount:
         may_see_email = self.caller.role is Role.ADMIN or self.caller.is_auditor
         return StaffAccount(
             account.name,
@@ -103,6 +114,7 @@ class StaffHandler(ApiHandler):
             account.auditor,
             bool(account.sso_issuer),
             account.name in users_with_factor,
+            account.name in uninvited,
         )
 
 
@@ -115,10 +127,7 @@ class AccountsHandler(StaffHandler):
     async def get(self) -> None:
         """`presence` is `here`, `away` or `gone`. Team leads do not see e-mail addresses."""
         members = await self.services.store.read(accounts.list_agents, disabled=True)
-        users_with_factor = await self.services.store.read(factors.enrolled_users)
-        await self.respond_large(
-            [self.to_staff_account(account, users_with_factor) for account in members]
-        )
+        await self.respond_large(await self.describe(members))
 
     @operation(
         "/api/team/accounts",
@@ -128,16 +137,22 @@ class AccountsHandler(StaffHandler):
         response=SignInLink,
     )
     async def post(self) -> None:
-        """Append the returned `link` to `/sign-in#link=`, and send that URL to the colleague."""
+        """Append the returned `link` to `/sign-in#link=`, and send that URL to the colleague.
+
+        Set `imported` to invite an agent whose account an import has created.
+        """
         body = self.parse_body(Invitation)
         name = parse_name(body.user, "user name")
         display_name = parse_name(body.display_name.strip() or name, "displayName")
+        add_user = functools.partial(accounts.add_user, password=None)
+        prepare: Callable[..., AccountRecord] = (
+            imported_agents.enable if body.imported else add_user
+        )
         account = await self.services.store.write(
-            accounts.add_user,
+            prepare,
             name,
             role=_check_staff_role(body.role),
             display_name=display_name,
-            password=None,
             email=check_email(body.email),
             auditor=body.auditor,
             by=self.caller.user,
@@ -192,7 +207,7 @@ class AccountChangesHandler(StaffHandler):
             account = await store.write(change, name, by=by)
             self.services.chat.notify_account_changed()
         await self.services.settings.propagate_change()
-        self.respond(self.to_staff_account(account, await store.read(factors.enrolled_users)))
+        self.respond((await self.describe([account]))[0])
 
 
 class AccountLinkHandler(StaffHandler):
