@@ -9,6 +9,7 @@ from typing import Any
 
 from zmqchat.chat.bell import Bell
 from zmqchat.chat.cases import Cases
+from zmqchat.chat.imports import ImportWatcher
 from zmqchat.chat.messages.delivery import Delivery, write_denied_error
 from zmqchat.chat.messages.delivery_reports import DeliveryReporter
 from zmqchat.chat.messages.edits import MessageEdits
@@ -98,6 +99,7 @@ class Chat:
         self.edits = MessageEdits(settings, store, self.hub, self.cases, self.polls)
         self.delivery_reporter = DeliveryReporter(settings, store, self.hub, self.cases, self.polls)
         self.recovery = Recovery(store, self.feeds, self.cases, cluster, rng)
+        self.imports = ImportWatcher(store, self.hub, self.polls)
         self.resumes = ResumeService(settings, store, self.trace)
 
         # Presence and availability.
@@ -177,6 +179,7 @@ class Chat:
             self.bell,
             self.edits,
             self.delivery_reporter,
+            self.imports,
         )
         return tuple(component.recheck for component in components)
 

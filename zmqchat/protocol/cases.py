@@ -141,3 +141,5 @@ class Entry(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
     create_time: str
     team: str | None = None  # the newly assigned team; "" if the case's team was cleared
     reason: str | None = None  # a value of one of the enums whose names end in ``Reason``
+    # The message before it; only in imported history, whose topics can overlap in time.
+    after_seq: int | None = None

@@ -69,3 +69,4 @@ class MailOutlook(msgspec.Struct, frozen=True, rename="camel"):
     after_s: float  # how long an answer stays unread before it is e-mailed
     queued: list[int]  # the seqs of the answers that await the next e-mail
     due_time: str | None  # the earliest time of that e-mail (ISO 8601)
+    imported: bool = False  # the customer has not written since an import, so may never visit

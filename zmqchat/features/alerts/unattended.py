@@ -5,11 +5,12 @@ from __future__ import annotations
 import enum
 from typing import Any, NamedTuple
 
-from peewee import JOIN, SQL, fn
+from peewee import JOIN, SQL, Case, fn
 
 from zmqchat.protocol.cases import CaseAction
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
+from zmqchat.store.cases.imported import IS_DORMANT, IS_IMPORTED
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.models import (
@@ -55,7 +56,7 @@ class UnattendedCase(NamedTuple):
     last_message_ms: int
     # Identifies the alert. This timestamp is initially the start of the wait. It advances when the
     # case is handed over or reopened, or when the customer writes again after an agent took the
-    # case.
+    # case, or after an import.
     since_ms: int
     steps: dict[EscalationStep, int]  # the time at which each step was triggered
 
@@ -77,7 +78,10 @@ def fingerprint(database: Database, now_ms: int) -> object:
 
 
 def _is_waiting(now_ms: int) -> Any:
-    return ConversationTable.waiting_since >= now_ms - MAX_AGE_MS
+    """Match recent waits, and imported ones of any age once the customer has written again."""
+    table, oldest_ms = ConversationTable, now_ms - MAX_AGE_MS
+    is_recent = (table.waiting_since >= oldest_ms) | (IS_IMPORTED & (table.updated_at >= oldest_ms))
+    return (table.waiting_since >= 0) & is_recent & ~IS_DORMANT
 
 
 def read(database: Database, now_ms: int, where: Any = _ALL) -> list[UnattendedCase]:
@@ -86,12 +90,12 @@ def read(database: Database, now_ms: int, where: Any = _ALL) -> list[UnattendedC
     waiting = _is_waiting(now_ms) & where
     latest = (message.conversation == table.id) & (message.seq == table.last_seq)
     columns = (table.customer, table.team, table.assignee, table.waiting_since, message.create_time)
-    rows = _join_waiting(database, waiting, message, latest, *columns)
+    rows = _join_waiting(database, waiting, message, latest, *columns, _resumed_ms())
     if not rows:
         return []
     last_actions, steps = _read_last_actions(database, waiting), _read_steps(database, waiting)
     cases = []
-    for row, customer, team, assignee, waiting_since, last_message_ms in rows:
+    for row, customer, team, assignee, waiting_since, last_message_ms, resumed_ms in rows:
         since, taken_by = last_actions.get(row, (waiting_since, None))
         if taken_by is not None and taken_by == assignee:
             if (last_message_ms or 0) > since:
@@ -100,10 +104,19 @@ def read(database: Database, now_ms: int, where: Any = _ALL) -> list[UnattendedC
                 since += BOT_ANSWER_MS
             else:
                 continue
+        if (since := max(since, resumed_ms or 0)) < now_ms - MAX_AGE_MS:
+            continue
         times = (waiting_since, last_message_ms or 0, since)
         triggered = steps.get((row, since), {})
         cases.append(UnattendedCase(row, customer, team, assignee, *times, triggered))
     return sorted(cases, key=lambda case: (case.waiting_since_ms, case.row))
+
+
+def _resumed_ms() -> Any:
+    """Select the time of the first message after an import."""
+    table, message = ConversationTable, MessageTable.alias()
+    is_first = (message.conversation == table.id) & (message.seq == table.imported_seq + 1)
+    return Case(None, [(IS_IMPORTED, message.select(message.create_time).where(is_first))])
 
 
 def _is_bot(database: Database, name: str) -> bool:

@@ -46,7 +46,7 @@ class Assigner:
         """
         teams, store = self._settings.teams, self._store
         viewer, author = teams.viewer(team_lead), (team_lead.user, team_lead.display_name)
-        waiting = await store.read(queries.waiting_cases)
+        waiting = await store.read(queries.waiting_cases, with_dormant=True)
         queue = [
             case
             for case in waiting

@@ -12,6 +12,7 @@ from zmqchat.protocol.cases import ASSIGNMENT_ACTIONS, AssignmentReason
 from zmqchat.store.cases import case_history, cases
 from zmqchat.store.cases.case_events import Reassign
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR, Author
+from zmqchat.store.cases.imported import IS_DORMANT
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
@@ -68,22 +69,27 @@ def _urgent_first(rows: list[tuple[Any, ...]]) -> list[tuple[Any, ...]]:
 def list_unassigned(database: Database) -> list[tuple[str, str | None]]:
     """List waiting customers without an assignee, and their teams, in queue order."""
     table = ConversationTable
-    rows = _urgent_first(
-        fetch_rows(database, _select_queue(table.customer, table.team, table.assignee))
-    )
+    query = _select_queue(table.customer, table.team, table.assignee).where(~IS_DORMANT)
+    rows = _urgent_first(fetch_rows(database, query))
     # Filtering in SQL would make the database use the assignee index, which also contains closed
     # cases.
     return [(customer, team) for customer, team, assignee in rows if assignee is None]
 
 
-def waiting_cases(database: Database) -> list[WaitingCase]:
-    """List all waiting cases in queue order."""
-    rows = _urgent_first(_select_waiting_cases(database))
+def waiting_cases(database: Database, *, with_dormant: bool = False) -> list[WaitingCase]:
+    """List the waiting cases in queue order."""
+    rows = _urgent_first(
+        fetch_rows(database, _select_waiting_cases()) if with_dormant else _select_active(database)
+    )
     past_assignees = _read_past_assignees(database) if rows else {}
     return [WaitingCase._make((*row, past_assignees.get(row[0], ()))) for row in rows]
 
 
 @PreparedQuery
+def _select_active() -> Any:
+    return _select_waiting_cases().where(~IS_DORMANT)
+
+
 def _select_waiting_cases() -> Any:
     table = ConversationTable
     previous_agent = (
@@ -120,11 +126,11 @@ def _read_past_assignees(database: Database) -> dict[str, list[str]]:
 
 
 def count_open_cases(database: Database, agents: Collection[str]) -> dict[str, int]:
-    """Count each agent's open cases, except snoozed ones."""
+    """Count each agent's open cases, except snoozed and dormant ones."""
     table = ConversationTable
     query = (
         table.select(table.assignee, fn.COUNT(table.id))
-        .where(table.assignee.in_(list(agents)) & (table.is_done == 0) & ~IS_SNOOZED)
+        .where(table.assignee.in_(list(agents)) & (table.is_done == 0) & ~IS_SNOOZED & ~IS_DORMANT)
         .group_by(table.assignee)
     )
     return dict.fromkeys(agents, 0) | dict(fetch_rows(database, query))

@@ -38,7 +38,7 @@ def link_verified(transactions: Transactions, now_ms: int, customer: str, addres
 
 def find_missing(database: Database, customer: str) -> list[tuple[str, str]]:
     """Return the links between verified addresses that a person lacks; see `add_missing`."""
-    if not profiles.has_channels(database):
+    if not profiles.compares_addresses(database):
         return []
     members = profiles.read(database, graph.find_members(database, customer))
     owners = {address: one.customer for one in members for address in one.verified}

@@ -44,13 +44,14 @@ class PersonOverview(msgspec.Struct, frozen=True, rename="camel"):
 
 
 def read(database: Database, customer: str, viewer: Viewer = UNRESTRICTED) -> PersonOverview:
-    members, has_channels = graph.find_members(database, customer), profiles.has_channels(database)
-    shown = profiles.read(database, members, viewer) if has_channels or len(members) > 1 else []
+    members = graph.find_members(database, customer)
+    may_offer = profiles.compares_addresses(database)
+    shown = profiles.read(database, members, viewer) if may_offer or len(members) > 1 else []
     own = next((one for one in shown if one.customer == customer), None)
     if own is None:
         return PersonOverview([], [], unproven=False, unproven_address="")
     linked = _describe(database, own, [one for one in shown if one is not own])
-    found = _find_offers(database, members, shown, viewer) if has_channels else ()
+    found = _find_offers(database, members, shown, viewer) if may_offer else ()
     offers = _describe(database, own, list(itertools.islice(found, MAX_OFFERS)))
     if offers and links.list_old_nodes(database):
         offers = []

@@ -11,6 +11,7 @@ from zmqchat.features.search.customers import extract_words
 from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel
+from zmqchat.store.cases import imported
 from zmqchat.store.channels import addresses as channel_addresses
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
@@ -105,8 +106,8 @@ def _select_by_channel_address(addresses: list[str]) -> Any:
     return table.select(table.customer).where(table.address.in_(addresses))
 
 
-def has_channels(database: Database) -> bool:
-    """Whether the shop has used more than the chat. Only then are addresses compared."""
-    return any(
+def compares_addresses(database: Database) -> bool:
+    """Whether the shop has used more than the chat: a channel, or an import."""
+    return imported.last_import_ms(database) > 0 or any(
         table.select().exists(database) for table in (ChannelAddressTable, ChannelPositionTable)
     )

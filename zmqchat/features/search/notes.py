@@ -77,16 +77,20 @@ def find(
         entry.id.in_(NoteWordTable.select(NoteWordTable.owner).where(has_prefix(NoteWordTable, p)))
         for p in prefixes
     ] or [entry.kind.in_(_KINDS_WITH_NOTE)]
-    indexed = _read_notes(database, viewer, *lookups)
+    # Imported notes have high ids, whatever their age. "+ 0" keeps the lookups first in the plan.
+    indexed = _read_notes(
+        database, viewer, entry.create_time + 0 if prefixes else entry.id, *lookups
+    )
     newest = entry.select(entry.id, entry.kind).order_by(entry.id.desc()).limit(NEWEST_ENTRIES)
     ids = [entry_id for entry_id, kind in fetch_rows(database, newest) if kind in _KINDS_WITH_NOTE]
     matches = {note for note in indexed if terms.matches(note.msg)}
     matches |= {
         note
-        for note in _read_notes(database, viewer, entry.id.in_(ids))
+        for note in _read_notes(database, viewer, entry.id, entry.id.in_(ids))
         if note not in matches and terms.matches(note.msg) and _has_prefixes(note.msg, prefixes)
     }
-    page, has_more = first_page(sorted(matches, key=lambda note: note.id, reverse=True), limit)
+    newest_first = sorted(matches, key=lambda note: (note.create_time, note.id), reverse=True)
+    page, has_more = first_page(newest_first, limit)
     return page, has_more or len(indexed) == MAX_CANDIDATES
 
 
@@ -95,7 +99,9 @@ def _has_prefixes(text: str, prefixes: list[str]) -> bool:
     return all(any(word.startswith(prefix) for word in words) for prefix in prefixes)
 
 
-def _read_notes(database: Database, viewer: Viewer, *conditions: Any) -> list[FoundNote]:
+def _read_notes(
+    database: Database, viewer: Viewer, order: Any, *conditions: Any
+) -> list[FoundNote]:
     entry = CaseEntryTable
     query = (
         entry.select(
@@ -104,7 +110,7 @@ def _read_notes(database: Database, viewer: Viewer, *conditions: Any) -> list[Fo
         .join(ConversationTable)
         .where(*conditions, visible(viewer))
         .where(fn.COALESCE(entry.added_reason, "").not_in(list(map(str, ArticleReason))))
-        .order_by(entry.id.desc())
+        .order_by(order.desc(), entry.id.desc())
         .limit(MAX_CANDIDATES)
     )
     return [

@@ -1,7 +1,8 @@
 """Learns from stored answers that have the text of a reply.
 
 New messages are read at once. A second pass, whose position is stored, follows ten seconds behind
-and finds those that were committed out of order. It starts in the past whenever a text changes.
+and finds those that were committed out of order. It starts in the past whenever a text changes,
+and after an import.
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ from zmqchat.features.suggestions.questions import AskedQuestion
 from zmqchat.features.suggestions.reply_text import MAX_COMPARED_CHARS, ReplyMatcher
 from zmqchat.features.suggestions.suggester import Suggester
 from zmqchat.protocol.client_events import MAX_NUMBER
+from zmqchat.store.cases import imported
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.ids import lowest_id
@@ -83,9 +85,9 @@ class Learner:
         settled_id = lowest_id(now_ms - LOOK_BACK_MS)
         with contextlib.suppress(ModelUnavailable):
             self._newest_id = await self._learn(max(self._newest_id, settled_id), MAX_NUMBER)
-            position = await self._store.read(_read_position, self._texts_hash)
+            pass_id, position = await self._store.read(_read_position, self._texts_hash)
             if (reached := await self._learn(position, settled_id)) != position:
-                await self._store.write(_save_position, self._texts_hash, reached)
+                await self._store.write(_save_position, pass_id, reached)
 
     async def clean(self) -> None:
         now_ms = self._services.clock.now_ms()
@@ -172,13 +174,15 @@ def _select_nth_newest(offset: int) -> Any:
     return query.limit(1).offset(offset)
 
 
-def _read_position(database: Database, texts_hash: str) -> int:
-    stored_hash, _, position = (key_values.get(database, POSITION) or "").partition(" ")
-    if stored_hash == texts_hash:
-        return int(position)
-    return _nth_newest_id(database, HISTORY_MESSAGES)
+def _read_position(database: Database, texts_hash: str) -> tuple[str, int]:
+    """Return what identifies the current pass, and the last id that it has read."""
+    pass_id = f"{texts_hash}{imported.last_import_ms(database) or ''}"
+    stored_id, _, position = (key_values.get(database, POSITION) or "").partition(" ")
+    if stored_id == pass_id:
+        return pass_id, int(position)
+    return pass_id, _nth_newest_id(database, HISTORY_MESSAGES)
 
 
-def _save_position(transactions: Transactions, texts_hash: str, position: int) -> None:
+def _save_position(transactions: Transactions, pass_id: str, position: int) -> None:
     with transactions.write():
-        key_values.put(transactions.database, POSITION, f"{texts_hash} {position}")
+        key_values.put(transactions.database, POSITION, f"{pass_id} {position}")

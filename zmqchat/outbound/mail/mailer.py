@@ -42,7 +42,7 @@ from zmqchat.protocol.tokens import Purpose, Tokens, UserToken
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.settings.live import LiveSettings
 from zmqchat.settings.merging import MAIL, MergedSettings, SecretState
-from zmqchat.store.cases import cases
+from zmqchat.store.cases import cases, imported
 from zmqchat.store.database import Store
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.db.health import clean_cause
@@ -153,7 +153,9 @@ class Mailer:
         is_sent = status in _SENDING
         queued = await self._store.read(answer_mails.read_queued, customer) if is_sent else []
         due_time = iso_time(min(at for _, at in queued) + int(after_s * 1000)) if queued else None
-        return MailOutlook(status, address, after_s, [seq for seq, _ in queued], due_time)
+        is_imported = await self._store.read(imported.is_only_imported, customer)
+        seqs = [seq for seq, _ in queued]
+        return MailOutlook(status, address, after_s, seqs, due_time, is_imported)
 
     async def _find_status(self, customer: str, address: str) -> MailStatus:
         if not address:

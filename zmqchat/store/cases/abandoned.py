@@ -7,8 +7,10 @@ from typing import Any
 from peewee import fn
 
 from zmqchat.protocol.client_events import Role
+from zmqchat.store.accounts.imported_agents import IS_UNINVITED
 from zmqchat.store.cases import case_history, cases
 from zmqchat.store.cases.case_events import AssigneeRemoved
+from zmqchat.store.cases.imported import IS_DORMANT
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
@@ -30,9 +32,9 @@ def _select_of_disabled() -> Any:
         user.role.in_([Role.AGENT, Role.ADMIN]), user.disabled_at.is_null(False)
     )
     query = table.select(table.customer, table.assignee)
-    return query.where(table.assignee.in_(disabled), table.is_done == 0).limit(
-        MAX_RELEASES_PER_STEP
-    )
+    awaits_invitation = IS_DORMANT & table.assignee.in_(disabled.where(IS_UNINVITED))
+    query = query.where(table.assignee.in_(disabled), table.is_done == 0, ~awaits_invitation)
+    return query.limit(MAX_RELEASES_PER_STEP)
 
 
 @PreparedQuery

@@ -13,6 +13,7 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.cases import topics
 from zmqchat.store.cases.case_state import NewEntry
 from zmqchat.store.cases.entry_ids import insert_entry
+from zmqchat.store.cases.imported import IS_IMPORTED
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.rows import CASE_ROW, make_case
 from zmqchat.store.db.visibility import Viewer, may_change
@@ -22,6 +23,7 @@ from zmqchat.store.models import (
     fetch_rows,
 )
 
+_IS_IN_IMPORTED_HISTORY = IS_IMPORTED & (CaseEntryTable.seq <= ConversationTable.imported_seq)
 _ENTRY_ROW = (
     CaseEntryTable.id,
     CaseEntryTable.kind,
@@ -32,8 +34,9 @@ _ENTRY_ROW = (
     CaseEntryTable.create_time,
     CaseEntryTable.team,
     fn.COALESCE(CaseEntryTable.reason, CaseEntryTable.added_reason),
+    peewee.Case(None, [(_IS_IN_IMPORTED_HISTORY, CaseEntryTable.seq)]),
 )
-_ADDED_REASONS = (
+ADDED_REASONS = (
     RequeueReason.WITHDRAWN,
     RequeueReason.CANCELLED,
     RequeueReason.UNDELIVERED,
@@ -138,11 +141,12 @@ def add_entry(database: Database, now_ms: int, conversation: str, new: NewEntry)
         "client_id": new.client_id,
         "create_time": now_ms,
         "team": new.team,
-        "added_reason" if reason in _ADDED_REASONS else "reason": reason,
+        "added_reason" if reason in ADDED_REASONS else "reason": reason,
     }
     entry_id = insert_entry(database, values)
     topics.on_entry(database, row, kind)
-    return Entry(entry_id, kind, *new.by, new.to, new.msg, iso_time(now_ms), new.team, reason)
+    seq = row.last_seq if row.last_seq == row.imported_seq > 0 else None
+    return Entry(entry_id, kind, *new.by, new.to, new.msg, iso_time(now_ms), new.team, reason, seq)
 
 
 def read_case(database: Database, conversation: str) -> Case:
@@ -165,5 +169,5 @@ def read_entries(
 
 
 def _entry_from_row(*row: Any) -> Entry:
-    row_id, kind, author, agent, to, msg, create_time, team, reason = row
-    return Entry(row_id, kind, author, agent, to, msg, iso_time(create_time), team, reason)
+    row_id, kind, author, agent, to, msg, create_time, team, reason, seq = row
+    return Entry(row_id, kind, author, agent, to, msg, iso_time(create_time), team, reason, seq)

@@ -13,6 +13,7 @@ import peewee
 from zmqchat.protocol.cases import CaseAction, ClosingReason
 from zmqchat.store.cases import case_history
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
+from zmqchat.store.cases.imported import IS_DORMANT
 from zmqchat.store.cases.thanks import is_question, is_thanks, may_be_thanks
 from zmqchat.store.db.dialects.base import Database, HeadRow
 from zmqchat.store.db.records import Draft, Revision
@@ -124,7 +125,7 @@ def find_inactive(
     columns = (table.customer, table.last_seq, table.case_version, table.typed_at)
     query = table.select(*columns).where(
         table.updated_at >= from_ms,
-        ~table.is_done & ~table.is_urgent,
+        ~table.is_done & ~table.is_urgent & ~IS_DORMANT,
         # A plain IS NULL would make the database use an index that matches nearly every row.
         peewee.fn.COALESCE(table.waiting_since, table.snoozed_at).is_null(),
         table.case_version <= to_ms,

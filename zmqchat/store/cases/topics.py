@@ -153,7 +153,7 @@ def _derive_topics(
     # Filter by kind in Python: in SQL, the database might choose the much larger index on kind.
     entries = map(StatusEntry._make, fetch_rows(database, query.order_by(table.id)))
     relevant = [entry for entry in entries if entry.kind in CLOSING_ACTIONS + REOPENING_ACTIONS]
-    find_next = functools.partial(_find_next_topic, database, conversation)
+    find_next = functools.partial(_find_next_topic, database, conversation, rows)
     return split_topics(first, relevant, find_next, is_done=bool(conversation.is_done))
 
 
@@ -164,8 +164,11 @@ def _select_messages(conversation: ConversationTable) -> Any:
 
 
 def _find_next_topic(
-    database: Database, conversation: ConversationTable, after_seq: int
+    database: Database, conversation: ConversationTable, stored: list[Any], after_seq: int
 ) -> TopicSpan | None:
+    for row in stored:  # an imported topic may start with any message
+        if after_seq < row.first_seq <= conversation.imported_seq:
+            return TopicSpan(row.first_seq, row.started_at)
     by_customer = _select_messages(conversation).where(MessageTable.author == conversation.customer)
     rows = fetch_rows(
         database, by_customer.where(MessageTable.seq > after_seq).limit(MAX_SKIPPED_THANKS + 1)

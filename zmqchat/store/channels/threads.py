@@ -118,8 +118,9 @@ def _list_answers(database: Database, customer: str) -> dict[int, int]:
 
 
 def _find_closed_seq(database: Database, customer: str) -> int:
-    """Return the last message before an agent last closed the case, or 0."""
+    """Return the last message before an agent or an import last closed the case, or 0."""
     entry, is_own = CaseEntryTable, ConversationTable.customer == customer
     closings = entry.select(fn.MAX(entry.seq)).join(ConversationTable)
-    closings = closings.where(is_own, entry.kind == "done", entry.author != SYSTEM_AUTHOR[0])
+    is_final = (entry.author != SYSTEM_AUTHOR[0]) | (entry.seq <= ConversationTable.imported_seq)
+    closings = closings.where(is_own, entry.kind == "done", is_final)
     return closings.scalar(database) or 0

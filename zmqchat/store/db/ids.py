@@ -8,6 +8,9 @@ an integer in the database and 16 hex digits everywhere else.
 Two *incarnations* (runs) of a node may overlap for a few seconds until the older one stops. Each
 therefore starts its counter at a different offset, and the writer replaces any ids that still
 collide. Offset 0 is reserved for older releases, which always use it.
+
+Imported messages have node number 0. Those from before 2020 share the ids of its first 18 days,
+which no node has used.
 """
 
 from __future__ import annotations
@@ -51,6 +54,15 @@ class MessageIds:
 def lowest_id(unix_ms: int) -> int:
     """Return the lowest possible id for a message created at ``unix_ms`` or later."""
     return max(0, unix_ms - EPOCH_MS) << _NODE_BITS + _COUNTER_BITS
+
+
+def imported_id(unix_ms: int, number: int) -> int:
+    """Return an id that no node generates, for a message of any time since 1970.
+
+    Ids rise with the time, then with ``number``. Numbers from 4,096 on borrow later milliseconds.
+    """
+    tick = (max(1, unix_ms) << _COUNTER_BITS) + number
+    return max(tick, lowest_id(tick >> _COUNTER_BITS) | tick & _COUNTER_MASK)
 
 
 def format_id(message_id: int) -> str:

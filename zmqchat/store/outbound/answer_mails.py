@@ -98,6 +98,7 @@ def queue_again(
     """
     with transactions.write() as now_ms:
         is_recent = MessageTable.create_time > now_ms - MAX_AGE_MS
+        is_recent &= MessageTable.seq > ConversationTable.imported_seq
         if had_address:  # Upgrade from 0.3: it e-mails answers without recording a state
             is_recent &= DeliveryStateTable.id.is_null(False) | _has_event()
         where = _HAS_FAILED | (is_recent & _is_pending())

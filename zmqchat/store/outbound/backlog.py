@@ -7,6 +7,7 @@ from typing import NamedTuple
 import peewee
 from peewee import fn
 
+from zmqchat.store.cases.imported import IS_DORMANT
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models import ConversationTable, EventTable, fetch_rows
 
@@ -31,8 +32,9 @@ def read_queues(database: Database) -> list[QueuedGroup]:
 
 
 def read_waiting(database: Database) -> tuple[int, int | None]:
-    """Return the number of waiting customers, and the start of the longest wait."""
+    """Return the number of waiting customers, and the start of the longest wait that may alert."""
     since = ConversationTable.waiting_since
-    query = ConversationTable.select(fn.COUNT(since), fn.MIN(since)).where(since >= 0)
+    oldest = fn.MIN(peewee.Case(None, [(~IS_DORMANT, since)]))
+    query = ConversationTable.select(fn.COUNT(since), oldest).where(since >= 0)
     ((count, oldest_ms),) = fetch_rows(database, query)
     return count, oldest_ms

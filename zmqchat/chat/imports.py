@@ -1,0 +1,37 @@
+"""Makes open desks reload their lists after an import, which causes no events of its own."""
+
+from __future__ import annotations
+
+import time
+
+from zmqchat.chat.polls import DatabasePolls
+from zmqchat.chat.sessions.hub import Hub
+from zmqchat.protocol.client_frames import hidden_frame
+from zmqchat.store.cases import imported
+from zmqchat.store.database import Store
+from zmqchat.store.db.records import LOOK_BACK_MS
+
+
+class ImportWatcher:
+    """Sends each agent one event per import. Without agents, it reads nothing."""
+
+    def __init__(self, store: Store, hub: Hub, polls: DatabasePolls) -> None:
+        self.recheck = polls.add("check for imports", self.check)
+        self._store = store
+        self._hub = hub
+        self._known_until_ms = _settled_ms()
+
+    async def check(self) -> None:
+        if not self._hub.agents:
+            self._known_until_ms = _settled_ms()  # a desk loads its lists when it connects
+            return
+        imported_ms = await self._store.read(imported.last_import_ms)
+        if imported_ms > self._known_until_ms:
+            self._known_until_ms = imported_ms
+            for session in list(self._hub.agents):
+                if session.v1:
+                    session.push(hidden_frame(None))
+
+
+def _settled_ms() -> int:
+    return time.time_ns() // 1_000_000 - LOOK_BACK_MS

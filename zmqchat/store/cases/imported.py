@@ -1,0 +1,33 @@
+"""Imported conversations.
+
+One is *dormant* until its first new message. It is listed and counted like any other, but causes no
+alert, reminder, automatic assignment or automatic closing: its wait may have ended elsewhere.
+"""
+
+from __future__ import annotations
+
+from peewee import fn
+
+from zmqchat.store.db import key_values
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.models import ConversationTable, MessageTable
+
+IS_IMPORTED = ConversationTable.imported_seq > 0
+IS_DORMANT = IS_IMPORTED & (ConversationTable.imported_seq == ConversationTable.last_seq)
+
+
+def last_import_ms(database: Database) -> int:
+    """Return when the last import ended, or 0."""
+    return int(key_values.get(database, key_values.IMPORTED_AT) or 0)
+
+
+def is_only_imported(database: Database, customer: str) -> bool:
+    """Whether a customer was imported, and has not written since."""
+    table, message = ConversationTable, MessageTable
+    written = message.select(message.id).where(
+        message.conversation == table.id,
+        message.seq > table.imported_seq,
+        message.author == customer,
+    )
+    query = table.select().where(table.customer == customer, IS_IMPORTED, ~fn.EXISTS(written))
+    return bool(query.exists(database))
