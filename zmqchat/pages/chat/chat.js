@@ -35,7 +35,7 @@ import { scrollToRow, scrollToUnread } from "./positioning.js";
 import { ReadReporter } from "./read-reporter.js";
 import { ReplyBar } from "./reply-bar.js";
 import { Thread } from "./thread.js";
-import { interleave, buildRows } from "./timeline.js";
+import { interleave, buildRows, isBeforeLoaded } from "./timeline.js";
 import { AttachmentPreview } from "../compose/attachment-preview.js";
 import { unsentActions } from "./actions/unsent-actions.js";
 import { ReadMarks } from "./read-marks.js";
@@ -428,7 +428,7 @@ export class Chat {
     const { unread } = this.#readMarks;
     scrollToUnread(this.#thread, this.#current, unread, stored);
     const extraRows = isLoaded ? this.#getExtraRows() : [];
-    const inRange = extraRows.filter(({ date }) => !first || date >= first.date);
+    const inRange = extraRows.filter((row) => !first || !isBeforeLoaded(row, first));
     const target = extraRows.find(({ key }) => key === this.#targetRowKey);
     if (target && scrollToRow(this.#thread, this.#current, target)) this.#targetRowKey = "";
     const shown = this.hooks?.arrange(stored, this.#current.state) ?? stored;

@@ -6,7 +6,7 @@
  * @typedef {import("./open-conversation.js").OpenConversation} OpenConversation
  */
 
-import { findFirstUnread } from "./timeline.js";
+import { findFirstUnread, isBeforeLoaded } from "./timeline.js";
 
 const MAX_UNREAD = 500; // above this many unread messages, open at the end instead
 
@@ -33,8 +33,8 @@ export function scrollToUnread(thread, conversation, unread, stored) {
  * @returns {boolean} whether the row was reached
  */
 export function scrollToRow(thread, conversation, row) {
-  const { hasOlder, messages } = conversation.state;
-  const isOlder = hasOlder && row.date < new Date(messages[0]?.createTime);
+  const { hasOlder, messages, oldestSeq } = conversation.state;
+  const isOlder = hasOlder && isBeforeLoaded(row, { seq: oldestSeq, date: new Date(messages[0]?.createTime) });
   if (isOlder) conversation.loadOlder();
   else thread.seek(row.key);
   return !isOlder;

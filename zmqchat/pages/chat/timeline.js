@@ -17,6 +17,7 @@
  * @property {string} title "" for none
  * @property {string} text
  * @property {Date} date the time that determines the row's position
+ * @property {number} [afterSeq] overrides the time in imported history, whose topics can overlap
  */
 
 import { toDateKey } from "./days.js";
@@ -55,17 +56,22 @@ export function buildRows(entries, unread, extraRows = []) {
   /** @type {Entry | null} */
   let previous = null;
   let day = "";
+  let lastSeq = 0;
+  /** @type {Map<string, number>} a day can recur, and each heading needs its own key */
+  const dayCounts = new Map();
   const isAllUnread = !unread?.afterSeq; // no divider if everything is unread
   const firstUnread = isAllUnread ? null : findFirstUnread(unread, entries);
   let next = 0; // index into `extraRows`
   const addDayHeadingIfNew = (/** @type {Date} */ date) => {
     if (toDateKey(date) === day) return false;
     day = toDateKey(date);
-    rows.push({ kind: "day", key: `day ${day}`, date });
+    const count = dayCounts.get(day) ?? 0;
+    dayCounts.set(day, count + 1);
+    rows.push({ kind: "day", key: count ? `day ${day} ${count}` : `day ${day}`, date });
     return true;
   };
-  const addExtraRowsUntil = (/** @type {number} */ time) => {
-    for (; next < extraRows.length && precedes(extraRows[next], time); next += 1) {
+  const addExtraRowsUntil = (/** @type {Entry | null} */ entry) => {
+    for (; next < extraRows.length && (!entry || precedes(extraRows[next], entry, lastSeq)); next += 1) {
       const extra = extraRows[next];
       if (extra.kind !== "greeting") addDayHeadingIfNew(extra.date); // the greeting has no date
       rows.push({ kind: "extra", key: extra.key, extra });
@@ -73,7 +79,8 @@ export function buildRows(entries, unread, extraRows = []) {
     }
   };
   for (const entry of entries) {
-    addExtraRowsUntil(entry.date.getTime());
+    addExtraRowsUntil(entry);
+    lastSeq = Math.max(lastSeq, entry.seq);
     const isNewDay = entry.state === "stored" && addDayHeadingIfNew(entry.date);
     if (entry === firstUnread) rows.push({ kind: "unread", key: "unread" });
     const isGrouped =
@@ -81,7 +88,7 @@ export function buildRows(entries, unread, extraRows = []) {
     rows.push({ kind: "message", key: entry.key, entry, isGrouped });
     previous = entry;
   }
-  addExtraRowsUntil(Infinity);
+  addExtraRowsUntil(null);
   return rows;
 }
 
@@ -97,10 +104,21 @@ export function findFirstUnread({ afterSeq, lastSeq }, entries) {
 /**
  * Whether a row belongs before a message. A topic divider has the same time as its first message.
  * @param {ExtraRow} row
- * @param {number} time the message's timestamp
+ * @param {Entry} entry its seq is 0 if it is unsent, or from a linked conversation
+ * @param {number} lastSeq the highest seq before that message
  */
-function precedes({ kind, date }, time) {
-  return kind === "topic" ? date.getTime() <= time : date.getTime() < time;
+function precedes({ kind, date, afterSeq }, entry, lastSeq) {
+  if (afterSeq !== undefined && (entry.seq > 0 || afterSeq > lastSeq)) return afterSeq < entry.seq;
+  return kind === "topic" ? date <= entry.date : date < entry.date;
+}
+
+/**
+ * Whether a row belongs to history that is older than the first loaded message.
+ * @param {ExtraRow} row
+ * @param {{seq: number, date: Date}} first
+ */
+export function isBeforeLoaded({ date, afterSeq }, first) {
+  return afterSeq === undefined ? date < first.date : afterSeq < first.seq;
 }
 
 /**

@@ -85,7 +85,7 @@ const handlers = {
     roster.unhide(data.conversation);
     onCaseChange(data);
   },
-  // The agent has lost access to one conversation, or their access has changed in general.
+  // The agent has lost access to one conversation, their access has changed, or an import has ended.
   [KEY.HIDDEN]: ({ data }) => {
     if (data.conversation === null) reportErrors(onAccessChanged());
     else removal.onHidden(data.conversation);

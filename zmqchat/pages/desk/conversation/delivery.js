@@ -20,6 +20,7 @@
  * @property {number} afterS
  * @property {number[]} queued
  * @property {string | null} dueTime
+ * @property {boolean} [imported] the customer has not written since an import
  *
  * @typedef {{seqs: number[], copies: string[], failedCopies: Record<string, string>}} SentAnswers
  *
@@ -265,7 +266,7 @@ export class DeliveryStatus {
     if (getCustomerChannel(this.#conversation) !== "") return [];
     if (this.#isOnline) return [t("delivery.here", { name })];
     if (this.#mail === null) return [];
-    const { status, address, afterS } = this.#mail;
+    const { status, address, afterS, imported } = this.#mail;
     if (status === "ready") {
       const isAtOnce = this.#atOnce.has(this.#conversation ?? "");
       const text = isAtOnce
@@ -280,7 +281,8 @@ export class DeliveryStatus {
       return [t("delivery.left"), " ", t("customer.wrote_email", { email }), " ", use];
     }
     const obstacle = make("strong", "", t(OBSTACLES[status] ?? "delivery.failing"));
-    const outcome = t(status === "failing" ? "delivery.delayed" : "delivery.next_visit");
+    const withoutMail = imported ? "delivery.imported" : "delivery.next_visit";
+    const outcome = t(status === "failing" ? "delivery.delayed" : withoutMail);
     return [obstacle, " ", outcome, ...(status === "off" ? [" ", makeMailLink(address)] : [])];
   }
 

@@ -82,6 +82,17 @@ function entryText({ kind, agent, to, team, reason }, getName) {
   return LABELS[kind](names);
 }
 
+/**
+ * Order imported rows by their place among the messages, and later ones by time.
+ * @param {ExtraRow} left
+ * @param {ExtraRow} right
+ */
+function compareRows(left, right) {
+  const getPlace = (/** @type {ExtraRow} */ { afterSeq, kind }) =>
+    afterSeq === undefined ? Number.MAX_SAFE_INTEGER : afterSeq + (kind === "topic" ? 0.5 : 0);
+  return getPlace(left) - getPlace(right) || +left.date - +right.date;
+}
+
 export class CaseEntries {
   #api;
   #getName;
@@ -156,8 +167,14 @@ export class CaseEntries {
       title: entryText(entry, this.#getName),
       text: entry.msg,
       date: new Date(entry.createTime),
+      afterSeq: entry.afterSeq,
     }));
-    return [...rows, ...this.topicRows].sort((left, right) => +left.date - +right.date);
+    return [...rows, ...this.topicRows].sort(compareRows);
+  }
+
+  /** @param {number} seq the last message of a closed topic */
+  isImported(seq) {
+    return this.#entries.some(({ afterSeq = -1 }) => afterSeq >= seq);
   }
 
   async #load() {

@@ -62,6 +62,7 @@ function showDividers(topics) {
       title: names ? t("topics.new_labelled", { names }) : t("topics.new"),
       text: "",
       date: new Date(topic.startedAt),
+      afterSeq: entries.isImported(topic.firstSeq - 1) ? topic.firstSeq - 1 : undefined,
     };
   });
   if (JSON.stringify(rows) === JSON.stringify(entries.topicRows)) return;
