@@ -1,0 +1,1 @@
+"""Reads the archive of ``zmqchat export --all``; see docs/developers/archive-format.md."""
