@@ -167,7 +167,7 @@ def intercom(
 def mbox(paths: tuple[str, ...], addresses: tuple[str, ...]) -> _SourceOptions:
     """Import a support mailbox from mbox files.
 
-    Name the files or folders with the received and the sent mail in one command.
+    FILE... are the files or folders with both the received and the sent mail.
     """
     return {"addresses": addresses}, {"paths": list(paths)}
 

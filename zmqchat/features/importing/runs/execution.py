@@ -40,7 +40,7 @@ def execute(job: ImportJob, show: ShowProgress = lambda _: None) -> ImportRun:
     try:
         run = replace(job.run, state=RunState.DONE, report=_load(job, heartbeat, show))
     except (KeyboardInterrupt, Exception) as error:  # noqa: BLE001 - becomes the result
-        # A driver that is interrupted in a query may raise an error of its own.
+        # A driver that is interrupted in a query may raise a different error.
         if heartbeat.must_stop or isinstance(error, KeyboardInterrupt):
             run = replace(heartbeat.run, state=RunState.STOPPED)
         else:
