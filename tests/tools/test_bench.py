@@ -202,3 +202,10 @@ def test_channels(tmp_path: Path) -> None:
     figures = _measured(tmp_path, "--only", "channels", "--quick", "--messages", "50")
     assert figures["channel_messages"]["messages_per_cpu_s"]["median"] > 0
     assert figures["answers_alone"].keys() == figures["answers_beside_stalled_channel"].keys()
+
+
+def test_import(tmp_path: Path) -> None:
+    figures = _measured(tmp_path, "--only", "import", "--import-sizes", "250", "--seconds", "0.2")
+    assert figures["import_250"]["lost"]["most"] == 0
+    assert 20 < figures["import_250"]["peak_mb"]["median"] < 300
+    assert figures["chat_during_import_250"].keys() == figures["chat_before_import_250"].keys()

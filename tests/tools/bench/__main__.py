@@ -17,15 +17,18 @@ import click
 from tests.tools.bench import report
 from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.channels import channels
+from tests.tools.bench.importing import importing
 from tests.tools.bench.load import Settings
 from tests.tools.bench.mail import mail
 from tests.tools.bench.scenarios import SCENARIOS, peers
 from tests.tools.bench.servers import BenchError
 
-_KNOWN = {**SCENARIOS, "mail": mail, "channels": channels}  # these two run only if they are named
+# The last three run only if they are named.
+_KNOWN = {**SCENARIOS, "mail": mail, "channels": channels, "import": importing}
 _DEFAULTS = Settings()
 _QUICK = Settings(seconds=1.0, warm_up=1000, rates=(500, 2000), connects=500, agents=50)
 _QUICK = _QUICK._replace(old_mails=100, mail_mb=1, mail_rounds=1, channel_messages=500)
+_QUICK = _QUICK._replace(import_sizes=(1000, 10_000))
 _ON_DISK = Path("/var/tmp")  # kept between reboots, so never in memory, as /tmp may be
 
 
@@ -57,6 +60,7 @@ def _numbers(
 @click.option("--connects", type=click.IntRange(1, 9000), help="Idle sessions. [2000]")
 @click.option("--agents", type=click.IntRange(1), help="Fan-out sessions. [200]")
 @click.option("--old-mails", type=click.IntRange(0, 10**6), help="In the mailbox. [100000]")
+@click.option("--import-sizes", callback=_numbers, help="Messages per archive. [100000,1000000]")
 @click.option("--topology", type=click.Choice(["direct", "forwarder"]), default="direct")
 @click.option(
     "--client-ids",

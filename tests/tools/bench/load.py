@@ -57,6 +57,7 @@ class Settings(NamedTuple):
     mail_mb: int = 25  # of files in a large mail
     mail_rounds: int = 5
     channel_messages: int = 10_000
+    import_sizes: Sequence[int] = (100_000, 1_000_000)  # messages per archive
     pin: bool = False
     shop: str = ""  # `routing.visibility` of a shop with teams, alerts and a webhook
     events: Sequence[str] = EVENTS  # the events that the shop's webhook subscribes to

@@ -67,6 +67,17 @@ class TimingDesk(Connection):
         await until(name, lambda: name in self.times, lambda: list(self.times)[-5:])
         return self.times[name]
 
+    async def time_chat(self, customer: V1Client, work: Coroutine[None, None, None]) -> list[float]:
+        """Write steadily until the work is done, and return the delay of each message."""
+        task, sent = asyncio.create_task(work), {}
+        while not task.done():
+            name = f"chat-{time.monotonic_ns()}"
+            sent[name] = time.monotonic()
+            await customer.say(name)
+            await asyncio.sleep(1 / CHAT_PER_S)
+        await task
+        return [await self.time_of(name) - at for name, at in sent.items()]
+
 
 class MailBench:
     """The measurements on a running node."""
@@ -128,19 +139,19 @@ class MailBench:
         """Alternate between chat during a large mail, and chat alone for the same time."""
         node = self._cluster.processes["n1"].pid
         Path(f"/proc/{node}/clear_refs").write_text("5")  # resets the peak  # noqa: ASYNC240
-        before_mb, durations, during, alone = _peak_mb(node), [], [], []
+        before_mb, durations, during, alone = peak_mb(node), [], [], []
         for _ in range(self._settings.mail_rounds):
             raw, last_file = self._large_mail()
             began = time.monotonic()
-            during += await self._chat(customer, self._receive(raw, last_file))
+            during += await self._desk.time_chat(customer, self._receive(raw, last_file))
             durations.append(self._desk.times[last_file] - began)
-            alone += await self._chat(customer, asyncio.sleep(durations[-1]))
+            alone += await self._desk.time_chat(customer, asyncio.sleep(durations[-1]))
         (parser,) = " ".join(read_thread_files(node, "children")).split()
         large = {
             "slowest_s": max(durations),
             "node_before_mb": before_mb,
-            "node_added_mb": _peak_mb(node) - before_mb,
-            "parser_peak_mb": _peak_mb(int(parser)),
+            "node_added_mb": peak_mb(node) - before_mb,
+            "parser_peak_mb": peak_mb(int(parser)),
         }
         chat = {"chat_during_large_mail": percentiles(during), "chat_alone": percentiles(alone)}
         return {"large_mail": large, **chat}
@@ -156,18 +167,7 @@ class MailBench:
         await asyncio.to_thread(self._mailbox.put, raw)
         await self._desk.time_of(last_file)
 
-    async def _chat(self, customer: V1Client, work: Coroutine[None, None, None]) -> list[float]:
-        """Write steadily until the work is done, and return the delay of each message."""
-        task, sent = asyncio.create_task(work), {}
-        while not task.done():
-            name = next(self._names)
-            sent[name] = time.monotonic()
-            await customer.say(name)
-            await asyncio.sleep(1 / CHAT_PER_S)
-        await task
-        return [await self._desk.time_of(name) - at for name, at in sent.items()]
 
-
-def _peak_mb(pid: int) -> float:
+def peak_mb(pid: int) -> float:
     status = Path(f"/proc/{pid}/status").read_text()
     return int(status.partition("VmHWM:")[2].split()[0]) * 1024 / 10**6
