@@ -32,7 +32,7 @@ def target(tmp_path):
 
 
 def add_rows(folder, *rows, columns="ID, sender, receiver, msg, create_time"):
-    path = folder / "atp 1.db"
+    path = folder / "atp #1.db"
     with contextlib.closing(sqlite3.connect(path)) as connection, connection:
         connection.execute(f"CREATE TABLE IF NOT EXISTS chat_msg ({columns})")
         connection.execute("CREATE VIEW IF NOT EXISTS a_view AS SELECT * FROM chat_msg")

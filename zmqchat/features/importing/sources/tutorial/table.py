@@ -10,7 +10,6 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from zmqchat.config import database_url
-from zmqchat.config.formats import sqlite_path
 from zmqchat.features.importing.format.errors import BadImport
 from zmqchat.store.db.dialects.base import error_text
 
@@ -47,7 +46,7 @@ def open_table(
         raise BadImport(f"expected a table name of letters, digits and underscores, got {name!r}")
     if database_url.is_server_url(url):
         return _open_server(url, name, password)
-    if (path := sqlite_path(url)) is None:
+    if (path := url.removeprefix("sqlite:///")) in (url, ""):  # an upload may have any name
         raise BadImport(f"expected the database as sqlite:///FILE or {database_url.FORMAT}")
     return _open_file(Path(path), name)
 
