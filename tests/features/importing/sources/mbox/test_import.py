@@ -1,5 +1,7 @@
 """What becomes of each kind of mail."""
 
+import asyncio
+
 import pytest
 
 from tests.features.email.intake.test_storing import GIF
@@ -16,8 +18,9 @@ from tests.features.importing.sources.mbox.mailbox import (
     write,
 )
 from tests.features.privacy import copies
-from tests.store.stores import TempSqlite
+from tests.store.stores import TempSqlite, opened
 from tests.support.template_database import copy_template
+from zmqchat.config import Retention
 from zmqchat.features.email.reading.limits import MAX_MAIL_BYTES, MAX_PARTS
 from zmqchat.features.importing.format.errors import BadImport
 
@@ -146,3 +149,14 @@ def test_the_shop_is_never_taken_for_a_customer(lite, tmp_path):
     assert run_import(lite.url, write(path), addresses=()).added.messages == 0
     write(path, *(question(n, "Tent?", From=f"c{n}@home.example") for n in range(3)))
     assert run_import(lite.url, path, addresses=()).added.customers == 3
+
+
+async def test_retention_counts_from_the_date_of_the_mail(lite, tmp_path):
+    mails = question(1, "Zeppelin?", Subject="Zeppelin"), answer(2, "Zeppelin!", 1, To=TOM)
+    path = write(tmp_path / "a", *mails)
+    await asyncio.to_thread(run_import, lite.url, path)
+    assert {"incoming_mail.body", "reply_route.route"} <= copies.places(lite, "Zeppelin")
+    async with opened(lite) as store:
+        await copies.run_retention(store, Retention(conversations_days=365))
+    await asyncio.to_thread(run_import, lite.url, path)
+    assert not copies.places(lite, "Zeppelin")
