@@ -29,6 +29,7 @@ STAFF_PAGES = {
     "/numbers?period=4-weeks": "#breakdown > *",
     **{f"/settings/{name}": ".form-card" for name in ("website", "mail", "webhooks", "teams")},
     "/settings/mailbox": ".form-card",
+    "/settings/import": ".form-card",
     "/team": "main bdi.name",
     "/profile": ".form-card",
     "/read-log": ".form-card",

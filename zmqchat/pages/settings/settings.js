@@ -21,6 +21,7 @@ import { makeWebhooksPage } from "./channels/webhooks.js";
 import { makeDataPage } from "./data.js";
 import { watchHealth } from "./health.js";
 import { makeHoursPage } from "./hours/hours.js";
+import { makeImportPage } from "./import/import.js";
 import { makeMailboxPage } from "./mailboxes/mailbox.js";
 import { makeMessengerPage } from "./messengers/messenger.js";
 import { makeRepliesPage } from "./replies.js";
@@ -56,6 +57,7 @@ const PAGES = {
   alerts: { title: "pages.alerts", build: makeAlertsPage },
   "sign-in": { title: "pages.sign_in", build: makeSignInPage },
   data: { title: "pages.data", build: makeDataPage },
+  import: { title: "pages.data", build: makeImportPage, under: "/settings/data" },
 };
 /** @type {Record<string, [page: string, cardId: string]>} addresses that lead to part of a page */
 const ALIASES = {
