@@ -32,6 +32,7 @@ NAMES = (
     "privacy",
     "export",
     "backup",
+    "importing",
 )
 
 FEATURES: tuple[Feature, ...] = tuple(

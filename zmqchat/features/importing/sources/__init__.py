@@ -1,0 +1,1 @@
+"""The readers of archives and of other systems."""
