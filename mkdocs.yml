@@ -62,6 +62,10 @@ nav:
       - docs/owners/group-chats.md
       - docs/owners/statistics.md
       - docs/owners/export.md
+      - docs/owners/import.md
+      - docs/owners/import-services.md
+      - docs/owners/import-mbox.md
+      - docs/owners/import-tutorial.md
       - Single sign-on:
           - docs/owners/sso.md
           - authentik: docs/owners/sso/authentik.md
@@ -77,6 +81,7 @@ nav:
       - docs/developers/buttons.md
       - docs/developers/raw-mail.md
       - docs/developers/api-channel.md
+      - docs/developers/archive-format.md
   - Operators:
       - docs/operators/deploy.md
       - docs/operators/https.md

@@ -61,7 +61,17 @@ ORDERS = {
         *("messages", "channels", "person", "declarations", "database", "jobs", "settings"),
         "outbound",
     ),
-    "chat": ("sessions", "presence", "polls", "cases", "bell", "messages", "revocation", "chat"),
+    "chat": (
+        "sessions",
+        "presence",
+        "polls",
+        "cases",
+        "bell",
+        "imports",
+        "messages",
+        "revocation",
+        "chat",
+    ),
     "web": (
         *("limits", "server", "uploads", "auth", "monitoring", "rest", "api", "assets"),
         *("chat_socket", "routes", "app"),

@@ -12,6 +12,13 @@ from zmqchat.features.email.intake import content, storing
 from zmqchat.features.email.mailboxes import posted_mail
 from zmqchat.features.email.reading import limits as mail
 from zmqchat.features.help_centre import search as help_search
+from zmqchat.features.importing.loading import agents, staging
+from zmqchat.features.importing.runs import uploads
+from zmqchat.features.importing.sources import request as import_request
+from zmqchat.features.importing.sources.archive import decoding, members
+from zmqchat.features.importing.sources.mbox import files as mbox
+from zmqchat.features.importing.sources.remote import client as remote
+from zmqchat.features.importing.sources.tutorial import table as tutorial
 from zmqchat.features.labels import queries as labels
 from zmqchat.features.messengers.receiving import cleaning, hook_api
 from zmqchat.features.messengers.sending import pieces
@@ -72,7 +79,7 @@ _DEFAULTS = Limits()
 
 
 def _size(count: int) -> str:
-    for unit, size in (("MiB", 2**20), ("KiB", 2**10)):
+    for unit, size in (("GiB", 2**30), ("MiB", 2**20), ("KiB", 2**10)):
         if count % size == 0:
             return f"{count // size} {unit}"
     return f"{count:,} bytes"
@@ -209,6 +216,23 @@ SECTIONS = {
         " shortens it",
         "URL of the customer's page": f"{_chars(customer_profile.MAX_ADDRESS_CHARS)}; the chat"
         " shortens it",
+    },
+    "Imports": {
+        "uploads in the browser": f"{import_request.MAX_UPLOADS} files, and"
+        f" {_size(uploads.MAX_UPLOAD_BYTES)} per node",
+        "unpacked archive": f"{_size(members.BASE_EXPANDED_BYTES)} plus {members.MAX_EXPANSION}"
+        " times the size of the ZIP file",
+        "its list of files": _size(members.MAX_DIRECTORY_BYTES),
+        "a record in it": _size(decoding.MAX_LINE_BYTES),
+        "one customer": f"{staging.MAX_RECORDS:,} records and {staging.MAX_TOPICS:,} topics",
+        "agents": f"{agents.MAX_AGENTS:,}; the texts of further ones count as the desk's",
+        "mbox files": f"{mbox.MAX_FILES:,}; each mail has the limits of incoming e-mail",
+        "addresses of the shop": f"{import_request.MAX_ADDRESSES}",
+        "value in the tutorial's table": f"{_chars(tutorial.MAX_VALUE_CHARS)}; a longer one is"
+        " shortened",
+        "token": _chars(import_request.MAX_TOKEN_CHARS),
+        "response of Chatwoot or Intercom": f"{_size(remote.MAX_RESPONSE_BYTES)}; its conversation"
+        " is skipped and reported",
     },
     "Files and settings": {
         "`nodes.yaml`, a secret file": _size(text_file.MAX_FILE_BYTES),

@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import os
 import signal
-import subprocess  # nosec B404 - runs only this module
+import subprocess  # nosec B404  # runs only this module
 import sys
 from collections.abc import Callable, Iterable
 from pathlib import Path
