@@ -274,6 +274,8 @@ PLANTED = {
     " created_at) VALUES ('c', 'a', 'u1', 0, 0)",
     "messenger_message": "INSERT INTO messenger_message (key_hash, customer, seq, last_seq,"
     " is_editable, changed_at, outside_id, at) VALUES ('k', 'u1', 1, 1, 0, 0, 'o', 0)",
+    "import_origin": "INSERT INTO import_origin (origin_hash, name, is_erased, case_version)"
+    " VALUES ('h', 'u1', 0, 0)",
     "messenger_backlog": "INSERT INTO messenger_backlog (customer, content, at)"
     " VALUES ('u1', '{}', 0)",
     "reply_route": "INSERT INTO reply_route (customer, answer, seq, route, at)"

@@ -44,8 +44,7 @@ def _block_imports(transactions: Transactions, person: Person) -> int:
         table.update(is_erased=True).where(table.name == person.name).execute(database)
         for address, channel in _list_addresses(database, person.name):
             key = keys.address_key(transactions, address, channel)
-            row = {"origin": keys.SHARED, "key_hash": key, "number": now_ms}
-            ImportKeyTable.replace(row).execute(database)
+            keys.put_shared(database, key, now_ms)
     return 0
 
 

@@ -47,6 +47,7 @@ class Agents:
         context = self._context
         staff = accounts.list_agents(context.database, disabled=True)
         self._emails = {user.name: user.email.lower() for user in staff}
+        self._enabled = [user.name for user in staff if not user.disabled]
         self._taken = set(map(name_key, (context.desk, *self._emails)))
         self._found = {
             name: agent for name, agent in self._found.items() if agent.name in self._emails
@@ -84,6 +85,7 @@ class Agents:
             self._store(agent, origin_hash, None if existing else account)
         if existing is None:
             context.report.added.agents += 1
+            self._emails[agent.name] = email.lower()
             self._taken.add(name_key(agent.name))
         return agent
 
@@ -96,7 +98,9 @@ class Agents:
         own = self._emails.get(name) if self._context.source.keeps_names else None
         if own is not None and (own == email or not (own and email)):
             return name
-        return next((one for one, its in self._emails.items() if email and its == email), None)
+        # In an archive, several agents may share an address.
+        names = self._enabled if self._context.source.is_archive else self._emails
+        return next((one for one in names if email and self._emails[one] == email), None)
 
     def _was_erased(self, name: str, email: str) -> bool:
         context = self._context

@@ -43,7 +43,7 @@ class Labels:
             context.report.added.labels += 1
         if not context.report.dry_run:
             with context.turn(), context.transactions.write():
-                keys.add_shared(context.database, key, label_id)
+                keys.put_shared(context.database, key, label_id)
         return label_id
 
     def _create(self, name: str, colour: int | None) -> int:
@@ -98,6 +98,6 @@ def _save_replies(context: Context, batch: Sequence[ReplyFields]) -> int:
             except Refused:
                 context.report.skip(Skip.INVALID, "saved replies")
             else:
-                keys.add_shared(context.database, _reply_key(context, fields.name))
+                keys.put_shared(context.database, _reply_key(context, fields.name))
                 count += 1
     return count

@@ -44,8 +44,11 @@ def find_shared(database: Database, key: int) -> int | None:
     return next((number for (number,) in _select_shared(database, key)), None)
 
 
-def add_shared(database: Database, key: int, number: int = 0) -> None:
-    insert_new_rows(database, ImportKeyTable, COLUMNS, [(SHARED, key, number)])
+def put_shared(database: Database, key: int, number: int = 0) -> None:
+    table = ImportKeyTable
+    if not insert_new_rows(database, table, COLUMNS, [(SHARED, key, number)]):
+        update = table.update(number=number)
+        update.where(table.origin == SHARED, table.key_hash == key).execute(database)
 
 
 def read_all(database: Database, origin: int) -> dict[int, int]:

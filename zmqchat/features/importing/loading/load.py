@@ -35,7 +35,9 @@ from zmqchat.store.db.transactions import Transactions
 BATCH_ROWS = 300
 BATCH_MS = 2000  # a slow source must not hold back what it has delivered
 MAX_ATTEMPTS = 5
-_CUSTOMER_ROWS = 4
+_CUSTOMER_ROWS = 2
+# Statement journals and 32 MB of pages stay in memory. Checkpoints still come before a node's.
+_PRAGMAS = {"temp_store": "MEMORY", "cache_size": -32_000, "wal_autocheckpoint": 600}
 _LOCK_ERRORS = ((1205,), (1213,))  # of a database server: a timeout, a deadlock
 
 
@@ -64,7 +66,7 @@ def load(
         report.phase, report.done = "loading", 0
         if not dry_run:
             stack.callback(_announce, transactions)
-        with bulk_mode(transactions.database):
+        with bulk_mode(transactions.database, **_PRAGMAS):
             _Loader(Context(transactions, config, source, report, on_progress)).run()
     report.phase, report.done = "finished", max(report.done, report.total or 0)
     return report

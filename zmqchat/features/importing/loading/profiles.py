@@ -89,7 +89,9 @@ def _read_details(context: Context, staged: StagedHistory) -> tuple[Details, Edi
         )
     if context.transactions.masks_card_numbers:
         details = mask_details(details, context.transactions.mask)
-    return details, edits
+    # Equal values must be the defaults themselves, or they would be encoded.
+    values = msgspec.structs.asdict(details).items()
+    return Details(**{key: one for key, one in values if one != getattr(NO_DETAILS, key)}), edits
 
 
 def _check(attributes: CustomerAttributes) -> CustomerAttributes:

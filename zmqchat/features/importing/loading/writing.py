@@ -243,7 +243,8 @@ def _index_messages(database: Database, writes: Sequence[Write]) -> None:
         if messages and (before is None or marks.get(write.conversation_id, 0) >= before.last_seq):
             texts += [(message.row.id, message.tokens) for message in messages]
             new_marks.append((write.conversation_id, messages[-1].row.seq))
-    insert(database, models.SearchTextTable, ("message", "tokens"), sorted(texts))
+    # SQLite writes an index segment per statement, and whenever the ids descend.
+    insert_new_rows(database, models.SearchTextTable, ("message", "tokens"), sorted(texts))
     insert(database, models.IndexProgressTable, ("conversation", "seq"), new_marks, "REPLACE")
 
 

@@ -290,14 +290,14 @@ class SqliteDialect:
 
 
 @contextlib.contextmanager
-def bulk_mode(database: Database) -> Iterator[None]:
+def bulk_mode(database: Database, **extra_pragmas: object) -> Iterator[None]:
     """Keep a connection open and, on SQLite, tune it for large transactions.
 
     Commits on this connection don't wait for the disk while they hold the write lock; the next
     ordinary commit makes them durable. The connection also runs checkpoints early, without the
     write lock, so that a message's commit does not have to copy megabytes of the write-ahead log.
     """
-    pragmas = _BULK_PRAGMAS if isinstance(database, FairDatabase) else {}
+    pragmas = _BULK_PRAGMAS | extra_pragmas if isinstance(database, FairDatabase) else {}
     with database.connection_context():
         previous = {name: database.execute_sql(f"PRAGMA {name}").fetchone()[0] for name in pragmas}
         try:
