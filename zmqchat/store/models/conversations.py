@@ -37,7 +37,7 @@ class ConversationTable(Table):
     woken_at = peewee.BigIntegerField(null=True, column_name="back_since")  # when the snooze ended
     typed_at = peewee.BigIntegerField(null=True)  # when an agent was last seen typing
     person_asked_at = peewee.BigIntegerField(default=0)  # see `case_rules.wants_person`
-    imported_seq = peewee.BigIntegerField(default=0)  # equals ``last_seq`` until somebody writes
+    imported_seq = peewee.BigIntegerField(default=0)  # equals ``last_seq`` until a person writes
 
     class Meta:
         indexes = ((("assignee", "is_done", "updated_at"), False),)

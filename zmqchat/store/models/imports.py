@@ -23,7 +23,8 @@ class ImportKeyTable(Table):
     id = peewee.BigAutoField()
     origin = peewee.BigIntegerField()  # 0 if the record belongs to no customer
     key_hash = peewee.BigIntegerField()
-    number = peewee.BigIntegerField()  # a message's seq, a label's id, an erasure's time, or 0
+    # A message's seq, a label's id, a mark's origin, an erasure's time, or 0.
+    number = peewee.BigIntegerField()
 
     class Meta:
         indexes = ((("origin", "key_hash"), True),)

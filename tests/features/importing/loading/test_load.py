@@ -252,6 +252,13 @@ def test_an_erasure_before_or_during_the_first_import_counts(db):
     assert texts(db) == "q3"
 
 
+def test_an_erased_customer_does_not_return_under_another_id(db):
+    run(db, history("q1", marks=["1"]), history("q2", name="max", marks=["2"]))
+    erase(db, "zoe")
+    report = run(db, history("q2", "q1 q3", name="max", marks=["1", "2", "3"]))
+    assert (texts(db), counts(report.skipped)) == ("q2", {"erased": 1})
+
+
 def test_an_erased_agent_stays_anonymous(db):
     agents = [Account(name="ada", display_name="Ada Lovelace")]
     run(db, history("q1 a2"), agents=agents)

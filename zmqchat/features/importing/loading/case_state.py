@@ -24,7 +24,7 @@ def append(case: CaseRow, last_seq: int) -> CaseRow:
 
 
 def merge(here: CaseRow, source: CaseRow, *, follows: bool, has_new: bool) -> CaseRow:
-    """Combine the two states, without undoing what somebody did here."""
+    """Combine the two states, without undoing what was done here."""
     if follows:
         return here._replace(
             is_done=source.is_done,

@@ -25,6 +25,9 @@ class Keys:
     def number(self, text: str) -> int:
         return int.from_bytes(self._digest(text)[:8]) >> 1
 
+    def mark(self, text: str) -> int:
+        return self.number(f"mark {text}")
+
     def hex(self, text: str) -> str:
         return self._digest(text).hex()
 

@@ -23,7 +23,7 @@ from zmqchat.features.importing.loading.catalog import Labels, load_replies
 from zmqchat.features.importing.loading.context import Context
 from zmqchat.features.importing.loading.conversion import Lookups
 from zmqchat.features.importing.loading.counting import count_part
-from zmqchat.features.importing.loading.plan import Plan, mark_key
+from zmqchat.features.importing.loading.plan import Plan
 from zmqchat.features.importing.loading.profiles import Profile, display_name, read_profile
 from zmqchat.features.importing.loading.rows import Conflict
 from zmqchat.features.importing.loading.staging import StagedHistory
@@ -107,7 +107,7 @@ class _Loader:
         load_replies(context, catalog.replies)  # `finish` stores their sections and pictures
 
     def _is_known(self, mark: str) -> bool:
-        return keys.find_shared(self._context.database, mark_key(self._context, mark)) is not None
+        return keys.find_shared(self._context.database, self._context.keys.mark(mark)) is not None
 
     def _load_agents_and_labels(self, catalog: Catalog) -> None:
         for account in catalog.agents:

@@ -23,10 +23,6 @@ from zmqchat.protocol.cases import CLOSING_ACTIONS
 from zmqchat.protocol.names import get_customer_site
 
 
-def mark_key(context: Context, mark: str) -> int:
-    return context.keys.number(f"mark {mark}")
-
-
 class Plan:
     """The import of one history. Making it stores only agents, labels and the content of files."""
 
@@ -68,7 +64,7 @@ class Plan:
                 self._context.report_progress()
         self._set_case()
         part = self.builder.take()
-        marks = (mark_key(self._context, mark) for mark in self.staged.history.marks)
+        marks = map(self._context.keys.mark, self.staged.history.marks)
         part.marks = [key for key in marks if keys.find_shared(self._context.database, key) is None]
         part.is_last = True
         yield part

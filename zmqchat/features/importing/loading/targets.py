@@ -64,6 +64,8 @@ def find_customer(context: Context, outside_name: str) -> str | None:
 
 def find_target(context: Context, staged: StagedHistory, profile: Profile) -> Target | None:
     """Return None if the customer was erased."""
+    if _has_erased_mark(context, staged):
+        return None
     origin_hash = _hash_origin(context, staged.name)
     if origin := find_origin(context.database, origin_hash):
         target = Target(origin.name, origin_hash, origin)
@@ -103,13 +105,24 @@ def _choose(context: Context, staged: StagedHistory, profile: Profile, origin_ha
 
 
 def _is_stranger(context: Context, staged: StagedHistory, target: Target) -> bool:
-    """Whether the name belongs to the team, or to somebody who signs in and may be a namesake."""
+    """Whether the name belongs to the team, or to a person who signs in and may be a namesake."""
     account = staged.history.account
     created_at = to_ms(account.create_time) if account and account.create_time else None
     for role, password_version, link, created_here in _select_user(context.database, target.name):
         may_be_other = (password_version or link) and created_at != created_here
         return role != Role.CUSTOMER or bool(may_be_other)
     return False
+
+
+def _has_erased_mark(context: Context, staged: StagedHistory) -> bool:
+    """The source may have merged an erased customer into another one."""
+    marks = map(context.keys.mark, staged.history.marks)
+    owners = {keys.find_shared(context.database, key) for key in marks}
+    return any(
+        is_erased or context.is_erased(name)
+        for owner in filter(None, owners)
+        for name, is_erased in _select_owner(context.database, owner)
+    )
 
 
 def _has_erased_address(context: Context, staged: StagedHistory, profile: Profile) -> bool:
@@ -149,6 +162,12 @@ def _select_origin(origin_hash: str) -> Any:
     table = ImportOriginTable
     columns = (getattr(table, name) for name in Origin._fields)
     return table.select(*columns).where(table.origin_hash == origin_hash)
+
+
+@PreparedQuery
+def _select_owner(origin: int) -> Any:
+    table = ImportOriginTable
+    return table.select(table.name, table.is_erased).where(table.id == origin)
 
 
 @PreparedQuery

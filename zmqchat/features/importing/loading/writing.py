@@ -1,6 +1,6 @@
 """Stores the parts of several customers in one transaction, with few statements per table.
 
-It bypasses the writer and the case rules, so it queues no events and notifies nobody.
+It bypasses the writer and the case rules, so it queues no events and no notifications.
 """
 
 from __future__ import annotations
@@ -132,7 +132,11 @@ def _update_origin(origin_hash: str, version: int) -> Any:
 def _store_keys(database: Database, writes: Sequence[Write], origins: dict[str, int]) -> None:
     rows = [(origins[one.plan.target.origin_hash], *key) for one in writes for key in one.part.keys]
     insert(database, ImportKeyTable, keys.COLUMNS, rows)
-    marks = [(keys.SHARED, mark, 0) for write in writes for mark in write.part.marks]
+    marks = [
+        (keys.SHARED, mark, origins[write.plan.target.origin_hash])
+        for write in writes
+        for mark in write.part.marks
+    ]
     insert_new_rows(database, ImportKeyTable, keys.COLUMNS, marks)
 
 
@@ -186,7 +190,7 @@ def _store_cases(database: Database, writes: Sequence[Write]) -> None:
             continue
         if case is None or _without_read_marks(case) != _without_read_marks(before):
             raise Conflict
-        if case != before:  # somebody is reading
+        if case != before:  # a read mark has moved
             after = after._replace(
                 customer_read_seq=max(after.customer_read_seq, case.customer_read_seq),
                 desk_read_seq=max(after.desk_read_seq, case.desk_read_seq),
