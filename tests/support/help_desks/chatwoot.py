@@ -81,6 +81,9 @@ class MockChatwoot(MockDesk):
         values = {"csat_survey_response": {"rating": score, "feedback_message": remark}}
         self.items[conversation][-1]["content_attributes"] = {"submitted_values": values}
 
+    def merge(self, conversation: int, other: int) -> None:
+        self.conversations[conversation]["meta"] = self.conversations[other]["meta"]
+
     def attachment(self, name: str, content: bytes) -> Json:
         url = self.host(name, content)
         return {"file_type": "file", "extension": None, "data_url": url, "file_size": len(content)}

@@ -55,6 +55,10 @@ class MockDesk(Resource):
     def rate(self, conversation: int, score: int, remark: str = "") -> None: ...
 
     @abc.abstractmethod
+    def merge(self, conversation: int, other: int) -> None:
+        """Give a conversation to the contact of another, as a merge of contacts does."""
+
+    @abc.abstractmethod
     def attachment(self, name: str, content: bytes) -> Json: ...
 
     @abc.abstractmethod

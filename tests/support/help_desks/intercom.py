@@ -81,6 +81,9 @@ class MockIntercom(MockDesk):
             "teammate": {"type": "admin", "id": ADMIN["id"]},
         }
 
+    def merge(self, conversation: int, other: int) -> None:
+        self.conversations[conversation]["contacts"] = self.conversations[other]["contacts"]
+
     def attachment(self, name: str, content: bytes) -> Json:
         url = self.host(name, content)
         return {"type": "upload", "name": name, "url": url, "filesize": len(content)}

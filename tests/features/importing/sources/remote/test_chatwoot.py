@@ -38,6 +38,14 @@ def test_long_conversations_are_complete_and_in_order(chatwoot, knows_after, cou
     assert Reading(chatwoot).texts == expected
 
 
+def test_old_versions_lose_no_message_that_overtook_another(chatwoot):
+    chatwoot.knows_after = False
+    number = chatwoot.start(1, "Hi")
+    written = [chatwoot.write(number, str(index)) for index in range(40)]
+    written[-20]["created_at"] = written[-21]["created_at"] - 1
+    assert len(Reading(chatwoot).texts) == 41
+
+
 def test_special_contents(chatwoot):
     number = chatwoot.start(1, "*Hi*")
     chatwoot.conversations[number]["additional_attributes"] = {"mail_subject": "Order"}

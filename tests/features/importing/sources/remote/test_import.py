@@ -51,6 +51,24 @@ def test_dry_run_import_repetition_and_erasure(lite, desk):
     assert not copies.places(lite, "Customer 1", "customer1@", "Me again", "order 1")
 
 
+def test_an_erased_contact_does_not_return_by_a_merge(lite, desk):
+    moved = desk.start(1, "Forget me")
+    run_import(lite, desk)
+    copies.erase(lite, lite.run("SELECT customer FROM conversation")[0][0])
+    desk.merge(moved, desk.start(2, "Me again"))
+    desk.start(3, "Somebody else")
+    report = run_import(lite, desk)
+    assert not copies.places(lite, "Forget me", "Customer 2")
+    assert (read_texts(lite), report.skipped["erased"].count) == (["Somebody else"], 1)
+
+
+@pytest.mark.parametrize("ticket", [{"id": 5}, {}])
+def test_a_ticket_of_unknown_category_is_kept_as_notes(lite, intercom, ticket):
+    intercom.conversations[intercom.start(1, "Secret")]["ticket"] = ticket
+    added = run_import(lite, intercom).added
+    assert (added.messages, added.notes) == (0, 1)
+
+
 def test_overlapping_conversations_stay_apart_in_a_second_run(lite, desk):
     first, second = desk.start(1, "A1"), desk.start(1, "B1")
     desk.answer(first, "A2")

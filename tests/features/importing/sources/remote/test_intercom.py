@@ -6,7 +6,7 @@ import pytest
 
 from tests.features.importing.sources.remote.reading import Reading, source_of
 from tests.support.help_desks.desk import NOT_FOUND
-from tests.support.help_desks.intercom import author
+from tests.support.help_desks.intercom import ADMIN, author
 from tests.support.messengers.service import Response
 from zmqchat.features.importing.format.errors import BadImport
 
@@ -19,12 +19,32 @@ def test_whatever_may_be_private_is_a_note(intercom):
         intercom.answer(number, "Secret", author=writer)
     intercom.answer(number, "Removed", redacted=True)
     for kind in ("assignment", "open", "close"):
-        intercom.answer(number, kind, part_type=kind)
+        intercom.answer(number, kind, part_type=kind, assigned_to=ADMIN)
     intercom.write(number, "merged", author={"type": "lead", "id": "former", "email": ""})
     read = Reading(intercom)
     assert read.texts == ["Hi", "assignment", "open", "close", "merged"]
     assert read.notes == ["Secret"] * 8
     assert read.report.warnings["as_note"].count == 6
+
+
+def test_the_text_of_a_handover_is_a_note(intercom):
+    number = intercom.start(1, "Hi")
+    for kind in ("assignment", "assign_and_reopen"):
+        for assignee in (None, {"type": "admin", "id": "2"}, {"type": "nobody_admin", "id": None}):
+            intercom.answer(number, "Secret", part_type=kind, assigned_to=assignee)
+    assert Reading(intercom).notes == ["Secret"] * 6
+
+
+def test_an_email_to_somebody_else_is_a_note(intercom):
+    number = intercom.start(1, "Hi")
+    for kind in ("to", "cc", "reply_to"):
+        headers = [
+            {"type": "to", "email_address": "supplier@example.com"},
+            {"type": kind, "email_address": "Customer1@example.com"},
+        ]
+        intercom.answer(number, kind, email_message_metadata={"email_address_headers": headers})
+    read = Reading(intercom)
+    assert (read.texts, read.notes) == (["Hi", "to", "cc"], ["reply_to"])
 
 
 @pytest.mark.parametrize("category", ["Customer", "Back-office", "Tracker"])
@@ -33,7 +53,7 @@ def test_internal_tickets_are_notes(intercom, category):
     intercom.answer(number, "Text")
     intercom.conversations[number]["ticket"] = {"type": "ticket", "id": 5}
     intercom.ticket_categories["5"] = category
-    assert Reading(intercom).notes == ([] if category == "Customer" else ["Text"])
+    assert Reading(intercom).notes == ([] if category == "Customer" else ["Hi", "Text"])
 
 
 def test_a_group_belongs_to_the_contact_who_started_it(intercom):

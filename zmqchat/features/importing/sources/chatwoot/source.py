@@ -132,10 +132,12 @@ class ChatwootSource(RemoteSource[wire.ChatwootConversation]):
             if len(found) >= RANGE_PAGE:
                 middle = sorted(found)[len(found) * 9 // 10]
                 ranges += [(middle, end), (start, middle)]
-                continue
-            yield from found.values()
-            if len(found) == SHORT_PAGE:
-                ranges.append((start, min(found)))
+            elif len(found) == SHORT_PAGE:
+                middle = sorted(found)[SHORT_PAGE // 2]  # overlap, for messages out of order
+                ranges.append((start, middle))
+                yield from (message for message in found.values() if message.id >= middle)
+            else:
+                yield from found.values()
 
     def _read_replies(self) -> Iterator[records.SavedReply]:
         locale = self.client.get(self._root, wire.ChatwootAccount).locale or ""

@@ -18,8 +18,10 @@ from zmqchat.features.importing.sources.threads import ThreadItem, attach_files
 
 MAX_PARTS = 500  # Intercom returns only the newest
 MAX_PICTURES = 50  # in the text of a part
-# A reply that also changes the state or the assignee has the type of that change.
-PUBLIC_TYPES = ("comment", "quick_reply", "open", "close", "assignment", "assign_and_reopen")
+# A reply that also changes the state has the type of that change; a note has its own types.
+PUBLIC_TYPES = ("comment", "quick_reply", "open", "close")
+# Replying can assign the conversation to the author. The text of a handover may be internal.
+_ASSIGNING_TYPES = ("assignment", "assign_and_reopen")
 _TEAM_TYPES = ("admin", "bot", "team")
 
 
@@ -66,11 +68,11 @@ class IntercomConverter:
         author = part.author or wire.IntercomPerson()
         message = self._build_message(part, author, text)
         is_note = "note" in (part.part_type or "")
-        is_answer = author.type in _TEAM_TYPES and part.part_type in PUBLIC_TYPES
-        if self._is_customer(author) and not is_note:
+        is_private = is_note or self.is_internal  # the team can open a ticket in a contact's name
+        if self._is_customer(author) and not is_private:
             message.author, message.agent = self.customer.name, None
             yield from attach_files(message, files)
-        elif is_answer and not self.is_internal:
+        elif author.type in _TEAM_TYPES and self._is_answer(part) and not is_private:
             yield from attach_files(message, files)
         else:
             if not is_note:
@@ -91,6 +93,13 @@ class IntercomConverter:
             msg=text,
             interim=is_bot and not author.from_ai_agent,
         )
+
+    def _is_answer(self, part: wire.IntercomPart) -> bool:
+        if part.recipients and (self.customer.email or "").lower() not in part.recipients:
+            return False
+        if part.part_type in _ASSIGNING_TYPES:
+            return part.is_assigned_to_author
+        return part.part_type in PUBLIC_TYPES
 
     def _is_customer(self, author: wire.IntercomPerson) -> bool:
         if author.type not in wire.CONTACT_TYPES:

@@ -126,8 +126,13 @@ class IntercomSource(RemoteSource[wire.IntercomSummary]):
     def _is_internal(self, conversation: wire.IntercomConversation) -> bool:
         if conversation.ticket is None:
             return False
-        ticket = self.client.get(f"/tickets/{conversation.ticket.id}", wire.IntercomTicket)
-        return ticket.category != "Customer"
+        path = f"/tickets/{conversation.ticket.id or conversation.id}"
+        try:
+            return self.client.get(path, wire.IntercomTicket).category != "Customer"
+        except RemoteError as error:
+            if error.is_missing:
+                return True
+            raise
 
     def _read_macros(self) -> Iterator[records.SavedReply]:
         pages = self._read_pages("/macros", wire.IntercomMacros, MACROS_VERSION)

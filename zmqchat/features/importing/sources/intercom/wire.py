@@ -81,7 +81,7 @@ class IntercomMacros(IntercomPage):
 
 
 class IntercomReference(Struct):
-    """Refers to a contact or a ticket."""
+    """Refers to a contact."""
 
     id: PathId
 
@@ -137,12 +137,39 @@ class IntercomContent(IntercomAuthored):
     redacted: bool | None = None
 
 
+class IntercomAddress(Struct):
+    """An address in the header of an e-mail."""
+
+    type: str | None = None
+    email_address: str | None = None
+
+
+class IntercomMail(Struct):
+    """The header of a part that is an e-mail."""
+
+    email_address_headers: list[IntercomAddress] | None = None
+
+
 class IntercomPart(IntercomContent, kw_only=True):
     """A later message, a note or an event."""
 
     id: str | int
     created_at: UnixTime
     part_type: str | None = None
+    assigned_to: IntercomPerson | str | int | None = None
+    email_message_metadata: IntercomMail | None = None
+
+    @property
+    def recipients(self) -> list[str]:
+        mail = self.email_message_metadata or IntercomMail()
+        found = (one for one in mail.email_address_headers or () if one.type in ("to", "cc", "bcc"))
+        return [one.email_address.lower() for one in found if one.email_address]
+
+    @property
+    def is_assigned_to_author(self) -> bool:
+        to = self.assigned_to
+        assignee = to.id if isinstance(to, IntercomPerson) else to
+        return bool(assignee and self.author and str(assignee) == str(self.author.id))
 
 
 class IntercomParts(Struct):
@@ -155,6 +182,7 @@ class IntercomParts(Struct):
 class IntercomTicket(Struct):
     """Only the category ``Customer`` is a conversation with the customer."""
 
+    id: PathId | None = None
     category: str | None = None
 
 
@@ -171,7 +199,7 @@ class IntercomSummary(Struct):
     admin_assignee_id: str | int | None = None
     tags: IntercomTags | None = None
     conversation_rating: IntercomRating | None = None
-    ticket: IntercomReference | None = None
+    ticket: IntercomTicket | None = None  # its shape here is undocumented
 
     @property
     def contact_ids(self) -> list[str]:

@@ -109,7 +109,9 @@ class RemoteSource(Source, Generic[L]):
             with join_threads(customer, self._read_threads(account, marks)) as history:
                 history.account, history.details = account, details
                 history.agents = self.roster.take_used()
-                history.marks, history.place = marks, customer
+                # These never change, so they reveal an erased contact that was merged since.
+                lasting = [f"conversation {listed.id}" for listed in self._listed.read(customer)]
+                history.marks, history.place = marks + lasting, customer
                 if marks:
                     yield history
 
