@@ -11,6 +11,7 @@ from tests.support.messengers.service import Fault, Response
 from zmqchat.client import BridgeUser, FailureReason
 from zmqchat.features.api_channel.responses import check_response
 from zmqchat.features.messengers.interface import errors
+from zmqchat.features.messengers.interface.parts import AnswerPart
 from zmqchat.outbound.http import HttpResponse
 
 
@@ -62,6 +63,22 @@ async def test_a_change_follows_an_unconfirmed_answer(tmp_path, act, kind):
         await until("the change", lambda: events[-1]["kind"] == kind, lambda: events)
         assert events[-1]["answerId"] == events[0]["answerId"]
         assert shop.mock.texts(1) == ["A"]
+
+
+async def test_each_change_has_one_id_in_all_attempts(tmp_path):
+    async with bridged(tmp_path, {"edits": "true"}) as shop:
+        ann = await shop.question()
+        await shop.answer(ann, "A")
+        await shop.wait_for_states(ann, "sent")
+        for count, text in enumerate("BAB", 2):
+            await shop.call(f"/api/conversations/{ann}/messages/2", {"act": "edit", "msg": text})
+            events = await shop.events(count)
+        assert len({one["id"] for one in events}) == 4
+        part = AnswerPart(events[0]["answerId"], events[0]["userId"], "C", version=9)
+        for _ in range(2):
+            await shop.messenger.edit(part.id, part)
+            await shop.messenger.withdraw(part.id, part.address)
+        assert len({one["id"] for one in await shop.events(8)}) == 6
 
 
 async def test_an_unconfirmed_answer_is_repeated_in_order(tmp_path):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import functools
+import hashlib
 import secrets
 import time
 
@@ -52,29 +53,35 @@ class ApiMessenger(Messenger):
 
     async def check(self) -> CheckOutcome:
         try:
-            await self._post(self._event("test"))
+            await self._post(self._event("test", secrets.token_hex(16)))
         except (RejectedError, TooFastError, UnconfirmedError) as error:
             raise OutageError(str(error), "response") from None
         return CheckOutcome()
 
     async def send(self, part: AnswerPart) -> str:
         file = part.file and BridgeFile(part.file.name, part.file.content, part.file.content_type)
-        event = self._part_event("answer", part.id, part)
-        await self._post(msgspec.structs.replace(event, id=part.id, file=file))
+        event = self._part_event("answer", part.id, part.id, part)
+        await self._post(msgspec.structs.replace(event, file=file))
         return part.id
 
     async def edit(self, outside_id: str, part: AnswerPart, /) -> None:
-        await self._post(self._part_event("edited", outside_id, part))
+        event_id = _change_id(outside_id, f"edited {part.version}")
+        await self._post(self._part_event("edited", event_id, outside_id, part))
 
     async def withdraw(self, outside_id: str, address: str, /) -> None:
-        await self._post(self._event("withdrawn", address, outside_id))
+        event_id = _change_id(outside_id, "withdrawn")
+        await self._post(self._event("withdrawn", event_id, address, outside_id))
 
-    def _event(self, kind: str, address: str = "", answer_id: str = "") -> BridgeEvent:
-        return BridgeEvent(secrets.token_hex(16), kind, self.context.config.id, address, answer_id)
+    def _event(
+        self, kind: str, event_id: str, address: str = "", answer_id: str = ""
+    ) -> BridgeEvent:
+        return BridgeEvent(event_id, kind, self.context.config.id, address, answer_id)
 
-    def _part_event(self, kind: str, answer_id: str, part: AnswerPart) -> BridgeEvent:
+    def _part_event(
+        self, kind: str, event_id: str, answer_id: str, part: AnswerPart
+    ) -> BridgeEvent:
         return msgspec.structs.replace(
-            self._event(kind, part.address, answer_id),
+            self._event(kind, event_id, part.address, answer_id),
             text=part.text,
             formatted=part.is_formatted,
             buttons=part.buttons,
@@ -98,3 +105,8 @@ class ApiMessenger(Messenger):
         key, body = decode_secret(self.context.values["secret"]), msgspec.json.encode(event)
         signature = signature_headers(key, event.id, int(time.time()), body)
         return Payload(body, {"Content-Type": "application/json", **signature})
+
+
+def _change_id(answer_id: str, change: str) -> str:
+    """Return a webhook id that is the same in each retry, on any node."""
+    return hashlib.sha256(f"{answer_id} {change}".encode()).hexdigest()[:32]

@@ -27,6 +27,7 @@ class AnswerPart(NamedTuple):
     author: str = ""  # the public name of the agent or bot
     is_automatic: bool = False
     upload_id: str = ""  # the result of `Messenger.upload`
+    version: int = 0  # in an edit: grows with each change of the answer
 
 
 class Pace(NamedTuple):

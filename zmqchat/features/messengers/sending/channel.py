@@ -129,7 +129,7 @@ class MessengerChannel:
             request = messenger.withdraw(outside_id, address)
         else:
             edited = self._to_part(part.part_id, address, piece, message)
-            request = messenger.edit(outside_id, edited)
+            request = messenger.edit(outside_id, edited._replace(version=message.version))
         result, _ = await self._calls.call(message.conversation, request)
         if result.state is not DeliveryState.SENT:
             return retry_unknown(result)
