@@ -3,13 +3,15 @@
 import asyncio
 
 from tests.features.messengers.nodes import messenger_node
-from tests.features.messengers.sending.pager import CHANNEL, LONG, PARTS, Pager, Talk
+from tests.features.messengers.sending.pager import CHANNEL, LONG, PARTS, Pager, Talk, talking
 from tests.support.client import until
 from zmqchat.features.messengers.interface.errors import (
     OutageError,
     RejectedError,
     TooFastError,
+    UnconfirmedError,
 )
+from zmqchat.store.db.health import ServiceId, ServiceKind
 
 TOKEN = "hunter2-hunter2"
 
@@ -59,3 +61,14 @@ async def test_answers_outlast_a_pause_and_an_outage(tmp_path, caplog):
             lambda: shop.messenger.texts == ["Here."],
             lambda: shop.messenger.tried,
         )
+
+
+async def test_only_consecutive_lost_responses_are_an_outage(db):
+    lost = UnconfirmedError("connection closed")
+    async with talking(db, lost, None, lost, lost) as (talk, _):
+        talk.store.health.fingerprints = {ServiceId(ServiceKind.MESSENGER_OUT, "shop"): "1"}
+        for status in ("ready", "ready", "ready", "failing"):
+            await talk.answer("Here.")
+            await talk.deliver()
+            await talk.store.health.flush()
+            assert await talk.channel.read_status() == status

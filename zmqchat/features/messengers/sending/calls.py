@@ -45,6 +45,7 @@ class MessengerCalls:
         self._health = health
         self._pacer = Pacer(messenger.pace)
         self._reporter = Reporter()
+        self._has_failed = False  # since the last success
 
     async def in_turn(
         self, customer: str, work: Callable[[], Awaitable[HandoverResult]]
@@ -89,12 +90,17 @@ class MessengerCalls:
         is_unknown = isinstance(error, UnconfirmedError)
         cause = causes.to_cause(causes.describe(self._context, error))
         failure = SendResult(ok=False, status=None, response=cause, unreachable=is_unknown)
-        self._reporter.report(attempt, self._label, failure)
+        if is_unknown and not self._has_failed:  # one lost response is not an outage
+            log.warning("%s: unconfirmed for %s: %s", self._label, customer, clean_cause(cause))
+        else:
+            self._reporter.report(attempt, self._label, failure)
+        self._has_failed = True
         self.gate.item_failed(customer)
         return HandoverResult(DeliveryState.UNKNOWN) if is_unknown else RETRY
 
     def _succeeded(self, attempt: Attempt) -> None:
         self._reporter.report(attempt, self._label, _WORKS)
+        self._has_failed = False
         self.gate.recover()
 
 
