@@ -117,7 +117,8 @@ def test_a_bot_is_connected_repaired_paused_and_removed(windows, start):
         expect(outcome(page)).to_contain_text("The test passed")
 
         confirm(page, "Pause")
-        expect(page.locator(".channel-status")).to_have_text("Off")
+        expect(page.locator(".channel-status")).to_have_text("Paused")
+        expect(page.locator(".channel-health")).to_contain_text("Telegram discards messages")
         expect(page.get_by_role("button", name="Test and turn on")).to_be_focused()
         click(page, "Test and turn on")
         expect(page.locator(".channel-status")).to_have_text("Working")
@@ -165,6 +166,9 @@ def test_an_unfinished_setup_shows_the_next_step(windows, start):
     with MockWeChat() as service:
         staff = start(messenger_urls={"wechat": service.url})
         page = open_as(windows, staff, "Greta", "/settings/messenger?kind=wechat")
+        box(page, "Company ID").fill(service.secrets["secret"])
+        submit(page, "App secret", service.options["corp_id"])
+        expect(field(page, "Company ID")).to_contain_text("belongs in this field")
         box(page, "Company ID").fill(service.options["corp_id"])
         submit(page, "App secret", service.secrets["secret"])
         expect(page.get_by_role("heading", name="Finish the setup")).to_be_focused()
@@ -176,6 +180,19 @@ def test_an_unfinished_setup_shows_the_next_step(windows, start):
         expect(outcome(page)).not_to_contain_text("Now write")
 
 
+def test_swapped_or_wrong_keys_stop_the_setup(windows, start):
+    with MockWhatsApp() as service:
+        staff = start(messenger_urls={"whatsapp": service.url})
+        page = open_as(windows, staff, "Greta", "/settings/messenger?kind=whatsapp")
+        box(page, "Phone number ID").fill(service.options["phone_number_id"])
+        box(page, "Access token").fill(service.secrets["app_secret"])
+        submit(page, "App secret", service.secrets["access_token"])
+        expect(field(page, "App secret")).to_contain_text("belongs in this field")
+        submit(page, "App secret", service.secrets["app_secret"])
+        expect(outcome(page).get_by_text("doesn't accept the token")).to_be_in_viewport()
+        expect(outcome(page).get_by_role("heading")).to_be_focused()
+
+
 def test_an_account_from_the_file_gets_a_public_address(windows, start, tmp_path):
     with MockWhatsApp() as service:
         staff = start(**service.settings(tmp_path))
@@ -185,7 +202,7 @@ def test_an_account_from_the_file_gets_a_public_address(windows, start, tmp_path
         expect(page.get_by_role("button", name=re.compile("Remove|Replace"))).to_have_count(0)
         warning = page.get_by_text("only deliver messages to a public address")
         expect(warning).to_be_visible()
-        enter(page, "Address of the chat in links", "https://chat.wool.example")
+        enter(page, "Public address of the chat", "https://chat.wool.example")
         expect(warning).to_be_hidden()
         expect(page.locator("pre")).to_have_text(f"https://chat.wool.example{service.hook_path}")
         click(page, "Test the connection")

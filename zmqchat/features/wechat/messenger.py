@@ -42,7 +42,7 @@ class WeChatMessenger(Messenger):
         title="WeChat",
         icon="M16 9a7 6 0 1 0-11.5 5L4 17l3-1.7 3 .2M20 19a6 5 0 1 0-2 1l2.5 1z",
         fields=(
-            SetupField("corp_id", pattern="[A-Za-z0-9_-]{8,64}"),
+            SetupField("corp_id", pattern="[A-Za-z0-9_-]{8,40}"),  # too short for a secret
             SetupField("secret", pattern="[A-Za-z0-9_-]{16,128}", is_secret=True),
             # The test lists these ids, which is possible only after the callback is set up.
             SetupField("open_kfid", pattern="[A-Za-z0-9_-]{0,64}", default=""),

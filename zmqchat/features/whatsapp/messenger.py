@@ -45,7 +45,8 @@ class WhatsAppMessenger(Messenger):
         fields=(
             SetupField("phone_number_id", pattern="[0-9]{5,30}"),
             SetupField("access_token", pattern="[!-~]{20,1000}", is_secret=True),
-            SetupField("app_secret", pattern="[A-Za-z0-9]{16,128}", is_secret=True),
+            # Access tokens start with EAA.
+            SetupField("app_secret", pattern="(?!EAA)[A-Za-z0-9]{16,128}", is_secret=True),
             SetupField("verify_token", is_secret=True, random_chars=32),
         ),
         api_url="https://graph.facebook.com/v26.0",

@@ -76,12 +76,7 @@ export class Connection {
   async #connect() {
     const handsOutSecrets = this.#handsOutSecrets;
     await this.#save();
-    if (handsOutSecrets) {
-      this.#show(t("messenger.test"), make("p", "", t("messenger.finish_first")));
-      this.#finishTitle.focus();
-    } else {
-      await this.#test();
-    }
+    await (handsOutSecrets ? this.#continueSetup() : this.#test());
     this.#account.onChanged();
     await enqueue(() => this.#account.card.reload()); // a test can fill in the name
   }
@@ -93,6 +88,19 @@ export class Connection {
     history.replaceState(null, "", messengerPath({ id: account.card.item }));
     this.#form.showStored();
     this.#showFinishSteps();
+  }
+
+  /** Only refused credentials are reported now: the remaining steps may solve any other problem. */
+  async #continueSetup() {
+    this.#show(t("mail_test.running"), hint(t("mail_test.running_hint")));
+    const result = this.#account.kind.hasHook ? await this.#account.test() : null;
+    if (result?.problem === "credentials") {
+      this.#showFailed(result);
+      this.#testTitle.focus();
+    } else {
+      this.#show(t("messenger.test"), make("p", "", t("messenger.finish_first")));
+      this.#finishTitle.focus();
+    }
   }
 
   async #test() {

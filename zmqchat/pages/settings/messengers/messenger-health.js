@@ -18,7 +18,8 @@ export function assessMessenger(kind, status) {
   const detail = lastMessageAt ? t("messenger.received", { time: formatTimeAgo(lastMessageAt) }) : "";
   const waiting = queued ? t("messenger.queued", { count: queued }) : "";
   if (!enabled || state === "paused") {
-    return { state: "unknown", title: t(enabled ? "overview.paused" : "form.off"), detail: waiting || detail };
+    const title = t(enabled || lastMessageAt ? "overview.paused" : "form.off");
+    return { state: "unknown", title, detail: `${waiting} ${describeRetention(kind)}`.trim() || detail };
   }
   if (state === "failing") {
     // An account with a hook is on during its setup, and can fail until the last step.

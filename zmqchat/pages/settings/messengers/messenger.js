@@ -82,7 +82,7 @@ function makeIdentity(account) {
 function makeAddressWarning(account) {
   const warning = make("p", "form-panel", t("messenger.problem_no_public_url", { name: account.kind.title }));
   const url = textControl({ ...NO_AUTOCORRECT, inputMode: "url", placeholder: "https://chat.shop.example" });
-  const element = make("div", "form-stack", warning, settingField(getCard("mail"), "url", t("email.url"), url));
+  const element = make("div", "form-stack", warning, settingField(getCard("mail"), "url", t("messenger.public_url"), url));
   element.hidden = true;
   url.element.addEventListener("change", () => saveAll().then(account.onChanged));
   return { element, show };
