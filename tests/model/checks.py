@@ -52,6 +52,8 @@ def check_timer(
     typist, typed_ms = record.typing or (None, 0)
     is_typing = now_ms - typed_ms <= TYPING_MS and staff[typist] == "agent"
     change = (job, before, after)
+    if record.imported_ms and before.last_seq == 1 and job in ("assignment", "closing"):
+        require(before == after, "a timer changed a dormant case", *change)
     if before.assignee != after.assignee and staff.get(before.assignee) == "agent":
         require(before.assignee != record.chosen_assignee, "a timer undid an assignment", *change)
         is_answering = is_typing and typist == before.assignee

@@ -13,6 +13,7 @@ from typing import NamedTuple
 from unittest import mock
 
 from tests.chat.two_nodes import Node
+from tests.features.importing.afterwards.old_tool import history, move_in
 from tests.model.record import BOT
 from tests.support.client import DESK
 from tests.support.memory_bus import MemoryNetwork
@@ -146,6 +147,10 @@ class Driver:
         receipt = self._run(self._node.scheduled.send(request, self._identity(author), due_ms))
         return receipt.message and receipt.message.seq
 
+    def import_question(self, customer: str, text: str, asked_ms: int) -> None:
+        waiting = history(customer, asked_ms, text, team="sales")
+        self._write(move_in, waiting, config=self._node.settings.config)
+
     def ask_for_person(self, customer: str) -> int:
         request = Send("A person", customer, DESK, route=Route(team="sales"), wants_person=True)
         return self._run(self._node.scheduled.send(request, self._identity(customer))).message.seq
@@ -160,6 +165,9 @@ class Driver:
 
     def is_interim(self, customer: str, seq: int) -> bool:
         return bool(self._read(earlier_texts.get_message, customer, seq).is_interim)
+
+    def took_channel(self, customer: str, seq: int) -> bool:
+        return bool(self._read(routes.find_for_answers, customer, [seq]))
 
     def receive_mail(self, customer: str, text: str) -> int:
         """Store a message as a channel does, so that the next answers go there; return its seq."""

@@ -103,8 +103,8 @@ class CaseMachine(Shop, RuleBasedStateMachine):
     def teardown(self) -> None:
         self.product.close()
 
-    @initialize(auto_assign=st.booleans(), has_prompt_timers=st.booleans())
-    def open_shop(self, auto_assign, has_prompt_timers):
+    @initialize(auto_assign=st.booleans(), has_prompt_timers=st.booleans(), is_imported=seldom)
+    def open_shop(self, auto_assign, has_prompt_timers, is_imported=False):
         self.product.configure(SETTINGS)
         self.set_automatic_assignment(enabled=auto_assign)
         for team, agent in TEAMS.items():
@@ -112,7 +112,10 @@ class CaseMachine(Shop, RuleBasedStateMachine):
             self.set_presence(by=agent, presence="here")
         for customer in self.records:
             self.product.now_ms += 1000
-            self.customer_writes(customer=customer, kind="question")
+            if is_imported:
+                self._import_question(customer)
+            else:
+                self.customer_writes(customer=customer, kind="question")
         self.has_prompt_timers = has_prompt_timers
 
     @rule(step=next_steps())
@@ -128,6 +131,21 @@ class CaseMachine(Shop, RuleBasedStateMachine):
         self.accepted[step.name] += 1
         if self.has_prompt_timers:
             self.run_job("snooze")
+
+    # Imports.
+
+    def _import_question(self, customer: str) -> None:
+        record, asked_ms = self.records[customer], self.now_ms - 30 * MINUTE_MS
+        record.imported_ms = asked_ms
+        record.messages.append(Message(1, "question", customer, asked_ms, asked_ms))
+        record.ask(asked_ms)
+        self.product.import_question(customer, TEXTS["question"], asked_ms)
+
+    @event(5, when=lambda record: record.imported_ms, customer=customers)
+    def import_again(self, customer):
+        before, asked_ms = self.product.views(), self.records[customer].imported_ms
+        self.product.import_question(customer, TEXTS["question"], asked_ms)
+        require(self.product.views() == before, "a repeated import changed a case", before)
 
     # Customers.
 

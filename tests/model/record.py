@@ -26,6 +26,7 @@ class Message:
     has_failed: bool = False
     scheduled_ms: int = 0  # of a scheduled answer that its author sent early
     is_mailed: bool = False  # a mail server has accepted it at some time
+    took_channel: bool = False  # unlike a letter, a later reply has no link that would show it
 
 
 @dataclasses.dataclass
@@ -86,6 +87,7 @@ class Record:
     edited_ms: int = 0  # when the customer last changed a message
     undelivered_ms: int | None = None  # when a failed answer last queued the customer
     person_asked_ms: int = 0
+    imported_ms: int = 0  # the time of the first message, if that was imported
 
     def standing(self, kind: str) -> list[Message]:
         return [m for m in self.written(kind) if not m.has_failed]
@@ -162,13 +164,13 @@ class Record:
 
     def withdraw_answer(self, answer: Message) -> None:
         answer.is_withdrawn = True
-        self._take_back(answer)
+        self._take_back(answer, self._answers_after(answer))
 
     def fail_answer(self, now_ms: int, answer: Message) -> None:
-        """Queue the customer, unless a later answer stands."""
+        """Queue the customer, unless a later answer stands in for this one."""
         answer.has_failed, was_waiting = True, self.is_waiting
-        self._take_back(answer)
-        later = [m for m in self.standing("answer") if m.seq > answer.seq]
+        later = [] if answer.took_channel else self._answers_after(answer)
+        self._take_back(answer, later)
         if all(map(self._first_missed_ms, later)) and not (self.is_waiting or self.is_blocked):
             self.start_wait(now_ms)
         if self.is_waiting and not was_waiting:
@@ -189,27 +191,23 @@ class Record:
                 self.since_ms = None  # the failure had started it
             self._end_wait(answers[0].sent_ms, answer=answers[0])
 
-    def _take_back(self, answer: Message) -> None:
+    def _answers_after(self, answer: Message) -> list[Message]:
+        return [m for m in self.standing("answer") if m.seq > answer.seq]
+
+    def _take_back(self, answer: Message, others: list[Message]) -> None:
         """Let the wait that this answer ended last until the next answer."""
         wait = next((wait for wait in self.waits if wait.answer is answer), None)
         if wait is None:
             return
         following = self.waits[self.waits.index(wait) + 1 :]
         next_wait_ms = following[0].since_ms if following else self.since_ms or math.inf
-        for other in self.standing("answer"):
-            if (
-                answer.seq < other.seq
-                and other.sent_ms < next_wait_ms
-                and not self._first_missed_ms(other)
-            ):
+        for other in others:
+            if other.sent_ms < next_wait_ms and not self._first_missed_ms(other):
                 wait.answer, wait.ended_ms = other, other.sent_ms
                 return
         self.waits.remove(wait)
         is_only_closed = all(later.closed_as in ("done", "thanks", "helped") for later in following)
-        has_other = any(
-            answer.seq < other.seq and not self._first_missed_ms(other)
-            for other in self.standing("answer")
-        )
+        has_other = not all(map(self._first_missed_ms, others))
         if is_only_closed and not has_other and self.since_ms is None:
             self.waits, following = self.waits[: len(self.waits) - len(following)], []
         if following:

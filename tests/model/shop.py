@@ -28,6 +28,7 @@ class Shop:
 
     def note_answer(self, customer: str, answer: Message) -> None:
         record = self.records[customer]
+        answer.took_channel = self.product.took_channel(customer, answer.seq)
         record.answer(answer)
         if not record.is_snoozed and self.product.views()[customer].is_snoozed:
             # The message that ended a snooze was answered at once, so its reminder is due now.

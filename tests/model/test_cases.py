@@ -158,17 +158,22 @@ STORIES = {
         *[LATER] * 3,
     ],
     "scheduled answer to a reminder": [ANSWER, SNOOZE, LATER, SCHEDULE, LATER],
+    "first of two mailed replies bounces": [
+        step("customer_writes", kind="question", by_mail=True),
+        *[step("answer", by="anna", is_mailed=True)] * 2,
+        step("answer_bounces", age=1),
+    ],
     "snoozed unanswered": [SNOOZE, LATER, SNOOZE, LATER, ANSWER],
     "rated after a scheduled answer": [SCHEDULE, LATER, CLOSE, RATE],
     "filtered by agent": [CLOSE, Step("filter_statistics", {"agent": "anna"})],
 }
 
 
-def tell(url: str, story: list[Step]) -> None:
+def tell(url: str, story: list[Step], *, is_imported: bool = False) -> None:
     with contextlib.ExitStack() as stack:
         machine = CaseMachine(url)
         stack.callback(machine.teardown)
-        machine.open_shop(auto_assign=False, has_prompt_timers=True)
+        machine.open_shop(auto_assign=is_imported, has_prompt_timers=True, is_imported=is_imported)
         for next_step in story:
             machine.happen(next_step)
             machine.nobody_is_forgotten()
@@ -178,6 +183,13 @@ def tell(url: str, story: list[Step]) -> None:
 @pytest.mark.parametrize("story", STORIES)
 def test_story(new_sqlite, story):
     tell(new_sqlite(), STORIES[story])
+
+
+def test_a_repeated_import_undoes_nothing(new_sqlite):
+    expiry = Step("time_passes", {"ms": 3000 * MINUTE_MS, "jobs": JOBS})
+    steps = [LATER, SNOOZE, LATER, ANSWER, WITHDRAW, CLOSE, expiry]
+    story = [one for next_step in steps for one in (next_step, step("import_again"))]
+    tell(new_sqlite(), story, is_imported=True)
 
 
 def test_model_notices_a_withdrawal_that_has_no_effect(new_sqlite, monkeypatch):

@@ -1,4 +1,4 @@
-"""Makes open desks reload their lists after an import, which causes no events of its own."""
+"""Makes open desks reload their lists after an import, which sends no mesh frames."""
 
 from __future__ import annotations
 

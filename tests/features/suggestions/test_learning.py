@@ -6,6 +6,7 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from tests.features.importing.afterwards.old_tool import MAY_2015_MS, history, move_in
 from tests.features.privacy.copies import erase, run_retention
 from tests.features.suggestions.shop import ODD, REPLIES, open_shop
 from tests.support.client import DESK
@@ -32,6 +33,16 @@ async def test_the_latest_feedback_counts(tmp_path, with_model):
         ann = await shop.receive("Where is my parcel?", "It is a blue lamp")
         await shop.call(f"conversations/{ann}/suggestions", act="used", name="tracking", seq=2)
         assert [one["seq"] for one in await shop.examples("tracking")] == [1]
+
+
+async def test_imported_answers_are_learned(tmp_path, with_model, monkeypatch):
+    monkeypatch.setattr(learner, "LOOK_BACK_MS", -1000)  # the stored position reaches the present
+    async with open_shop(tmp_path, suggestions=with_model) as shop:
+        await shop.receive("Hello")
+        await shop.component(Learner).step()
+        await shop.store.write(move_in, history("zoe", MAY_2015_MS, ODD, REPLIES["hours"]))
+        await shop.component(Learner).step()
+        assert await shop.ask(ODD) == ["hours"]
 
 
 async def test_answers_are_learned_without_feedback(tmp_path, with_model, db, monkeypatch):

@@ -1,0 +1,1 @@
+"""How the rest of the product treats imported data."""

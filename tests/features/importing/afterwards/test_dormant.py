@@ -1,0 +1,86 @@
+"""Timers leave an imported conversation alone until its first new message."""
+
+import pytest
+
+from tests.features.alerts.shop import START_MS, alert_shop, to_agents
+from tests.features.importing.afterwards.old_tool import (
+    DAY_MS,
+    MAY_2015_MS,
+    MINUTE_MS,
+    history,
+    move_in,
+    overlapping,
+)
+from zmqchat.features.assignment import queries as assignment
+from zmqchat.protocol.cases import CaseAction
+from zmqchat.store.accounts import accounts
+from zmqchat.store.cases import abandoned, cases, closing, topics
+from zmqchat.store.outbound import backlog
+
+RECENT_MS = START_MS - 20 * MINUTE_MS
+
+
+@pytest.mark.parametrize("asked_ms", [RECENT_MS, MAY_2015_MS])
+async def test_an_imported_wait_alerts_when_the_customer_writes_again(db, asked_ms):
+    async with alert_shop(db) as shop:
+        await shop.store.write(move_in, history("zoe", asked_ms, "Hello?"))
+        assert await shop.after(1) == await shop.after(3600) == {}
+        assert await shop.store.read(backlog.read_waiting) == (1, None)
+        await shop.write("zoe")
+        assert await shop.after(1) == to_agents("push", "zoe")
+        assert await shop.after(1) == {}
+        assert await shop.store.read(backlog.read_waiting) == (1, asked_ms)
+
+
+async def test_new_customers_do_not_queue_behind_imported_ones(db):
+    async with alert_shop(db) as shop:
+        read = shop.store.read
+        held = history("yan", RECENT_MS, "Hello?", assignee="olga")
+        await shop.store.write(move_in, history("zoe", RECENT_MS, "Hello?"), held)
+        await shop.write("new")
+        assert [case.conversation for case in await read(assignment.waiting_cases)] == ["new"]
+        assert len(await read(assignment.waiting_cases, with_dormant=True)) == 3
+        assert await read(assignment.list_unassigned) == [("new", None)]
+        assert await read(assignment.count_open_cases, ["olga"]) == {"olga": 0}
+        await shop.write("zoe", "yan")
+        assert len(await read(assignment.waiting_cases)) == 3
+        assert await read(assignment.count_open_cases, ["olga"]) == {"olga": 1}
+
+
+async def test_an_uninvited_agent_keeps_only_dormant_cases(db):
+    async with alert_shop(db) as shop:
+        write = shop.store.write
+        await write(
+            move_in, *(history(c, RECENT_MS, "Hi", assignee="olga") for c in ("zoe", "yan"))
+        )
+        assert await write(abandoned.release_abandoned) == {}
+        await shop.write("zoe")
+        assert list(await write(abandoned.release_abandoned)) == ["zoe"]
+        shop.now_ms += 1000
+        await write(accounts.enable_user, "olga")
+        await write(accounts.disable_user, "olga")
+        assert list(await write(abandoned.release_abandoned)) == ["yan"]
+
+
+async def test_only_a_new_answer_is_followed_by_a_reminder(db):
+    async with alert_shop(db) as shop:
+        write = shop.store.write
+        await write(move_in, *(history(c, RECENT_MS, "When?", "Today") for c in ("zoe", "yan")))
+        await write(cases.add_note, "yan", ("anna", "Anna"), "Seen", None)
+        await shop.write("zoe", agent="anna")
+        due = await shop.store.read(closing.find_inactive, 0, START_MS + DAY_MS, is_reminded=False)
+        assert [case.conversation for case in due] == ["zoe"]
+
+
+async def test_closing_keeps_an_imported_topic_that_the_shop_started(db):
+    async with alert_shop(db) as shop:
+        await shop.store.write(move_in, overlapping("zoe"))
+        await shop.act("zoe", CaseAction.DONE, "anna", seen="olga")
+        listed = await shop.store.read(topics.list_topics, "zoe")
+        assert [(topic.first_seq, len(topic.labels)) for topic in listed] == [(1, 0), (3, 1)]
+
+
+async def test_the_first_start_does_not_reopen_imported_cases(db):
+    async with alert_shop(db) as shop:
+        await shop.store.write(move_in, history("zoe", RECENT_MS, "Hello?", done=True))
+        assert await shop.store.write(cases.mark_waiting) == 0
