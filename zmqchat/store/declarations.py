@@ -85,6 +85,8 @@ class Dataset(NamedTuple):
     where: Any = True
     page_rows: int = 500
     after: str | None = None
+    # Adds the fields that are not columns to a page of records.
+    complete: Callable[[Database, Iterable[Record]], None] = lambda *_: None
 
 
 class ComputedDataset(NamedTuple):

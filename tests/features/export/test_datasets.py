@@ -18,7 +18,8 @@ def test_every_field_is_documented():
     rows = dict(re.findall(r"^\| `([\w-]+)` \|(.*)", manual, re.MULTILINE))
     for name, dataset in TABLES.items():
         assert name in rows, "add a row to docs/developers/archive-format.md"
-        assert set(re.findall(r"`(\w+)`", rows[name])) == set(dataset.fields), name
+        added = {"unsubscribed"} if name == "customer-details" else set()
+        assert set(re.findall(r"`(\w+)`", rows[name])) == set(dataset.fields) | added, name
 
 
 async def test_datasets_and_transcript(db):

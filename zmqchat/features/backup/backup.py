@@ -28,6 +28,7 @@ import peewee
 from zmqchat import __version__
 from zmqchat.errors import StartError
 from zmqchat.features.backup.channels import claim_queued_answers, copy_keys_of_deleted_messages
+from zmqchat.features.backup.imports import copy_erased_addresses
 from zmqchat.features.backup.table_copy import read_used_ids, replace_rows, reserve_ids
 from zmqchat.features.privacy import privacy
 from zmqchat.file_access import describe_os_error
@@ -278,6 +279,7 @@ def restore(
                 _reserve_used_ids(transactions, target)
                 erased = _reapply_erasures(transactions, data, revocations, desk)
                 copy_keys_of_deleted_messages(transactions, target)
+                copy_erased_addresses(transactions, target)
                 claim_queued_answers(transactions)
                 entry = AuditEntry("restore", OPERATOR, detail=manifest.description)
                 audit_log.record(transactions, entry)

@@ -2,19 +2,36 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Any
 
+import msgspec
 from msgspec.json import decode
 from peewee import fn
 
 from zmqchat.protocol.client_events import iso_time
+from zmqchat.protocol.customer_profile import Details, Edits, list_addresses
 from zmqchat.store import models
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.erased_names import ErasedNames
 from zmqchat.store.db.ids import format_id
 from zmqchat.store.db.visibility import IS_LISTED
 from zmqchat.store.declarations import ColumnSpec, Dataset, Record, same_names
+from zmqchat.store.messages.customer_profile import is_address_unsubscribed
 from zmqchat.store.models import ConversationTable, Table, fetch_rows
 from zmqchat.store.models.channels import ChannelAddressTable, ReplyRouteTable
+
+
+def _add_unsubscribed(database: Database, records: Iterable[Record]) -> None:
+    hash_name = ErasedNames.read(database).hash_name
+    for record in records:
+        addresses = list_addresses(msgspec.convert(record["details"], Details), Edits())
+        record["unsubscribed"] = [
+            one.address
+            for one in addresses
+            if is_address_unsubscribed(database, hash_name, one.address)
+        ]
+
 
 FILES = Dataset(
     "files",
@@ -152,6 +169,7 @@ DATASETS = (
         "customer-details",
         models.CustomerDetailsTable,
         {"customer": "customer", "details": ("details_json", decode), "edits": ("edits", decode)},
+        complete=_add_unsubscribed,
     ),
     Dataset(
         "team-members",
@@ -207,10 +225,12 @@ def read_page(
     table, fields = dataset.table, dataset.fields
     query = table.select(table.id, *(_column(table, spec) for spec in fields.values()))
     query = query.where(table.id > after_id, table.id <= max_id, dataset.where).order_by(table.id)
-    return {
+    page = {
         row_id: dict(zip(fields, map(_convert, fields.values(), values), strict=True))
         for row_id, *values in fetch_rows(database, query.limit(dataset.page_rows))
     }
+    dataset.complete(database, page.values())
+    return page
 
 
 def _column(table: type[Table], spec: ColumnSpec) -> Any:

@@ -43,8 +43,7 @@ def _block_imports(transactions: Transactions, person: Person) -> int:
     with transactions.write() as now_ms:
         table.update(is_erased=True).where(table.name == person.name).execute(database)
         for address, channel in _list_addresses(database, person.name):
-            key = keys.address_key(transactions, address, channel)
-            keys.put_shared(database, key, now_ms)
+            keys.put_erasure(transactions, address, channel, now_ms)
     return 0
 
 

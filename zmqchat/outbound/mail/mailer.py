@@ -7,7 +7,6 @@ together with all later replies. The result of each attempt is stored as their d
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import itertools
 import logging
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
@@ -171,14 +170,8 @@ class Mailer:
         return MailStatus.FAILING if is_failing else MailStatus.READY
 
     async def is_unsubscribed(self, address: str) -> bool:
-        spellings = {address}  # release 0.2 hashed the address without normalizing it
-        with contextlib.suppress(ValueError):
-            spellings.add(smtp_address(clean_email(address)))
-        for spelling in spellings:
-            key = customer_profile.address_key(self._store.name_hash, spelling)
-            if await self._store.read(customer_profile.is_unsubscribed, key):
-                return True
-        return False
+        store = self._store
+        return await store.read(customer_profile.is_address_unsubscribed, store.name_hash, address)
 
     async def on_address_changed(self, customer: str, previous: str, address: str) -> None:
         """Send the answers that had no address, or failed at the old one, to the new address."""

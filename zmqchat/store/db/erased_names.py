@@ -32,6 +32,11 @@ class ErasedNames:
         key = key_values.set_default(database, ERASE_KEY, secrets.token_hex(32))
         return cls(bytes.fromhex(key))
 
+    @classmethod
+    def read(cls, database: Database) -> ErasedNames:
+        """Load the key of a database that has been opened for writing before."""
+        return cls(bytes.fromhex(key_values.get(database, ERASE_KEY) or ""))
+
     def hash_name(self, name: str) -> str:
         return hmac.digest(self._key, name.encode(errors="replace"), "sha256").hex()
 

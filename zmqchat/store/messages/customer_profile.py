@@ -137,3 +137,11 @@ def unsubscribe(transactions: Transactions, key: str) -> None:
 
 def is_unsubscribed(database: Database, key: str) -> bool:
     return key_values.get(database, key) is not None
+
+
+def is_address_unsubscribed(
+    database: Database, name_hash: Callable[[str], str], address: str
+) -> bool:
+    # Release 0.2 hashed the address without normalizing it.
+    keys = {address_key(name_hash, address), entered_address_key(name_hash, address)}
+    return any(is_unsubscribed(database, key) for key in keys if key)

@@ -23,6 +23,7 @@ from zmqchat.store.db.rows import MessageRow, decode_file
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 from zmqchat.store.messages import files, scheduled
+from zmqchat.store.messages.conversations import message_rows
 from zmqchat.store.messages.earlier_texts import get_message
 from zmqchat.store.models import (
     KIND_TEXT,
@@ -53,6 +54,16 @@ class EditResult(NamedTuple):
 
     message: Message
     case_change: cases.CaseUpdate | None = None
+
+
+class ImportedEdit(NamedTuple):
+    """The latest version of a message in the system that it was imported from."""
+
+    seq: int
+    text: str | None  # None if it was withdrawn
+    formatted: bool | None
+    version: int
+    edit_time: int
 
 
 def change(
@@ -103,6 +114,26 @@ def change_received(
     if text is not None:
         _check_editable(old, new, now_ms)
     return _store(transactions, now_ms, row, old, new, auto_assign=auto_assign)
+
+
+def find_outdated(database: Database, conversation: str, edit: ImportedEdit) -> MessageRow | None:
+    """Return the message that an imported edit would change."""
+    where = (ConversationTable.customer == conversation) & (MessageTable.seq == edit.seq)
+    for old in message_rows(database, where, None):
+        if not old.is_withdrawn and (edit.text is None or edit.version > old.version):
+            return old
+    return None
+
+
+def change_imported(database: Database, conversation: str, edit: ImportedEdit) -> None:
+    """Apply an edit in an open transaction, without events and without changing the case."""
+    row = cases.lock(database, conversation, UNRESTRICTED)
+    if old := find_outdated(database, conversation, edit):
+        new = _with_text(old, edit.text, edit.formatted)._replace(
+            version=max(edit.version, old.version + 1), edit_time=edit.edit_time, button_count=0
+        )
+        _replace(database, old, new)
+        _delete_examples(database, row, new)
 
 
 def _store(

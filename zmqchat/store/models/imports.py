@@ -6,6 +6,10 @@ import peewee
 
 from zmqchat.store.models.base import Table, free_text, no_names
 
+# The origins of keys that belong to no customer.
+SHARED_ORIGIN = 0
+ERASED_ADDRESS_ORIGIN = -1
+
 
 class ImportOriginTable(Table):
     """A person in another system, and their account here."""
@@ -21,7 +25,7 @@ class ImportKeyTable(Table):
     """The hash of an imported record's id. It outlasts retention, so the record never returns."""
 
     id = peewee.BigAutoField()
-    origin = peewee.BigIntegerField()  # 0 if the record belongs to no customer
+    origin = peewee.BigIntegerField()
     key_hash = peewee.BigIntegerField()
     # A message's seq, a label's id, a mark's origin, an erasure's time, or 0.
     number = peewee.BigIntegerField()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import itertools
 
@@ -17,6 +18,7 @@ from tests.features.importing.loading.histories import (
     texts,
 )
 from tests.features.privacy.copies import erase, places
+from tests.store.stores import draft, opened, store_draft
 from zmqchat.features.importing.format.errors import BadImport
 from zmqchat.features.importing.format.records import Account, ChannelAddress, File, SavedReply
 from zmqchat.features.importing.format.report import ImportCounts
@@ -138,6 +140,17 @@ def test_a_change_during_the_import_is_not_overwritten(db):
     report = run(db, history("q1 n2 q3 open"), history("q4", name="max"), add_note)
     assert (texts(db), report.added.messages, report.done) == ("q1 q3 q4", 2, 2)
     assert column(db, "SELECT entries FROM conversation WHERE customer = 'zoe'") == [2]
+
+
+def test_a_customer_who_writes_during_the_import_keeps_waiting(db):
+    async def write():
+        async with opened(db) as store:
+            await store_draft(store, draft("zoe", "live"))
+
+    report = run(db, history("q1 a2"), history("q3", name="max"), lambda: asyncio.run(write()))
+    assert len(texts(db).split()) + counts(report.skipped).get("newer_messages", 0) == 4
+    waiting = "waiting_since > 0 AND NOT is_done AND imported_seq < last_seq"
+    assert column(db, f"SELECT customer FROM conversation WHERE {waiting}") == ["zoe"]
 
 
 def test_marks_let_a_source_skip_what_is_stored(db):
@@ -315,3 +328,13 @@ def test_one_address_has_one_customer_and_is_unproven(db):
     run(db, *histories, keeps_names=False)
     assert (texts(db), state(db)) == ("q1 q2", "done")
     assert column(db, "SELECT is_verified FROM channel_address") == [0]
+
+
+def test_a_gap_that_retention_leaves_in_overlapping_threads_stays(db):
+    recent = (call(db, lambda one: one.now_ms()) - START_MS) // 60_000 - 9
+    threads = (f"q1 a{recent}", "q2 a3")
+    run(db, history(*threads))
+    call(db, purge, DATA, days=1)
+    run(db, history(*threads, f"q{recent + 1} open"))
+    assert (column(db, "SELECT seq FROM message ORDER BY seq"), state(db)) == ([2, 5], recent + 1)
+    assert [one[:2] for one in shown_topics(db)] == [(1, True), (5, False)]

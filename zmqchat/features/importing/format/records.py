@@ -167,3 +167,4 @@ class CustomerDetails(Record, kw_only=True):
     customer: str
     details: dict[str, Any]
     edits: dict[str, Any] | None = None
+    unsubscribed: list[str] = []  # addresses

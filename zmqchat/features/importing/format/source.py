@@ -10,6 +10,7 @@ from typing import Any, NamedTuple, Protocol
 from zmqchat.features.importing.format import records
 from zmqchat.features.importing.format.errors import FileUnavailable
 from zmqchat.features.importing.format.report import ImportReport
+from zmqchat.features.replies.records import Section
 from zmqchat.store.db.transactions import Transactions
 
 Known = Callable[[str], bool]  # whether an earlier run stored a history with this mark
@@ -66,6 +67,8 @@ class Catalog:
     agents: Iterable[records.Account] = ()
     labels: Iterable[records.Label] = ()
     replies: Iterable[records.SavedReply] = ()
+    sections: Iterable[Section] = ()  # of the replies
+    unsubscribed: Iterable[str] = ()  # addresses that must get no e-mail
 
 
 class Source(abc.ABC):
@@ -88,6 +91,10 @@ class Source(abc.ABC):
     @abc.abstractmethod
     def histories(self, known: Known) -> Iterator[History]:
         """Yield each customer once. One whose marks are all known may be left out."""
+
+    def has_file(self, file: records.File) -> bool:  # noqa: ARG002
+        """For a dry run: return False if a file is known to be unavailable."""
+        return True
 
     def open_file(self, file: records.File, max_bytes: int) -> Iterable[bytes]:  # noqa: ARG002
         """Yield the content of a new file of the current history, or raise `FileUnavailable`.

@@ -106,8 +106,7 @@ class Agents:
         context = self._context
         if context.source.keeps_names and context.is_erased(name):
             return True
-        key = keys.address_key(context.transactions, email)
-        return keys.find_shared(context.database, key) is not None
+        return keys.find_erasure(context.transactions, email) is not None
 
     def _choose_name(self, wanted: str) -> str:
         # A site's token or a visitor could claim a name in the form of a customer's.

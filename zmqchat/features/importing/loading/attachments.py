@@ -73,6 +73,8 @@ class Attachments:
         return result
 
     def _predict(self, record: records.File) -> Attachment:
+        if not self._context.source.has_file(record):
+            return Attachment(None, skip=Skip.FILE_UNAVAILABLE)
         if record.type in FILE_TYPES and record.type not in self._context.config.files.types:
             return Attachment(None, skip=Skip.FILE_REFUSED)
         return Attachment(File("", "", "", max(0, record.bytes or 0)))

@@ -22,10 +22,12 @@ from zmqchat.features.labels.queries import MAX_PER_TOPIC
 from zmqchat.features.search.notes import NOTES
 from zmqchat.store.cases import topics
 from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.messages.edits import ImportedEdit
 from zmqchat.store.models import TopicTable
 
 PART_ROWS = 1000  # a longer history takes several transactions
 _FILE_ROWS = 10
+_EDIT_ROWS = 50
 
 
 class PartBuilder:
@@ -78,6 +80,10 @@ class PartBuilder:
         part.keys.append((key, row.seq))
         part.weight += (_FILE_ROWS if message.attachment else 1) + len(row.msg) / CHARS_PER_ROW
         self.last_seq, self.updated_at = row.seq, max(self.updated_at, row.create_time)
+
+    def add_edit(self, edit: ImportedEdit) -> None:
+        self.part.edits.append(edit)
+        self.part.weight += _EDIT_ROWS
 
     def add_entry(self, row: EntryRow) -> None:
         words = sorted(NOTES.extract_words(row.kind, row.msg)) if row.msg else []

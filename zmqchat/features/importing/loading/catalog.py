@@ -1,4 +1,4 @@
-"""Imports labels and saved replies. One that was renamed or deleted here stays so."""
+"""Imports the records that belong to no customer. One that was renamed or deleted here stays so."""
 
 from __future__ import annotations
 
@@ -13,9 +13,11 @@ from zmqchat.features.importing.loading import keys
 from zmqchat.features.importing.loading.context import Context
 from zmqchat.features.labels import queries as labels
 from zmqchat.features.replies import queries as replies
-from zmqchat.features.replies import rules
-from zmqchat.features.replies.records import COMMAND_LINE, Reply, ReplyFields
+from zmqchat.features.replies import rules, sections
+from zmqchat.features.replies.records import COMMAND_LINE, Reply, ReplyFields, Section
 from zmqchat.protocol.names import clean_name, name_key
+from zmqchat.store.db import key_values
+from zmqchat.store.messages import customer_profile
 
 _CACHED_LABELS = 2000
 _REPLIES_PER_TRANSACTION = 20
@@ -52,6 +54,36 @@ class Labels:
         colour = colour if colour in range(1, labels.COLOUR_COUNT + 1) else None
         with self._context.turn():
             return labels.create(self._context.transactions, name, colour).id
+
+
+def load_unsubscribed(context: Context, addresses: Iterable[str]) -> None:
+    hash_name = context.transactions.erased_names.hash_name
+    for address in addresses:
+        key = customer_profile.entered_address_key(hash_name, address)
+        if key and not customer_profile.is_unsubscribed(context.database, key):
+            with context.turn(), context.transactions.write():
+                key_values.put(context.database, key, "")
+
+
+def load_sections(context: Context, records: Iterable[Section]) -> None:
+    for number, section in enumerate(records):
+        if number >= sections.MAX_SECTIONS:
+            context.report.skip(Skip.LIMIT, "sections")
+        elif not context.report.dry_run:
+            try:
+                _save_section(context, section)
+            except Refused:
+                context.report.skip(Skip.INVALID, "sections")
+
+
+def _save_section(context: Context, section: Section) -> None:
+    slug = rules.to_slug(section.key) or "section"
+    key = context.keys.number(f"section {slug}")
+    if keys.find_shared(context.database, key) is None:
+        with context.turn(), replies.editing(context.transactions, COMMAND_LINE) as edit:
+            if slug not in edit.sections:
+                sections.put(edit, slug, section.titles)
+            keys.put_shared(context.database, key)
 
 
 def load_replies(context: Context, records: Iterable[SavedReply]) -> None:

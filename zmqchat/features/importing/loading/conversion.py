@@ -30,6 +30,7 @@ from zmqchat.store.cases.case_entries import ADDED_REASONS
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR, WaitEnd
 from zmqchat.store.db.ids import imported_id, lowest_id
 from zmqchat.store.db.rows import encode_file
+from zmqchat.store.messages.edits import ImportedEdit
 from zmqchat.store.models import KIND_FILE, KIND_TEXT, ConversationTable
 
 IDS_PER_MS = 4096
@@ -105,6 +106,15 @@ class Converter:
         attachment = self._attach(row, record.file) if record.file else None
         is_indexed = not (self._context.report.dry_run or record.withdrawn)
         return NewMessage(row, record, tokenize(row.msg) if is_indexed else "", attachment)
+
+    def edit(self, record: Message, seq: int) -> ImportedEdit:
+        text: str | None = record.msg
+        if record.withdrawn:
+            text = None
+        elif record.file and is_blank(record.msg):
+            text = display_name(self._context, record.file.name) or "?"
+        time_ms = self._staged.to_ms(record.edit_time or record.create_time)
+        return ImportedEdit(seq, text, record.formatted, record.version, time_ms)
 
     def entry(self, record: Entry, seq: int) -> EntryRow:
         is_rating = record.kind in RATINGS

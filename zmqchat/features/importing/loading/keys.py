@@ -8,9 +8,8 @@ from typing import Any
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery, insert_new_rows
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.models.imports import ImportKeyTable
+from zmqchat.store.models.imports import ERASED_ADDRESS_ORIGIN, SHARED_ORIGIN, ImportKeyTable
 
-SHARED = 0  # the origin of the keys that belong to no customer
 COLUMNS = ("origin", "key_hash", "number")
 _PAGE_ROWS = 5000
 
@@ -37,21 +36,32 @@ class Keys:
         return state.digest()
 
 
-def address_key(transactions: Transactions, address: str, channel: str = "") -> int:
+def find_erasure(transactions: Transactions, address: str, channel: str = "") -> int | None:
+    """Return when a person with this address was last erased."""
+    key = _address_key(transactions, address, channel)
+    return find_shared(transactions.database, key, ERASED_ADDRESS_ORIGIN)
+
+
+def put_erasure(transactions: Transactions, address: str, channel: str, now_ms: int) -> None:
+    key = _address_key(transactions, address, channel)
+    put_shared(transactions.database, key, now_ms, ERASED_ADDRESS_ORIGIN)
+
+
+def _address_key(transactions: Transactions, address: str, channel: str) -> int:
     """An e-mail address has the same key in every channel."""
     text = address.lower() if "@" in address else f"{channel} {address}"
     return Keys(transactions, "erased addresses").number(text)
 
 
-def find_shared(database: Database, key: int) -> int | None:
-    return next((number for (number,) in _select_shared(database, key)), None)
+def find_shared(database: Database, key: int, origin: int = SHARED_ORIGIN) -> int | None:
+    return next((number for (number,) in _select_shared(database, origin, key)), None)
 
 
-def put_shared(database: Database, key: int, number: int = 0) -> None:
+def put_shared(database: Database, key: int, number: int = 0, origin: int = SHARED_ORIGIN) -> None:
     table = ImportKeyTable
-    if not insert_new_rows(database, table, COLUMNS, [(SHARED, key, number)]):
+    if not insert_new_rows(database, table, COLUMNS, [(origin, key, number)]):
         update = table.update(number=number)
-        update.where(table.origin == SHARED, table.key_hash == key).execute(database)
+        update.where(table.origin == origin, table.key_hash == key).execute(database)
 
 
 def read_all(database: Database, origin: int) -> dict[int, int]:
@@ -64,9 +74,9 @@ def read_all(database: Database, origin: int) -> dict[int, int]:
 
 
 @PreparedQuery
-def _select_shared(key: int) -> Any:
+def _select_shared(origin: int, key: int) -> Any:
     table = ImportKeyTable
-    return table.select(table.number).where(table.origin == SHARED, table.key_hash == key)
+    return table.select(table.number).where(table.origin == origin, table.key_hash == key)
 
 
 @PreparedQuery

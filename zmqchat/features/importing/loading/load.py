@@ -19,7 +19,12 @@ from zmqchat.features.importing.format.source import Catalog, History, Source
 from zmqchat.features.importing.loading import keys, staging, writing
 from zmqchat.features.importing.loading.agents import Agents
 from zmqchat.features.importing.loading.attachments import Attachments
-from zmqchat.features.importing.loading.catalog import Labels, load_replies
+from zmqchat.features.importing.loading.catalog import (
+    Labels,
+    load_replies,
+    load_sections,
+    load_unsubscribed,
+)
 from zmqchat.features.importing.loading.context import Context
 from zmqchat.features.importing.loading.conversion import Lookups
 from zmqchat.features.importing.loading.counting import count_part
@@ -89,9 +94,10 @@ class _Loader:
 
     def run(self) -> None:
         context, source = self._context, self._context.source
+        catalog = source.catalog()
         if not context.report.dry_run:
             self._lookups.attachments.delete_unsent()
-        catalog = source.catalog()
+            load_unsubscribed(context, catalog.unsubscribed)
         self._load_agents_and_labels(catalog)
         try:
             for history in source.histories(self._is_known):
@@ -104,7 +110,8 @@ class _Loader:
         self._retrying(self._flush)
         if not context.report.dry_run:
             source.finish(context.transactions, functools.partial(find_customer, context))
-        load_replies(context, catalog.replies)  # `finish` stores their sections and pictures
+        load_sections(context, catalog.sections)
+        load_replies(context, catalog.replies)  # `finish` stores their pictures
 
     def _is_known(self, mark: str) -> bool:
         return keys.find_shared(self._context.database, self._context.keys.mark(mark)) is not None

@@ -21,6 +21,7 @@ from zmqchat.features.importing.loading.threads import Threads
 from zmqchat.features.labels.queries import MAX_PER_TOPIC
 from zmqchat.protocol.cases import CLOSING_ACTIONS
 from zmqchat.protocol.names import get_customer_site
+from zmqchat.store.messages import edits
 
 
 class Plan:
@@ -104,6 +105,10 @@ class Plan:
             self.builder.add_message(message, numbering.keys[position])
         elif fate != Fate.KNOWN or seq <= numbering.own_seq:
             return
+        elif record.version:
+            edit = self._convert.edit(record, seq)
+            if edits.find_outdated(self._context.database, self.target.name, edit):
+                self.builder.add_edit(edit)
         by_desk = record.author != self.staged.name
         agent = self._convert.author(record.author, record.agent) if by_desk else None
         self._threads.after_message(record, agent, seq, time_ms)

@@ -12,6 +12,7 @@ from zmqchat.features.importing.format.report import Skip
 from zmqchat.protocol.client_events import File
 from zmqchat.store.db.dialects.base import Database, expand_rows
 from zmqchat.store.db.records import Upload
+from zmqchat.store.messages.edits import ImportedEdit
 from zmqchat.store.models import table_name
 
 CHARS_PER_ROW = 100  # indexing this much text takes about as long as storing a row
@@ -120,6 +121,7 @@ class Part(msgspec.Struct):
     before: CaseRow | None = None
     after: CaseRow | None = None
     messages: list[NewMessage] = []
+    edits: list[ImportedEdit] = []  # of the messages of earlier runs
     entries: list[tuple[EntryRow, list[str]]] = []  # each with its words for the search
     topics: dict[int, TopicRow] = {}  # by first seq
     labels: list[tuple[int, int]] = []  # a topic's first seq, and a label's id

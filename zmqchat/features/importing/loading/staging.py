@@ -18,7 +18,7 @@ from zmqchat.features.importing.format.spool import Spool
 from zmqchat.features.importing.loading.context import Context
 from zmqchat.protocol import cases
 from zmqchat.protocol.cases import CLOSING_ACTIONS, NOTE, CaseAction, Rating
-from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES, MAX_RATING_BYTES
+from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES, MAX_RATING_BYTES, WITHDRAWN_TEXT
 from zmqchat.protocol.names import is_blank
 
 MAX_RECORDS = 1_000_000  # of one customer
@@ -131,7 +131,7 @@ class StagedHistory:
 
     def _add_message(self, message: Message, seq: int) -> None:
         if message.withdrawn:
-            message = replace(message, file=None, version=message.version or 1)
+            message = replace(message, msg=WITHDRAWN_TEXT, file=None, version=message.version or 1)
         elif message.file is None and is_blank(message.msg):
             self._context.report.skip(Skip.EMPTY, self.history.place)
             return

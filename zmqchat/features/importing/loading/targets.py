@@ -128,8 +128,7 @@ def _has_erased_mark(context: Context, staged: StagedHistory) -> bool:
 def _has_erased_address(context: Context, staged: StagedHistory, profile: Profile) -> bool:
     """A history that begins after the erasure is that of a person who has come back."""
     for address, channel in profile.addresses:
-        key = keys.address_key(context.transactions, address, channel)
-        erased_at = keys.find_shared(context.database, key)
+        erased_at = keys.find_erasure(context.transactions, address, channel)
         if erased_at is not None and min(staged.times, default=0) <= erased_at:
             return True
     return False

@@ -35,9 +35,10 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.ids import imported_id
 from zmqchat.store.db.prepared import PreparedQuery, insert_new_rows
 from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.messages import edits
 from zmqchat.store.models import CaseEntryTable, ConversationTable, FileTable, TopicTable
 from zmqchat.store.models.channels import ChannelAddressTable
-from zmqchat.store.models.imports import ImportKeyTable, ImportOriginTable
+from zmqchat.store.models.imports import SHARED_ORIGIN, ImportKeyTable, ImportOriginTable
 
 
 class Write:
@@ -78,6 +79,8 @@ def store(transactions: Transactions, writes: Sequence[Write]) -> None:
         for write in writes:
             _attach_files(database, write)
             _store_extras(write)
+            for edit in write.part.edits:
+                edits.change_imported(database, write.customer, edit)
 
 
 def _select_in(column: Any, *others: Any) -> PreparedQuery[[list[Any]]]:
@@ -133,7 +136,7 @@ def _store_keys(database: Database, writes: Sequence[Write], origins: dict[str, 
     rows = [(origins[one.plan.target.origin_hash], *key) for one in writes for key in one.part.keys]
     insert(database, ImportKeyTable, keys.COLUMNS, rows)
     marks = [
-        (keys.SHARED, mark, origins[write.plan.target.origin_hash])
+        (SHARED_ORIGIN, mark, origins[write.plan.target.origin_hash])
         for write in writes
         for mark in write.part.marks
     ]
@@ -151,8 +154,8 @@ def _store_profiles(database: Database, writes: Sequence[Write], now_ms: int) ->
             times = (profile.created_at or now_ms, now_ms, profile.disabled_at)
             users.append((name, Role.CUSTOMER.value, profile.display_name or name, 0, *times))
         if (profile.details, profile.edits) != (NO_DETAILS, NO_EDITS):
-            edits = None if profile.edits == NO_EDITS else _encode(profile.edits)
-            details.append((name, _encode(profile.details), edits, now_ms))
+            edited = None if profile.edits == NO_EDITS else _encode(profile.edits)
+            details.append((name, _encode(profile.details), edited, now_ms))
         _store_address(database, write, now_ms)
     columns = ("name", "role", "display_name", "password_version")
     time_columns = ("created_at", "changed_at", "disabled_at")

@@ -167,9 +167,9 @@ def test_changes_during_the_export(tmp_path):
     )
     with scanned(path, report := ImportReport(dry_run=True)) as source:
         (history,) = source.histories(lambda _: False)
+        assert not source.has_file(next(history.messages).file)
     assert history.conversation.last_seq == 1
     assert {code: (one.count, *one.examples) for code, one in report.skipped.items()} == {
-        "file_unavailable": (1, "messages.jsonl, line 1"),
         "empty": (1, "messages.jsonl, line 2"),
         "unsupported": (2, "bookmarks.jsonl"),
     }

@@ -118,17 +118,15 @@ class Scan:
         if message.seq == 0:
             raise line_error("seq: expected a number from 1", MESSAGES.path, line)
         if message.file:
-            self._check_file(message.file, line)
+            self._check_file(message.file)
 
-    def _check_file(self, file: records.File, line: int) -> None:
+    def _check_file(self, file: records.File) -> None:
         members = self._archive.members
         if path := self._archive.find_file(file):
             self._file_bytes += members.size(path) or 0
             members.check_expansion(self._file_bytes)  # many messages can name the same file
             for _ in members.read_chunks(path):  # verifies the checksum
                 self._progress(self._done, self._total)
-        elif self._report.dry_run:  # a real run reports it when it opens the file
-            self._report.skip(Skip.FILE_UNAVAILABLE, f"{MESSAGES.path}, line {line}")
 
     def _check_count(self, name: str, count: int) -> None:
         if count != (expected := self._archive.manifest.records.get(name, count)):

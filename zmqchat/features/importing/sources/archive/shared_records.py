@@ -1,4 +1,4 @@
-"""Stores what belongs to no single customer: links, and the sections and pictures of replies."""
+"""Stores what belongs to no single customer: links, and the pictures of replies."""
 
 from __future__ import annotations
 
@@ -11,9 +11,8 @@ from zmqchat.features.importing.format.report import ImportReport, Skip
 from zmqchat.features.importing.sources.archive import datasets
 from zmqchat.features.importing.sources.archive.index import RecordIndex
 from zmqchat.features.persons import graph
-from zmqchat.features.replies import queries, rules, sections
+from zmqchat.features.replies import queries, rules
 from zmqchat.features.replies.article_text import picture_keys
-from zmqchat.features.replies.records import COMMAND_LINE
 from zmqchat.store.accounts import pictures
 from zmqchat.store.db.transactions import OPERATOR, Transactions
 from zmqchat.web.api.pictures import read_picture
@@ -41,21 +40,6 @@ def store_link(
                 report.skip(Skip.LIMIT, datasets.LINKS.path)
                 return
         graph.put(database, min(to_ms(link.time), now_ms), (one, other), link.state, by_agent=False)
-
-
-def store_sections(transactions: Transactions, index: RecordIndex, report: ImportReport) -> None:
-    if datasets.SECTIONS not in index:
-        return
-    excess = max(0, index.count(datasets.SECTIONS, "") - sections.MAX_SECTIONS)
-    report.skip(Skip.LIMIT, datasets.SECTIONS.path, excess)
-    with queries.editing(transactions, COMMAND_LINE) as edit:
-        for section in itertools.islice(index.read_all(datasets.SECTIONS), sections.MAX_SECTIONS):
-            key = rules.to_slug(section.key) or "section"
-            try:
-                if key not in edit.sections:
-                    sections.put(edit, key, section.titles)
-            except Refused as error:
-                report.skip(Skip.INVALID, f"{datasets.SECTIONS.path}: {error.detail}")
 
 
 def list_used_pictures(index: RecordIndex) -> set[str]:

@@ -48,6 +48,10 @@ class ArchiveSource(Source):
             agents=(one for one in index.read_all(datasets.ACCOUNTS) if one.role != Role.CUSTOMER),
             labels=index.read_all(datasets.LABELS),
             replies=index.read_all(datasets.REPLIES),
+            sections=index.read_all(datasets.SECTIONS),
+            unsubscribed=(
+                address for one in index.read_all(datasets.DETAILS) for address in one.unsubscribed
+            ),
         )
 
     def histories(self, known: Known) -> Iterator[History]:  # noqa: ARG002 - reading is cheap
@@ -59,6 +63,9 @@ class ArchiveSource(Source):
             else:
                 yield histories.read(self._archive, name)
 
+    def has_file(self, file: records.File) -> bool:
+        return self._archive.find_file(file) is not None
+
     def open_file(self, file: records.File, max_bytes: int) -> Iterable[bytes]:  # noqa: ARG002
         if (path := self._archive.find_file(file)) is None:
             raise FileUnavailable(file.id)
@@ -68,7 +75,6 @@ class ArchiveSource(Source):
         self, transactions: Transactions, find_customer: Callable[[str], str | None]
     ) -> None:
         index, report = self._archive.index, self._report
-        shared_records.store_sections(transactions, index, report)
         shared_records.store_pictures(transactions, index, report)
         for link in index.read_all(datasets.LINKS):
             self._progress(report.done, report.total)

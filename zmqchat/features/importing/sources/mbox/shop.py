@@ -12,8 +12,8 @@ from zmqchat.features.email.reading.headers import normalize_address
 from zmqchat.features.importing.format.errors import BadImport
 from zmqchat.features.importing.format.report import Caution, ImportReport
 from zmqchat.features.importing.sources.mbox.index import MailIndex
+from zmqchat.features.importing.sources.request import MAX_ADDRESSES
 
-MAX_ADDRESSES = 100
 _MIN_WRITERS = 3  # to an address that nothing else shows to be the shop's
 
 

@@ -14,13 +14,13 @@ import msgspec
 from zmqchat.config import OutgoingProxy
 from zmqchat.features.importing.format.errors import BadImport, FileUnavailable
 from zmqchat.features.importing.sources.remote.transport import RetryingTransport, is_temporary
+from zmqchat.features.importing.sources.request import MAX_TOKEN_CHARS
 from zmqchat.outbound.http import HttpFailure, HttpResponse
 
 T = TypeVar("T")
 
 MAX_RESPONSE_BYTES = 64 * 1024 * 1024
 MAX_REDIRECTS = 5
-MAX_TOKEN_CHARS = 2000
 _REDIRECTS = (301, 302, 303, 307, 308)
 _LATER = "run the import again later, and it continues"
 _ADVICE = {

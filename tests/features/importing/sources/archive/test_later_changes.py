@@ -1,0 +1,87 @@
+"""What people have decided, here or in the source, still holds after an import."""
+
+import pytest
+
+from tests.features.importing.sources.archive.archives import (
+    TIME,
+    export_archive,
+    import_archive,
+    message,
+    read_datasets,
+    write_archive,
+)
+from tests.features.privacy.copies import erase, places
+from zmqchat.features.backup import backup
+from zmqchat.features.installed import DATA
+from zmqchat.features.replies import queries as replies
+from zmqchat.features.replies.records import COMMAND_LINE
+from zmqchat.protocol.client_events import WITHDRAWN_TEXT
+from zmqchat.store.db.transactions import open_database
+from zmqchat.store.messages import customer_profile
+
+ADDRESS = "Mia@bücher.example"
+DETAILS = {"customer": "mia", "details": {"email": ADDRESS}}
+FILE = {"id": "f", "name": "a.txt"}
+
+
+async def test_unsubscriptions_come_along_also_in_a_second_run(db, tmp_path):
+    async def exported():
+        datasets = read_datasets(await export_archive(db, tmp_path / "out.zip"))
+        return datasets["customer-details"][0]["unsubscribed"]
+
+    import_archive(db, write_archive(tmp_path, customer_details=[DETAILS]))
+    path = write_archive(tmp_path, customer_details=[DETAILS | {"unsubscribed": [ADDRESS, "?"]}])
+    import_archive(db, path, dry_run=True)
+    assert await exported() == []
+    import_archive(db, path)
+    assert len(await exported()) == 1
+    with open_database(db.url) as transactions:
+        key = customer_profile.entered_address_key(transactions.erased_names.hash_name, ADDRESS)
+        assert customer_profile.is_unsubscribed(transactions.database, key)
+
+
+def test_a_second_run_applies_edits_and_withdrawals(db, tmp_path):
+    first = [message(1), message(2, author="anna", msg="wrong", file=FILE), message(3)]
+    changed = [
+        message(1, msg="better", version=2, editTime=TIME),
+        message(2, author="anna", msg="wrong", withdrawn=True),
+        message(3, msg="expired", version=1),
+    ]
+    for messages in (first, changed, changed, first):
+        import_archive(db, write_archive(tmp_path, {"files/f": b"invoice"}, messages=messages))
+        db.run("DELETE FROM message WHERE seq = 3")
+    rows = db.run("SELECT msg, version, file FROM message ORDER BY seq")
+    assert rows == [("better", 2, None), (WITHDRAWN_TEXT, 1, None)]
+    assert places(db, "wrong", "expired") == {"message_edit.msg"}
+    assert db.run("SELECT id FROM file") == db.run("SELECT id FROM event") == []
+
+
+@pytest.mark.parametrize("text", ["meant for another customer", ""])
+def test_a_withdrawn_message_never_shows_its_text(db, tmp_path, text):
+    import_archive(db, write_archive(tmp_path, messages=[message(msg=text, withdrawn=True)]))
+    assert db.run("SELECT msg FROM message") == [(WITHDRAWN_TEXT,)]
+
+
+def test_a_deleted_section_stays_deleted(db, tmp_path):
+    path = write_archive(tmp_path, reply_sections=[{"key": "orders", "titles": {"en": "Orders"}}])
+    for expected in (["orders"], []):
+        import_archive(db, path)
+        with open_database(db.url) as one, replies.editing(one, COMMAND_LINE) as edit:
+            assert list(edit.sections) == expected
+        db.run("DELETE FROM reply_section")
+
+
+def test_a_dry_run_counts_a_missing_file_like_the_import(db, tmp_path):
+    path = write_archive(tmp_path, messages=[message(file=FILE)])
+    planned, report = import_archive(db, path, dry_run=True), import_archive(db, path)
+    assert (planned.added, planned.skipped) == (report.added, report.skipped)
+
+
+def test_an_erased_address_stays_blocked_after_a_restore(db, tmp_path):
+    with open_database(db.url) as transactions:
+        backup.save(db.url, tmp_path / "backup")
+        customer_profile.update(transactions, "visitor", {"email": ADDRESS})
+    erase(db, "visitor")
+    backup.restore(db.url, DATA, tmp_path / "backup", desk="super_admin")
+    report = import_archive(db, write_archive(tmp_path, customer_details=[DETAILS]))
+    assert (report.added.messages, list(report.skipped)) == (0, ["erased"])
