@@ -338,3 +338,14 @@ def test_a_gap_that_retention_leaves_in_overlapping_threads_stays(db):
     run(db, history(*threads, f"q{recent + 1} open"))
     assert (column(db, "SELECT seq FROM message ORDER BY seq"), state(db)) == ([2, 5], recent + 1)
     assert [one[:2] for one in shown_topics(db)] == [(1, True), (5, False)]
+
+
+@pytest.mark.parametrize(
+    ("name", "mode", "is_same"),
+    [("zoe", None, False), ("zoe", "open", True), ("shop:42", None, True)],
+)
+def test_a_namesake_may_be_signed_in_by_a_used_link(db, name, mode, is_same):
+    call(db, accounts.save_customer, name, "Zoe")
+    call(db, accounts.redeem_link, call(db, accounts.create_link, name))
+    run(db, history("q1", name=name), config=mode and {"auth": {"mode": mode}})
+    assert (column(db, "SELECT customer FROM conversation") == [name]) == is_same

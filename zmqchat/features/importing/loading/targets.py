@@ -13,7 +13,7 @@ from zmqchat.features.importing.loading.profiles import Profile
 from zmqchat.features.importing.loading.rows import CaseRow
 from zmqchat.features.importing.loading.staging import StagedHistory
 from zmqchat.protocol.client_events import Role
-from zmqchat.protocol.names import VISITOR_PREFIX, name_problem
+from zmqchat.protocol.names import VISITOR_PREFIX, get_customer_site, name_problem
 from zmqchat.store.channels import addresses
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
@@ -108,8 +108,11 @@ def _is_stranger(context: Context, staged: StagedHistory, target: Target) -> boo
     """Whether the name belongs to the team, or to a person who signs in and may be a namesake."""
     account = staged.history.account
     created_at = to_ms(account.create_time) if account and account.create_time else None
+    is_issued = get_customer_site(target.name) or target.name.startswith(VISITOR_PREFIX)
+    # An operator has chosen any other name, and a used sign-in link leaves no trace.
+    is_chosen = not is_issued and context.config.auth.mode != "open"
     for role, password_version, link, created_here in _select_user(context.database, target.name):
-        may_be_other = (password_version or link) and created_at != created_here
+        may_be_other = (is_chosen or password_version or link) and created_at != created_here
         return role != Role.CUSTOMER or bool(may_be_other)
     return False
 
