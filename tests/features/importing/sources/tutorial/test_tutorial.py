@@ -58,6 +58,8 @@ def read(target):
         "2019-05-03T07:04:05.000Z",
         "2019/5/3 下午3:04:05",
         "2019-5-3 15:4:5",
+        "5/3/2019, 3:04:05 PM",
+        "5/3/2019, 3:04:05\u202fPM",
         "1556867045",
         str(AT_MS),
     ],
@@ -70,6 +72,13 @@ def test_spellings_of_a_time(text):
     "text", ["", "0000-00-00 00:00:00", "0001-01-01", "9999-12-31", "5/3/2019"]
 )
 def test_impossible_times(text):
+    assert read_time_ms(text, ZoneInfo("Asia/Shanghai"), AT_MS) is None
+
+
+@pytest.mark.parametrize(
+    "text", ["03/04/2019, 3:04:05 PM", "3/4/2019, 3:04:05 pm", "3/4/2019, 15:04:05"]
+)
+def test_the_order_of_day_and_month_is_not_guessed(text):
     assert read_time_ms(text, ZoneInfo("Asia/Shanghai"), AT_MS) is None
 
 
@@ -98,6 +107,7 @@ def test_order_topics_bad_rows_and_a_second_run(target, tmp_path):
     assert (report.added.topics, report.added.open, report.added.agents) == (3, 0, 0)
     assert count(report.skipped) == {"no_customer": 3, "empty": 1, "invalid": 1}
     assert report.skipped["no_customer"].examples == ["id 13", "id 14", "id 15"]
+    assert report.skipped["invalid"].examples[0].startswith("id 17: its customer has no valid")
     assert count(report.warnings) == {"time_changed": 1, "renamed": 1}
     add_rows(tmp_path, (19, DESK, "ann", "Sold out", "2019-06-01 09:59:00"))
     assert run_import(target, url).added.messages == 1
@@ -122,7 +132,7 @@ def test_errors_name_their_cause(target, tmp_path):
         (url, {"table": "a_view"}, "no table a_view; found chat_msg"),
         (url, {"table": "a`b"}, "expected a table name"),
         (url, {"time_zone": "Peking"}, "unknown time zone"),
-        (f"sqlite:///{tmp_path}/dump.sql", {}, "dump.sql: .*not a database"),
+        (f"sqlite:///{tmp_path}/dump.sql", {}, "dump.sql: .*load an SQL dump"),
         (f"sqlite:///{tmp_path}/none.db", {}, "none.db: .*unable to open"),
         ("atp", {}, "expected the database as"),
     ]:

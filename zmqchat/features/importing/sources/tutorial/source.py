@@ -88,7 +88,8 @@ class TutorialSource(Source):
         for key, first_ms, count, spellings in self._scratch.execute(customers):
             name, place = self._scratch.execute(first, (key,)).fetchone()
             if first_ms is None:
-                self._report.skip(Skip.INVALID, f"{place}: create_time", count)
+                cause = "its customer has no valid create_time, such as 2019-05-03 15:04:05"
+                self._report.skip(Skip.INVALID, f"{place}: {cause}", count)
                 continue
             self._report.warn(Caution.RENAMED, place, spellings - 1)
             yield History(

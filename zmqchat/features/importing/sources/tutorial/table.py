@@ -129,4 +129,7 @@ def _as_bad_import(file: str, *errors: type[Exception]) -> Iterator[None]:
     try:
         yield
     except errors as error:
-        raise BadImport(error_text(error), file=file) from None
+        cause = error_text(error)
+        if getattr(error, "sqlite_errorcode", None) == sqlite3.SQLITE_NOTADB:
+            cause = "not an SQLite file; load an SQL dump or a CSV file into a database first"
+        raise BadImport(cause, file=file) from None

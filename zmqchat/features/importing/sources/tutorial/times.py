@@ -11,6 +11,8 @@ _FIRST_MS = 946_684_800_000  # 2000; earlier times come from a clock that was ne
 _NUMBER = re.compile(r"\d{9,13}(?:\.\d{1,9})?")
 # What toLocaleString() returns in Chinese and Japanese browsers, and dates without leading zeros.
 _LOCAL = re.compile(r"(\d{4})[-/](\d\d?)[-/](\d\d?) ([上下]午)? ?(\d\d?):(\d\d?)(?::(\d\d?))?")
+# The same in American browsers. Leading zeros, "pm" or 24 hours suggest that the day comes first.
+_AMERICAN = re.compile(r"([1-9]\d?)/([1-9]\d?)/(\d{4}), (\d\d?):(\d\d):(\d\d)\s([AP]M)")
 
 
 def read_time_ms(text: str, zone: tzinfo, now_ms: int) -> int | None:
@@ -28,6 +30,10 @@ def read_time_ms(text: str, zone: tzinfo, now_ms: int) -> int | None:
 
 
 def _parse(text: str) -> datetime:
+    if match := _AMERICAN.fullmatch(text):
+        month, day, year, hour, minute, second = map(int, match.groups()[:6])
+        hour = hour % 12 + (12 if match[7] == "PM" else 0)
+        return datetime(year, month, day, hour, minute, second)
     try:
         return datetime.fromisoformat(text)
     except ValueError:
