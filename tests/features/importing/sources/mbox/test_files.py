@@ -49,7 +49,9 @@ def test_reads_what_the_standard_library_has_escaped(tmp_path):
 def test_other_files_are_refused_by_name(tmp_path):
     (tmp_path / "takeout.zip").write_bytes(b"PK\3\4...")
     (tmp_path / "one.eml").write_text(FIRST)
+    (tmp_path / "mail.pst").write_bytes(b"!BDN...")
     for name, error in {
+        "mail.pst": "mail.pst: Outlook.* Thunderbird",
         "takeout.zip": "takeout.zip: .* unpack it",
         "one.eml": "one.eml, line 1: not an mbox file",
         "missing": "missing: no such file",

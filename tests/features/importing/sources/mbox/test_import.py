@@ -66,6 +66,14 @@ def test_threads_of_several_files_second_run_and_erasure(db, tmp_path):
     assert not copies.places(db, "Zeppelin", ANN, "Ann Lee", "Invoice")
 
 
+def test_missing_sent_mail_is_reported(lite, tmp_path):
+    folder = tmp_path / "Mail"
+    write(folder / "Inbox", question(1, "Tent?"))
+    assert "sent mail" in run_import(lite.url, folder).warnings["incomplete"].examples[0]
+    write(folder / "Sent", answer(2, "Monday", 1))
+    assert not run_import(lite.url, folder).warnings
+
+
 def test_what_the_customer_never_got_is_no_message(lite, tmp_path):
     supplier = "max@factory.example"
     path = write(
@@ -134,7 +142,8 @@ def test_damaged_mail_is_reported_and_stops_nothing(lite, tmp_path):
     assert report.last_time.startswith("2019-03-11T01:31:25")
     assert count(report.skipped) == {"invalid": 1, "no_customer": 1}
     assert report.skipped["invalid"].examples[0].startswith("Inbox, e-mail 2: ")
-    assert count(report.warnings) == {"incomplete": 2, "time_changed": 2}
+    # Two mails exceed a limit, and two customers have no answers.
+    assert count(report.warnings) == {"incomplete": 4, "time_changed": 2}
 
 
 def test_the_shop_is_never_taken_for_a_customer(lite, tmp_path):

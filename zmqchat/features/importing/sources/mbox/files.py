@@ -57,6 +57,9 @@ def _expand(path: Path) -> list[Path]:
     line = _read_first_line(path)
     if line.startswith((b"PK\3\4", b"\x1f\x8b")):
         raise BadImport("the file is compressed; unpack it first", file=path.name)
+    if line.startswith(b"!BDN"):
+        cause = "Outlook's files cannot be read; download the mail with Thunderbird instead"
+        raise BadImport(cause, file=path.name)
     if line and not _SEPARATOR.fullmatch(line):
         cause = 'not an mbox file; expected a line such as "From - Mon Jan 5 09:00:00 2026"'
         raise BadImport(cause, file=path.name, record="line 1")

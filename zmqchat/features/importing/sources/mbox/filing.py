@@ -31,6 +31,7 @@ class MailFiler:
         self._index = index
         self._own = own
         self._report = report
+        self.has_answers = False
 
     def file(self, row: int, depth: int = 0) -> None:
         index = self._index
@@ -47,6 +48,7 @@ class MailFiler:
             index.file(parent._replace(row=row, at_ms=max(one.at_ms, parent.at_ms), is_note=True))
         elif customer := self._find_customer(one.mail, parent):
             self._add_to_thread(row, one, customer, parent)
+            self.has_answers = self.has_answers or find_writer(one.mail, self._own) is None
         else:
             self._report.skip(Skip.NO_CUSTOMER, one.place)
 

@@ -32,6 +32,7 @@ from zmqchat.store.db.transactions import Transactions
 
 _FIRST_MS = 631_152_000_000  # 1990
 _MAX_AHEAD_MS = 600_000  # of the sender's clock
+_NO_ANSWERS = "no answers found; include the sent mail, and name the addresses that sent it"
 _SKIPPED = {
     MailFolder.DRAFTS: Skip.UNSENT,
     MailFolder.SPAM: Skip.AUTOMATIC,
@@ -73,13 +74,17 @@ class MboxSource(Source):
         for path_index, size in enumerate(sizes):
             self._scan_file(path_index, on_position)
             done += size
-        if index.count:
-            self._owner = MailboxOwner(index, self._config, self._addresses, report)
-            filer = MailFiler(index, self._owner.addresses, report)
-            for row in index.list_by_time():
-                filer.file(row)
-                progress(total, total)
-        return sum(1 for _ in index.list_customers())
+        if not index.count:
+            return 0
+        self._owner = MailboxOwner(index, self._config, self._addresses, report)
+        filer = MailFiler(index, self._owner.addresses, report)
+        for row in index.list_by_time():
+            filer.file(row)
+            progress(total, total)
+        customers = sum(1 for _ in index.list_customers())
+        if not filer.has_answers and not report.known_messages:
+            report.warn(Caution.INCOMPLETE, _NO_ANSWERS, customers)
+        return customers
 
     def _scan_file(self, path_index: int, on_position: Callable[[int], None]) -> None:
         path = self._paths[path_index]
