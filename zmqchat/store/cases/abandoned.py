@@ -7,14 +7,14 @@ from typing import Any
 from peewee import fn
 
 from zmqchat.protocol.client_events import Role
-from zmqchat.store.accounts.imported_agents import IS_UNINVITED
+from zmqchat.store.accounts.imported_agents import IS_UNINVITED, list_uninvited
 from zmqchat.store.cases import case_history, cases
 from zmqchat.store.cases.case_events import AssigneeRemoved
 from zmqchat.store.cases.imported import IS_DORMANT
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.models import ConversationTable, UserTable
+from zmqchat.store.models import ConversationTable, MessageTable, UserTable
 
 MAX_RELEASES_PER_STEP = 20
 
@@ -56,7 +56,24 @@ def release_abandoned(transactions: Transactions) -> dict[str, cases.CaseUpdate]
             # As a column: in a WHERE clause, MariaDB rewrites it into a query that it cannot run.
             query = ConversationTable.select(case_history.is_assigned_by_hand(by_assignee=False))
             query = query.where(ConversationTable.customer == conversation)
-            event = AssigneeRemoved(agent, bool(query.scalar(transactions.database)))
+            successor = _find_successor(transactions.database, conversation, agent)
+            event = AssigneeRemoved(agent, bool(query.scalar(transactions.database)), successor)
             if update := cases.apply_if_exists(transactions, now_ms, conversation, event):
                 changes[conversation] = update
     return changes
+
+
+def _find_successor(database: Database, customer: str, agent: str) -> str | None:
+    """The desk shows an uninvited agent's case as unassigned, so the first answer takes it."""
+    if agent not in list_uninvited(database):
+        return None
+    table, message, user = ConversationTable, MessageTable, UserTable
+    query = (
+        message.select(message.author)
+        .join(table, on=table.id == message.conversation)
+        .join(user, on=user.name == message.author)
+        .where(table.customer == customer, message.seq > table.imported_seq)
+        .where(user.role.in_([Role.AGENT, Role.ADMIN]), user.disabled_at.is_null(), ~user.is_bot)
+    )
+    successor: str | None = query.order_by(message.seq).limit(1).scalar(database)
+    return successor

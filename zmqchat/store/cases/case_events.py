@@ -248,3 +248,4 @@ class AssigneeRemoved(Event, frozen=True):
 
     agent: str
     has_handover: bool = False  # a colleague gave them the case, and they have not answered since
+    successor: str | None = None  # who has answered in place of an imported, uninvited agent

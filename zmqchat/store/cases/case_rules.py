@@ -34,7 +34,7 @@ said that an article helped.
     no reply to the reminder     done    no                              -
     automatic assignment         -       -                               the chosen agent
     retention deletes messages   -       -                               -
-    the assignee is disabled     -       yes, if a handover is open      none
+    the assignee is disabled     -       yes, if a handover is open      none, or the successor
 
 "-" is unchanged. "Yes" starts a wait unless there is one; "again" resumes the last one.
 
@@ -395,6 +395,8 @@ def _messages_expire(case: CaseState, _event: events.MessagesExpire, _now_ms: in
 def _assignee_removed(case: CaseState, event: events.AssigneeRemoved, now_ms: int) -> Change:
     if case.assignee != event.agent or case.is_done:
         return Change(case)
+    if event.successor:
+        return Change(replace(case, assignee=event.successor))
     if event.has_handover and case.snooze is None:
         case = waits.start(case, now_ms)
     entry = NewEntry(CaseAction.UNASSIGN, SYSTEM_AUTHOR, reason=AssignmentReason.AGENT_LEFT)

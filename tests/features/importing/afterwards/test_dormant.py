@@ -62,6 +62,17 @@ async def test_an_uninvited_agent_keeps_only_dormant_cases(db):
         assert list(await write(abandoned.release_abandoned)) == ["yan"]
 
 
+async def test_an_answer_takes_the_case_of_an_uninvited_agent(db):
+    async with alert_shop(db) as shop:
+        held = (history(c, RECENT_MS, "Hi", assignee="olga") for c in ("zoe", "yan"))
+        await shop.store.write(move_in, *held)
+        await shop.write("zoe", agent="anna")
+        await shop.write("yan")
+        await shop.store.write(abandoned.release_abandoned)
+    assignees = dict(db.run("SELECT customer, assignee FROM conversation"))
+    assert assignees == {"zoe": "anna", "yan": None}
+
+
 async def test_only_a_new_answer_is_followed_by_a_reminder(db):
     async with alert_shop(db) as shop:
         write = shop.store.write
