@@ -12,6 +12,8 @@ from tests.features.importing.runs.inputs import TOKEN, silent_server, start_imp
 from tests.features.privacy.copies import places
 from tests.store.stores import TempSqlite
 from tests.support.accounts import data_of, error_of
+from tests.support.help_desks.chatwoot import MockChatwoot
+from tests.support.help_desks.intercom import MockIntercom
 from tests.support.processes import PATIENCE_S
 from tests.web.one_node import GENEROUS
 from tests.web.teams import call, request
@@ -71,6 +73,27 @@ async def test_an_upload_serves_the_dry_run_and_the_import(tmp_path):
         ("root", "tutorial"),
         ("root", "tutorial, done, messages: 2"),
     ]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("source", "mock"), [("chatwoot", MockChatwoot), ("intercom", MockIntercom)]
+)
+async def test_a_service_is_imported_without_storing_its_token(tmp_path, monkeypatch, source, mock):
+    db = TempSqlite(tmp_path)
+    with mock() as service:
+        service.fill(customers=2)
+        # No request can reach a local mock, so this node gets the command's access.
+        access = functools.partial(launcher.SourceAccess, url=service.url, allow_internal=True)
+        monkeypatch.setattr(launcher, "SourceAccess", access)
+        address = {"url": service.url} if source == "chatwoot" else {}
+        async with world(tmp_path, SETTINGS) as here:
+            run = await run_through(here, source=source, token=service.token, **address)
+    assert (run["state"], run["error"]) == ("done", None)
+    added = run["report"]["added"]
+    assert (added["customers"], added["files"], added["notes"]) == (2, 2, 2)
+    assert len(db.run("SELECT id FROM message")) == added["messages"] == 5
+    assert not places(db, service.token)
 
 
 async def test_a_bad_file_fails_and_is_cleared(tmp_path):
