@@ -170,7 +170,7 @@ def test_an_upload_is_limited_retried_cancelled_and_continued(windows, start, tm
     shows(page, "This run failed")
     expect(page.locator("pre:visible")).to_contain_text(f"{2 * PIECE_BYTES}.zip")
     assert offsets == [0, 0, PIECE_BYTES, PIECE_BYTES]
-    click(page, "Start over")
+    click(page, "New import")
     expect(shows(page, "Where are your conversations now?")).to_be_focused()
 
 
@@ -242,7 +242,7 @@ def test_a_dead_command_old_nodes_and_a_missing_feature_are_explained(windows, s
     staff.execute("DELETE FROM setting WHERE key LIKE 'feature_level%'")
     shows(page, "This run was interrupted")
     expect(page.get_by_text("This run was started on the server")).to_be_visible()
-    expect(page.get_by_role("main").get_by_role("button")).to_have_text(["Start over"])
+    expect(page.get_by_role("main").get_by_role("button")).to_have_text(["New import"])
     expect(page.get_by_text("once these servers are upgraded: n1")).to_be_visible()
     missing = {"code": 0, "error": "not_found"}
     page.route("**/api/import", lambda route: route.fulfill(status=404, json=missing))

@@ -156,6 +156,21 @@ def test_periods_are_computed_and_compared(windows: Windows, staff: Staff) -> No
     assert ratings == ["8 of 9", "90%"]
 
 
+def test_long_waits_are_shown_in_days(windows: Windows, staff: Staff) -> None:
+    page = numbers(staff.desk(windows, staff.hire("Dagny", role=Role.ADMIN)))
+    expect(page.get_by_text("Usual wait today")).to_be_visible()
+    texts = page.evaluate(
+        """async () => {
+            const { formatDuration } = await import("/pages/statistics/metrics.js");
+            const { formatWaitTime } = await import("/pages/shell/relative-time.js");
+            return [30, 2401].flatMap((hours) =>
+                [formatDuration(hours * 3600), formatWaitTime(new Date(Date.now() - hours * 36e5))]
+            );
+        }"""
+    )
+    assert texts == ["30 h", "waiting 1 day", "100 days", "waiting 100 days"]
+
+
 def test_statistics_are_for_admins(windows: Windows, staff: Staff) -> None:
     """Agents get an explanation and no link."""
     desk = staff.desk(windows, staff.hire("Ben"))

@@ -39,8 +39,10 @@ export function formatDueTime(date) {
  * @param {string} [justNow] the text for the first minute
  */
 export function formatWaitTime(since, justNow = t("ago.now")) {
-  const isNow = serverNow() - since.getTime() < MINUTE_MS;
-  return isNow ? justNow : t("ago.waiting", { time: relativeTime(since) });
+  const elapsedMs = serverNow() - since.getTime();
+  if (elapsedMs < MINUTE_MS) return justNow;
+  const count = Math.floor(elapsedMs / DAY_MS);
+  return t("ago.waiting", { time: count ? t("ago.days", { count }) : relativeTime(since) });
 }
 
 /**

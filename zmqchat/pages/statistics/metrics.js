@@ -122,6 +122,7 @@ export function formatCount(count) {
  */
 export function durationUnit(seconds) {
   if (seconds < 2 * 60) return { size: 1, key: "metric.seconds" };
+  if (seconds >= 4 * 86_400) return { size: 86_400, key: "ago.days" };
   return seconds < 2 * 3600 ? { size: 60, key: "ago.minutes" } : { size: 3600, key: "ago.hours" };
 }
 
