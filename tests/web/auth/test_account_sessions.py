@@ -16,7 +16,6 @@ from tests.support.accounts import (
     ask,
     bearer,
     connected,
-    connected_at,
     cookie_of,
     data_of,
     error_of,
@@ -327,7 +326,8 @@ async def test_sign_out_revokes_copied_cookies_and_renewal_tokens(tmp_path: Path
         assert data_of(out) is None
         for one in (anna, renewal, again):
             assert error_of(await ask(me, one)) == (401, "unauthenticated")
-        late = await connected_at(ticket, again)
+        late = V1Client("anna")
+        await late.open(ticket, V1)  # a periodic check may close it before WELCOME
         for client in (thief, moved):  # an agent has one session
             await client.ended()
         here.node.services.chat.revocation.recheck.run_soon()

@@ -202,11 +202,13 @@ def test_search_errors_are_shown(windows: Windows, desk: DeskPage) -> None:
         search.open_first("the")
         expect(search.status).to_contain_text(text)
         desk.page.unroute("**/api/search*")
+    assert len(set(asked)) == 1  # Enter repeats a search that has already failed, on the same node
+    asked.clear()
     desk.page.route("**/api/search*", lambda route: asked.append(route.request.url))
     desk.page.clock.install()
     search.open_first("and")
     expect(search.status).to_have_text("Searching…")
-    wait_for(desk, 3, asked)
+    wait_for(desk, 1, asked)
     desk.page.clock.fast_forward(20_000)
     expect(search.status).to_contain_text("Add another word")
-    assert len(asked) == 3
+    assert len(asked) == 1
