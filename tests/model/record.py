@@ -167,7 +167,7 @@ class Record:
         self._take_back(answer, self._answers_after(answer))
 
     def fail_answer(self, now_ms: int, answer: Message) -> None:
-        """Queue the customer, unless a later answer stands in for this one."""
+        """Queue the customer, unless a later answer replaces this one."""
         answer.has_failed, was_waiting = True, self.is_waiting
         later = [] if answer.took_channel else self._answers_after(answer)
         self._take_back(answer, later)

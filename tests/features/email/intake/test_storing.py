@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from tests.features.email.intake.shop import ANN, SALES, SUPPORT, open_shop
-from tests.features.email.reading.mails import LINK, file, has_signature, mail, multipart, part
+from tests.features.email.reading.mails import GIF, LINK, file, has_signature, mail, multipart, part
 from tests.store.stores import TempSqlite
 from tests.support.accounts import connected
 from tests.web.teams import configure, request
@@ -16,8 +16,6 @@ from zmqchat.store.cases import case_entries
 from zmqchat.store.channels import receipts
 from zmqchat.store.messages import files
 from zmqchat.store.models import ErasureTable, table_name, tables
-
-GIF = b"GIF89a\x01\x00\x01\x00\x00\x00\x00;"
 
 
 async def test_identity_is_neither_the_message_id_nor_the_route(tmp_path):

@@ -20,6 +20,7 @@ TOKEN = Tokens(b"secret", "shop").make(
         "visitor-17@shop", "customer", "Zoë 张?>", 1_800_000_000, 1_800_604_800, jti="a" * 32
     ),
 )
+GIF = b"GIF89a\x01\x00\x01\x00\x00\x00\x00;"
 LINK = f"https://chat.shop.example/mail?site=shop&lang=de#open={TOKEN}"
 PNG = b"\x89PNG\r\n\x1a\n" + bytes(range(256))
 

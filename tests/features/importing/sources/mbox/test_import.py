@@ -4,8 +4,7 @@ import asyncio
 
 import pytest
 
-from tests.features.email.intake.test_storing import GIF
-from tests.features.email.reading.mails import LINK, TOKEN, file, multipart, part
+from tests.features.email.reading.mails import GIF, LINK, TOKEN, file, multipart, part
 from tests.features.importing.sources.mbox.mailbox import (
     ANN,
     SHOP,
