@@ -50,7 +50,9 @@ def read(
     conversations = ConversationTable.select().where(visible(viewer))
     is_chat = ~ConversationTable.customer.startswith(f"{VISITOR_PREFIX}{EMAIL_CHANNEL}-")
     steps = SetupSteps(
-        tried_chat=conversations.where(is_chat).exists(database),
+        tried_chat=conversations.where(is_chat, ConversationTable.imported_seq == 0).exists(
+            database
+        ),
         installed_widget=WidgetLoadTable.select().bind(database).exists(),
         set_hours=any(any(schedule.week) for schedule in hours),
         invited_colleague=len(people) > 1,
