@@ -10,6 +10,7 @@ import pytest
 
 from tests.features.importing.loading.histories import (
     START_MS,
+    Scripted,
     at,
     column,
     counts,
@@ -116,6 +117,14 @@ def test_older_history_is_reported_instead_of_appended(db, later):
     run(db, history("q3 q5"))
     report = run(db, history(*later, "q9"))
     assert (texts(db), counts(report.skipped)) == ("q3 q5 q9", {"newer_messages": 1})
+
+
+def test_another_source_does_not_repeat_the_newest_message(db, monkeypatch):
+    run(db, history("q1 q2"))
+    monkeypatch.setattr(Scripted, "identity", "other")
+    for _ in range(2):
+        report = run(db, history("q1 q2 a2 q3"))
+        assert (texts(db), counts(report.skipped)) == ("q1 q2 a2 q3", {"newer_messages": 2})
 
 
 def test_what_was_changed_here_stays(db):

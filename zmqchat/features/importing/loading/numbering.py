@@ -5,6 +5,7 @@ from __future__ import annotations
 import bisect
 import enum
 from array import array
+from collections.abc import Iterator
 from typing import Any
 
 from zmqchat.features.importing.loading import keys
@@ -39,6 +40,8 @@ class Numbering:
         self.own_seq = self._limit_own_seq(target.own_seq)
         self.oldest_ms = self._find_newest_other(target)
         too_old = self._find_too_old(staged)
+        for position in self._find_copies(staged, target):
+            too_old[position] = True
         for key, seq, is_too_old in zip(self.keys, staged.seqs, too_old, strict=True):
             self._add(key, seq, is_too_old=bool(is_too_old))
 
@@ -91,6 +94,21 @@ class Numbering:
             is_followed &= position not in starts
         return flags
 
+    def _find_copies(self, staged: StagedHistory, target: Target) -> Iterator[int]:
+        """Yield the positions of messages that another source stored as its newest ones."""
+        if self.oldest_ms not in staged.times:
+            return
+        rows = _select_texts(self._context.database, target.conversation_id, self.oldest_ms)
+        imported = set(self.known.values())
+        texts = {text for seq, text in rows if seq not in imported}
+        for position, message in enumerate(staged.messages):
+            if staged.times[position] != self.oldest_ms:
+                continue
+            # The name of a file may have been added to the stored text.
+            is_extended = message.file and any(text.startswith(message.msg) for text in texts)
+            if is_extended or message.msg in texts:
+                yield position
+
     def _find_newest_other(self, target: Target) -> int:
         """Return the time of the last stored message that is not in this history, or 0."""
         if target.case is None:
@@ -129,3 +147,10 @@ def _select_time(conversation: int, seq: int) -> Any:
     table = MessageTable
     query = table.select(table.create_time)
     return query.where(table.conversation == conversation, table.seq == seq)
+
+
+@PreparedQuery
+def _select_texts(conversation: int, time_ms: int) -> Any:
+    table = MessageTable
+    query = table.select(table.seq, table.msg)
+    return query.where(table.conversation == conversation, table.create_time == time_ms)
