@@ -6,8 +6,6 @@ import socket
 import ssl
 from typing import NamedTuple
 
-from tornado.httpclient import HTTPRequest
-
 from tests.outbound.hooks import Hook
 from tests.outbound.smtp_server import PASSWORD, USER, SmtpServer
 from tests.store.stores import draft, store_draft
@@ -54,7 +52,7 @@ async def receivers(folder, monkeypatch):
     with SmtpServer(folder) as smtp:
         trusted = str(smtp.certificate)
         monkeypatch.setenv("SSL_CERT_FILE", trusted)
-        monkeypatch.setattr(http, "HTTPRequest", functools.partial(HTTPRequest, ca_certs=trusted))
+        monkeypatch.setattr(http, "_tls_context", functools.cache(ssl.create_default_context))
         tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
         tls.load_cert_chain(trusted, smtp.certificate.with_suffix(".key"))
         hook = Hook(folder)
