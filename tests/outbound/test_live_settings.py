@@ -10,7 +10,6 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 
 import pytest
-from tornado.httpclient import HTTPRequest
 
 from tests.outbound.admin_requests import admin, post
 from tests.outbound.hooks import Hook, documented_verifier
@@ -52,8 +51,8 @@ async def test_webhook_is_added_changed_paused_and_deleted(
     make_authority(tmp_path, "crm", "DNS:crm.shop.example")
     tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
     tls.load_cert_chain(tmp_path / "crm.pem", tmp_path / "crm.key")
-    trusting = functools.partial(HTTPRequest, ca_certs=str(tmp_path / "crm.pem"))
-    monkeypatch.setattr(http, "HTTPRequest", trusting)
+    trusting = ssl.create_default_context(cafile=str(tmp_path / "crm.pem"))
+    monkeypatch.setattr(http, "_tls_context", functools.cache(lambda: trusting))
     monkeypatch.setattr(event_queue, "backoff_ms", lambda _: 600_000)
     hook, card = Hook(tmp_path), "settings/webhook/crm"
     hook.response_body = b"thanks"

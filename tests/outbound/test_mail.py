@@ -34,10 +34,10 @@ async def test_older_read_answer_does_not_make_newer_one_due(tmp_path: Path) -> 
         backlog = await answers(node, 0, AFTER_MS - 1, AFTER_MS)
         new = backlog._replace(events=backlog.events[1:])
         await mark(node.services.store, "zoe", Side.CUSTOMER, 1)
-        assert await post.send(backlog) == (Verdict.SKIPPED, 1)
+        assert await post.send(backlog) == Outcome(Verdict.SKIPPED, 1)
         assert await post.send(new) == DEFERRED
         now_ms[0] = 2 * AFTER_MS - 1
-        assert await post.send(new) == (Verdict.SKIPPED, 2)  # zoe has no address
+        assert await post.send(new) == Outcome(Verdict.SKIPPED, 2)  # zoe has no address
 
 
 async def test_answer_to_online_customer_is_dropped_after_half_a_day(tmp_path: Path) -> None:
@@ -50,7 +50,7 @@ async def test_answer_to_online_customer_is_dropped_after_half_a_day(tmp_path: P
         backlog = await answers(node, 0, MAX_AGE_MS // 2)
         assert await post.send(backlog) == DEFERRED
         now_ms[0] += 1
-        assert await post.send(backlog) == (Verdict.SKIPPED, 1)
+        assert await post.send(backlog) == Outcome(Verdict.SKIPPED, 1)
         assert await post.send(backlog._replace(events=backlog.events[1:])) == DEFERRED
         await zoe.close()
 
@@ -66,7 +66,7 @@ async def test_answers_are_sent_in_the_name_of_the_shop(
                 customer_profile.update, "zoe", {"email": "zoe@example.com"}
             )
             post = mailer(node, [AFTER_MS], settings)
-            assert await post.send(await answers(node, 0, 0)) == (Verdict.SENT, 2)
+            assert await post.send(await answers(node, 0, 0)) == Outcome(Verdict.SENT, 2)
     assert office.greetings == ["chat.shop.example"]
     assert [one["From"].addresses[0].display_name for one in office.mails] == [
         "anna at Alpine Shop"

@@ -126,6 +126,15 @@ TEAM_SETTINGS = {
         "language": "zh",
     },
 }
+MESSENGER = {
+    "kind": "api",
+    "name": "Our app",
+    "site": "shop",
+    "team": "sales",
+    "enabled": False,
+    "automatic": False,
+    "options": {"url": "https://app.invalid/hook"},
+}
 MAILBOX = {
     "address": "sales@shop.example",
     "provider": "microsoft",
@@ -151,6 +160,7 @@ BACKGROUND = {
     "retention/-": RETENTION,
     "site/shop": ["question_articles", "offer_articles"],  # see tests/features/self_service
     "mailbox/sales": MAILBOX,
+    "messenger/app": MESSENGER,
     **TEAM_SETTINGS,
 }
 
@@ -283,6 +293,16 @@ async def test_a_mailbox_reaches_the_other_node(tmp_path):
         await synchronized(first, second)
         mailbox = second.settings.merged.mail_accounts["sales"].config
         assert get_card_values("mailbox", mailbox) == MAILBOX
+
+
+async def test_messenger_settings_reach_the_other_node(tmp_path):
+    async with two_nodes(tmp_path) as (first, second):
+        await first.change("site/shop", {})
+        await first.change("team/sales", TEAM_SETTINGS["team/sales"])
+        await first.change("messenger/app", MESSENGER)
+        await synchronized(first, second)
+        (account,) = second.settings.config.messengers
+        assert get_card_values("messenger", account) == MESSENGER
 
 
 async def test_team_settings_reach_the_other_node(tmp_path):
