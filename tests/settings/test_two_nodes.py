@@ -299,7 +299,9 @@ async def test_messenger_settings_reach_the_other_node(tmp_path):
     async with two_nodes(tmp_path) as (first, second):
         await first.change("site/shop", {})
         await first.change("team/sales", TEAM_SETTINGS["team/sales"])
-        await first.change("messenger/app", MESSENGER)
+        body = {"id": "app", **MESSENGER}
+        body["values"] = body.pop("options")
+        data_of(await ask(f"{first.url}/api/messengers", first.person, body))
         await synchronized(first, second)
         (account,) = second.settings.config.messengers
         assert get_card_values("messenger", account) == MESSENGER
