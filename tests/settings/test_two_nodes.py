@@ -303,7 +303,7 @@ async def test_messenger_settings_reach_the_other_node(tmp_path):
         body["values"] = body.pop("options")
         data_of(await ask(f"{first.url}/api/messengers", first.person, body))
         await synchronized(first, second)
-        (account,) = second.settings.config.messengers
+        account = second.settings.merged.messengers["app"].config
         assert get_card_values("messenger", account) == MESSENGER
 
 
