@@ -113,7 +113,7 @@ def test_nginx_body_limits_cover_node_limits(name: str) -> None:
     sizes = re.findall(r"client_max_body_size +(\d+)([km]);", (DEPLOY / name).read_text())
     units = {"k": 1024, "m": 1024**2}
     messages, files, mails, bridged, imports = (int(size) * units[unit] for size, unit in sizes)
-    assert bridged >= Limits().file_bytes * 4 // 3 + MAX_MESSAGE_BODY_BYTES
+    assert bridged >= config.Limits().file_bytes * 4 // 3 + MAX_MESSAGE_BODY_BYTES
     assert messages >= MAX_MESSAGE_BODY_BYTES
     assert files >= config.Limits().file_bytes
     assert mails >= MAX_POSTED_BYTES

@@ -6,7 +6,6 @@ from tests.features.email.accounts.shop import CARD, accounts_of, add_mailbox, r
 from tests.settings.admin import admin_node
 from zmqchat.cli.service_checks import check_services
 from zmqchat.config import SECRET_VARIABLE, Mail, MailboxConfig
-from zmqchat.outbound.event_sender import Outcome
 from zmqchat.outbound.results import NotSent, Verdict
 from zmqchat.protocol.delivery import FailureReason
 
