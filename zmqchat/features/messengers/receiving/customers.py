@@ -132,7 +132,8 @@ class LockedCustomers:
             _open_window(self._database, at_ms, rows)
 
     def _set_blocked(self, customer: LockedCustomer, at_ms: int, *, is_blocked: bool) -> None:
-        if at_ms >= max(customer.block_changed_at, customer.last_received_at):
+        # Services report whole seconds, but a message without a time gets ours.
+        if at_ms >= max(customer.block_changed_at, customer.last_received_at // 1000 * 1000):
             self._update(customer, is_blocked=is_blocked, block_changed_at=at_ms)
             customer.is_blocked, customer.block_changed_at = is_blocked, at_ms
 
