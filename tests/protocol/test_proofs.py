@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 
 from zmqchat.protocol.client_events import PROOF_PREFIX
@@ -23,6 +23,7 @@ def test_proof_is_bound_to_user_and_secret(user: str, session: str, other: str) 
 
 
 @given(st.text(max_size=80))
+@example("0/")
 def test_arbitrary_text_is_rejected_without_exception(text: str) -> None:
     assert Proofs(SECRET).check("u1", text) is None
 

@@ -18,6 +18,7 @@ import binascii
 import enum
 import hashlib
 import hmac
+import re
 from collections.abc import Mapping
 from typing import Annotated, TypeVar
 
@@ -30,6 +31,7 @@ from zmqchat.protocol.names import MAX_NAME_CHARS, name_problem
 
 _PROOF_KEY_LABEL = b"zmqchat continue"  # separates proofs from other uses of the secret
 _DIGEST_BYTES = hashlib.sha256().digest_size
+_BASE64URL = re.compile(r"[A-Za-z0-9_-]+")
 
 
 class Proofs:
@@ -44,10 +46,12 @@ class Proofs:
 
     def check(self, user: str, text: str) -> str | None:
         """Return the proof's session name, or None if the proof is invalid for this user."""
+        if not _BASE64URL.fullmatch(text):  # the decoder would skip other characters, or warn
+            return None
         try:
             proof = base64.urlsafe_b64decode(text + "=" * (-len(text) % 4))
             session = proof[_DIGEST_BYTES:].decode()
-        except (binascii.Error, ValueError):  # ValueError: not ASCII, or a name that is not UTF-8
+        except (binascii.Error, UnicodeDecodeError):
             return None
         is_valid = hmac.compare_digest(proof[:_DIGEST_BYTES], self._sign(user, session))
         return session if is_valid else None
