@@ -6,7 +6,7 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from zmqchat.cli import bundle
+from zmqchat.cli.diagnosis import bundle
 from zmqchat.config import load
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.migrate import migrate

@@ -7,10 +7,10 @@ from pathlib import Path
 import click
 
 from zmqchat import config
-from zmqchat.cli.checks import find_messenger_errors
 from zmqchat.cli.common import config_option, load_config, with_config
 from zmqchat.cli.config_file import find_file
 from zmqchat.cli.counts import format_count
+from zmqchat.cli.diagnosis.checks import find_messenger_errors
 from zmqchat.errors import ConfigError
 from zmqchat.i18n.catalogues import find_problems
 

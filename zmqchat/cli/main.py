@@ -20,7 +20,6 @@ import click
 
 from zmqchat import __version__, config
 from zmqchat.cli.backup import backup_commands
-from zmqchat.cli.bundle import bundle
 from zmqchat.cli.common import (
     DEFAULT_FILE,
     ERROR,
@@ -34,16 +33,17 @@ from zmqchat.cli.common import (
 )
 from zmqchat.cli.config import config_commands
 from zmqchat.cli.db import db_commands
-from zmqchat.cli.doctor import doctor
+from zmqchat.cli.diagnosis.bundle import bundle
+from zmqchat.cli.diagnosis.doctor import doctor
+from zmqchat.cli.diagnosis.ops import ops_commands
+from zmqchat.cli.diagnosis.trace import trace
 from zmqchat.cli.importing import import_commands
 from zmqchat.cli.mail import mail_commands
 from zmqchat.cli.model import model_commands
-from zmqchat.cli.ops import ops_commands
 from zmqchat.cli.privacy import privacy_commands
 from zmqchat.cli.replies import replies_commands
 from zmqchat.cli.settings import settings_commands
 from zmqchat.cli.token import token_commands
-from zmqchat.cli.trace import trace
 from zmqchat.cli.user import user_commands
 from zmqchat.errors import ConfigError, NodeReplaced, ZmqchatError
 from zmqchat.file_access import describe_os_error, match_directory_owner

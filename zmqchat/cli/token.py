@@ -7,7 +7,7 @@ import click
 from zmqchat import config
 from zmqchat.cli import common
 from zmqchat.cli.common import open_database, parse_account_name, with_config
-from zmqchat.cli.nodes import get_cluster_secret
+from zmqchat.cli.diagnosis.nodes import get_cluster_secret
 from zmqchat.errors import ConfigError
 from zmqchat.protocol.client_events import Role
 

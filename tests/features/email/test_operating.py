@@ -7,7 +7,7 @@ from tests.support.cluster_processes import ClusterProcesses
 from tests.support.mail_servers import text_of
 from tests.support.mail_servers.shop import MailShop, shop_settings
 from tests.system.operating import operate
-from zmqchat.cli import doctor
+from zmqchat.cli.diagnosis import doctor
 from zmqchat.web.monitoring.cluster_status import ProblemKind
 
 

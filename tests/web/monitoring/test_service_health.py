@@ -10,9 +10,9 @@ from tests.settings.admin import admin_node
 from tests.store.stores import draft, store_draft
 from tests.support.accounts import ask, connected, data_of
 from tests.support.client import DESK, until
-from zmqchat.cli.checks import Verdict
-from zmqchat.cli.ops import fetch_status
-from zmqchat.cli.service_checks import check_services
+from zmqchat.cli.diagnosis.checks import Verdict
+from zmqchat.cli.diagnosis.ops import fetch_status
+from zmqchat.cli.diagnosis.service_checks import check_services
 from zmqchat.config import Alerts, GroupChatConfig, Mail, Webhook
 from zmqchat.config.sections.sso import SsoConfig
 from zmqchat.protocol.client_events import Key

@@ -4,7 +4,7 @@ import asyncio
 
 from tests.features.email.accounts.shop import CARD, accounts_of, add_mailbox, read_health, send
 from tests.settings.admin import admin_node
-from zmqchat.cli.service_checks import check_services
+from zmqchat.cli.diagnosis.service_checks import check_services
 from zmqchat.config import SECRET_VARIABLE, Mail, MailboxConfig
 from zmqchat.outbound.results import NotSent, Verdict
 from zmqchat.protocol.delivery import FailureReason

@@ -9,7 +9,7 @@ from tests.cli.runner import NODES
 from tests.features.messengers.accounts.pigeon import TOKEN, Pigeon, pigeon_node
 from tests.support.template_database import copy_template
 from tests.web.one_node import one_node
-from zmqchat.cli import bundle, service_checks
+from zmqchat.cli.diagnosis import bundle, service_checks
 from zmqchat.config import Auth, load
 from zmqchat.features import installed
 from zmqchat.features.backup import backup

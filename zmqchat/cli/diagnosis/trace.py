@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import click
 
 from zmqchat.cli.common import ERROR, SUCCESS, open_database, print_table, with_config, write_json
-from zmqchat.cli.nodes import query_nodes
+from zmqchat.cli.diagnosis.nodes import query_nodes
 from zmqchat.config import Config
 from zmqchat.errors import StartError
 

@@ -17,11 +17,11 @@ import click
 import msgspec
 
 from zmqchat import __version__, config
-from zmqchat.cli.checks import read_merged_settings
 from zmqchat.cli.common import config_option, load_config
-from zmqchat.cli.doctor import run_checks
-from zmqchat.cli.nodes import query_nodes
-from zmqchat.cli.ops import fetch_status
+from zmqchat.cli.diagnosis.checks import read_merged_settings
+from zmqchat.cli.diagnosis.doctor import run_checks
+from zmqchat.cli.diagnosis.nodes import query_nodes
+from zmqchat.cli.diagnosis.ops import fetch_status
 from zmqchat.config.formats import HTTP_URL
 from zmqchat.config.secrets import PREVIOUS_SECRET_VARIABLE
 from zmqchat.config.sections.messengers import parse_secrets

@@ -21,8 +21,8 @@ from zmqchat.cli.common import (
     write_json,
 )
 from zmqchat.cli.counts import format_count
-from zmqchat.cli.nodes import find_targets, missing_secret_hint, query_nodes
-from zmqchat.cli.service_checks import read_health
+from zmqchat.cli.diagnosis.nodes import find_targets, missing_secret_hint, query_nodes
+from zmqchat.cli.diagnosis.service_checks import read_health
 from zmqchat.errors import StartError
 from zmqchat.process import describe_build
 

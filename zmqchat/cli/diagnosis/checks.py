@@ -19,7 +19,7 @@ import msgspec
 from zmqchat import config
 from zmqchat.cli.common import open_database
 from zmqchat.cli.counts import format_count
-from zmqchat.cli.nodes import get_cluster_secret
+from zmqchat.cli.diagnosis.nodes import get_cluster_secret
 from zmqchat.errors import ConfigError, StartError
 
 if TYPE_CHECKING:

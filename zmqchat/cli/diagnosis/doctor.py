@@ -9,13 +9,19 @@ from typing import TYPE_CHECKING
 import click
 
 from zmqchat import config
-from zmqchat.cli import checks
-from zmqchat.cli.checks import Finding, Verdict, error_finding, ok_finding, warning_finding
 from zmqchat.cli.common import DEFAULT_FILE, ERROR, SUCCESS, config_option, load_config, write_json
 from zmqchat.cli.config import summarize
 from zmqchat.cli.config_file import find_file
-from zmqchat.cli.ops import fetch_status
-from zmqchat.cli.service_checks import check_services
+from zmqchat.cli.diagnosis import checks
+from zmqchat.cli.diagnosis.checks import (
+    Finding,
+    Verdict,
+    error_finding,
+    ok_finding,
+    warning_finding,
+)
+from zmqchat.cli.diagnosis.ops import fetch_status
+from zmqchat.cli.diagnosis.service_checks import check_services
 from zmqchat.errors import ConfigError
 
 if TYPE_CHECKING:

@@ -6,14 +6,14 @@ import time
 from typing import TYPE_CHECKING
 
 from zmqchat import config
-from zmqchat.cli.checks import (
+from zmqchat.cli.common import open_database
+from zmqchat.cli.diagnosis.checks import (
     Finding,
     error_finding,
     ok_finding,
     read_merged_settings,
     warning_finding,
 )
-from zmqchat.cli.common import open_database
 from zmqchat.errors import ConfigError, StartError
 
 if TYPE_CHECKING:
