@@ -154,7 +154,7 @@ def test_the_menu_changes_the_name_and_the_address(windows: Windows, mailing_sta
     desk = staff.desk(windows, staff.hire("Anna"))
     desk.select("Mia")
     email = desk.page.locator("#customer-email")
-    expect(email).to_have_text("mia@example.comNot verified · typed in the chat")
+    expect(email).to_have_text("mia@example.comNot verified · given by the customer")
     customer.page.reload()
     customer.sees("anybody there?")
     customer.open_contact_form()

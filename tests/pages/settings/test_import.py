@@ -84,7 +84,7 @@ def test_a_table_is_corrected_checked_and_imported_across_reloads(windows, start
     page = open_as(windows, start(), "Greta", "/settings/data")
     page.get_by_label("Conversations", exact=True).select_option(label="1 year")
     page.get_by_role("link", name="Import", exact=True).click()
-    choose(page, "Tutorial chat")
+    choose(page, "Spring Boot tutorial")
     click(page, "Start a dry run")
     expect(box(page, "SQLite file")).to_be_focused()
     fits_a_phone(page)

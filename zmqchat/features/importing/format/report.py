@@ -46,11 +46,11 @@ class Caution(enum.StrEnum):
 
 DESCRIPTIONS: dict[str, str] = {
     Skip.ERASED: "customers who were erased here",
-    Skip.NEWER_MESSAGES: "messages that would have to go before a customer's newer messages",
+    Skip.NEWER_MESSAGES: "messages and notes that would go before a customer's newer messages",
     Skip.NO_CUSTOMER: "messages that are not between one customer and the team",
     Skip.EMPTY: "empty or deleted messages",
     Skip.INVALID: "records that cannot be read",
-    Skip.ACTIVITY: "status lines of the other system",
+    Skip.ACTIVITY: 'events such as "assigned" or "closed"',
     Skip.AUTOMATIC: "automatic e-mails and spam",
     Skip.UNSENT: "drafts and other unsent messages",
     Skip.UNSUPPORTED: "records of a kind that is not imported",
