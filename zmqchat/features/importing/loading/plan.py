@@ -19,7 +19,7 @@ from zmqchat.features.importing.loading.staging import PROGRESS_RECORDS, RATINGS
 from zmqchat.features.importing.loading.targets import Target
 from zmqchat.features.importing.loading.threads import Threads
 from zmqchat.features.labels.queries import MAX_PER_TOPIC
-from zmqchat.protocol.cases import CLOSING_ACTIONS
+from zmqchat.protocol.cases import CLOSING_ACTIONS, NOTE
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.store.messages import edits
 
@@ -41,6 +41,7 @@ class Plan:
         self.staged = staged
         self.profile = profile
         self.target = target
+        self.skipped_notes = 0  # those of messages that are too old
         self.numbering = numbering = Numbering(context, staged, target)
         self.builder = PartBuilder(context, target, numbering, team_id(self._record.team) or None)
         customer = Agent(target.name, profile.display_name or None)
@@ -119,9 +120,10 @@ class Plan:
         source_seq = seqs[next_position - 1] if next_position else 0
         source_seq = source_seq if record.seq is None else record.seq
         is_skipped = seqs and numbering.fates[max(0, next_position - 1)] == Fate.TOO_OLD
-        if is_skipped or time_ms <= self._own_until_ms:
-            return
-        if not self.builder.add_key(f"entry {record.id}"):
+        key = f"entry {record.id}"
+        if is_skipped and record.kind == NOTE:
+            self.skipped_notes += not self.builder.is_known(key)
+        if is_skipped or time_ms <= self._own_until_ms or not self.builder.add_key(key):
             return
         threads.before_entry(time_ms, is_rating=is_rating)
         row = self._convert.entry(record, numbering.find_seq(source_seq))
