@@ -31,7 +31,7 @@ class MockIntercom(MockDesk):
     def __init__(self) -> None:
         super().__init__()
         self.page_size = 150
-        self.ticket_categories: dict[str, str] = {}
+        self.tickets: dict[str, Json] = {}
 
     def start(self, customer: int, text: str, labels: tuple[str, ...] = ()) -> int:
         number, time, contact = next(self.ids), next(self.clock), author(customer)
@@ -102,8 +102,8 @@ class MockIntercom(MockDesk):
             case ["contacts", key]:
                 body = author(int(key, 16)) | {"type": "contact", "phone": None}
                 body["custom_attributes"] = {"plan": "pro"}
-            case ["tickets", key] if key in self.ticket_categories:
-                body = {"type": "ticket", "id": key, "category": self.ticket_categories[key]}
+            case ["tickets", key] if key in self.tickets:
+                body = {"type": "ticket", "id": key, **self.tickets[key]}
             case ["conversations"]:
                 found = sorted(self.conversations.values(), key=lambda one: -one["updated_at"])
                 body = self._page("conversations", found, request.query)

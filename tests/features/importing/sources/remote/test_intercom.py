@@ -18,21 +18,31 @@ def test_whatever_may_be_private_is_a_note(intercom):
     for writer in (None, {"type": "a_future_type"}, author(2)):
         intercom.answer(number, "Secret", author=writer)
     intercom.answer(number, "Removed", redacted=True)
-    for kind in ("assignment", "open", "close"):
-        intercom.answer(number, kind, part_type=kind, assigned_to=ADMIN)
+    for kind in ("comment", "quick_reply", "close"):
+        intercom.answer(number, kind, part_type=kind)
     intercom.write(number, "merged", author={"type": "lead", "id": "former", "email": ""})
     read = Reading(intercom)
-    assert read.texts == ["Hi", "assignment", "open", "close", "merged"]
+    assert read.texts == ["Hi", "comment", "quick_reply", "close", "merged"]
     assert read.notes == ["Secret"] * 8
     assert read.report.warnings["as_note"].count == 6
 
 
-def test_the_text_of_a_handover_is_a_note(intercom):
+def test_the_text_of_an_assignment_or_a_reopening_is_a_note(intercom):
     number = intercom.start(1, "Hi")
-    for kind in ("assignment", "assign_and_reopen"):
-        for assignee in (None, {"type": "admin", "id": "2"}, {"type": "nobody_admin", "id": None}):
+    for kind in ("assignment", "assign_and_reopen", "open"):
+        for assignee in (None, ADMIN, {"type": "admin", "id": "2"}):
             intercom.answer(number, "Secret", part_type=kind, assigned_to=assignee)
-    assert Reading(intercom).notes == ["Secret"] * 6
+    read = Reading(intercom)
+    assert (read.texts, read.notes) == (["Hi"], ["Secret"] * 9)
+    assert read.report.warnings["as_note"].count == 9
+
+
+def test_only_known_parts_in_the_customers_name_are_messages(intercom):
+    number = intercom.start(1, "Hi")
+    for kind in ("comment", "open", "note", "a_future_type"):
+        intercom.write(number, kind, part_type=kind)
+    read = Reading(intercom)
+    assert (read.texts, read.notes) == (["Hi", "comment", "open"], ["note", "a_future_type"])
 
 
 def test_an_email_to_somebody_else_is_a_note(intercom):
@@ -47,13 +57,21 @@ def test_an_email_to_somebody_else_is_a_note(intercom):
     assert (read.texts, read.notes) == (["Hi", "to", "cc"], ["reply_to"])
 
 
-@pytest.mark.parametrize("category", ["Customer", "Back-office", "Tracker"])
-def test_internal_tickets_are_notes(intercom, category):
+@pytest.mark.parametrize(
+    ("category", "is_shared", "notes"),
+    [
+        ("Customer", True, []),
+        ("Customer", False, ["Hi", "Text"]),
+        ("Back-office", True, ["Hi", "Text"]),
+        ("Tracker", False, ["Hi", "Text"]),
+    ],
+)
+def test_internal_tickets_are_notes(intercom, category, is_shared, notes):
     number = intercom.start(1, "Hi")
     intercom.answer(number, "Text")
     intercom.conversations[number]["ticket"] = {"type": "ticket", "id": 5}
-    intercom.ticket_categories["5"] = category
-    assert Reading(intercom).notes == ([] if category == "Customer" else ["Hi", "Text"])
+    intercom.tickets["5"] = {"category": category, "is_shared": is_shared}
+    assert Reading(intercom).notes == notes
 
 
 def test_a_group_belongs_to_the_contact_who_started_it(intercom):

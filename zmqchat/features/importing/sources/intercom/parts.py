@@ -18,10 +18,10 @@ from zmqchat.features.importing.sources.threads import ThreadItem, attach_files
 
 MAX_PARTS = 500  # Intercom returns only the newest
 MAX_PICTURES = 50  # in the text of a part
-# A reply that also changes the state has the type of that change; a note has its own types.
-PUBLIC_TYPES = ("comment", "quick_reply", "open", "close")
-# Replying can assign the conversation to the author. The text of a handover may be internal.
-_ASSIGNING_TYPES = ("assignment", "assign_and_reopen")
+# Only types that Intercom documents as public. The team's text in an assignment or a reopening
+# can be an answer too, but nothing rules out that it is internal.
+_ANSWER_PARTS = ("comment", "quick_reply", "close")
+_CUSTOMER_PARTS = (*_ANSWER_PARTS, "open")
 _TEAM_TYPES = ("admin", "bot", "team")
 
 
@@ -67,15 +67,12 @@ class IntercomConverter:
             return
         author = part.author or wire.IntercomPerson()
         message = self._build_message(part, author, text)
-        is_note = "note" in (part.part_type or "")
-        is_private = is_note or self.is_internal  # the team can open a ticket in a contact's name
-        if self._is_customer(author) and not is_private:
-            message.author, message.agent = self.customer.name, None
-            yield from attach_files(message, files)
-        elif author.type in _TEAM_TYPES and self._is_answer(part) and not is_private:
+        if self._is_public(part, author):
+            if self._is_customer(author):
+                message.author, message.agent = self.customer.name, None
             yield from attach_files(message, files)
         else:
-            if not is_note:
+            if "note" not in (part.part_type or ""):
                 self.report.warn(Caution.AS_NOTE, place)
             yield conversion.to_note(message, files, self.report, place)
 
@@ -94,12 +91,15 @@ class IntercomConverter:
             interim=is_bot and not author.from_ai_agent,
         )
 
-    def _is_answer(self, part: wire.IntercomPart) -> bool:
+    def _is_public(self, part: wire.IntercomPart, author: wire.IntercomPerson) -> bool:
+        """Whether the customer is known to have written or received it."""
+        if self.is_internal:  # the team can open a ticket in a contact's name
+            return False
+        if self._is_customer(author):
+            return part.part_type in _CUSTOMER_PARTS
         if part.recipients and (self.customer.email or "").lower() not in part.recipients:
             return False
-        if part.part_type in _ASSIGNING_TYPES:
-            return part.is_assigned_to_author
-        return part.part_type in PUBLIC_TYPES
+        return author.type in _TEAM_TYPES and part.part_type in _ANSWER_PARTS
 
     def _is_customer(self, author: wire.IntercomPerson) -> bool:
         if author.type not in wire.CONTACT_TYPES:

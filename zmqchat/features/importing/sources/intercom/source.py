@@ -128,11 +128,12 @@ class IntercomSource(RemoteSource[wire.IntercomSummary]):
             return False
         path = f"/tickets/{conversation.ticket.id or conversation.id}"
         try:
-            return self.client.get(path, wire.IntercomTicket).category != "Customer"
+            ticket = self.client.get(path, wire.IntercomTicket)
         except RemoteError as error:
             if error.is_missing:
                 return True
             raise
+        return ticket.category != "Customer" or not ticket.is_shared
 
     def _read_macros(self) -> Iterator[records.SavedReply]:
         pages = self._read_pages("/macros", wire.IntercomMacros, MACROS_VERSION)

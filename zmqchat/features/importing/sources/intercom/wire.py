@@ -156,7 +156,6 @@ class IntercomPart(IntercomContent, kw_only=True):
     id: str | int
     created_at: UnixTime
     part_type: str | None = None
-    assigned_to: IntercomPerson | str | int | None = None
     email_message_metadata: IntercomMail | None = None
 
     @property
@@ -164,12 +163,6 @@ class IntercomPart(IntercomContent, kw_only=True):
         mail = self.email_message_metadata or IntercomMail()
         found = (one for one in mail.email_address_headers or () if one.type in ("to", "cc", "bcc"))
         return [one.email_address.lower() for one in found if one.email_address]
-
-    @property
-    def is_assigned_to_author(self) -> bool:
-        to = self.assigned_to
-        assignee = to.id if isinstance(to, IntercomPerson) else to
-        return bool(assignee and self.author and str(assignee) == str(self.author.id))
 
 
 class IntercomParts(Struct):
@@ -184,6 +177,7 @@ class IntercomTicket(Struct):
 
     id: PathId | None = None
     category: str | None = None
+    is_shared: bool | None = None
 
 
 class IntercomSummary(Struct):
