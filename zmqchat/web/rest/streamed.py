@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import io
 from collections.abc import Mapping
 from typing import NamedTuple
 
@@ -14,8 +15,6 @@ from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.services import Services
 from zmqchat.web.server.http import MAX_BODY_BYTES, content_length
-
-MAX_HELD_BODIES = 4  # of the maximum size
 
 
 @dataclasses.dataclass
@@ -30,6 +29,7 @@ class BodyLimit(NamedTuple):
 
     max_bytes: int
     held: HeldBytes
+    max_held_bodies: int = 4  # of the maximum size
 
 
 @stream_request_body
@@ -38,7 +38,7 @@ class StreamedHandler(ApiHandler):
 
     def initialize(self, services: Services, rights: Mapping[str, Right] | None = None) -> None:
         super().initialize(services, rights)
-        self._chunks: list[bytes] | None = None  # while the body is arriving, and there is room
+        self._body: io.BytesIO | None = None  # while it is arriving, and there is room
         self._limit = BodyLimit(0, HeldBytes())
         self._size = 0
 
@@ -54,7 +54,7 @@ class StreamedHandler(ApiHandler):
             return
         self._limit = await self.admit()
         self._check_size(content_length(self.request.headers))
-        self._chunks = []
+        self._body = io.BytesIO()
 
     def _set_max_body_size(self, max_bytes: int) -> None:
         if isinstance(connection := self.request.connection, HTTP1Connection):
@@ -69,25 +69,25 @@ class StreamedHandler(ApiHandler):
         self._set_max_body_size(max_bytes)  # for a chunked body
 
     def data_received(self, chunk: bytes) -> None:
-        if self._chunks is None:
+        if self._body is None:
             return
-        max_bytes, held = self._limit
-        self._chunks.append(chunk)
+        max_bytes, held, max_held_bodies = self._limit
+        self._body.write(chunk)
         self._size += len(chunk)
         held.total += len(chunk)
-        if self._size > MAX_BODY_BYTES and held.total > MAX_HELD_BODIES * max_bytes:
+        if self._size > MAX_BODY_BYTES and held.total > max_held_bodies * max_bytes:
             self._release()
 
     def take_body(self) -> bytes:
         """Return the body, or raise `Refused` if there was no room for it."""
-        chunks, self._chunks = self._chunks, None
-        if chunks is None:
+        body, self._body = self._body, None
+        if body is None:
             raise Refused(ErrorCode.BUSY, "too many large requests are arriving at once")
-        return b"".join(chunks)
+        return body.getvalue()
 
     def on_connection_close(self) -> None:
         super().on_connection_close()
-        if self._chunks is not None:  # otherwise the body is in use until `on_finish`
+        if self._body is not None:  # otherwise the body is in use until `on_finish`
             self._release()
 
     def on_finish(self) -> None:
@@ -95,4 +95,4 @@ class StreamedHandler(ApiHandler):
 
     def _release(self) -> None:
         self._limit.held.total -= self._size
-        self._chunks, self._size = None, 0
+        self._body, self._size = None, 0

@@ -92,31 +92,25 @@ async def test_refusals_come_before_the_body(tmp_path):
 
 
 async def test_all_bodies_share_one_limit(tmp_path, monkeypatch):
-    monkeypatch.setattr(raw_mail_api, "MAX_POSTED_BYTES", 1000)
+    monkeypatch.setattr(raw_mail_api, "MAX_POSTED_BYTES", 200_000)
     async with open_shop(tmp_path) as shop:
         url, bearer = await add_mailbox(shop)
         posted = shop.services.component(raw_mail_api.PostedBytes)
-        _, writer = await begin_post(url, bearer, 1000)
+        _, writer = await begin_post(url, bearer, 200_000)
         with contextlib.closing(writer):
-            writer.write(b"x" * 990)
-            await until("the body is held", lambda: posted.total == 990, lambda: posted)
-            assert (await post(url, bearer, make_mail("a"))).code == 503
+            writer.write(b"x" * 199_990)
+            await until("the body is held", lambda: posted.total == 199_990, lambda: posted)
+            assert (await post(url, bearer, make_mail("a", padding=70_000))).code == 503
         await until("the body is released", lambda: not posted.total, lambda: posted)
         assert (await post(url, bearer, b"{", "application/json")).code == 400
         assert (posted.total, await shop.texts()) == (0, [])
-
-
-def unwrap(content_type, body):
-    mail = posted_mail.PostedMail(content_type)
-    mail.add(body)
-    return mail.finish()[0]
 
 
 @pytest.mark.parametrize("chunk_bytes", [3, 4, 5])
 def test_an_escape_can_span_chunks(monkeypatch, chunk_bytes):
     monkeypatch.setattr(posted_mail, "_CHUNK_BYTES", chunk_bytes)
     raw = bytes(range(256))
-    assert unwrap(FORM, urlencode({"body-mime": raw}).encode()) == raw
+    assert posted_mail.unwrap(FORM, urlencode({"body-mime": raw}).encode()) == raw
 
 
 @pytest.mark.parametrize(
@@ -124,4 +118,4 @@ def test_an_escape_can_span_chunks(monkeypatch, chunk_bytes):
 )
 def test_a_body_without_a_mail_is_refused(content_type):
     with pytest.raises(Refused, match="expected a mail"):
-        unwrap(content_type, b"{}")
+        posted_mail.unwrap(content_type, b"{}")

@@ -9,7 +9,6 @@ from urllib.parse import unquote_to_bytes
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.features.email.reading import limits
 
 MAX_POSTED_BYTES = 100 * 2**20  # Postmark sends each file twice
 MAX_FORM_FIELDS = 1000
@@ -19,49 +18,38 @@ _BOUNDARY = re.compile(r'boundary="?([^";]{1,200})', re.IGNORECASE)
 _MAIL_FIELD = re.compile(rb'; *name="?body-mime\b')
 
 
-class PostedMail:
-    """Collects a body. Of a raw mail that is too large, only the start is retained."""
+def unwrap(content_type: str, body: bytes) -> bytes:
+    """Return the mail in a body, or raise `Refused`. Blocking."""
+    match content_type.partition(";")[0].strip().lower():
+        case "application/json":
+            raw = _from_json(body)
+        case "application/x-www-form-urlencoded":
+            raw = _from_form(body)
+        case "multipart/form-data":
+            raw = _from_multipart(content_type, body)
+        case _:
+            raw = body
+    if not raw:
+        raise Refused(
+            ErrorCode.BAD_ARGUMENT,
+            "expected a mail with the Content-Type message/rfc822,"
+            " a form with body-mime, or JSON with RawEmail",
+        )
+    return raw
 
-    def __init__(self, content_type: str) -> None:
-        self._content_type = content_type
-        self._unwrap = {
-            "application/json": _from_json,
-            "application/x-www-form-urlencoded": _from_form,
-            "multipart/form-data": self._from_multipart,
-        }.get(content_type.partition(";")[0].strip().lower())
-        self._body = io.BytesIO()
-        self._size = 0
 
-    def add(self, chunk: bytes) -> None:
-        self._size += len(chunk)
-        if self._unwrap or self._size <= limits.MAX_MAIL_BYTES:
-            self._body.write(chunk)
-
-    def finish(self) -> tuple[bytes, int]:
-        """Return the mail and its size, or raise `Refused`. Blocking."""
-        with self._body:
-            body = self._body.getvalue()
-        raw = self._unwrap(body) if self._unwrap else body
-        if not raw:
-            raise Refused(
-                ErrorCode.BAD_ARGUMENT,
-                "expected a mail with the Content-Type message/rfc822,"
-                " a form with body-mime, or JSON with RawEmail",
-            )
-        return raw, len(raw) if self._unwrap else self._size
-
-    def _from_multipart(self, body: bytes) -> bytes:
-        if (boundary := _BOUNDARY.search(self._content_type)) is None:
-            return b""
-        delimiter, start = b"\r\n--" + boundary[1].encode(), 0
-        for _ in range(MAX_FORM_FIELDS):
-            if (end := body.find(delimiter, start)) < 0:
-                break
-            blank_line = body.find(b"\r\n\r\n", start, min(end, start + _CHUNK_BYTES))
-            if blank_line >= 0 and _MAIL_FIELD.search(body, start, blank_line):
-                return body[blank_line + 4 : end]
-            start = end + len(delimiter)
+def _from_multipart(content_type: str, body: bytes) -> bytes:
+    if (boundary := _BOUNDARY.search(content_type)) is None:
         return b""
+    delimiter, start = b"\r\n--" + boundary[1].encode(), 0
+    for _ in range(MAX_FORM_FIELDS):
+        if (end := body.find(delimiter, start)) < 0:
+            break
+        blank_line = body.find(b"\r\n\r\n", start, min(end, start + _CHUNK_BYTES))
+        if blank_line >= 0 and _MAIL_FIELD.search(body, start, blank_line):
+            return body[blank_line + 4 : end]
+        start = end + len(delimiter)
+    return b""
 
 
 class _PostmarkBody(msgspec.Struct, rename="pascal"):
