@@ -79,6 +79,7 @@ class Record:
     is_rated: bool = False  # a further rating replaces the last one
     topic_ms: int = 0  # the start of the current topic
     previous_topic_ms: int = 0
+    topic_ended_ms: int = 0  # 0 once retention has deleted that topic
     chosen_assignee: str | None = None  # chosen by a person, for the current wait
     handover: tuple[str, int] | None = None  # to whom a colleague last gave it, and when
     is_handover_closed: bool = False  # until the closing is undone
@@ -135,7 +136,7 @@ class Record:
     def ask(self, now_ms: int, edited: Message | None = None) -> None:
         """Note a message or an edit of the customer that needs an answer."""
         self.asked_ms[now_ms] = edited.sent_ms if edited else now_ms
-        if self.is_done:
+        if self.is_done and self.topic_ended_ms:
             self.previous_topic_ms, self.topic_ms = self.topic_ms, now_ms
         self.start_wait(now_ms)
 
@@ -237,6 +238,7 @@ class Record:
                 question.kind = "waived"
         else:
             self.is_rated, self.previous_topic_ms = False, self.topic_ms
+        self.topic_ended_ms = now_ms if self.messages else 0
         is_thanks = as_thanks or self._waits_with_thanks()
         self._end_wait(now_ms, closed_as="thanks" if is_thanks else "done", closed_by=agent)
         self.is_done, self.snoozed_until_ms, self.is_handover_closed = True, None, True
@@ -353,6 +355,8 @@ class Record:
 
     def forget_before(self, cutoff_ms: int) -> None:
         self.messages = [message for message in self.messages if message.sent_ms >= cutoff_ms]
+        if self.topic_ended_ms < cutoff_ms or not self.messages:
+            self.topic_ended_ms = 0
         self.waits = [
             wait
             for wait in self.waits

@@ -80,6 +80,7 @@ CLOSE = step("close", by="anna", as_thanks=False, is_stale=False)
 SNOOZE = step("snooze", by="anna", delay_ms=MINUTE_MS, is_stale=False)
 RATE = step("customer_rates", kind="good")
 LATER = Step("time_passes", {"ms": 11 * MINUTE_MS, "jobs": JOBS})
+EXPIRY = Step("time_passes", {"ms": 3000 * MINUTE_MS, "jobs": JOBS})
 PERSON = step("customer_asks_for_person")
 BY_BOT = step("answer", by="bot")
 HELPED = step("article_helps")
@@ -148,7 +149,7 @@ STORIES = {
         SNOOZE,
         LATER,
         step("customer_writes", kind="question"),
-        Step("time_passes", {"ms": 3000 * MINUTE_MS, "jobs": JOBS}),
+        EXPIRY,
         ANSWER,
     ],
     "reminder before a scheduled answer": [
@@ -165,6 +166,8 @@ STORIES = {
     ],
     "snoozed unanswered": [SNOOZE, LATER, SNOOZE, LATER, ANSWER],
     "rated after a scheduled answer": [SCHEDULE, LATER, CLOSE, RATE],
+    "answer between two topics is not rated": [CLOSE, ANSWER, MAIL, BY_BOT, CLOSE, RATE],
+    "answer after retention starts a topic": [CLOSE, EXPIRY, ANSWER, MAIL, BY_BOT, CLOSE, RATE],
     "filtered by agent": [CLOSE, Step("filter_statistics", {"agent": "anna"})],
 }
 
@@ -186,8 +189,7 @@ def test_story(new_sqlite, story):
 
 
 def test_a_repeated_import_undoes_nothing(new_sqlite):
-    expiry = Step("time_passes", {"ms": 3000 * MINUTE_MS, "jobs": JOBS})
-    steps = [LATER, SNOOZE, LATER, ANSWER, WITHDRAW, CLOSE, expiry]
+    steps = [LATER, SNOOZE, LATER, ANSWER, WITHDRAW, CLOSE, EXPIRY]
     story = [one for next_step in steps for one in (next_step, step("import_again"))]
     tell(new_sqlite(), story, is_imported=True)
 
