@@ -134,6 +134,15 @@ async def test_windows_and_blocks_follow_the_senders_time(tmp_path, db):
         assert (await after(says("c", sent_at_ms=2**50)))[0] <= await shop.store.time_ms()
 
 
+async def test_a_block_counts_in_the_second_of_the_last_message(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await shop.receive(says("a", sent_at_ms=5999))
+        await shop.receive(BlockUpdate("1", True, 4000))
+        assert not (await shop.address()).is_blocked
+        await shop.receive(BlockUpdate("1", True, 5000))
+        assert (await shop.address()).is_blocked
+
+
 async def test_a_customer_keeps_the_conversation_and_proves_no_email_address(tmp_path, db):
     first = OutsideUser("victim@example.com", "", "+49", "de_CH", "ann@example.com")
     async with open_shop(tmp_path, database=db.url) as shop:
