@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import heapq
-import itertools
 from collections.abc import Iterator
 
 from msgspec.structs import replace
@@ -19,8 +17,15 @@ from zmqchat.protocol.names import get_customer_channel, get_customer_site
 
 
 def list_customers(index: RecordIndex) -> Iterator[str]:
-    names = heapq.merge(index.groups(CONVERSATIONS), index.groups(MESSAGES), index.groups(ENTRIES))
-    return (name for name, _ in itertools.groupby(names))
+    """Yield the customers in the order of their first messages, and then those without any.
+
+    Messages are stored by time, so customers of the same period change the same database pages.
+    """
+    searched = (MESSAGES, CONVERSATIONS, ENTRIES)
+    for position, dataset in enumerate(searched):
+        for name in index.groups(dataset):
+            if not any(index.count(earlier, name) for earlier in searched[:position]):
+                yield name
 
 
 def was_deleted(archive: Archive, name: str) -> bool:

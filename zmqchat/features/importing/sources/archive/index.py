@@ -42,7 +42,9 @@ class RecordIndex:
         return next(self._select(dataset, "MIN(line), MAX(line)", clause), None)
 
     def groups(self, dataset: Dataset[Any]) -> Iterator[str]:
-        return (name for (name,) in self._select(dataset, "DISTINCT name", "ORDER BY name"))
+        """Yield the groups in the order of their first lines."""
+        rows = self._select(dataset, "name", "GROUP BY name ORDER BY MIN(line)")
+        return (name for (name,) in rows)
 
     def count(self, dataset: Dataset[Any], group: str) -> int:
         return sum(count for (count,) in self._select(dataset, "COUNT(*)", "WHERE name = ?", group))
