@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import itertools
+import random
 
 import pytest
 
@@ -166,6 +167,25 @@ def test_marks_let_a_source_skip_what_is_stored(db):
     run(db, history("q1", marks=["1"]))
     assert run(db, history("q1", marks=["1"])).known_messages == 0
     assert run(db, history("q1", marks=["2"])).known_messages == 1
+
+
+def test_thousands_of_messages_of_a_customer_arrive_together(db):
+    seen = set()
+    zoe = history(" ".join(f"q{minute} a{minute}" for minute in range(2500)))
+    run(db, zoe, on_progress=lambda _: seen.update(column(db, "SELECT COUNT(*) FROM message")))
+    assert seen == {0, 5000}
+
+
+@pytest.mark.long
+def test_the_tokens_of_a_history_may_exceed_the_size_of_a_statement(db):
+    zoe, rng = history(" ".join(f"q{minute}" for minute in range(300))), random.Random(1)
+    text = "".join(rng.choices("бвгджзклмн", k=2000))
+    for message in zoe.messages:
+        message.msg = text
+    run(db, zoe)
+    ((count, size),) = db.run("SELECT COUNT(*), SUM(LENGTH(tokens)) FROM search_text")
+    assert count == 300
+    assert size > 2**24
 
 
 def test_a_long_history_continues_after_every_transaction(db, monkeypatch):

@@ -16,7 +16,7 @@ from zmqchat.protocol.client_events import iso_time
 
 SEED = 1
 KILLS = 5
-LONG_CONVERSATION = 1500  # needs several transactions
+LONG_CONVERSATION = 8000  # needs several transactions
 IMPORT = ("archive", "old.zip")
 
 
@@ -107,7 +107,7 @@ def kill_after(folder, db, messages):
 def test_a_killed_and_repeated_import_equals_an_undisturbed_one(tmp_path, db):
     rng = random.Random(SEED)
     lengths = {f"c{number:02}": rng.randint(1, 90) for number in range(60)}
-    lengths["c20"] = LONG_CONVERSATION
+    lengths |= {"c20": LONG_CONVERSATION, "c40": 1500}
     write_archive(tmp_path / "old.zip", lengths, rng)
     (tmp_path / "undisturbed").mkdir()
     undisturbed = TempSqlite(tmp_path / "undisturbed")

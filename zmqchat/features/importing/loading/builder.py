@@ -25,8 +25,10 @@ from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.messages.edits import ImportedEdit
 from zmqchat.store.models import TopicTable
 
-PART_ROWS = 1000  # a longer history takes several transactions
-_FILE_ROWS = 10
+# A longer history takes several transactions, and stays incomplete if its conversation continues
+# between them. A higher limit would make the chat wait too long for SQLite's write lock.
+PART_ROWS = 10_000
+_FILE_ROWS = 50  # a part's files must all arrive before its first upload expires
 _EDIT_ROWS = 50
 
 

@@ -6,7 +6,7 @@ It bypasses the writer and the case rules, so it queues no events and no notific
 from __future__ import annotations
 
 import zlib
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 import msgspec
@@ -39,6 +39,8 @@ from zmqchat.store.messages import edits
 from zmqchat.store.models import CaseEntryTable, ConversationTable, FileTable, TopicTable
 from zmqchat.store.models.channels import ChannelAddressTable
 from zmqchat.store.models.imports import SHARED_ORIGIN, ImportKeyTable, ImportOriginTable
+
+_STATEMENT_BYTES = 1_000_000  # MariaDB accepts 16 MB by default
 
 
 class Write:
@@ -251,8 +253,19 @@ def _index_messages(database: Database, writes: Sequence[Write]) -> None:
             texts += [(message.row.id, message.tokens) for message in messages]
             new_marks.append((write.conversation_id, messages[-1].row.seq))
     # SQLite writes an index segment per statement, and whenever the ids descend.
-    insert_new_rows(database, models.SearchTextTable, ("message", "tokens"), sorted(texts))
+    for batch in _split_by_size(sorted(texts)):
+        insert_new_rows(database, models.SearchTextTable, ("message", "tokens"), batch)
     insert(database, models.IndexProgressTable, ("conversation", "seq"), new_marks, "REPLACE")
+
+
+def _split_by_size(texts: list[tuple[int, str]]) -> Iterator[list[tuple[int, str]]]:
+    """Tokens can be thirty times as long as their text."""
+    start = size = 0
+    for end, (_, tokens) in enumerate(texts, 1):
+        size += len(tokens)
+        if size >= _STATEMENT_BYTES or end == len(texts):
+            yield texts[start:end]
+            start, size = end, 0
 
 
 def _store_entries(database: Database, writes: Sequence[Write]) -> dict[EntryRow, int]:
