@@ -1,1 +1,1 @@
-"""Commands that find out what is wrong with a cluster."""
+"""Commands that diagnose a cluster."""
