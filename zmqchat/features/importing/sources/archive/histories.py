@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -21,7 +22,7 @@ def list_customers(index: RecordIndex) -> Iterator[str]:
 
     Messages are stored by time, so customers of the same period change the same database pages.
     """
-    searched = (MESSAGES, CONVERSATIONS, ENTRIES)
+    searched: tuple[datasets.Dataset[Any], ...] = (MESSAGES, CONVERSATIONS, ENTRIES)
     for position, dataset in enumerate(searched):
         for name in index.groups(dataset):
             if not any(index.count(earlier, name) for earlier in searched[:position]):
