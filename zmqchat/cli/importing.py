@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import os
 import sys
-from collections.abc import Callable
+import tempfile
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -70,8 +72,10 @@ def _source_command(read_options: Callable[..., _SourceOptions]) -> click.Comman
         config = load_config(file, may_be_new=True)
         fields, access = read_options(**options)
         fields |= {"source": read_options.__name__, "dryRun": dry_run}
-        job = _begin(config, *_parse(fields, access))
-        return _print_result(_execute(job), as_json=as_json)
+        parsed = _parse(fields, access)
+        with _choose_database(config, dry_run=dry_run) as url:
+            job = _begin(msgspec.structs.replace(config, database=url), *parsed)
+            return _print_result(_execute(job), as_json=as_json)
 
     return command
 
@@ -209,6 +213,21 @@ def _parse(request_fields: _Fields, access_fields: _Fields) -> tuple[ImportReque
     return request, access
 
 
+@contextlib.contextmanager
+def _choose_database(config: Config, *, dry_run: bool) -> Iterator[str]:
+    """Yield the database's URL. A dry run uses a temporary file instead of a missing one."""
+    path = sqlite_path(config.database)
+    if not path or Path(path).exists():
+        yield config.database
+    elif dry_run:
+        click.echo(f"note: the import would create the new database {path}", err=True)
+        with tempfile.TemporaryDirectory(prefix="zmqchat-") as folder:
+            yield f"sqlite:///{folder}/dry-run.db"
+    else:
+        click.echo(f"note: creating the new database {path}", err=True)
+        yield config.database
+
+
 def _begin(config: Config, request: ImportRequest, access: SourceAccess) -> ImportJob:
     from zmqchat.features.importing.runs import state
     from zmqchat.features.importing.runs.job import ImportJob
@@ -216,8 +235,6 @@ def _begin(config: Config, request: ImportRequest, access: SourceAccess) -> Impo
     from zmqchat.store.db.transactions import OPERATOR
     from zmqchat.store.settings import setup
 
-    if (path := sqlite_path(config.database)) and not Path(path).exists():
-        click.echo(f"note: creating the new database {path}", err=True)
     with open_database(config, may_create=True) as transactions:
         if config.auth.mode == "accounts":
             config = merging.read_settings(transactions, config).config

@@ -15,6 +15,7 @@ from zmqchat.protocol.cases import CaseAction, ClosingReason, Rating
 from zmqchat.protocol.names import VISITOR_PREFIX
 from zmqchat.store.cases.case_history import is_paused
 from zmqchat.store.cases.case_state import WaitEnd
+from zmqchat.store.cases.imported import IS_DORMANT, woken_at
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer, visible
 from zmqchat.store.models import (
@@ -112,8 +113,10 @@ class ReportSource(NamedTuple):
 
 
 def ended_waits() -> ReportSource:
+    """Select past waits, except those that began in another system and continued here."""
     wait = EndedWaitTable
-    query, timestamp = wait.select().join(ConversationTable), wait.ended_at
+    is_inherited = woken_at().between(wait.since + 1, wait.ended_at)
+    query, timestamp = wait.select().join(ConversationTable).where(~is_inherited), wait.ended_at
     return ReportSource(query, timestamp, wait.agent, wait.site, _topic_open_at(timestamp))
 
 
@@ -172,7 +175,7 @@ def _cases(now_ms: int, where: Any) -> ReportSource:
 def asked_at() -> Any:
     """Return SQL for the time of a case's unanswered question, which may precede a snooze.
 
-    It is NULL if there is none, as when only a reminder has queued the case.
+    It is NULL if there is none, as when only a reminder has queued the case, or if it was imported.
     """
     table, wait, message = ConversationTable, EndedWaitTable, MessageTable
     paused = wait.select(fn.MIN(wait.since)).where(is_paused(wait))
@@ -182,7 +185,8 @@ def asked_at() -> Any:
         message.create_time >= table.waiting_since,
     )
     never_snoozed = (table.snoozed_at.is_null(), table.waiting_since)
-    return peewee.Case(None, [never_snoozed], fn.COALESCE(paused, question))
+    since = peewee.Case(None, [never_snoozed], fn.COALESCE(paused, question))
+    return peewee.Case(None, [(~IS_DORMANT & (since >= woken_at()), since)])
 
 
 def ratings() -> ReportSource:

@@ -6,7 +6,9 @@ alert, reminder, automatic assignment or automatic closing: its wait may have en
 
 from __future__ import annotations
 
-from peewee import fn
+from typing import Any
+
+from peewee import Case, fn
 
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
@@ -14,6 +16,15 @@ from zmqchat.store.models import ConversationTable, MessageTable
 
 IS_IMPORTED = ConversationTable.imported_seq > 0
 IS_DORMANT = IS_IMPORTED & (ConversationTable.imported_seq == ConversationTable.last_seq)
+
+
+def woken_at() -> Any:
+    """Return SQL for the time of an imported conversation's first new message, or else 0."""
+    table, message = ConversationTable, MessageTable.alias()
+    first = message.select(message.create_time).where(
+        message.conversation == table.id, message.seq == table.imported_seq + 1
+    )
+    return Case(None, [(IS_IMPORTED & ~IS_DORMANT, fn.COALESCE(first, 0))], 0)
 
 
 def last_import_ms(database: Database) -> int:

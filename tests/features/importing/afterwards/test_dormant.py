@@ -1,5 +1,7 @@
 """Timers leave an imported conversation alone until its first new message."""
 
+import datetime
+
 import pytest
 
 from tests.features.alerts.shop import START_MS, alert_shop, to_agents
@@ -11,11 +13,15 @@ from tests.features.importing.afterwards.old_tool import (
     move_in,
     overlapping,
 )
+from zmqchat.config import Config
 from zmqchat.features.assignment import queries as assignment
+from zmqchat.features.statistics import report as statistics
+from zmqchat.features.statistics.sources import days_between
 from zmqchat.protocol.cases import CaseAction
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import abandoned, cases, closing, topics
 from zmqchat.store.outbound import backlog
+from zmqchat.store.settings import setup
 
 RECENT_MS = START_MS - 20 * MINUTE_MS
 
@@ -95,3 +101,32 @@ async def test_the_first_start_does_not_reopen_imported_cases(db):
     async with alert_shop(db) as shop:
         await shop.store.write(move_in, history("zoe", RECENT_MS, "Hello?", done=True))
         assert await shop.store.write(cases.mark_waiting) == 0
+
+
+async def test_an_import_does_not_count_as_trying_the_chat(db):
+    async with alert_shop(db) as shop:
+        await shop.store.write(move_in, history("zoe", RECENT_MS, "Hello?"))
+        assert not (await shop.store.read(setup.read, Config(nodes=[]))).steps.tried_chat
+        await shop.write("new")
+        assert (await shop.store.read(setup.read, Config(nodes=[]))).steps.tried_chat
+
+
+async def test_a_wait_from_before_the_import_is_in_no_waiting_time(db):
+    days = days_between(datetime.date(2027, 3, 26), datetime.date(2027, 3, 27), datetime.UTC)
+    async with alert_shop(db) as shop:
+
+        async def figures_a_minute_later():
+            shop.now_ms += MINUTE_MS
+            report = await shop.store.read(statistics.read, days, shop.now_ms)
+            return report.waiting, report.total.answers, report.total.late
+
+        waiting = (history(name, MAY_2015_MS, "Hello?") for name in ("zoe", "yan"))
+        await shop.store.write(move_in, *waiting, history("max", RECENT_MS, "When?", "Today"))
+        assert await figures_a_minute_later() == (2, 1, 0)
+        await shop.write("yan", "max")
+        assert await figures_a_minute_later() == (3, 1, 0)
+        await shop.write("zoe", "yan", "max", agent="anna")
+        assert await figures_a_minute_later() == (0, 2, 0)
+        await shop.write("zoe")
+        shop.now_ms += 5 * MINUTE_MS
+        assert await figures_a_minute_later() == (1, 2, 1)

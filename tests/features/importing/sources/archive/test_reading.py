@@ -117,6 +117,19 @@ def test_invalid_archive(tmp_path, members, error):
     assert error in refusal(write_zip(tmp_path / "in.zip", members))
 
 
+def test_ticket_numbers_are_refused_as_conversations(tmp_path):
+    tickets = [message(conversation="1001"), message(conversation="1002")]
+    error = refusal(write_archive(tmp_path, messages=[message(), *tickets]))
+    assert error.startswith("messages.jsonl, line 2: in 2 of 3 conversations")
+    assert "ticket number" in error
+
+
+def test_the_team_may_write_to_customers_who_never_answer(tmp_path):
+    offer, anna = message(conversation="tom", author="anna"), {"name": "anna", "role": "agent"}
+    assert len(read(write_archive(tmp_path, messages=[message(), offer]))) == 2
+    assert len(read(write_archive(tmp_path, messages=[offer], accounts=[anna]))) == 1
+
+
 def test_unreadable_zip(tmp_path):
     path, link = tmp_path / "in.zip", zipfile.ZipInfo("link")
     link.external_attr = stat.S_IFLNK << 16

@@ -22,6 +22,7 @@ from zmqchat.features.importing.sources.archive.decoding import (
 )
 from zmqchat.features.importing.sources.archive.index import RecordIndex, Row
 from zmqchat.features.importing.sources.archive.members import MANIFEST, Members, leads_outside
+from zmqchat.protocol.client_events import Role
 
 _PROGRESS_LINES = 500
 
@@ -72,6 +73,8 @@ class Scan:
         except sqlite3.OperationalError as error:
             cause = f"cannot write a temporary file: {error}; set TMPDIR to a folder with space"
             raise BadImport(cause) from None
+        if not self._archive.is_export:
+            self._check_customers()
 
     def _scan_dataset(self, name: str) -> None:
         if dataset := datasets.BY_NAME.get(name):
@@ -127,6 +130,31 @@ class Scan:
             members.check_expansion(self._file_bytes)  # many messages can name the same file
             for _ in members.read_chunks(path):  # verifies the checksum
                 self._progress(self._done, self._total)
+
+    def _check_customers(self) -> None:
+        """Refuse conversations named after tickets, whose customers would become agents."""
+        index, total, suspects, example = self._archive.index, 0, 0, ""
+        for total, name in enumerate(index.groups(MESSAGES), 1):
+            if total % _PROGRESS_LINES == 0:
+                self._progress(self._done, self._total)
+            if self._lacks_customer(name):
+                suspects, example = suspects + 1, example or name
+        if suspects > total / 2:  # a few are normal, since the team may write first
+            raise BadImport(
+                f"in {suspects} of {total} conversations, no `author` equals `conversation`, so"
+                " customers would become agents; set `conversation` to the customer's name instead"
+                f" of a ticket number, or list these authors as agents in {datasets.ACCOUNTS.path}",
+                file=index.locate(MESSAGES, example),
+            )
+
+    def _lacks_customer(self, name: str) -> bool:
+        """Whether the customer never writes, but an author who is not listed as an agent does."""
+        index = self._archive.index
+        if any(message.author == name for message in index.read(MESSAGES, name)):
+            return False
+        authors = (message.author for message in index.read(MESSAGES, name))
+        accounts = (index.first(datasets.ACCOUNTS, author) for author in authors)
+        return any(account is None or account.role == Role.CUSTOMER for account in accounts)
 
     def _check_count(self, name: str, count: int) -> None:
         if count != (expected := self._archive.manifest.records.get(name, count)):
