@@ -113,9 +113,9 @@ class ReportSource(NamedTuple):
 
 
 def ended_waits() -> ReportSource:
-    """Select past waits, except those that began in another system and continued here."""
+    """Select past waits, except those that began in another system and were answered here."""
     wait = EndedWaitTable
-    is_inherited = woken_at().between(wait.since + 1, wait.ended_at)
+    is_inherited = wait.agent.is_null(False) & woken_at().between(wait.since + 1, wait.ended_at)
     query, timestamp = wait.select().join(ConversationTable).where(~is_inherited), wait.ended_at
     return ReportSource(query, timestamp, wait.agent, wait.site, _topic_open_at(timestamp))
 
