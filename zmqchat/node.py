@@ -209,7 +209,7 @@ async def _register(
     return await store.register(
         node.name,
         http=http,
-        url=node.public_url(port, secure=config.tls.is_enabled),
+        url=config.node_url(node, port),
         mesh="",  # set later by `_open_bus`, which needs the incarnation from this record
         fingerprints=fingerprints,
     )

@@ -194,7 +194,6 @@ def user_link(config: Config, name: str) -> None:
 
 
 def _node_urls(config: Config) -> list[str]:
-    """Return the public URLs of the nodes that the configuration lists."""
-    nodes = [node for node in config.nodes if node.url or node.http_address.port]
-    secure = config.tls.is_enabled
-    return [node.public_url(node.http_address.port, secure=secure) for node in nodes]
+    """Return the distinct public URLs of the nodes that the configuration lists."""
+    nodes = [node for node in config.nodes if config.url or node.url or node.http_address.port]
+    return list(dict.fromkeys(map(config.node_url, nodes)))

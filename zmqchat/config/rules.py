@@ -33,11 +33,6 @@ def rule_violations(config: Config) -> Iterator[str]:
 
 def find_warnings(config: Config) -> Iterator[str]:
     """Yield warnings about values that are valid but cannot work as intended."""
-    yield from _find_duplicates(
-        (f"nodes[{index}].url", node.url)
-        for index, node in enumerate(config.nodes)
-        if node.url is not None  # URLs must be unique, since browsers identify nodes by URL
-    )
     for index, text in enumerate(config.texts):
         if is_retired(text.key):
             yield f"texts[{index}].key: {text.key} is no longer used; see zmqchat/i18n/en.toml"
@@ -154,7 +149,7 @@ def _check_teams(config: Config) -> Iterator[str]:
 
 def _check_wildcard_urls(config: Config) -> Iterator[str]:
     for index, node in enumerate(config.nodes):
-        if node.http_address.is_wildcard and node.url is None:
+        if node.http_address.is_wildcard and not (node.url or config.url):
             yield f"nodes[{index}].url: missing; browsers cannot connect to {node.http}"
 
 
@@ -165,9 +160,10 @@ def _check_tls(config: Config) -> Iterator[str]:
 
 
 def _check_https_urls(config: Config) -> Iterator[str]:
-    for index, node in enumerate(config.nodes):
-        if config.tls.is_enabled and node.url is not None and node.url.startswith("http:"):
-            yield f"nodes[{index}].url: must use https:// when tls is set, got {node.url}"
+    node_urls = {f"nodes[{index}].url": node.url for index, node in enumerate(config.nodes)}
+    for path, url in {"url": config.url, **node_urls}.items():
+        if config.tls.is_enabled and url is not None and url.startswith("http:"):
+            yield f"{path}: must use https:// when tls is set, got {url}"
 
 
 def _check_file_limits(config: Config) -> Iterator[str]:

@@ -8,6 +8,7 @@ Each key is defined once, by its field's annotations and its section's docstring
 from __future__ import annotations
 
 from typing import Annotated
+from urllib.parse import urlsplit
 
 import msgspec
 
@@ -45,6 +46,12 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The complete contents of nodes.yaml."""
 
     nodes: Annotated[list[Node], "All nodes of the cluster, 1 to 1,023."]
+    url: Annotated[
+        str | None,
+        ORIGIN,
+        "Public URL of every node that has no url of its own. With several nodes, it is the address"
+        " of their load balancer, which needs no sticky sessions.",
+    ] = None
     cluster: Annotated[str, IDENTIFIER, "Cluster name. Frames from other clusters are dropped."] = (
         "zmqchat"
     )
@@ -124,6 +131,17 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     def phrases(self) -> CustomPhrases:
         """The overrides in ``texts``, by language and key."""
         return custom_phrases(self.texts)
+
+    def node_url(self, node: Node, port: int | None = None) -> str:
+        """Return a node's public URL. ``port`` is the port that it has bound, if that is known."""
+        if self.url and not node.url:
+            return self.url
+        return node.public_url(port or node.http_address.port, secure=self.tls.is_enabled)
+
+    def public_hosts(self, link_url: str | None) -> list[str]:
+        """Return the hosts of the configured URLs and of ``link_url``, the base of mailed links."""
+        urls = (link_url, self.url, *(node.url for node in self.nodes))
+        return sorted({host for url in urls if (host := urlsplit(url or "").hostname)})
 
     def find_site(self, name: str | None) -> Site | None:
         return next((site for site in self.auth.sites if site.name == name), None)

@@ -114,8 +114,9 @@ class Node(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     url: Annotated[
         str | None,
         ORIGIN,
-        "Public URL of the node. Defaults to the address in http, prefixed with http://, or with"
-        " https:// if tls is set. Set it when http is a wildcard or the node is behind a proxy.",
+        "Public URL of the node. Defaults to the top-level url, or else to the address in http,"
+        " prefixed with http://, or with https:// if tls is set. A URL is required when http is a"
+        " wildcard or the node is behind a proxy. Several nodes can have the same URL.",
     ] = None
 
     @property
@@ -129,7 +130,7 @@ class Node(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         return address
 
     def public_url(self, port: int, *, secure: bool = False) -> str:
-        """Return the URL for browsers.
+        """Return the URL without regard to the top-level ``url``; see `Config.node_url`.
 
         ``port`` is the port that was actually bound. Set ``secure`` if the node uses TLS.
         """

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import logging
 import secrets
-from urllib.parse import urlsplit
 
 from msgspec.structs import replace
 
@@ -76,8 +75,7 @@ class Intake:
 
     async def _parse(self, mailbox: MailboxConfig, raw: bytes, size: int = 0) -> Arrival:
         services, config = self._services, self._services.config
-        urls = (services.outbound.mailer.base_url, *(node.url for node in config.nodes))
-        hosts = sorted({host for url in urls if (host := urlsplit(url or "").hostname)})
+        hosts = config.public_hosts(services.outbound.mailer.base_url)
         mask_cards = self._store.transactions.masks_card_numbers
         mail = await self.parser.parse(raw, mask_cards=mask_cards, hosts=hosts, size=size)
         if mail.problem not in (None, MailProblem.TOO_LARGE):

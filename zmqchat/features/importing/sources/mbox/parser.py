@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from urllib.parse import urlsplit
 
 from zmqchat.config import Config
 from zmqchat.features.email.reading.mail import Mail
@@ -18,8 +17,7 @@ class BlockingMailParser:
         self._runner = asyncio.Runner(loop_factory=asyncio.new_event_loop)
         self._parser: MailParser | None = None
         self._mask_cards = config.masking.card_numbers
-        urls = (config.mail.url, *(node.url for node in config.nodes))
-        self._hosts = sorted({host for url in urls if (host := urlsplit(url or "").hostname)})
+        self._hosts = config.public_hosts(config.mail.url)
 
     def parse(self, raw: bytes, size: int) -> Mail:
         self._parser = parser = self._parser or MailParser()
