@@ -53,7 +53,7 @@ def unit(name: str) -> configparser.ConfigParser:
     """Read a unit file."""
     parser = configparser.ConfigParser(interpolation=None)
     parser.optionxform = str  # type: ignore[assignment,method-assign]
-    parser.read(DEPLOY / name)
+    parser.read(ROOT / "zmqchat" / "cli" / "server" / "units" / name)
     return parser
 
 
