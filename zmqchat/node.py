@@ -14,6 +14,7 @@ from collections.abc import AsyncIterator
 
 from tornado.netutil import bind_sockets
 
+from zmqchat.cluster.internal_url import find_internal_url
 from zmqchat.config import Config, Node, check_open_mode, read_cluster_secret
 from zmqchat.config.secrets import PREVIOUS_SECRET_VARIABLE, SECRET_VARIABLE, read_previous_secret
 from zmqchat.errors import DatabaseDown, NodeReplaced, StartError, StoreUnavailable
@@ -211,6 +212,7 @@ async def _register(
         http=http,
         url=config.node_url(node, port),
         mesh="",  # set later by `_open_bus`, which needs the incarnation from this record
+        internal_url=await asyncio.to_thread(find_internal_url, config, node, port),
         fingerprints=fingerprints,
     )
 

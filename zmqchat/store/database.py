@@ -163,11 +163,24 @@ class Store:
         return await self._threads.write(run, WRITE_TIMEOUT_S)
 
     async def register(
-        self, name: str, *, http: str, url: str, mesh: str, fingerprints: Sequence[str] = ()
+        self,
+        name: str,
+        *,
+        http: str,
+        url: str,
+        mesh: str,
+        internal_url: str = "",
+        fingerprints: Sequence[str] = (),
     ) -> NodeRecord:
         """Register a new incarnation (run) of a node. Call this before storing messages."""
         record, highest_id = await self.write(
-            nodes.register, name, http=http, url=url, mesh=mesh, fingerprints=fingerprints
+            nodes.register,
+            name,
+            http=http,
+            url=url,
+            mesh=mesh,
+            internal_url=internal_url,
+            fingerprints=fingerprints,
         )
         self._writer.ids = MessageIds(record.number, highest_id, record.incarnation)
         self.transactions.node = name

@@ -88,12 +88,9 @@ def _registered_targets(cfg: config.Config) -> Targets:
 
 def _configured_targets(cfg: config.Config, problem: str) -> Targets:
     from zmqchat.protocol.tokens import Tokens
-    from zmqchat.store.db.records import NodeRecord
 
     secret = config.read_cluster_secret()
-    records = [
-        NodeRecord(0, node.name, 0, node.http, _node_url(cfg, node), "") for node in cfg.nodes
-    ]
+    records = [_configured_record(cfg, node) for node in cfg.nodes]
     auth_header = Tokens(secret or b"", cfg.cluster).command_header(time.time_ns() // 1_000_000)
     return Targets(records, auth_header, problem)
 
@@ -105,8 +102,12 @@ def missing_secret_hint() -> str:
     return f"; without the database, nodes accept commands only if {config.SECRET_VARIABLE} is set"
 
 
-def _node_url(cfg: config.Config, node: config.Node) -> str:
-    return node.public_url(node.http_address.port, secure=cfg.tls.is_enabled)
+def _configured_record(cfg: config.Config, node: config.Node) -> NodeRecord:
+    from zmqchat.cluster.internal_url import find_internal_url
+    from zmqchat.store.db.records import NodeRecord
+
+    internal_url = find_internal_url(cfg, node, node.http_address.port)
+    return NodeRecord(0, node.name, 0, node.http, cfg.node_url(node), "", internal_url)
 
 
 def get_cluster_secret(transactions: Transactions) -> bytes:

@@ -118,6 +118,13 @@ class Node(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         " prefixed with http://, or with https:// if tls is set. A URL is required when http is a"
         " wildcard or the node is behind a proxy. Several nodes can have the same URL.",
     ] = None
+    internal_url: Annotated[
+        str | None,
+        ORIGIN,
+        "URL at which commands and other nodes reach this node. Defaults to the node's own url. If"
+        " the public URL is the top-level or a shared one, it defaults to the address in http,"
+        " with the node's address in the mesh in place of a wildcard.",
+    ] = None
 
     @property
     def http_address(self) -> Address:

@@ -34,6 +34,7 @@ MASKING_LEVEL = 4
 CHANNELS_LEVEL = 5
 MESSENGERS_LEVEL = 6
 IMPORT_LEVEL = 7
+_INTERNAL_URL = "internal_url"
 
 
 def register(
@@ -43,6 +44,7 @@ def register(
     http: str,
     url: str,
     mesh: str,
+    internal_url: str = "",
     fingerprints: Sequence[str] = (),
 ) -> tuple[NodeRecord, int]:
     """Register a new node incarnation. Return its record and the highest message id (0 if none).
@@ -67,11 +69,13 @@ def register(
                     http=http,
                     url=url,
                     mesh=mesh,
+                    internal_url=internal_url,
                 )
                 is_written = _try_write(database, record, previous)
                 if is_written:
                     level = f"{record.incarnation} {FEATURE_LEVEL}"
                     key_values.put(database, _level_key(record), level)
+                    _put_internal_url(database, record)
                     secret_fingerprints.put_for_node(database, record, fingerprints)
                 max_message_id = (
                     MessageTable.select(peewee.fn.MAX(MessageTable.id)).bind(database).scalar()
@@ -83,6 +87,7 @@ def register(
 def _try_write(database: Database, record: NodeRecord, previous: NodeTable | None) -> bool:
     """Write a row unless another process has just taken its name or number."""
     values = msgspec.structs.asdict(record)
+    del values["internal_url"]
     try:
         if previous is None:
             NodeTable.insert(values).execute(database)
@@ -93,6 +98,18 @@ def _try_write(database: Database, record: NodeRecord, previous: NodeTable | Non
         return bool(NodeTable.update(values).where(unchanged).execute(database))
     except peewee.IntegrityError:
         return False
+
+
+def _put_internal_url(database: Database, record: NodeRecord) -> None:
+    """Store it by incarnation: an older release would leave a column's value behind."""
+    for key in key_values.with_prefix(database, f"{_INTERNAL_URL} {record.number} "):
+        key_values.delete(database, key)
+    if record.internal_url:
+        key_values.put(database, _internal_url_key(record), record.internal_url)
+
+
+def _internal_url_key(node: NodeRecord) -> str:
+    return f"{_INTERNAL_URL} {node.number} {node.incarnation}"
 
 
 def update_addresses(
@@ -164,7 +181,18 @@ def _replaced_key(name: str) -> str:
 
 def list_registered(database: Database) -> list[NodeRecord]:
     """List all nodes that ever registered, ordered by number."""
-    return [NodeRecord(*row) for row in _select_registered(database)]
+    records = [NodeRecord(*row) for row in _select_registered(database)]
+    urls = dict(_select_internal_urls(database))
+    return [
+        msgspec.structs.replace(record, internal_url=urls.get(_internal_url_key(record), ""))
+        for record in records
+    ]
+
+
+@PreparedQuery
+def _select_internal_urls() -> Any:
+    table = SettingTable
+    return table.select(table.key, table.value).where(table.key.startswith(_INTERNAL_URL))
 
 
 @PreparedQuery

@@ -134,6 +134,7 @@ class NodeRecord(msgspec.Struct, frozen=True):
     http: str  # listen address as host:port, or "" once the node has stopped
     url: str  # the public URL, for browsers
     mesh: str  # endpoint of its PUB socket, "" if the mesh uses forwarders
+    internal_url: str = ""  # for commands and other nodes; "" if they use the public URL
 
     def session_name(self, number: int) -> str:
         """Return a session name that is unique across all nodes and restarts."""

@@ -16,7 +16,7 @@ from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.db.transactions import OPERATOR
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.monitoring import cluster_status
-from zmqchat.web.monitoring.node_client import NodeResponse, request_all
+from zmqchat.web.monitoring.node_client import TARGET_HEADER, NodeResponse, request_all
 from zmqchat.web.monitoring.node_status import NodeStatus
 from zmqchat.web.rest.handler import ApiHandler, check_user_name
 from zmqchat.web.rest.operations import operation
@@ -65,6 +65,13 @@ class DrainRequest(msgspec.Struct, frozen=True):
 
 class OpsHandler(ApiHandler):
     """Identifies the operator, and forwards requests to other nodes."""
+
+    async def prepare(self) -> None:
+        """Refuse a request for another node, so that a wrong address never drains this one."""
+        await super().prepare()
+        if self.request.headers.get(TARGET_HEADER, self.own_name) != self.own_name:
+            text = f"its address leads to node {self.own_name}; set its internal_url in nodes.yaml"
+            raise Refused(ErrorCode.BAD_ARGUMENT, text)
 
     def actor(self, forwarded_by: str = "") -> str:
         """Return the name for the audit log. ``forwarded_by`` is the original caller, if any."""

@@ -8,17 +8,20 @@ import ssl
 from collections.abc import Iterable, Mapping
 from http import HTTPStatus
 from typing import Any, NamedTuple
+from urllib.parse import urlsplit
 
 import aiohttp
 import msgspec
 
 from zmqchat.config import Tls
+from zmqchat.config.formats import Address
 from zmqchat.errors import ConfigError
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.web.server.tls import client_ssl
 
 TIMEOUT_S = 2.0
 MAX_CONCURRENT = 100
+TARGET_HEADER = "X-Zmqchat-Target"  # the name of the node that a request is meant for
 
 
 class NodeResponse(NamedTuple):
@@ -87,7 +90,7 @@ async def send_to_all(
     nodes = list(nodes)
     method = "GET" if data is None else "POST"
     try:
-        ssl_context = await client_ssl((node.url for node in nodes), tls)
+        ssl_context = await client_ssl(map(_base_url, nodes), tls)
     except ConfigError as error:
         return [NodeResponse(node, problem=f"request not sent: {error}") for node in nodes]
     connector = aiohttp.TCPConnector(limit=MAX_CONCURRENT, ssl=ssl_context)
@@ -96,9 +99,13 @@ async def send_to_all(
         async def request_one(node: NodeRecord) -> NodeResponse:
             try:
                 async with asyncio.timeout(timeout_s):
-                    url = node.url.rstrip("/") + path
                     async with session.request(
-                        method, url, data=data, allow_redirects=follow_redirects
+                        method,
+                        _base_url(node) + path,
+                        data=data,
+                        headers={TARGET_HEADER: node.name},
+                        allow_redirects=follow_redirects,
+                        **_tls_options(node),
                     ) as response:
                         body = await response.read()
                         return NodeResponse(
@@ -116,7 +123,29 @@ async def send_to_all(
             except (aiohttp.ClientError, OSError) as error:
                 return NodeResponse(node, problem=_describe_error(error), unresponsive=True)
 
-        return await asyncio.gather(*map(request_one, nodes))
+        return [_add_location(one) for one in await asyncio.gather(*map(request_one, nodes))]
+
+
+def _base_url(node: NodeRecord) -> str:
+    return node.internal_url or node.url.rstrip("/")
+
+
+def _tls_options(node: NodeRecord) -> dict[str, Any]:
+    """At an internal URL, expect the certificate of the public URL.
+
+    A loopback connection never leaves the machine, so it also works without a valid certificate.
+    """
+    internal = urlsplit(node.internal_url)
+    if internal.scheme != "https":
+        return {}
+    is_local = Address(internal.hostname or "", 0).is_loopback
+    return {"server_hostname": urlsplit(node.url).hostname, "ssl": not is_local}
+
+
+def _add_location(response: NodeResponse) -> NodeResponse:
+    if response.problem and (url := response.node.internal_url):
+        return response._replace(problem=f"{response.problem} (internal_url {url})")
+    return response
 
 
 def _parse_response(node: NodeRecord, response: HttpResponse) -> NodeResponse:
