@@ -162,8 +162,24 @@ def _check_tls(config: Config) -> Iterator[str]:
 def _check_https_urls(config: Config) -> Iterator[str]:
     node_urls = {f"nodes[{index}].url": node.url for index, node in enumerate(config.nodes)}
     for path, url in {"url": config.url, **node_urls}.items():
-        if config.tls.is_enabled and url is not None and url.startswith("http:"):
-            yield f"{path}: must use https:// when tls is set, got {url}"
+        if config.serves_https and url is not None and url.startswith("http:"):
+            section = "acme" if config.acme.enabled else "tls"
+            yield f"{path}: must use https:// when {section} is set, got {url}"
+
+
+def _check_acme(config: Config) -> Iterator[str]:
+    if not config.acme.enabled:
+        return
+    if config.tls.is_enabled:
+        yield "acme.enabled: cannot be combined with tls.cert; remove one of them"
+    hosts = sorted({config.node_host(node) for node in config.nodes})
+    if addresses := [host for host in hosts if parse_network(host)]:
+        yield f"url: acme needs a domain name, as in https://chat.example.com, got {addresses[0]}"
+    elif len(hosts) > 1:
+        yield (
+            f"acme.enabled: all nodes must have the same domain, got {', '.join(hosts)};"
+            " for several domains, use tls.cert or a proxy"
+        )
 
 
 def _check_file_limits(config: Config) -> Iterator[str]:
@@ -260,6 +276,7 @@ _RULES: tuple[Callable[[Config], Iterator[str]], ...] = (
     _check_teams,
     _check_wildcard_urls,
     _check_tls,
+    _check_acme,
     _check_https_urls,
     _check_file_limits,
     _check_proxies,

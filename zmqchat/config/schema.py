@@ -21,6 +21,7 @@ from zmqchat.config.formats import (
     ORIGIN,
 )
 from zmqchat.config.key_specs import MapOf
+from zmqchat.config.sections.acme import Acme
 from zmqchat.config.sections.alerts import Alerts
 from zmqchat.config.sections.auth import Auth, SessionRules
 from zmqchat.config.sections.data import Files, Masking, Retention
@@ -101,6 +102,7 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = []
     outgoing_proxy: OutgoingProxy = OutgoingProxy()
     tls: Tls = Tls()
+    acme: Acme = Acme()
     trusted_proxies: Annotated[
         list[Annotated[str, NETWORK]],
         "Addresses of the proxies in front of the nodes. X-Forwarded-For and X-Forwarded-Proto are"
@@ -132,11 +134,20 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         """The overrides in ``texts``, by language and key."""
         return custom_phrases(self.texts)
 
+    @property
+    def serves_https(self) -> bool:
+        """Whether the nodes themselves use TLS, as opposed to a proxy."""
+        return self.tls.is_enabled or self.acme.enabled
+
+    def node_host(self, node: Node) -> str:
+        """Return the host of a node's public URL."""
+        return urlsplit(self.node_url(node)).hostname or ""
+
     def node_url(self, node: Node, port: int | None = None) -> str:
         """Return a node's public URL. ``port`` is the port that it has bound, if that is known."""
         if self.url and not node.url:
             return self.url
-        return node.public_url(port or node.http_address.port, secure=self.tls.is_enabled)
+        return node.public_url(port or node.http_address.port, secure=self.serves_https)
 
     def public_hosts(self, link_url: str | None) -> list[str]:
         """Return the hosts of the configured URLs and of ``link_url``, the base of mailed links."""
