@@ -16,7 +16,8 @@ from tornado.netutil import bind_sockets
 
 from zmqchat.cluster.internal_url import find_internal_url
 from zmqchat.config import Config, Node, check_open_mode, read_cluster_secret
-from zmqchat.config.secrets import PREVIOUS_SECRET_VARIABLE, SECRET_VARIABLE, read_previous_secret
+from zmqchat.config.environment import PREVIOUS_SECRET_VARIABLE, SECRET_VARIABLE
+from zmqchat.config.secrets import read_previous_secret
 from zmqchat.errors import DatabaseDown, NodeReplaced, StartError, StoreUnavailable
 from zmqchat.log import mask_log
 from zmqchat.mesh.bus import Bus

@@ -78,7 +78,7 @@ def test_no_command_prints_help_as_error(run: Run, command: tuple[str, ...]) -> 
         (
             ["node"],
             "no --config given, no nodes.yaml in this directory, and no /etc/zmqchat/nodes.yaml:"
-            " run zmqchat init to create one; see zmqchat node --help",
+            " run zmqchat init to create one, or set ZMQCHAT_NODES; see zmqchat node --help",
         ),
         (
             ["config", "check", "--config", "none.yaml"],

@@ -47,15 +47,16 @@ def load_config(
     *,
     read_keys: bool = True,
     may_be_new: bool = False,
+    sources: dict[str, str] | None = None,
 ) -> config.Config:
     """Load ``file``, or the default configuration file; see `zmqchat.config.load`."""
     if file is None:
         config_file.warn_if_ambiguous()
     if (path := file or config_file.find_file()) is None:
-        cfg = config_file.default_config(may_be_new=may_be_new)
+        cfg = config_file.default_config(warnings, read_keys=read_keys, may_be_new=may_be_new)
     else:
         config_file.load_environment(path.with_name("environment"))
-        cfg = config.load(path, warnings=warnings, read_keys=read_keys)
+        cfg = config.load(path, warnings=warnings, read_keys=read_keys, sources=sources)
     context = click.get_current_context(silent=True)
     if context is not None and (database := config.sqlite_path(cfg.database)) is not None:
         db_files = [Path(f"{database}{suffix}") for suffix in ("", "-wal", "-shm", ".migrate")]

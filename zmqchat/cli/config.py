@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 
 import click
 
 from zmqchat import config
-from zmqchat.cli.common import config_option, load_config, with_config
+from zmqchat.cli.common import config_option, load_config
 from zmqchat.cli.config_file import find_file
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.diagnosis.checks import find_messenger_errors
+from zmqchat.config.environment import overridden_keys
+from zmqchat.config.printing import as_yaml_with_sources
 from zmqchat.errors import ConfigError
 from zmqchat.i18n.catalogues import find_problems
 
@@ -38,7 +41,8 @@ def config_check(file: Path | None, skip_secrets: bool) -> None:
     # Warnings do not fail the check, since a failure could prevent a service from starting.
     for problem in [*warnings, *find_problems()]:
         click.echo(f"warning: {problem}", err=True)
-    click.echo(f"OK: {file or find_file() or 'defaults'}: {summarize(cfg)}")
+    source = file or find_file() or ("variables" if overridden_keys(os.environ) else "defaults")
+    click.echo(f"OK: {source}: {summarize(cfg)}")
 
 
 def summarize(cfg: config.Config) -> str:
@@ -49,15 +53,20 @@ def summarize(cfg: config.Config) -> str:
 
 
 @config_commands.command("show")
-@with_config
+@config_option
 @click.option("--json", "json", is_flag=True, help="Write JSON instead of YAML.")
-def config_show(cfg: config.Config, json: bool) -> None:
+def config_show(file: Path | None, json: bool) -> None:
     """Print the effective configuration.
 
-    It combines the file, the defaults and environment variables. For the settings configured in
-    the browser, run zmqchat settings export.
+    It combines the defaults, the file and environment variables; in YAML, comments name the source
+    of each value. For the settings configured in the browser, run zmqchat settings export.
     """
-    click.echo(config.as_json(cfg) if json else config.as_yaml(cfg), nl=False)
+    sources: dict[str, str] = {}
+    cfg = load_config(file, sources=sources)
+    sources |= overridden_keys(os.environ)
+    if cfg.mesh.keys_file is not None and not os.environ.get(config.KEYS_VARIABLE):
+        sources["mesh.keys"] = cfg.mesh.keys_file
+    click.echo(config.as_json(cfg) if json else as_yaml_with_sources(cfg, sources), nl=False)
 
 
 @config_commands.command("default")

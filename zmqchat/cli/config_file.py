@@ -2,7 +2,8 @@
 
 1. ``nodes.yaml`` in the current directory
 2. ``/etc/zmqchat/nodes.yaml``, which the services use
-3. the defaults, with the database that `zmqchat up` created in the current directory
+3. only the environment variables, if ZMQCHAT_NODES is set
+4. the defaults, with the database that `zmqchat up` created in the current directory
 
 Variables missing from the environment are read from the ``environment`` file next to nodes.yaml.
 This gives shells and cron jobs the same variables as the services.
@@ -20,6 +21,7 @@ from pathlib import Path
 import click
 
 from zmqchat import config
+from zmqchat.config.environment import NODES_VARIABLE
 from zmqchat.config.text_file import decode, read_limited
 from zmqchat.errors import ConfigError, StartError
 from zmqchat.file_access import describe_os_error
@@ -54,12 +56,17 @@ def warn_if_ambiguous() -> None:
             click.echo(f"note: using ./{DEFAULT_FILE}, not {SERVICE_FILE}", err=True)
 
 
-def default_config(*, may_be_new: bool = False) -> config.Config:
+def default_config(
+    warnings: list[str] | None = None, *, read_keys: bool = True, may_be_new: bool = False
+) -> config.Config:
     """Return the configuration that `zmqchat up` uses in this directory when there is no file.
 
-    Its database must exist, unless ``may_be_new`` is set.
+    Its database must exist, unless ``may_be_new`` is set or a variable lists the nodes.
     """
-    cfg = config.default_config(f"127.0.0.1:{DEFAULT_PORT}")
+    address = f"127.0.0.1:{DEFAULT_PORT}"
+    cfg = config.default_config(address, warnings=warnings, read_keys=read_keys)
+    if os.environ.get(NODES_VARIABLE):
+        return cfg
     database = config.sqlite_path(cfg.database)
     if database is not None and not os.path.exists(database):  # noqa: PTH110
         try:
@@ -73,10 +80,10 @@ def default_config(*, may_be_new: bool = False) -> config.Config:
             return cfg
         raise click.UsageError(
             f"no --config given, no {DEFAULT_FILE} in this directory, and no {SERVICE_FILE}:"
-            " run zmqchat init to create one",
+            f" run zmqchat init to create one, or set {NODES_VARIABLE}",
             click.get_current_context(silent=True),
         )
-    return config.default_config(_registered_address(cfg) or f"127.0.0.1:{DEFAULT_PORT}")
+    return config.default_config(_registered_address(cfg) or address, read_keys=read_keys)
 
 
 def _registered_address(cfg: config.Config) -> str | None:

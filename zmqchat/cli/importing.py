@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import functools
-import os
 import sys
 import tempfile
 from collections.abc import Callable, Iterator
@@ -26,6 +25,7 @@ from zmqchat.cli.common import (
 from zmqchat.cli.progress import Progress
 from zmqchat.config import Config, sqlite_path
 from zmqchat.config.database_url import is_server_url
+from zmqchat.config.environment import read_secret_variable
 from zmqchat.config.text_file import decode, read_limited
 from zmqchat.errors import Refused
 
@@ -183,7 +183,7 @@ def _read_secret(noun: str, file: Path | None) -> str:
             return decode(read_limited(file)).rstrip("\r\n")
         except ValueError as error:
             raise click.ClickException(f"{file}: {error}") from None
-    secret = os.environ.get(f"ZMQCHAT_IMPORT_{noun.upper()}")
+    secret = read_secret_variable(f"ZMQCHAT_IMPORT_{noun.upper()}")
     if secret is None and sys.stdin.isatty():
         secret = click.prompt(noun.title(), "", hide_input=True, show_default=False, err=True)
     return secret or ""

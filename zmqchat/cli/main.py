@@ -177,7 +177,7 @@ def node(
     cfg = (
         load_config(file, warnings)
         if standalone_address is None
-        else config.default_config(standalone_address)
+        else config.default_config(standalone_address, warnings=warnings)
     )
     name = name or os.environ.get(config.NODE_VARIABLE)  # may come from the `environment` file
     if http is not None:
@@ -247,7 +247,7 @@ def forwarder(
             xsub=config.check_endpoint("--xsub", xsub, keys=keys, insecure=insecure),
             xpub=config.check_endpoint("--xpub", xpub, keys=keys, insecure=insecure),
         )
-        log = config.effective_log(config.Log())
+        log = config.default_log()
     exit_with_parent(parent)
     notify_while_starting()
     _set_up_logging(log, process.name, warnings)

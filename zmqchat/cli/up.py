@@ -48,17 +48,23 @@ def default_address() -> str:
 def build_stages(config: Config, file: Path | None, *, insecure: bool) -> list[list[Program]]:
     """Return the programs to run, in two stages: the forwarders, then the nodes."""
 
-    def make_program(kind: str, name: str, *flags: str) -> Program:
-        source = ("--only", config.nodes[0].http) if file is None else ("--config", str(file))
+    def make_program(kind: str, name: str, without_file: Sequence[str], *flags: str) -> Program:
+        source = without_file if file is None else ("--config", str(file))
         common = (*source, "--name", name, "--parent", str(os.getpid()))
         # -P: never import modules from the current directory, where others may be able to write.
         return Program(name, (sys.executable, "-P", "-m", "zmqchat", kind, *common, *flags))
 
     forwarders = config.forwarders if config.mesh.topology == "forwarder" else []
+    mesh_flags = ["--insecure"] if config.mesh.insecure else []
     flags = ["--insecure"] if insecure else []
     return [
-        [make_program("forwarder", forwarder.name) for forwarder in forwarders],
-        [make_program("node", node.name, *flags) for node in config.nodes],
+        [
+            make_program(
+                "forwarder", one.name, ["--xsub", one.xsub, "--xpub", one.xpub, *mesh_flags]
+            )
+            for one in forwarders
+        ],
+        [make_program("node", node.name, ["--only", node.http], *flags) for node in config.nodes],
     ]
 
 

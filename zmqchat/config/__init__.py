@@ -6,8 +6,9 @@ combinations of values.
 
 from __future__ import annotations
 
+from zmqchat.config.environment import KEYS_VARIABLE, NODE_VARIABLE, SECRET_VARIABLE
 from zmqchat.config.formats import parse_address, sqlite_path
-from zmqchat.config.loading import NODE_VARIABLE, add_node, default_config, effective_log, load
+from zmqchat.config.loading import add_node, default_config, default_log, load
 from zmqchat.config.printing import as_json, as_yaml, default_yaml, shared_hashes, starter_yaml
 from zmqchat.config.rules import (
     check_endpoint,
@@ -17,8 +18,6 @@ from zmqchat.config.rules import (
 )
 from zmqchat.config.schema import Config
 from zmqchat.config.secrets import (
-    KEYS_VARIABLE,
-    SECRET_VARIABLE,
     append_key,
     check_files,
     check_secrets,

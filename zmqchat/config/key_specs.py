@@ -129,3 +129,15 @@ def section_keys(section: type[msgspec.Struct]) -> dict[str, KeySpec]:
         )
         for field in msgspec.structs.fields(section)
     }
+
+
+@functools.cache
+def leaf_keys(section: type[msgspec.Struct]) -> dict[str, KeySpec]:
+    """Return the keys of a section and its subsections, by dotted path. A list is one key."""
+    keys: dict[str, KeySpec] = {}
+    for name, key in section_keys(section).items():
+        if key.is_section:
+            keys |= {f"{name}.{path}": leaf for path, leaf in leaf_keys(key.value_type).items()}
+        else:
+            keys[name] = key
+    return keys

@@ -1,4 +1,4 @@
-"""Loads and validates nodes.yaml, and reports all errors with their paths, one per line.
+"""Loads and validates nodes.yaml and the variables that override it; reports one error per line.
 
 Command-line options for an unlisted node are validated by the same rules.
 """
@@ -9,13 +9,13 @@ import os
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import TypeVar
+from typing import Any, TypeVar
 
 import msgspec
 
-from zmqchat.config import database_url
+from zmqchat.config import database_url, environment
 from zmqchat.config.formats import DATABASE, sqlite_path
-from zmqchat.config.key_specs import KeySpec, section_keys
+from zmqchat.config.key_specs import KeySpec, leaf_keys, section_keys
 from zmqchat.config.rules import find_warnings, rule_violations
 from zmqchat.config.scalars import read_document
 from zmqchat.config.schema import Config
@@ -29,10 +29,6 @@ from zmqchat.config.sections.sites import Site
 from zmqchat.config.values import find_errors, format_value, normalize
 from zmqchat.errors import ConfigError
 
-NODE_VARIABLE = "ZMQCHAT_NODE"  # the node name, if --name is omitted
-DATABASE_VARIABLE = "ZMQCHAT_DATABASE"  # overrides the `database` key
-LOG_VARIABLES = {"level": "ZMQCHAT_LOG_LEVEL", "format": "ZMQCHAT_LOG_FORMAT"}
-
 _HasSecretFile = TypeVar("_HasSecretFile", Site, Webhook, GroupChatConfig)
 
 
@@ -42,11 +38,13 @@ def load(
     warnings: list[str] | None = None,
     *,
     read_keys: bool = True,
+    sources: dict[str, str] | None = None,
 ) -> Config:
     """Load and validate a configuration file, and append any warnings to ``warnings``.
 
     In the result, all paths are absolute and the mesh keys are resolved. Without ``read_keys``,
-    ``mesh.keys_file`` is not opened. Raise `ConfigError` with one line per error.
+    no key or secret file is opened. ``sources`` receives the file's name for the dotted path of
+    each key in it. Raise `ConfigError` with one line per error.
     """
     raw, misread = read_document(Path(path))
     if raw is None:
@@ -55,23 +53,60 @@ def load(
         raise ConfigError(f"{path}: expected keys such as nodes, got {format_value(raw)}")
     written_key = group_chats.find_key(raw)
     raw = {group_chats.KEY if key == written_key else key: value for key, value in raw.items()}
+    found: list[str] = []
     try:
-        config = _build_config(raw, Path(path), environ, read_keys=read_keys)
+        config = _build_with_variables(raw, Path(path), environ, found, read_keys=read_keys)
     except ConfigError as error:  # a misread value may be the cause
         errors = re.sub(rf"\b{group_chats.KEY}(?=\[|:)", written_key, str(error))
         raise ConfigError("\n".join([errors, *misread])) from None
     if warnings is not None:
-        warnings += [*misread, *find_warnings(config)]
+        warnings += [*misread, *found]
+    if sources is not None:
+        sources |= {key: str(path) for key in leaf_keys(Config) if _has_key(raw, key)}
     return config
 
 
-def default_config(http: str, environ: Mapping[str, str] = os.environ) -> Config:
-    """Return the default single-node configuration, with paths in the current directory."""
-    return _build_config({"nodes": [{"name": "n1", "http": http}]}, Path("nodes.yaml"), environ)
+def _has_key(section: dict[str, Any], path: str) -> bool:
+    name, _, rest = path.partition(".")
+    return name in section and (not rest or _has_key(section[name], rest))
+
+
+def default_config(
+    http: str,
+    environ: Mapping[str, str] = os.environ,
+    warnings: list[str] | None = None,
+    *,
+    read_keys: bool = True,
+) -> Config:
+    """Like `load`, for a file in the current directory that only lists one node."""
+    raw = {"nodes": [{"name": "n1", "http": http}]}
+    return _build_with_variables(raw, Path("nodes.yaml"), environ, warnings, read_keys=read_keys)
+
+
+def _build_with_variables(
+    raw: dict[str, Any],
+    path: Path,
+    environ: Mapping[str, str],
+    warnings: list[str] | None,
+    *,
+    read_keys: bool,
+) -> Config:
+    raw, hints = environment.apply_variables(raw, environ)
+    try:
+        config = _build_config(raw, path, environ, read_keys=read_keys)
+    except ConfigError as error:  # a mistyped variable may be the cause
+        errors = environment.paths_to_variables(str(error), environ)
+        raise ConfigError("\n".join([errors, *hints])) from None
+    if read_keys:  # fail at the start, not when a secret is first used
+        for name in environment.SECRET_VARIABLES:
+            environment.read_secret_variable(name, environ)
+    if warnings is not None:
+        warnings += [*hints, *find_warnings(config)]
+    return config
 
 
 def _build_config(
-    raw: object, path: Path, environ: Mapping[str, str], *, read_keys: bool = True
+    raw: object, path: Path, environ: Mapping[str, str], *, read_keys: bool
 ) -> Config:
     raw = normalize(raw, KeySpec(Config))
     _raise_if_any(find_errors(raw, KeySpec(Config), ""))
@@ -98,7 +133,6 @@ def _build_config(
     secret_file = _resolve_path(path, config.sso.secret_file)
     sso = msgspec.structs.replace(config.sso, secret_file=secret_file)
     model_dir = _resolve_path(path, config.suggestions.model_dir)
-    log = effective_log(config.log, environ)
     config = msgspec.structs.replace(
         config,
         mesh=mesh,
@@ -111,28 +145,19 @@ def _build_config(
         messengers=messengers,
         sso=sso,
         suggestions=msgspec.structs.replace(config.suggestions, model_dir=model_dir),
-        log=log,
     )
     _raise_if_any(rule_violations(config))
-    key, url = "database", config.database
-    if override := environ.get(DATABASE_VARIABLE):
-        key, url = DATABASE_VARIABLE, override.strip()
-    return msgspec.structs.replace(config, database=_resolve_database(key, url, path))
+    return msgspec.structs.replace(config, database=_resolve_database(config.database, path))
 
 
-def effective_log(log: Log, environ: Mapping[str, str] = os.environ) -> Log:
-    """Return the log settings with environment overrides applied.
-
-    Raises `ConfigError` if an override is invalid.
-    """
-    options = {
-        key: normalize(environ[name], section_keys(Log)[key])
-        for key, name in LOG_VARIABLES.items()
-        if environ.get(name)
-    }
-    for key, value in options.items():
-        _raise_if_any(find_errors(value, section_keys(Log)[key], LOG_VARIABLES[key]))
-    return msgspec.structs.replace(log, **options)
+def default_log(environ: Mapping[str, str] = os.environ) -> Log:
+    """Return the log settings of a process that reads no other keys; may raise `ConfigError`."""
+    options = {}
+    for key, spec in section_keys(Log).items():
+        if text := environ.get(name := environment.variable_name(f"log.{key}")):
+            options[key] = normalize(text, spec)
+            _raise_if_any(find_errors(options[key], spec, name))
+    return Log(**options)
 
 
 def _resolve_secret_files(file: Path, entries: Sequence[_HasSecretFile]) -> list[_HasSecretFile]:
@@ -152,19 +177,19 @@ def _raise_if_any(errors: Iterator[str]) -> None:
         raise ConfigError("\n".join(lines))
 
 
-def _resolve_database(key: str, url: str, file: Path) -> str:
+def _resolve_database(url: str, file: Path) -> str:
     if database_url.is_server_url(url):
         try:
             database_url.parse(url)
         except ValueError as error:
-            raise ConfigError(f"{key}: {error}") from None
+            raise ConfigError(f"database: {error}") from None
         return url
     if (database := sqlite_path(url)) is None:
-        raise ConfigError(f"{key}: expected {DATABASE.expected}, got {format_value(url)}")
+        raise ConfigError(f"database: expected {DATABASE.expected}, got {format_value(url)}")
     # The path begins after the third slash, so an absolute path results in four slashes.
     absolute = f"sqlite:///{file.resolve().parent / database}"
     if sqlite_path(absolute) is None:
-        raise ConfigError(f"{key}: expected a path without ? and #, got {absolute}")
+        raise ConfigError(f"database: expected a path without ? and #, got {absolute}")
     return absolute
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 import json
 import textwrap
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 import msgspec
@@ -46,6 +46,25 @@ def as_yaml(config: Config) -> str:
         default_flow_style=False,
     )
     return text
+
+
+def as_yaml_with_sources(config: Config, sources: Mapping[str, str]) -> str:
+    """Like `as_yaml`, with a comment above each key whose dotted path is in ``sources``."""
+    text = as_yaml(config)
+    lines = text.splitlines(keepends=True)
+    sources = _with_released_keys(dict(sources))
+    for path, mark in _key_positions(yaml.compose(text, yaml.SafeLoader), ""):
+        if path in sources:
+            source = " ".join(sources[path].splitlines())
+            lines[mark.line] = f"{' ' * mark.column}# from {source}\n{lines[mark.line]}"
+    return "".join(["# Keys without a comment have their default.\n", *lines])
+
+
+def _key_positions(node: yaml.Node, prefix: str) -> Iterator[tuple[str, yaml.Mark]]:
+    if isinstance(node, yaml.MappingNode):
+        for key, value in node.value:
+            yield prefix + key.value, key.start_mark
+            yield from _key_positions(value, f"{prefix}{key.value}.")
 
 
 def as_json(config: Config) -> str:

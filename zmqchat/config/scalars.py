@@ -1,4 +1,4 @@
-"""Converts the scalars of a YAML file to the types that the schema expects.
+"""Converts the scalars of a YAML file or a variable to the types that the schema expects.
 
 A text key gets the text as written, so `no`, `007` and `1.10` need no quotes. Where YAML's own
 reading of a value is valid but surprising, it still applies, with a warning: existing files
@@ -17,12 +17,13 @@ from zmqchat.config.schema import Config
 from zmqchat.config.sections import group_chats
 from zmqchat.config.text_file import MAX_FILE_BYTES
 from zmqchat.config.values import format_value, is_valid, normalize
-from zmqchat.config.yaml_file import Scalar, find_typo_in_line, read_yaml
+from zmqchat.config.yaml_file import Scalar, find_typo_in_line, parse_yaml, read_yaml
 from zmqchat.errors import ConfigError
 
 _WHOLE_NUMBER = re.compile(r"[+-]?[0-9]{1,20}")
 _FRACTION = re.compile(r"[+-]?[0-9]{0,20}\.[0-9]{1,20}")
 _OCTAL = re.compile(r"[+-]?0[0-7_]+")
+_UNDECODED_BYTE = re.compile(r"[\udc80-\udcff]")  # as `os.environ` represents it
 _BOOLEANS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
 # Formats in which a # or any other punctuation can be part of the value.
 _FREE_TEXT = (formats.TITLE, formats.TEXT, formats.QUESTIONS, formats.ACCOUNT, formats.FILE)
@@ -44,16 +45,38 @@ def read_document(
     In an import, an empty value is an error, since it would reset a setting, and a leading zero
     has no effect.
     """
-    converter = _Converter(file, is_import=is_import)
+    converter = _Converter(str(file), is_import=is_import)
     return Document(
         converter.convert(read_yaml(file, max_bytes), KeySpec(Config), ""), converter.warnings
     )
 
 
+def parse_variable(name: str, text: str, path: str) -> Document:
+    """Convert an environment variable to the type of the key at the dotted ``path``.
+
+    Only lists and maps are YAML, so a single value never needs quotes.
+    """
+    key, stripped = _find_key(KeySpec(Config), path), text.strip()
+    if _UNDECODED_BYTE.search(text):
+        raise ConfigError(f"{name}: expected UTF-8 text")
+    if (item := key.item_spec) is None and not key.is_map:
+        is_reset = stripped == "null" and key.default is None
+        return Document(None if is_reset else _by_type(stripped, key), [])
+    if item is not None and not item.is_section and not stripped.startswith(("[", "- ")):
+        parts = filter(None, map(str.strip, text.split(",")))
+        return Document([_by_type(part, item) for part in parts], [])
+    if not isinstance(value := parse_yaml(text, name), dict if key.is_map else list):
+        # The value is not shown, since it may be the secret URL of a webhook.
+        form = "{name: value}" if key.is_map else "[{key: value}]"
+        raise ConfigError(f"{name}: expected {key.expected} in YAML or JSON, in the form {form}")
+    converter = _Converter(name, is_import=False)
+    return Document(converter.convert(value, key, path), converter.warnings)
+
+
 class _Converter:
-    def __init__(self, file: Path, *, is_import: bool) -> None:
+    def __init__(self, source: str, *, is_import: bool) -> None:
         self.warnings: list[str] = []
-        self._file = file
+        self._source = source
         self._is_import = is_import
 
     def convert(self, value: object, key: KeySpec, path: str) -> Any:
@@ -102,7 +125,7 @@ class _Converter:
         if guess is None or key is _UNKNOWN_KEY:
             return guess
         if not is_valid(normalize(guess, key), key):
-            return _by_type(scalar, key)
+            return _by_type(text, key)
         if self._is_import and key.range is not None and _OCTAL.fullmatch(text):
             return int(text.replace("_", ""))
         if self._is_import and key.value_format is formats.PAGE_PREFIX:
@@ -115,13 +138,13 @@ class _Converter:
         """Report a key with a mistyped colon, which YAML reads as a text."""
         item = key.item_spec or key
         if (item.is_section or item.is_map) and (typo := find_typo_in_line(scalar.text)):
-            raise ConfigError(f"{self._file}: line {scalar.line}: {typo[1]}")
+            raise ConfigError(f"{self._source}: line {scalar.line}: {typo[1]}")
 
     def _warn(self, scalar: Scalar, path: str, problem: str) -> None:
         self.warnings.append(self._locate(scalar, path, problem))
 
     def _locate(self, scalar: Scalar, path: str, problem: str) -> str:
-        return f"{self._file}: line {scalar.line}: {path.removeprefix('.')}: {problem}"
+        return f"{self._source}: line {scalar.line}: {path.removeprefix('.')}: {problem}"
 
 
 def _find_key(key: KeySpec, path: str) -> KeySpec:
@@ -148,13 +171,13 @@ def _describe_surprise(scalar: Scalar, key: KeySpec) -> str | None:
     return None
 
 
-def _by_type(scalar: Scalar, key: KeySpec) -> object:
+def _by_type(written: str, key: KeySpec) -> object:
     """Convert the text to the key's type; return it unchanged if that is not possible."""
-    text = scalar.text.strip()
+    text = written.strip()
     if key.value_type in (bool, bool | None):
-        return _BOOLEANS.get(text.lower(), scalar.text)
+        return _BOOLEANS.get(text.lower(), written)
     if key.range is not None and _WHOLE_NUMBER.fullmatch(text):
         return int(text)
     if float in (key.value_type, *get_args(key.value_type)) and _FRACTION.fullmatch(text):
         return float(text)
-    return scalar.text
+    return written

@@ -18,6 +18,13 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 
 from zmqchat.config import text_file
+from zmqchat.config.environment import (
+    KEYS_FILE_VARIABLE,
+    KEYS_VARIABLE,
+    PREVIOUS_SECRET_VARIABLE,
+    SECRET_VARIABLE,
+    read_secret_variable,
+)
 from zmqchat.config.formats import MESH_KEY
 from zmqchat.config.schema import Config
 from zmqchat.config.sections.group_chats import GroupChatSecret, GroupChatSecretError
@@ -26,10 +33,7 @@ from zmqchat.config.sections.network import Mesh
 from zmqchat.errors import ConfigError
 from zmqchat.file_access import describe_os_error
 
-SECRET_VARIABLE = "ZMQCHAT_SECRET"  # nosec B105 # noqa: S105 - the name of the variable
-PREVIOUS_SECRET_VARIABLE = "ZMQCHAT_PREVIOUS_SECRET"  # nosec B105 # noqa: S105 - likewise
 MIN_SECRET_BYTES = 32
-KEYS_VARIABLE = "ZMQCHAT_MESH_KEYS"
 MAX_KEYS = 2  # the current key, plus the previous or next key during a rotation
 
 
@@ -47,12 +51,16 @@ def resolve_mesh_keys(
     """
     if text := environ.get(KEYS_VARIABLE, ""):
         return _validate_keys(KEYS_VARIABLE, text.replace(",", " ").split())
+    if (file := environ.get(KEYS_FILE_VARIABLE, "").strip()) not in ("", "null"):
+        keys = _read_key_file(KEYS_FILE_VARIABLE, directory / file)
+        return _validate_keys(KEYS_FILE_VARIABLE, keys)
     if mesh.keys_file is None:
         return _validate_keys("mesh.keys", mesh.keys) if mesh.keys else []
     if mesh.keys:
         raise ConfigError(f"{file_option}: cannot be combined with mesh.keys")
     path = directory / mesh.keys_file
-    return _validate_keys(f"{file_option}: {path}", _read_key_file(file_option, path))
+    source = f"{file_option}: {path}"
+    return _validate_keys(source, _read_key_file(source, path))
 
 
 def new_key() -> str:
@@ -70,7 +78,7 @@ def append_key(path: Path, key: str) -> None:
 
     Raise `ConfigError` if the file cannot be written, or would have more than two keys.
     """
-    existing = _read_key_file("--file", path) if path.exists() else []
+    existing = _read_key_file(f"--file: {path}", path) if path.exists() else []
     _validate_keys(f"--file: {path}", [*existing, key])
     try:
         path.touch(mode=0o600)
@@ -83,15 +91,13 @@ def append_key(path: Path, key: str) -> None:
         ) from error
 
 
-def _read_key_file(option: str, path: Path) -> list[str]:
+def _read_key_file(source: str, path: Path) -> list[str]:
     try:
         lines = text_file.decode(text_file.read_limited(path)).splitlines()
     except OSError as error:
-        raise ConfigError(
-            f"{option}: {path}: cannot be read: {describe_os_error(error)}"
-        ) from error
+        raise ConfigError(f"{source}: cannot be read: {describe_os_error(error)}") from error
     except ValueError as error:
-        raise ConfigError(f"{option}: {path}: {error}") from error
+        raise ConfigError(f"{source}: {error}") from error
     return [line.strip() for line in lines if line.strip() and not line.lstrip().startswith("#")]
 
 
@@ -236,8 +242,8 @@ def read_cluster_secret(environ: Mapping[str, str] = os.environ) -> bytes | None
     """Read the cluster secret from the environment, or return None if it is not set.
 
     The secret is kept out of nodes.yaml so that it is never printed with the configuration.
-    White space is not stripped, because that would invalidate existing visitor identities, which
-    last a year. Raises `ConfigError` if the secret is too short.
+    White space in the variable is not stripped, because that would invalidate existing visitor
+    identities, which last a year. Raises `ConfigError` if the secret is too short.
     """
     return _read_variable(SECRET_VARIABLE, environ)
 
@@ -248,7 +254,7 @@ def read_previous_secret(environ: Mapping[str, str] = os.environ) -> bytes | Non
 
 
 def _read_variable(name: str, environ: Mapping[str, str]) -> bytes | None:
-    secret = os.fsencode(environ.get(name, ""))
+    secret = os.fsencode(read_secret_variable(name, environ) or "")
     return _check_length(name, secret) if secret else None
 
 

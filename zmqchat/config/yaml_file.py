@@ -155,6 +155,11 @@ def read_yaml(path: Path, max_bytes: int = MAX_FILE_BYTES) -> object:
         text = decode(read_limited(path, max_bytes), errors="replace")
     except OSError as error:
         raise ConfigError(f"{path}: cannot be read: {describe_os_error(error)}") from error
+    return parse_yaml(text, str(path))
+
+
+def parse_yaml(text: str, source: str) -> object:
+    """Like `read_yaml`, for a text. Errors start with ``source``."""
     try:
         raw: object = yaml.load(text, _Loader)  # nosec B506 # noqa: S506 - a safe loader
     except yaml.MarkedYAMLError as error:
@@ -168,17 +173,17 @@ def read_yaml(path: Path, max_bytes: int = MAX_FILE_BYTES) -> object:
             # A match on another line may just be part of a string value.
             is_cause = mark is not None and typo.startswith(f"line {mark.line + 1},")
             problem = typo if is_cause else f"{typo}; or {problem}"
-        raise ConfigError(f"{path}: {problem}") from error
+        raise ConfigError(f"{source}: {problem}") from error
     except yaml.reader.ReaderError as error:
         line = text.count("\n", 0, error.position) + 1
         raise ConfigError(
-            f"{path}: line {line}: not YAML: character U+{error.character:04X} is not allowed;"
+            f"{source}: line {line}: not YAML: character U+{error.character:04X} is not allowed;"
             " save the file as UTF-8"
         ) from error
     except (yaml.YAMLError, ValueError, OverflowError) as error:  # e.g. the escape \UFFFFFFFF
-        raise ConfigError(f"{path}: not YAML: {' '.join(str(error).split())}") from error
+        raise ConfigError(f"{source}: not YAML: {' '.join(str(error).split())}") from error
     if not isinstance(raw, dict) and (typo := _find_typo(text)):
-        raise ConfigError(f"{path}: {typo}")
+        raise ConfigError(f"{source}: {typo}")
     return raw
 
 

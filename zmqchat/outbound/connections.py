@@ -20,6 +20,7 @@ from tornado.netutil import Resolver
 from tornado.tcpclient import TCPClient
 
 from zmqchat.config import OutgoingProxy
+from zmqchat.config.environment import read_secret_variable
 from zmqchat.config.formats import Address
 from zmqchat.config.sections.outbound import PROXY_PASSWORD_VARIABLE
 from zmqchat.outbound import addresses
@@ -78,7 +79,7 @@ async def _open_tunnel(proxy_url: str, targets: Sequence[Address]) -> IOStream:
     proxy = Address(url.hostname or "", url.port or 80)
     authorization = ""
     if url.username:
-        password = os.fsencode(os.environ.get(PROXY_PASSWORD_VARIABLE, ""))
+        password = os.fsencode(read_secret_variable(PROXY_PASSWORD_VARIABLE) or "")
         credentials = base64.b64encode(unquote(url.username).encode() + b":" + password)
         authorization = f"Proxy-Authorization: Basic {credentials.decode()}\r\n"
     for target in targets:

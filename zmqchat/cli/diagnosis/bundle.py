@@ -22,10 +22,10 @@ from zmqchat.cli.diagnosis.checks import read_merged_settings
 from zmqchat.cli.diagnosis.doctor import run_checks
 from zmqchat.cli.diagnosis.nodes import query_nodes
 from zmqchat.cli.diagnosis.ops import fetch_status
+from zmqchat.config.environment import FILE_SUFFIX, SECRET_VARIABLES
 from zmqchat.config.formats import HTTP_URL
-from zmqchat.config.secrets import PREVIOUS_SECRET_VARIABLE
 from zmqchat.config.sections.messengers import parse_secrets
-from zmqchat.config.text_file import strip_secret
+from zmqchat.config.text_file import read_limited, strip_secret
 from zmqchat.errors import ConfigError, StartError
 from zmqchat.file_access import describe_os_error
 
@@ -175,13 +175,11 @@ def _secret_url_part(url: str) -> bytes:
 
 
 def _collect_file_secrets(file: Path | None) -> Iterator[bytes]:
-    for variable in (
-        config.SECRET_VARIABLE,
-        PREVIOUS_SECRET_VARIABLE,
-        config.KEYS_VARIABLE,
-        "ZMQCHAT_DB_PASSWORD",
-    ):
+    for variable in (*SECRET_VARIABLES, config.KEYS_VARIABLE):
         yield os.fsencode(os.environ.get(variable, ""))
+        if secret_file := os.environ.get(variable + FILE_SUFFIX):
+            with suppress(OSError):
+                yield strip_secret(read_limited(Path(secret_file)))
     with suppress(ConfigError):
         cfg = load_config(file)
         yield from (_secret_url_part(webhook.url) for webhook in cfg.webhooks)

@@ -20,6 +20,7 @@ from zmqchat import config
 from zmqchat.cli.common import open_database
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.diagnosis.nodes import get_cluster_secret
+from zmqchat.config.environment import SECRET_FILE_VARIABLES
 from zmqchat.errors import ConfigError, StartError
 
 if TYPE_CHECKING:
@@ -113,6 +114,7 @@ def _secret_files(cfg: config.Config, file: Path) -> Iterator[Path]:
     elif mesh.keys and not os.environ.get(config.KEYS_VARIABLE):
         yield file
     paths = [
+        *(os.environ.get(name) for name in SECRET_FILE_VARIABLES),
         cfg.tls.key,
         cfg.mail.password_file,
         cfg.sso.secret_file,
@@ -123,7 +125,7 @@ def _secret_files(cfg: config.Config, file: Path) -> Iterator[Path]:
         *(webhook.secret_file for webhook in cfg.webhooks),
         config.sqlite_path(cfg.database),
     ]
-    yield from (Path(path) for path in paths if path is not None)
+    yield from (Path(path) for path in paths if path)
 
 
 # -- certificates -------------------------------------------------------------------------------

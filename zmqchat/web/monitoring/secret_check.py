@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from http import HTTPStatus
 
 from zmqchat.config import Config
-from zmqchat.config.secrets import PREVIOUS_SECRET_VARIABLE, SECRET_VARIABLE
+from zmqchat.config.environment import PREVIOUS_SECRET_VARIABLE, SECRET_VARIABLE
 from zmqchat.errors import StartError
 from zmqchat.protocol.tokens import Tokens
 from zmqchat.settings.encryption import SecretCipher

@@ -31,11 +31,12 @@ from tests.support.certificates import make_certificates
 from tests.support.client import until
 from tests.support.databases import USER, Server
 from tests.support.processes import PATIENCE_S, ROOT, wait_until
+from zmqchat.config.environment import DB_PASSWORD_VARIABLE
 from zmqchat.errors import ErrorCode, QueryTimeout, Refused, StartError, StoreUnavailable
 from zmqchat.features.search.messages import MessageSearch
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db import nodes
-from zmqchat.store.db.dialects import PASSWORD_VARIABLE, dialect_from_url, mysql, mysql_connections
+from zmqchat.store.db.dialects import dialect_from_url, mysql, mysql_connections
 from zmqchat.store.db.dialects.base import Dialect, ErrorKind
 from zmqchat.store.db.migrate import SCRIPTS, TABLES, inspect_database, migrate
 from zmqchat.store.db.records import Side
@@ -89,7 +90,7 @@ def test_connects_through_unix_socket(server: Server) -> None:
 def test_unusable_database_gives_one_line_error_without_password(
     db: TempMysql, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setenv(PASSWORD_VARIABLE, "geheim")
+    monkeypatch.setenv(DB_PASSWORD_VARIABLE, "geheim")
     port = db.server.port
     for url, message in [
         (db.url, r"Access denied for user 'zmqchat'@'127.0.0.1' \(using password: YES\)"),
@@ -101,7 +102,7 @@ def test_unusable_database_gives_one_line_error_without_password(
         assert str(caught.value).startswith("database")
         assert "geheim" not in str(caught.value)
         assert "\n" not in str(caught.value)
-    monkeypatch.delenv(PASSWORD_VARIABLE)
+    monkeypatch.delenv(DB_PASSWORD_VARIABLE)
     with pytest.raises(StartError, match=r"/chat_none: Unknown database 'chat_none' \(1049\)"):
         migrate(dialect_from_url(db.server.url("chat_none")))
 
@@ -166,7 +167,7 @@ async def test_migrated_database_needs_no_ddl_privileges(
     user = "'clerk'@'127.0.0.1'"
     db.run(f"CREATE USER {user} IDENTIFIED BY '{PASSWORD}'")
     db.run(f"GRANT SELECT, INSERT, UPDATE, DELETE ON {db.name}.* TO {user}")
-    monkeypatch.setenv(PASSWORD_VARIABLE, PASSWORD)
+    monkeypatch.setenv(DB_PASSWORD_VARIABLE, PASSWORD)
     monkeypatch.setattr(db, "url", db.url.replace(USER, "clerk"))
     async with opened(db) as store:
         await log_in(store, "Ann", "s1")
@@ -183,7 +184,7 @@ def test_server_certificate_is_verified(
     tmp_path: Path, server_type: type[Server], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     make_certificates(tmp_path)
-    monkeypatch.setenv(PASSWORD_VARIABLE, PASSWORD)
+    monkeypatch.setenv(DB_PASSWORD_VARIABLE, PASSWORD)
     options = [f"--ssl-{kind}={tmp_path}/server.{end}" for kind, end in _SERVER_FILES]
     with server_type(tmp_path / "server", *options) as server:
         url = server.fresh()
@@ -221,10 +222,10 @@ async def test_documented_user_connects_on_the_same_machine(
         for statement in sql.split(";")[:-1]:
             server.run(statement)
         for db.url in (server.url("zmqchat"), server.socket_url("zmqchat")):
-            monkeypatch.setenv(PASSWORD_VARIABLE, "a long password")
+            monkeypatch.setenv(DB_PASSWORD_VARIABLE, "a long password")
             async with opened(db) as store:
                 await store_draft(store, draft("u1", "hi"))
-            monkeypatch.setenv(PASSWORD_VARIABLE, "another one")
+            monkeypatch.setenv(DB_PASSWORD_VARIABLE, "another one")
             with pytest.raises(StartError, match=r"YES\) \(1045\); wrong user or password"):
                 migrate(dialect_from_url(db.url))
 

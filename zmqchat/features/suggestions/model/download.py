@@ -13,6 +13,7 @@ from urllib.parse import quote, urlsplit
 from urllib.request import OpenerDirector, ProxyHandler, Request, build_opener
 
 from zmqchat import __version__
+from zmqchat.config.environment import read_secret_variable
 from zmqchat.config.sections.outbound import PROXY_PASSWORD_VARIABLE
 from zmqchat.features.suggestions.model.files import REPOSITORY, ModelError, PublishedFile
 
@@ -67,6 +68,6 @@ def _make_opener(proxy: str | None) -> OpenerDirector:
     if not proxy:
         return build_opener()  # uses HTTPS_PROXY
     if urlsplit(proxy).username:
-        password = quote(os.environ.get(PROXY_PASSWORD_VARIABLE, ""), safe="")
+        password = quote(read_secret_variable(PROXY_PASSWORD_VARIABLE) or "", safe="")
         proxy = f":{password}@".join(proxy.rsplit("@", 1))
     return build_opener(ProxyHandler({"http": proxy, "https": proxy}))

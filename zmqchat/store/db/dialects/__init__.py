@@ -8,10 +8,9 @@ from urllib.parse import urlsplit
 from playhouse import db_url
 
 from zmqchat.config.database_url import SCHEMES
+from zmqchat.config.environment import DB_PASSWORD_VARIABLE, read_secret_variable
 from zmqchat.errors import StartError
 from zmqchat.store.db.dialects.base import Dialect
-
-PASSWORD_VARIABLE = "ZMQCHAT_DB_PASSWORD"  # nosec B105 # noqa: S105 - a variable name, not a password
 
 
 def dialect_from_url(url: str) -> Dialect:
@@ -32,4 +31,4 @@ def dialect_from_url(url: str) -> Dialect:
         raise StartError(
             f"a database on a MySQL or MariaDB server needs zmqchat[mysql]: {error}"
         ) from error
-    return MysqlDialect(url, os.environ.get(PASSWORD_VARIABLE, ""))
+    return MysqlDialect(url, read_secret_variable(DB_PASSWORD_VARIABLE) or "")
