@@ -36,6 +36,7 @@ from zmqchat.web.server.http import Server
 from zmqchat.web.server.open_sockets import OpenSockets
 from zmqchat.web.server.tls import Certificate
 
+BALANCER_NOTICE_S = 3.0  # time for a load balancer to detect that this node is stopping
 RESERVED_FILES = 256  # file descriptors reserved for the database, the mesh and the log
 
 
@@ -162,11 +163,26 @@ class RunningNode:
         """Join the cluster. The node is ready when this returns."""
         await self.services.cluster.join()
 
+    async def _drain(self) -> None:
+        """Move the clients to other nodes, and stop listening.
+
+        A load balancer sends requests until it sees /readyz fail, so a node behind one serves them
+        to the end.
+        """
+        peers = self.services.cluster.peers
+        self.services.cluster.drain()
+        if peers.live_urls().count(self.record.url) > 1:
+            self._server.disable_keep_alive()
+            await asyncio.sleep(BALANCER_NOTICE_S)
+            await self._sockets.drain(peers.random_peer, self._rng)
+            await self._server.finish_requests()
+        else:
+            self._server.stop()
+            await self._sockets.drain(peers.random_peer, self._rng)
+
     async def stop(self) -> None:
         services, cluster = self.services, self.services.cluster
-        self._server.stop()
-        cluster.drain()
-        await self._sockets.drain(cluster.peers.random_peer, self._rng)
+        await self._drain()
         await self._essential_tasks.cancel()
         await self._maintenance_tasks.cancel()
         await services.outbound.stop()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import collections
 from collections.abc import Awaitable, Callable, Iterable
 from http import HTTPStatus
 from ssl import SSLContext
@@ -22,6 +23,8 @@ from zmqchat.protocol.client_events import Message
 
 REQUEST_TIMEOUT_S = 5.0
 PAGE_SIZE = 500
+MAX_BALANCER_RETRIES = 4  # each one may reach another node
+_GATEWAY_STATUSES = (HTTPStatus.BAD_GATEWAY, HTTPStatus.SERVICE_UNAVAILABLE)
 
 T = TypeVar("T")
 
@@ -57,10 +60,13 @@ class NodeList:
                 raise ValueError(f"nodes: expected URLs such as https://chat.example, got {url!r}")
         self._seeds = seeds
         self._order: list[str] = []
+        self.balancers: set[str] = set()  # URLs that may lead to several nodes
 
     def update(self, urls: Iterable[str]) -> None:
-        """Replace the list with ``urls``, followed by the seeds."""
-        self._order = list(dict.fromkeys(url.rstrip("/") for url in (*urls, *self._seeds)))
+        """Replace the list with ``urls``, followed by the seeds. A repeated URL is shared."""
+        counts = collections.Counter(url.rstrip("/") for url in urls)
+        self.balancers.update(url for url, count in counts.items() if count > 1)
+        self._order = list(dict.fromkeys(url.rstrip("/") for url in (*counts, *self._seeds)))
 
     def mark_failed(self, url: str) -> None:
         self._order = [*(other for other in self._order if other != url), url]
@@ -144,12 +150,17 @@ class Rest:
 
     async def _with_failover(self, request: Callable[[str], Awaitable[T]]) -> T:
         failure = Unreachable("no node address is known")
-        for url in self.nodes.in_order():
+        urls, retries = collections.deque(self.nodes.in_order()), 0
+        while urls:
+            url = urls.popleft()
             try:
                 return await request(url)
             except Unreachable as error:
                 self.nodes.mark_failed(url)
                 failure = error
+                if url in self.nodes.balancers and retries < MAX_BALANCER_RETRIES:
+                    retries += 1
+                    urls.append(url)
             except asyncio.CancelledError:  # the caller has timed out
                 self.nodes.mark_failed(url)
                 raise
@@ -186,6 +197,9 @@ class Rest:
                 text = await response.read()
             if response.status == HTTPStatus.OK:
                 return decoder.decode(text)
+            if response.status in _GATEWAY_STATUSES and response.content_type != "application/json":
+                self.nodes.balancers.add(url)
+                raise Unreachable(f"{url}: the proxy responded with HTTP status {response.status}")
             self._check_failure(url, response.status, text)
             error_body = _decode_error(text)
         except (ClientError, OSError, msgspec.DecodeError) as error:

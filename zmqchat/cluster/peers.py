@@ -13,6 +13,7 @@ two machines run the same node, or when a frozen node resumes after its replacem
 from __future__ import annotations
 
 import asyncio
+import collections
 import logging
 import random
 import socket
@@ -61,6 +62,7 @@ class Peers:
         self._state = state
         self._now = now
         self._records: dict[int, NodeRecord] = {}
+        self._url_counts: collections.Counter[str] = collections.Counter()
         self._name_callbacks: list[tuple[int, Callable[[str], None]]] = []  # see `resolve_name`
         self.replaced_by: NodeRecord | None = None
         self.replaced = asyncio.Event()
@@ -77,6 +79,11 @@ class Peers:
         }
         own = records.pop(self.own.number, None)
         self._records = records
+        self._url_counts = collections.Counter(
+            record.url
+            for record in (self.own, *records.values())
+            if record.http or record.name in self._configured_names
+        )
         self._bus.set_peers(
             Peer(peer.number, peer.name, peer.mesh)
             for peer in records.values()
@@ -179,10 +186,15 @@ class Peers:
         )
         return [self.own.url, *(record.url for record in trusted)]
 
+    def is_shared(self, url: str) -> bool:
+        """Whether several running or configured nodes have this URL, that of a load balancer."""
+        return self._url_counts[url] > 1
+
     def live_urls(self) -> list[str]:
         """Return the URLs of the nodes that accept sessions, starting with this one.
 
         The others are shuffled, so that clients do not all try the same URL if this node fails.
+        A shared URL appears once per node, which shows clients that it is worth retrying.
         """
         others = [record.url for record, _ in self._live_loads()]
         return [self.own.url, *self._rng.sample(others, len(others))]

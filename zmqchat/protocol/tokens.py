@@ -70,6 +70,7 @@ def find_proof(subprotocols: str) -> str | None:
 
 
 TICKET_LIFETIME_S = 30
+ANY_NODE = (0, 0)  # the node and incarnation in a ticket for a shared URL
 FILE_TOKEN_LIFETIME_S = 10 * 60
 COMMAND_LIFETIME_S = 60
 COMMAND_SCHEME = "Command"  # Authorization scheme for command tokens
@@ -90,7 +91,7 @@ class Purpose(enum.StrEnum):
     IDENTITY = "identity"  # a customer without a password, on all nodes
     COOKIE = "cookie"  # an account with a password, on the host where it signed in
     BEARER = "renewal"  # an agent or a bot, on all nodes; also called a renewal token
-    TICKET = "ticket"  # one WebSocket on one node
+    TICKET = "ticket"  # one WebSocket
     FILE = "file"  # reading one file, in a player that cannot send headers
     DEVICE = "device"  # exempts a known device from sign-in delays caused by other devices
     SSO = "sso"  # a single sign-on attempt in progress
@@ -134,7 +135,7 @@ class Ticket(msgspec.Struct, frozen=True):
     name: str
     exp: int
     jti: str  # unique id, so that the ticket can be used only once
-    node: int  # the number of the only node that accepts the ticket
+    node: int  # the number of the only node that accepts the ticket; see also `ANY_NODE`
     inc: int  # incarnation: identifies that node's current run
     pv: int = 0  # password version
     sign_in: str = ""  # id of the originating sign-in

@@ -109,17 +109,15 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             phase = "starting" if state is NodeState.JOINING else "stopping"
             return self._reject(ErrorCode.UNAVAILABLE, f"this node is {phase}")
         try:
-            identity = self._services.access.authenticator.identify_socket(
+            identity = await self._services.access.authenticator.identify_socket(
                 user, self.get_query_argument("ticket", None)
             )
+            await self._open_session(identity)
         except BadTicket as error:
             self._services.access.audit_trail.record_rejection(
                 "ticket_refused", self.request, str(error), user=user
             )
             self._end_code = CloseCode.SIGN_IN_AGAIN
-            return True
-        try:
-            await self._open_session(identity)
         except Limited as limited:
             return self._reject_limited(limited)
         except StoreUnavailable as error:

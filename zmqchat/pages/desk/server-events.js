@@ -43,7 +43,7 @@ const RETENTION_RELOAD_MS = 6 * 3600_000; // no event reports that texts and nam
 const handlers = {
   [KEY.WELCOME]: ({ data }) => {
     alerts.connected(data.time);
-    reportErrors(presence.follow(data.nodes[0]));
+    reportErrors(presence.follow(data.nodes[0], data.node));
     changes.connected(data.time);
     typingReporter.connected();
     away?.connected();

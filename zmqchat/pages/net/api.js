@@ -33,12 +33,15 @@
 import { storeAddressProof } from "./address-proof.js";
 import { download, filesPath, upload } from "./files.js";
 import {
+  BadGateway,
+  MAX_BALANCER_RETRIES,
   NO_AUTH,
   QueryTimeout,
   RateLimited,
   Refused,
   Unreachable,
   nullIfNotFound,
+  sendOnce,
   sendRequest,
 } from "./rest.js";
 
@@ -170,7 +173,7 @@ export class Api {
   }
 
   /**
-   * List all online users from one node, since list versions are specific to a node.
+   * List all online users from one URL, since list versions are specific to a node.
    * @param {string} node
    * @returns {Promise<import("./protocol.js").OnlineList>} the combined list, with the lowest
    *   version among its pages
@@ -180,6 +183,7 @@ export class Api {
     const unknown = [];
     /** @type {Names} */
     const displayNames = {};
+    const sources = [];
     let listVersion = Infinity;
     for (let after = ""; ; after = names[names.length - 1]) {
       const query = { after: after || undefined, limit: LIST_PAGE_SIZE };
@@ -190,7 +194,8 @@ export class Api {
       unknown.push(...result.unknown);
       Object.assign(displayNames, result.displayNames);
       listVersion = Math.min(listVersion, result.listVersion);
-      if (!result.hasMore) return { names, unknown, displayNames, listVersion };
+      if (result.node) sources.push(result.node); // Upgrade from 0.3: its nodes send no name
+      if (!result.hasMore) return { names, unknown, displayNames, listVersion, sources };
     }
   }
 
@@ -326,7 +331,7 @@ export class Api {
     const path = `${filesPath(conversation)}/${encodeURIComponent(id)}/playback`;
     return this.#withFailover(
       (node) => this.#credentials.authFor(node),
-      async (node, auth) => new URL((await sendRequest(node, { path }, auth)).data.path, node).href,
+      async (node, auth) => new URL((await sendOnce(node, { path }, auth)).data.path, node).href,
     );
   }
 
@@ -370,7 +375,7 @@ export class Api {
    * @param {(node: string) => Auth | null} authFor
    */
   #requestWithAuth(request, authFor) {
-    return this.#withFailover(authFor, (node, auth) => sendRequest(node, request, auth));
+    return this.#withFailover(authFor, (node, auth) => sendOnce(node, request, auth));
   }
 
   /**
@@ -383,7 +388,9 @@ export class Api {
   async #withFailover(authFor, attempt, signal) {
     /** @type {Error} */
     let lastError = new Unreachable("no node is reachable");
-    for (const node of this.#nodes.inOrder()) {
+    const queue = this.#nodes.inOrder();
+    const maxAttempts = queue.length + MAX_BALANCER_RETRIES;
+    for (const node of queue) {
       const auth = authFor(node);
       if (auth === null) continue;
       try {
@@ -394,6 +401,8 @@ export class Api {
         if (error instanceof Unreachable) this.#nodes.markFailed(node);
         else if (this.#fallBackToCookie(node, error)) lastError = /** @type {Error} */ (error);
         else throw error;
+        const isBalancer = error instanceof BadGateway || this.#nodes.shared.has(node);
+        if (isBalancer && queue.length < maxAttempts) queue.push(node);
       }
     }
     throw lastError;

@@ -7,6 +7,8 @@
 export class NodeList {
   /** @type {string[]} */
   #origins;
+  /** @type {Set<string>} origins of load balancers, which WELCOME lists once per node */
+  shared = new Set();
 
   /** @param {string[]} urls the page's own node first */
   constructor(urls) {
@@ -18,6 +20,8 @@ export class NodeList {
    * @param {string[]} urls the connected node first
    */
   promote(urls) {
+    const repeated = urls.filter((url, index) => urls.indexOf(url) < index);
+    for (const origin of toOrigins(repeated)) this.shared.add(origin);
     this.#origins = toOrigins([...urls, ...this.#origins]);
   }
 

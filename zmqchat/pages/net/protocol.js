@@ -268,6 +268,7 @@
  * @property {string[]} unknown the subset whose node may be down
  * @property {Names} displayNames
  * @property {number} listVersion
+ * @property {string[]} sources the names of the nodes that responded
  */
 
 export const SUBPROTOCOL = "zmqchat.v1";

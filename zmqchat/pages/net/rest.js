@@ -1,8 +1,9 @@
 /**
- * Sends one REST request to one node. The request can fail in four ways:
+ * Sends one REST request to one node. The request can fail in five ways:
  *
  * `Refused`: the node rejected the request, and so would any other node.
  * `Unreachable`: no usable response; try another node, or retry later.
+ * `BadGateway`: a proxy could not reach a node; a load balancer may pick another one next time.
  * `RateLimited`: too many requests; every node will reject this client for a while.
  * `QueryTimeout`: the database query took too long; trying another node would only add load.
  *
@@ -24,6 +25,8 @@ import { estimateServerTime } from "../ui/browser/clock.js";
 
 const RESPONSE_TIMEOUT_MS = 4000;
 const TOO_MANY_REQUESTS = 429;
+const GATEWAY_STATUSES = [502, 503];
+export const MAX_BALANCER_RETRIES = 4;
 
 export class Refused extends Error {
   /**
@@ -39,6 +42,8 @@ export class Refused extends Error {
 }
 
 export class Unreachable extends Error {}
+
+export class BadGateway extends Unreachable {}
 
 export class RateLimited extends Unreachable {
   /**
@@ -66,12 +71,26 @@ export function rethrowUnexpected(error) {
 export const NO_AUTH = Object.freeze({ credentials: "omit", headers: {} });
 
 /**
+ * Send a request. Repeat a GET after `BadGateway`, but not a POST, which may have taken effect.
+ * @type {typeof sendOnce}
+ */
+export async function sendRequest(node, request, auth) {
+  for (let retries = request.body ? 0 : MAX_BALANCER_RETRIES; ; retries -= 1) {
+    try {
+      return await sendOnce(node, request, auth);
+    } catch (error) {
+      if (!(error instanceof BadGateway && retries)) throw error;
+    }
+  }
+}
+
+/**
  * @param {string} node the node's origin
  * @param {RestRequest} request
  * @param {Auth} auth
  * @returns {Promise<any>} the response body
  */
-export async function sendRequest(node, request, auth) {
+export async function sendOnce(node, request, auth) {
   const url = new URL(request.path, node);
   for (const [name, value] of Object.entries(request.query ?? {})) {
     if (value !== undefined) url.searchParams.set(name, String(value));
@@ -116,13 +135,16 @@ async function fetchJson(url, request, { credentials, headers }) {
     options.body = JSON.stringify(body);
     options.headers = { ...headers, "Content-Type": "application/json" };
   }
+  let status = 0;
   try {
     const response = await fetch(url, options);
+    status = response.status;
     return [response, await response.json()];
   } catch (error) {
     if (timeoutCode !== undefined && controller.signal.aborted) {
       throw new Refused(`${url.origin}: request timed out`, timeoutCode);
     }
+    if (GATEWAY_STATUSES.includes(status)) throw new BadGateway(`${url.origin}: ${status}`);
     // Connection refused or reset, timeout, or invalid JSON: this node is unusable for now.
     throw new Unreachable(`${url.origin}: ${error}`);
   } finally {

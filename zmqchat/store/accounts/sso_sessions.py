@@ -11,7 +11,6 @@ the session remains, and its user still gets alerts by push and e-mail.
 
 from __future__ import annotations
 
-import hashlib
 import json
 from collections.abc import Iterator
 from typing import Any, NamedTuple
@@ -19,12 +18,12 @@ from typing import Any, NamedTuple
 from peewee import fn
 
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.store.accounts import accounts, devices
+from zmqchat.store.accounts import accounts, devices, nonces
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import AccountRecord, AuditEntry
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.models import DeviceTable, SsoNonceTable, SsoSessionTable, UserTable, fetch_rows
+from zmqchat.store.models import DeviceTable, SsoSessionTable, UserTable, fetch_rows
 
 PROVIDER = "(provider)"  # the actor in the audit log
 CHECK_INTERVAL_MS = 15 * 60_000
@@ -176,7 +175,7 @@ def log_out(
 ) -> bool:
     """End the sessions identified by a logout token; return False if the token was used before."""
     with transactions.serialized() as now_ms:
-        if not _consume_nonce(transactions.database, now_ms, f"logout {token_id}", expires_at_ms):
+        if not nonces.consume(transactions.database, now_ms, {f"logout {token_id}": expires_at_ms}):
             return False
         for session in read(transactions.database):
             if session.sid == sid if sid and session.sid else session.subject == subject:
@@ -187,16 +186,9 @@ def log_out(
 def consume_state(transactions: Transactions, state: str, expires_at_ms: int) -> bool:
     """Mark an OAuth ``state`` value as used; return False if it was used before."""
     with transactions.serialized() as now_ms:
-        return _consume_nonce(transactions.database, now_ms, f"state {state}", expires_at_ms)
-
-
-def _consume_nonce(database: Database, now_ms: int, nonce: str, expires_at_ms: int) -> bool:
-    table, key = SsoNonceTable, hashlib.sha256(nonce.encode()).hexdigest()
-    if table.select().where(table.key == key).exists(database):
-        return False
-    table.delete().where(table.expires_at < now_ms).execute(database)
-    table.insert(key=key, expires_at=expires_at_ms).execute(database)
-    return True
+        return bool(
+            nonces.consume(transactions.database, now_ms, {f"state {state}": expires_at_ms})
+        )
 
 
 def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:

@@ -22,7 +22,7 @@ class SsoSessionTable(Table):
 
 
 class SsoNonceTable(Table):
-    """The hash of a used OAuth ``state`` value or logout token, to prevent replays."""
+    """The hash of a used OAuth ``state`` value, logout token or ticket, to prevent replays."""
 
     id = peewee.BigAutoField()
     key = no_names(peewee.CharField(64, unique=True))

@@ -36,13 +36,15 @@ class OnlineHandler(ApiHandler):
             "hasMore": bool,
             "online": int,
             "listVersion": int,
+            "node": str,
             "displayNames": DisplayNames,
         },
     )
     async def get(self) -> None:
         """Return sorted names. The list starts after the name in `after`.
 
-        `unknown` lists the returned customers whose node may be down.
+        `unknown` lists the returned customers whose node may be down. `listVersion` is specific to
+        the responding `node`.
         """
         after = self.get_query_argument("after", "")
         limit = self.limit_argument(LIST_DEFAULT, LIST_MAX)
@@ -54,6 +56,7 @@ class OnlineHandler(ApiHandler):
             "hasMore": len(candidates) > limit,
             "online": len(online),
             "listVersion": version,
+            "node": self.services.cluster.peers.own.name,
         }
         display_names = await self.services.store.read(accounts.display_names, names)
         await self.respond_large(names, displayNames=display_names, **extra)

@@ -20,7 +20,7 @@ USERS_MAX = 10_000
 
 
 class WebSocketAddressHandler(ApiHandler):
-    """Directs a client to a lightly loaded node."""
+    """Directs a client to a lightly loaded node, or to its load balancer."""
 
     defers_account_check = True
 
@@ -35,7 +35,8 @@ class WebSocketAddressHandler(ApiHandler):
         name = check_user_name(user)
         services = self.services
         node = services.cluster.pick_less_loaded()
-        query = services.access.authenticator.websocket_query(self.caller, name, node)
+        only_node = None if services.cluster.peers.is_shared(node.url) else node
+        query = services.access.authenticator.websocket_query(self.caller, name, only_node)
         address = node.url.replace("http", "ws", 1).rstrip("/")
         self.respond(f"{address}/websocket/mq/chat/{quote(name, safe='')}{query}")
 

@@ -49,13 +49,13 @@ class ClientAuthenticator(Protocol):
         If ``trust_customers`` is set, customer accounts are not looked up; check them later.
         """
 
-    def websocket_query(self, identity: Identity, user: str, node: NodeRecord) -> str:
+    def websocket_query(self, identity: Identity, user: str, node: NodeRecord | None) -> str:
         """Return the query string for a user's WebSocket URL on a node, or "" if none is needed.
 
-        Raise `Refused` if ``user`` does not match ``identity``.
+        ``node`` is None for a shared URL. Raise `Refused` if ``user`` does not match ``identity``.
         """
 
-    def identify_socket(self, user: str, ticket: str | None) -> Identity:
+    async def identify_socket(self, user: str, ticket: str | None) -> Identity:
         """Return the identity for a new WebSocket, or raise `BadTicket`."""
 
     def renewal_token(self, identity: Identity) -> str | None:
@@ -105,12 +105,12 @@ class OpenAuthenticator:
         *,
         trust_customers: bool = False,  # noqa: ARG002
     ) -> Identity | None:
-        return self.identify_socket(self._desk, None)
+        return await self.identify_socket(self._desk, None)
 
-    def websocket_query(self, identity: Identity, user: str, node: NodeRecord) -> str:  # noqa: ARG002
+    def websocket_query(self, identity: Identity, user: str, node: NodeRecord | None) -> str:  # noqa: ARG002
         return ""
 
-    def identify_socket(self, user: str, ticket: str | None) -> Identity:  # noqa: ARG002
+    async def identify_socket(self, user: str, ticket: str | None) -> Identity:  # noqa: ARG002
         """Trust the name. Only the desk's account counts as an agent."""
         role = Role.AGENT if user == self._desk else Role.CUSTOMER
         return Identity(user, role, self._desk, user)

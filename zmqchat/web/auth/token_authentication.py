@@ -5,7 +5,7 @@
 - On the host where they signed in, agents send a cookie. Requests that change data must also carry
   the XSRF token from `GET /api/me`.
 - A WebSocket needs a single-use ticket that is bound to its user and to this run of the node (its
-  *incarnation*).
+  *incarnation*). A ticket for a URL that several nodes share is valid on any node.
 - A player cannot send headers, so its URL has a *file token*: short-lived, and valid for one file.
 
 A device cookie proves that an account has signed in with this browser before. It grants no access:
@@ -26,11 +26,13 @@ from collections.abc import Callable
 import msgspec
 from tornado.httputil import HTTPServerRequest, parse_cookie
 
+from zmqchat.chat.sessions.heads import with_open_timeout
 from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import MAX_NAME_CHARS
 from zmqchat.protocol.tokens import (
+    ANY_NODE,
     FILE_TOKEN_LIFETIME_S,
     TICKET_LIFETIME_S,
     BadToken,
@@ -52,7 +54,7 @@ from zmqchat.web.auth.authentication import (
     BadTicket,
     CustomerPolicy,
 )
-from zmqchat.web.auth.nonces import Nonces
+from zmqchat.web.auth.nonces import Nonces, SharedNonces
 
 NONCE_BYTES = 12
 COOKIE_NAMES = {
@@ -91,6 +93,7 @@ class TokenAuthenticator:
         self._settings = settings
         self._is_secure = is_secure
         self._nonces = Nonces()
+        self._shared_nonces = SharedNonces(store)
 
     # Requests.
 
@@ -318,7 +321,7 @@ class TokenAuthenticator:
 
     # WebSockets.
 
-    def websocket_query(self, identity: Identity, user: str, node: NodeRecord) -> str:
+    def websocket_query(self, identity: Identity, user: str, node: NodeRecord | None) -> str:
         """Return a query string with a ticket. Callers get tickets only for their own name."""
         if identity.user != user:
             excerpt = user[:MAX_NAME_CHARS]
@@ -329,14 +332,13 @@ class TokenAuthenticator:
             identity.display_name,
             self._now_ms() // 1000 + TICKET_LIFETIME_S,
             secrets.token_urlsafe(NONCE_BYTES),
-            node.number,
-            node.incarnation,
+            *(ANY_NODE if node is None else (node.number, node.incarnation)),
             identity.password_version,
             identity.sign_in,
         )
         return f"?ticket={self._tokens.make(Purpose.TICKET, ticket)}"
 
-    def identify_socket(self, user: str, ticket: str | None) -> Identity:
+    async def identify_socket(self, user: str, ticket: str | None) -> Identity:
         """Verify a ticket, and mark it as used."""
         if ticket is None:
             raise BadTicket("no ticket")
@@ -348,11 +350,17 @@ class TokenAuthenticator:
             raise BadTicket(str(error)) from None
         if claims.sub != user:
             raise BadTicket("ticket was issued to another user")
-        if (claims.node, claims.inc) != (self._own_node.number, self._own_node.incarnation):
-            raise BadTicket("ticket for another node or incarnation")
-        if not self._nonces.use(claims.jti, claims.exp * 1000, now_ms):
+        if not await self._use_ticket(claims, now_ms):
             raise BadTicket("ticket was used before")
         return Identity(user, role, self.desk, claims.name, claims.pv, claims.sign_in)
+
+    async def _use_ticket(self, ticket: Ticket, now_ms: int) -> bool:
+        node, expires_at_ms = (ticket.node, ticket.inc), ticket.exp * 1000
+        if node == ANY_NODE:
+            return await with_open_timeout(self._shared_nonces.use(ticket.jti, expires_at_ms))
+        if node != (self._own_node.number, self._own_node.incarnation):
+            raise BadTicket("ticket for another node or incarnation")
+        return self._nonces.use(ticket.jti, expires_at_ms, now_ms)
 
 
 def _is_passwordless_customer(token: UserToken) -> bool:

@@ -56,6 +56,7 @@ _throttled_log = RateLimitedLog(log)
 ACCEPT_BATCH_SIZE = 8  # one batch takes about 1 ms without TLS
 ACCEPT_BACKOFF_S = 1.0  # back-off after accept() fails
 HALF_OPEN_PAUSE_S = 0.01  # back-off while all half-open slots are in use
+FINISH_TIMEOUT_S = 1.0  # time for the last requests when the node stops
 MAX_BODY_BYTES = 64 * 1024
 # Sending and editing accept a full-size message even if all of it is \u-escaped.
 # Articles and their pictures have the same limit.
@@ -155,6 +156,7 @@ class Server(HTTPServer):
         super().initialize(app, max_body_size=MAX_BODY_BYTES, max_header_size=MAX_HEADER_BYTES)
         self._limiter = limiter
         self._certificate = certificate
+        self._all_closed = asyncio.Event()
         gen_log.addFilter(_should_log)
         # Limit form parsing: Tornado does it for all routes, though only SSO logout needs it.
         set_parse_body_config(
@@ -169,6 +171,23 @@ class Server(HTTPServer):
         for listener in sockets:
             self._sockets[listener.fileno()] = listener
             self._listen(listener)
+
+    def disable_keep_alive(self) -> None:
+        """Close each connection after its next response."""
+        self.conn_params.no_keep_alive = True
+
+    async def finish_requests(self) -> None:
+        """Stop listening, and wait briefly for the HTTP connections to close."""
+        self.stop()
+        if self._connections:
+            self._all_closed.clear()
+            with contextlib.suppress(TimeoutError):
+                await asyncio.wait_for(self._all_closed.wait(), FINISH_TIMEOUT_S)
+
+    def on_close(self, server_conn: object) -> None:
+        super().on_close(server_conn)
+        if not self._connections:
+            self._all_closed.set()
 
     def _listen(self, listener: socket.socket) -> None:
         if listener.fileno() in self._sockets:  # the listener may have closed during a pause

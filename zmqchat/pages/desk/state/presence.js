@@ -4,6 +4,9 @@
  * The full list is reloaded after switching nodes or missing a change. Changes that arrive during
  * the load are buffered and applied afterwards, so the result matches the node's list.
  *
+ * Behind a load balancer, the list may come from another node. Its version is then meaningless, and
+ * it may lack a change from just before the buffering began, so it is loaded a second time.
+ *
  * @typedef {import("../../net/protocol.js").PresenceChange} PresenceChange
  *
  * @typedef {import("../../net/protocol.js").OnlineList} OnlineList
@@ -11,6 +14,8 @@
 
 import { CoalescedLoad } from "../../net/coalesced-load.js";
 import { t } from "../../ui/i18n.js";
+
+const SETTLE_MS = 1000; // time for a change to reach all nodes
 
 /** @type {Readonly<Record<"online" | "unknown" | "offline", import("../../ui/i18n.js").Key>>} */
 const PRESENCE_KEYS = Object.freeze({
@@ -28,7 +33,8 @@ export class Presence {
   /** Status by account: "online", or "unknown" if its node may be down. */
   people = /** @type {Map<string, "online" | "unknown">} */ (new Map());
   isLoaded = false; // whether the list has been loaded at least once
-  #node = "";
+  #node = { url: "", name: "" };
+  #lastReceivedVersion = 0;
   /** @type {number | null} the version of `people`; null while the list is loading */
   #version = null;
   /** @type {PresenceChange[]} */
@@ -52,10 +58,12 @@ export class Presence {
 
   /**
    * Start tracking the online list of the node that the page has just connected to.
-   * @param {string} node
+   * @param {string} url
+   * @param {string} name
    */
-  follow(node) {
-    this.#node = node;
+  follow(url, name) {
+    this.#node = { url, name };
+    this.#lastReceivedVersion = 0;
     return this.#reload([]);
   }
 
@@ -67,9 +75,11 @@ export class Presence {
   /** @param {PresenceChange} change */
   async onChange(change) {
     this.#names.update(change.displayNames);
+    this.#lastReceivedVersion = change.listVersion;
     if (this.#version === null) {
       this.#buffered.push(change);
     } else if (change.listVersion === this.#version + 1) {
+      this.#version = change.listVersion;
       this.#apply(change);
       this.#onChanged();
     } else if (change.listVersion > this.#version) {
@@ -89,27 +99,40 @@ export class Presence {
     return this.#loader.request();
   }
 
-  async #load() {
-    const node = this.#node;
-    const { names, unknown, displayNames, listVersion } = await this.#fetchList(node);
-    if (node !== this.#node) return; // switched nodes; another load follows
+  /** @returns {Promise<void>} */
+  async #load(isSettled = false) {
+    const buffered = this.#buffered;
+    const list = await this.#fetchList(this.#node.url);
+    if (buffered !== this.#buffered) return; // another load follows
+    const isOwn = list.sources.every((name) => name === this.#node.name);
+    const listVersion = isOwn ? list.listVersion : 0;
+    this.#show(list, buffered.filter((change) => change.listVersion > listVersion));
+    if (isOwn || isSettled) {
+      this.#version = isOwn ? Math.max(listVersion, buffered.at(-1)?.listVersion ?? 0) : this.#lastReceivedVersion;
+      this.#buffered = [];
+      return;
+    }
+    await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
+    if (buffered === this.#buffered) await this.#load(true);
+  }
+
+  /**
+   * @param {OnlineList} list
+   * @param {PresenceChange[]} changes
+   */
+  #show({ names, unknown, displayNames }, changes) {
     this.#names.update(displayNames);
     this.people = new Map(names.map((name) => [name, "online"]));
     for (const name of unknown) this.people.set(name, "unknown");
+    for (const change of changes) this.#apply(change);
     this.isLoaded = true;
-    this.#version = listVersion;
-    for (const change of this.#buffered) {
-      if (change.listVersion > this.#version) this.#apply(change);
-    }
-    this.#buffered = [];
     this.#onChanged();
   }
 
   /** @param {PresenceChange} change */
-  #apply({ opened, unknown, closed, listVersion }) {
+  #apply({ opened, unknown, closed }) {
     for (const name of opened) this.people.set(name, "online");
     for (const name of unknown) this.people.set(name, "unknown");
     for (const name of closed) this.people.delete(name);
-    this.#version = listVersion;
   }
 }
