@@ -19,9 +19,9 @@ V0_1, V0_2, V0_3 = RELEASES = ("819469a", "5e04755", "ab92aa19")
 LAST = RELEASES[-1]
 
 
-def unpack(release: str, folder: Path) -> None:
-    """Write the package of a release into a folder, from which it can be run."""
-    with zipfile.ZipFile(io.BytesIO(_git("archive", "--format=zip", release, "zmqchat"))) as files:
+def unpack(release: str, folder: Path, path: str = "zmqchat") -> None:
+    """Write a part of a release into a folder; by default the package, which can be run there."""
+    with zipfile.ZipFile(io.BytesIO(_git("archive", "--format=zip", release, path))) as files:
         files.extractall(folder)
 
 

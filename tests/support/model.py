@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import os
 import tempfile
 from collections.abc import AsyncIterator
 from pathlib import Path
@@ -11,13 +10,14 @@ from pathlib import Path
 import pytest
 
 from tests.support.client import until
+from tests.support.processes import CACHE
 from zmqchat.config.sections.suggestions import SuggestionsConfig
 from zmqchat.features.suggestions.model.download import download
 from zmqchat.features.suggestions.model.embedder import Embedder
 from zmqchat.features.suggestions.model.files import PUBLISHED, has_extra, model_file
 from zmqchat.features.suggestions.model.installation import install
 
-FOLDER = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "zmqchat/models"
+FOLDER = CACHE / "models"
 SOURCE = FOLDER.with_name("published-model")  # for the tests of the conversion
 
 

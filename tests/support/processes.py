@@ -27,6 +27,7 @@ POLL_S = 0.01
 SHOWN_CHARS = 5000  # how much of a log is shown when a test fails
 
 ROOT = Path(__file__).parents[2]
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "zmqchat"
 ANY_PORT = "tcp://127.0.0.1:0"
 ZMQCHAT = (sys.executable, "-m", "zmqchat")
 NOT_INHERITED = ("ZMQCHAT_", "PYTHONASYNCIODEBUG", "NO_COLOR", "FORCE_COLOR")

@@ -29,17 +29,25 @@ def files_of(folder: Path) -> set[Path]:
     return {file.relative_to(folder) for file in folder.rglob("*") if file.is_file()}
 
 
+def copy_source(source: Path) -> Path:
+    made = [line.rstrip("/") for line in (ROOT / ".gitignore").read_text().splitlines()]
+    shutil.copytree(ROOT, source, ignore=shutil.ignore_patterns(".git", *made))
+    return source
+
+
+def build_sdist(source: Path) -> Path:
+    run(sys.executable, "-c", SDIST, cwd=source)
+    return source / "dist" / f"zmqchat-{__version__}.tar.gz"
+
+
 def install_release(folder: Path, **build_env: str) -> Path:
     """Build and install a release; return the folder of its executables.
 
     Only its dependencies come from the test environment.
     """
-    source = folder / "source"
-    made = [line.rstrip("/") for line in (ROOT / ".gitignore").read_text().splitlines()]
-    shutil.copytree(ROOT, source, ignore=shutil.ignore_patterns(".git", *made))
+    source = copy_source(folder / "source")
     ours = files_of(source)
-    run(sys.executable, "-c", SDIST, cwd=source)
-    run("tar", "-xzf", source / "dist" / f"zmqchat-{__version__}.tar.gz", cwd=folder)
+    run("tar", "-xzf", build_sdist(source), cwd=folder)
     unpacked = folder / f"zmqchat-{__version__}"
     assert not ours - files_of(unpacked), "the sdist is not complete"
     build = (*PIP, "wheel", "--no-deps", "--no-index", "--no-build-isolation")
