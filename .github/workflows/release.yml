@@ -1,0 +1,121 @@
+# Publishes a tag of scripts/release. CONTRIBUTING.md lists the settings that this needs.
+name: Release
+
+on:
+  push:
+    tags: ["v[0-9]+.[0-9]+.[0-9]+"]
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    uses: ./.github/workflows/ci.yml
+
+  build:
+    strategy:
+      matrix:
+        include:
+          - { runner: ubuntu-24.04, files: "*", builds-manual: true }
+          - { runner: ubuntu-24.04-arm, files: "*aarch64.whl" }
+    runs-on: ${{ matrix.runner }}
+    container: python:3.11-bookworm
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - run: scripts/release --build-only "${GITHUB_REF_NAME#v}" && mv dist/* packages
+      - uses: actions/upload-artifact@v7
+        with:
+          name: packages-${{ matrix.runner }}
+          path: packages/${{ matrix.files }}
+          if-no-files-found: error
+      - if: matrix.builds-manual
+        run: scripts/docs
+      - if: matrix.builds-manual
+        uses: actions/upload-pages-artifact@v5
+        with:
+          path: build/site
+          retention-days: 30 # publishing may wait for an approval
+
+  build-image:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: |
+          docker build --tag zmqchat --file docs/deploy/Dockerfile \
+            --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
+          docker run --rm zmqchat --version
+          docker save --output image.tar zmqchat
+      - uses: actions/upload-artifact@v7
+        with:
+          name: image
+          path: image.tar
+
+  # Only the following jobs may publish, and they run none of the project's code.
+  publish-packages:
+    needs: [test, build, build-image]
+    runs-on: ubuntu-24.04
+    environment: pypi
+    permissions:
+      id-token: write
+    steps:
+      - uses: actions/download-artifact@v8
+        with:
+          pattern: packages-*
+          merge-multiple: true
+      - run: mkdir dist && mv zmqchat-* dist
+      - uses: pypa/gh-action-pypi-publish@release/v1
+
+  publish-release:
+    needs: publish-packages
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v8
+        with:
+          pattern: packages-*
+          merge-multiple: true
+      - env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          sha256sum -- *aarch64.whl >>SHA256SUMS
+          sha256sum --check SHA256SUMS
+          changelog=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md
+          gh release create "$GITHUB_REF_NAME" ./* --repo "$GITHUB_REPOSITORY" --verify-tag \
+            --title "zmqchat ${GITHUB_REF_NAME#v}" --notes "See the [changelog]($changelog)."
+
+  publish-image:
+    needs: publish-packages
+    runs-on: ubuntu-24.04
+    permissions:
+      packages: write
+    steps:
+      - uses: actions/download-artifact@v8
+        with:
+          name: image
+      - env:
+          TOKEN: ${{ github.token }}
+        run: |
+          image=ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}
+          docker load --input image.tar
+          docker tag zmqchat "$image"
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+          docker push "$image"
+
+  publish-manual:
+    needs: publish-packages
+    runs-on: ubuntu-24.04
+    environment:
+      name: github-pages
+      url: ${{ steps.pages.outputs.page_url }}
+    permissions:
+      id-token: write
+      pages: write
+    steps:
+      - id: pages
+        uses: actions/deploy-pages@v4

@@ -1,0 +1,1 @@
+"""The steps of scripts/release. They work on the repository in the current folder."""

@@ -1,0 +1,62 @@
+"""Builds the files of a release."""
+
+from __future__ import annotations
+
+import hashlib
+import shutil
+from importlib.metadata import Distribution
+from pathlib import Path
+
+from click import ClickException
+from packaging.version import Version
+
+from scripts.releasing.dependencies import describe_dependencies
+from scripts.releasing.programs import python
+
+BUILD_SDIST = "import sys, setuptools.build_meta as backend; backend.build_sdist(sys.argv[1])"
+PIP_OPTIONS = ("--no-deps", "--no-index", "--no-build-isolation", "--no-cache-dir")
+
+
+def build_packages(source: Path, version: Version, scratch: Path) -> Path:
+    """Build all files, and return their folder, which is in ``scratch``."""
+    output = scratch / "output"
+    print("Building the sdist and the plain wheel", flush=True)
+    python("-c", BUILD_SDIST, output, cwd=source, ZMQCHAT_COMPILE="0")
+    (sdist,) = output.iterdir()
+    plain = _build_wheel(sdist, output, is_compiled=False)
+    project = _try_wheel(plain, scratch / "plain", f"{version}")
+    (output / "DEPENDENCIES.md").write_text(describe_dependencies(project), "utf-8")
+    shutil.copy(source / "constraints.txt", output)
+
+    print("Compiling the second wheel, which takes a few minutes", flush=True)
+    native = _build_wheel(sdist, scratch / "native", is_compiled=True)
+    # PyPI accepts a Linux wheel only if its name says which C library it needs.
+    python("-m", "auditwheel", "repair", "--wheel-dir", output, native, cwd=scratch)
+    (compiled,) = set(output.glob("*.whl")) - {plain}
+    _try_wheel(compiled, scratch / "compiled", f"{version} (compiled)")
+    _write_checksums(output)
+    return output
+
+
+def _build_wheel(sdist: Path, folder: Path, *, is_compiled: bool) -> Path:
+    command = ("-m", "pip", "wheel", *PIP_OPTIONS, "--wheel-dir", folder, sdist)
+    python(*command, cwd=sdist.parent, ZMQCHAT_COMPILE=str(int(is_compiled)))
+    (wheel,) = folder.glob("*.whl")
+    return wheel
+
+
+def _try_wheel(wheel: Path, folder: Path, expected: str) -> Distribution:
+    """Unpack a wheel, and check the version that its command prints."""
+    shutil.unpack_archive(wheel, folder, "zip")
+    printed = python("-m", "zmqchat", "--version", cwd=folder)
+    if not printed.endswith(f" {expected}"):
+        raise ClickException(f"{wheel.name} prints {printed!r} instead of version {expected}")
+    return Distribution.at(next(folder.glob("*.dist-info")))
+
+
+def _write_checksums(folder: Path) -> None:
+    lines = [
+        f"{hashlib.sha256(file.read_bytes()).hexdigest()}  {file.name}\n"
+        for file in sorted(folder.iterdir())
+    ]
+    (folder / "SHA256SUMS").write_text("".join(lines), "utf-8")
