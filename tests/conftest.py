@@ -5,7 +5,8 @@ scale, and need ``--all``. No test fails on a slow machine: tests wait up to `PA
 programs in ``tests/tools`` measure the promised times.
 
 A test is skipped only if a program that it needs is missing. ``ZMQCHAT_REQUIRE_ALL=1`` turns that
-into a failure; ``ZMQCHAT_SKIPPED=FILE`` writes the reasons to a file.
+into a failure, except for the earlier releases that a shallow clone or an sdist cannot have.
+``ZMQCHAT_SKIPPED=FILE`` writes the reason of each skipped test to a file.
 """
 
 from __future__ import annotations
@@ -29,6 +30,7 @@ import pytest
 from xdist.scheduler import LoadFileScheduling
 
 from tests.cli.runner import run
+from tests.compat.releases import NO_HISTORY
 from tests.store.fixtures import db, make_db, reused_mysql, unmigrated_db
 from tests.support import mail_servers as mail
 from tests.support import mysql
@@ -295,7 +297,7 @@ def mail_servers(shared_mail_servers: mail.MailServers) -> Iterator[mail.MailSer
     shared_mail_servers.repair()
 
 
-_skipped: set[str] = set()
+_skipped: list[str] = []
 
 
 @pytest.hookimpl(wrapper=True)
@@ -307,8 +309,8 @@ def pytest_runtest_makereport(
     report = yield
     if report.skipped and not hasattr(report, "wasxfail"):
         reason = report.longrepr[2] if isinstance(report.longrepr, tuple) else str(report.longrepr)
-        _skipped.add(reason.removeprefix("Skipped: "))
-        if os.environ.get("ZMQCHAT_REQUIRE_ALL"):
+        _skipped.append(reason.removeprefix("Skipped: "))
+        if os.environ.get("ZMQCHAT_REQUIRE_ALL") and NO_HISTORY not in reason:
             report.outcome = "failed"
             report.longrepr = f"{reason}, and nothing may be skipped here"
     return report
@@ -318,4 +320,4 @@ def pytest_sessionfinish() -> None:
     """Record the reasons for skipped tests."""
     if file := os.environ.get("ZMQCHAT_SKIPPED"):
         with Path(file).open("a") as notes:  # every worker appends its reasons
-            notes.writelines(f"{reason}\n" for reason in sorted(_skipped))
+            notes.writelines(f"{reason}\n" for reason in _skipped)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import io
 import os
+import shutil
 import subprocess
 import sys
 import zipfile
@@ -17,6 +18,7 @@ from tests.support.processes import ROOT
 
 V0_1, V0_2, V0_3 = RELEASES = ("819469a", "5e04755", "ab92aa19")
 LAST = RELEASES[-1]
+NO_HISTORY = "earlier releases are missing from a shallow clone or an sdist"
 
 
 def unpack(release: str, folder: Path, path: str = "zmqchat") -> None:
@@ -49,8 +51,17 @@ def released(release: str, path: str) -> str:
 
 def _git(command: str, *args: str) -> bytes:
     """Run git; skip the test in a shallow clone and in an unpacked sdist."""
+    if not (ROOT / ".git").exists():
+        pytest.skip(NO_HISTORY)
+    if shutil.which("git") is None:
+        pytest.skip("git is missing")
     found = subprocess.run(("git", command, *args), cwd=ROOT, capture_output=True)
-    if found.returncode:
-        cause = found.stderr.decode().strip().rpartition("\n")[2]
-        pytest.skip(f"the git history is missing: {cause}")
+    if found.returncode and _is_shallow():
+        pytest.skip(NO_HISTORY)
+    assert found.returncode == 0, f"git cannot read an earlier release: {found.stderr.decode()}"
     return found.stdout
+
+
+def _is_shallow() -> bool:
+    command = ("git", "rev-parse", "--is-shallow-repository")
+    return subprocess.run(command, cwd=ROOT, capture_output=True).stdout.strip() == b"true"
