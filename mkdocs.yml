@@ -84,6 +84,7 @@ nav:
       - docs/developers/archive-format.md
   - Operators:
       - docs/operators/deploy.md
+      - docs/operators/manual-install.md
       - docs/operators/https.md
       - docs/operators/databases.md
       - docs/operators/operating.md

@@ -1,4 +1,4 @@
-# Two nodes on one machine with SQLite and HTTPS; docs/operators/deploy.md installs it as
+# Two nodes on one machine with SQLite and HTTPS; docs/operators/manual-install.md installs it as
 # /etc/zmqchat/nodes.yaml. `zmqchat config default` prints every key with its meaning.
 database: sqlite:////var/lib/zmqchat/zmqchat.db
 tls: {cert: chat.pem, key: chat.key}

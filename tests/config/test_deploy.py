@@ -123,7 +123,8 @@ def test_nginx_body_limits_cover_node_limits(name: str) -> None:
 def test_guide_installs_the_current_version() -> None:
     release = Version(__version__).base_version
     assert (
-        f"/opt/zmqchat-{release}/bin/pip install" in (ROOT / "docs/operators/deploy.md").read_text()
+        f"/opt/zmqchat-{release}/bin/pip install"
+        in (ROOT / "docs/operators/manual-install.md").read_text()
     )
 
 

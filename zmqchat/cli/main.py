@@ -42,6 +42,7 @@ from zmqchat.cli.mail import mail_commands
 from zmqchat.cli.model import model_commands
 from zmqchat.cli.privacy import privacy_commands
 from zmqchat.cli.replies import replies_commands
+from zmqchat.cli.server.commands import server_commands
 from zmqchat.cli.settings import settings_commands
 from zmqchat.cli.token import token_commands
 from zmqchat.cli.user import user_commands
@@ -119,6 +120,7 @@ def commands() -> None:
 
 
 for command in (
+    server_commands,
     config_commands,
     settings_commands,
     replies_commands,

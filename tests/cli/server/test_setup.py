@@ -1,0 +1,76 @@
+"""The files that a setup writes, and those that it leaves alone."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.cli.runner import NODES
+from zmqchat.cli.server.choices import SetupChoices
+from zmqchat.cli.server.layout import ServerLayout
+from zmqchat.cli.server.plan import apply_plan
+from zmqchat.cli.server.removal import plan_removal
+from zmqchat.cli.server.setup import plan_files, plan_setup
+from zmqchat.errors import ConfigError, StartError
+
+
+def set_up(layout: ServerLayout, domain: str = "chat.test", email: str | None = None) -> list[str]:
+    plan = list(plan_files(layout, SetupChoices.from_options(layout, domain, email, None)))
+    apply_plan(plan)
+    return [change.description for change in plan]
+
+
+def test_planning_changes_nothing(layout: ServerLayout) -> None:
+    assert list(plan_setup(layout, SetupChoices.from_options(layout, "chat.test", None, None)))
+    assert [*layout.config.parent.iterdir(), *layout.units.iterdir()] == []
+    assert not layout.backups.exists()
+
+
+def test_secret_is_private_and_joins_other_variables(layout: ServerLayout) -> None:
+    layout.environment.write_text("TZ=UTC")
+    set_up(layout)
+    variables = layout.read_variables()
+    assert (variables["TZ"], len(variables["ZMQCHAT_SECRET"])) == ("UTC", 64)
+    assert layout.environment.stat().st_mode & 0o777 == 0o600
+
+
+def test_existing_database_gets_no_secret(layout: ServerLayout) -> None:
+    (layout.data / "zmqchat.db").touch()
+    set_up(layout)
+    assert layout.read_variables() == {}
+
+
+def test_correcting_the_domain_changes_nothing_else(layout: ServerLayout) -> None:
+    set_up(layout, "caht.test", "owner@example.com")
+    assert set_up(layout) == [
+        f"write {layout.config}; the chat will no longer be at https://caht.test"
+    ]
+    config = layout.load_config()
+    assert (config.url, config.acme.email) == ("https://chat.test", "owner@example.com")
+
+
+def test_edits_are_never_overwritten(layout: ServerLayout) -> None:
+    set_up(layout)
+    for file in (layout.config, layout.units / "zmqchat@.service"):
+        file.write_text(f"{file.read_text()}# edited\n")
+    assert set_up(layout) == []
+    with pytest.raises(StartError, match=r"your own changes.*\nurl: https://other.test"):
+        set_up(layout, "other.test")
+
+
+def test_manual_installation_is_refused(layout: ServerLayout) -> None:
+    layout.config.write_text(NODES)
+    with pytest.raises(StartError, match="manual installation"):
+        set_up(layout)
+
+
+def test_invalid_options_are_named(layout: ServerLayout) -> None:
+    with pytest.raises(ConfigError, match=r"^--email: expected"):
+        SetupChoices.from_options(layout, "chat.test", "owner", None)
+    with pytest.raises(ConfigError, match=r"^--acme-directory: expected"):
+        SetupChoices.from_options(layout, "chat.test", None, "staging")
+
+
+def test_removal_needs_installed_units(layout: ServerLayout) -> None:
+    assert not list(plan_removal(layout))
+    set_up(layout)
+    assert list(plan_removal(layout))

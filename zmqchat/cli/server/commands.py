@@ -1,0 +1,166 @@
+"""The commands of `zmqchat server`."""
+
+from __future__ import annotations
+
+import signal
+import sys
+from pathlib import Path
+
+import click
+
+from zmqchat import __version__
+from zmqchat.cli.backup import verify
+from zmqchat.cli.common import ERROR, SUCCESS, confirm_action, load_config
+from zmqchat.cli.server import backups, checks
+from zmqchat.cli.server.choices import SetupChoices, parse_domain
+from zmqchat.cli.server.layout import ACCOUNT, ServerLayout
+from zmqchat.cli.server.plan import apply_plan, print_plan
+from zmqchat.cli.server.programs import list_services, run_release
+from zmqchat.cli.server.removal import plan_removal
+from zmqchat.cli.server.setup import plan_setup
+from zmqchat.cli.server.upgrade import ServerUpgrade
+from zmqchat.errors import StartError
+
+_with_layout = click.make_pass_decorator(ServerLayout, ensure=True)
+_yes_option = click.option("--yes", is_flag=True, help="Continue without asking.")
+
+
+@click.group("server")
+def server_commands() -> None:
+    """Put the chat on the internet, upgrade it, or remove it."""
+
+
+@server_commands.command("setup")
+@click.argument("domain", callback=lambda _context, _param, text: parse_domain(text))
+@click.option("--email", metavar="ADDRESS", help="Contact address for the certificate authority.")
+@click.option("--acme-directory", metavar="URL", help="Another authority than Let's Encrypt.")
+@click.option("--dry-run", is_flag=True, help="Check, and list the changes without making them.")
+@click.option("--skip-checks", is_flag=True, help="Do not check DNS and ports.")
+@_yes_option
+@_with_layout
+def server_setup(
+    layout: ServerLayout,
+    domain: str,
+    email: str | None,
+    acme_directory: str | None,
+    dry_run: bool,
+    skip_checks: bool,
+    yes: bool,
+) -> int:
+    """Run the chat at DOMAIN, with HTTPS and daily backups.
+
+    DOMAIN is a name such as chat.example.com that points to this server. The command lists its
+    changes and asks first. It is safe to repeat, also with a corrected domain.
+    """
+    checks.require_root_and_systemd()
+    if not layout.release_link.exists():
+        raise StartError(f"{layout.release_link} is missing: run the source's scripts/install")
+    choices = SetupChoices.from_options(layout, domain, email, acme_directory)
+    plan = list(plan_setup(layout, choices))
+    if not skip_checks:
+        _check_network(domain)
+    print_plan(plan)
+    click.echo(f"By continuing, you accept the terms of {choices.describe_terms()}")
+    if dry_run:
+        click.echo("This was a dry run; nothing was changed.")
+        return SUCCESS
+    if not confirm_action("Continue?", yes=yes):
+        return ERROR
+    apply_plan(plan)
+    _print_welcome(layout)
+    return SUCCESS
+
+
+def _check_network(domain: str) -> None:
+    obstacles = list(checks.find_obstacles(domain))
+    for obstacle in obstacles:
+        click.echo(f"{'error' if obstacle.is_fatal else 'note'}: {obstacle.text}", err=True)
+    if any(obstacle.is_fatal for obstacle in obstacles):
+        raise StartError("nothing was changed; if a check is mistaken, add --skip-checks")
+
+
+def _print_welcome(layout: ServerLayout) -> None:
+    from zmqchat.store.accounts.accounts import LINK_MINUTES
+
+    config = layout.load_config()
+    command = ("user", "link", config.support.account)
+    link = run_release(layout.release_link, *command, "--config", layout.config)
+    click.echo(
+        f"\nYour chat is running at {config.url}/\n"
+        f"Keep a copy of {layout.environment} on another computer: backups need its secret.\n\n"
+        f"Open this link to sign in. It works once, within {LINK_MINUTES} minutes:\n\n"
+        f"    {link}\n\n"
+        f"For a new link, run: sudo zmqchat {' '.join(command)}"
+    )
+
+
+@server_commands.command("upgrade")
+@click.option("--skip-backup", is_flag=True, help="Make no backup, because you have one.")
+@_yes_option
+@_with_layout
+def server_upgrade(layout: ServerLayout, skip_backup: bool, yes: bool) -> int:
+    """Switch the services to this release.
+
+    The new release's scripts/install runs this for you. It makes a backup, restarts one service at
+    a time, and returns to the old release if one does not start.
+    """
+    checks.require_root_and_systemd()
+    upgrade = ServerUpgrade(layout, Path(sys.prefix))
+    upgrade.check()
+    services = list_services()
+    plan = list(upgrade.plan(services, skip_backup=skip_backup))
+    print_plan(plan)
+    if not confirm_action("Continue?", yes=yes):
+        return ERROR
+    for number in (signal.SIGHUP, signal.SIGTERM):  # a lost terminal must not leave half an upgrade
+        signal.signal(number, signal.default_int_handler)
+    try:
+        apply_plan(plan)
+    except (StartError, OSError, KeyboardInterrupt) as error:
+        signal.signal(signal.SIGHUP, signal.SIG_IGN)
+        raise StartError(f"{str(error) or 'interrupted'}\n{upgrade.roll_back()}") from error
+    click.echo(f"\nUpgraded to {__version__}. The previous release stays in {upgrade.old}.")
+    if not services:
+        click.echo("The chat was not running, and was not started.")
+    return SUCCESS
+
+
+@server_commands.command("remove")
+@_yes_option
+@_with_layout
+def server_remove(layout: ServerLayout, yes: bool) -> int:
+    """Stop the chat and remove its services; keep all data."""
+    checks.require_root_and_systemd()
+    if not (plan := list(plan_removal(layout))):
+        click.echo("No services are installed; nothing was changed.")
+        return SUCCESS
+    print_plan(plan)
+    if not confirm_action("No data is deleted. Continue?", yes=yes):
+        return ERROR
+    apply_plan(plan)
+    click.echo(
+        f"\nThe chat is offline. These remain, with the system account {ACCOUNT}:\n"
+        f"  messages and accounts     {layout.data}\n"
+        f"  configuration and secret  {layout.config.parent}\n"
+        f"  backups                   {layout.backups}\n"
+        f"  the program               {layout.release_link}\n"
+        "To bring the chat back, run: sudo zmqchat server setup DOMAIN"
+    )
+    return SUCCESS
+
+
+@server_commands.command("backup")
+@_with_layout
+def server_backup(layout: ServerLayout) -> None:
+    """Make and verify a backup, then delete expired ones.
+
+    A timer runs this every day. The backups are in /var/backups/zmqchat.
+    """
+    from zmqchat.features.backup.backup import save
+
+    config = load_config(layout.config)
+    file = backups.new_backup_path(layout.backups)
+    save(config.database, file)
+    if click.get_current_context().invoke(verify, path=file) != SUCCESS:
+        raise StartError("the new backup is damaged, so no old one was deleted; run zmqchat doctor")
+    backups.delete_expired(layout.backups)

@@ -1,0 +1,61 @@
+"""Where an installation's files are. The units and `scripts/install` name the same paths."""
+
+from __future__ import annotations
+
+import tempfile
+from pathlib import Path
+
+from zmqchat import config
+from zmqchat.cli.config_file import SERVICE_FILE, parse_variables
+from zmqchat.config.text_file import decode, read_limited
+from zmqchat.errors import ConfigError
+from zmqchat.file_access import match_directory_owner
+
+ACCOUNT = "zmqchat"
+BACKUP_TIMER = "zmqchat-backup.timer"
+
+
+class ServerLayout:
+    """The paths of an installation, below ``root``."""
+
+    def __init__(self, root: Path = Path("/")) -> None:
+        self.release_link = root / "opt/zmqchat"
+        self.config = root / SERVICE_FILE.relative_to("/")
+        self.environment = self.config.with_name("environment")
+        self.data = root / "var/lib/zmqchat"
+        self.database_url = f"sqlite:///{self.data}/zmqchat.db"
+        self.backups = root / "var/backups/zmqchat"
+        self.units = root / "etc/systemd/system"
+
+    def packaged_units(self) -> dict[Path, str]:
+        """Return the texts of this release's units, by the path to install them at."""
+        files = sorted(Path(__file__).with_name("units").glob("zmqchat*"))
+        return {self.units / file.name: read_file(file) for file in files}
+
+    def read_variables(self) -> dict[str, str]:
+        return dict(parse_variables(self.environment, read_file(self.environment)))
+
+    def load_config(self) -> config.Config:
+        """Load the configuration as the services see it, without this shell's variables."""
+        try:
+            return config.load(self.config, self.read_variables())
+        except ConfigError as error:
+            raise ConfigError(f"{error}\ncorrect {self.config}, and try again") from error
+
+
+def read_file(path: Path) -> str:
+    """Return a file's text, or "" if it does not exist."""
+    try:
+        return decode(read_limited(path)) if path.exists() else ""
+    except ValueError as error:
+        raise ConfigError(f"{path}: {error}") from error
+
+
+def write_file(path: Path, text: str, mode: int = 0o644) -> None:
+    """Replace a file atomically. It belongs to the owner of its folder."""
+    with tempfile.TemporaryDirectory(dir=path.parent) as folder:
+        draft = Path(folder, path.name)
+        draft.write_text(text, encoding="utf-8")
+        draft.chmod(mode)
+        draft.replace(path)
+    match_directory_owner(path)

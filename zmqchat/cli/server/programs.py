@@ -1,0 +1,60 @@
+"""Runs systemctl, other system programs, and the commands of an installed release."""
+
+from __future__ import annotations
+
+import os
+import subprocess  # fixed programs, without a shell  # nosec B404
+from pathlib import Path
+
+from zmqchat.errors import StartError
+
+_LOG_LINES = 15
+
+
+class ProgramError(StartError):
+    """A program is missing or has failed; the message is its output."""
+
+
+def run(*command: str | Path) -> str:
+    """Run a program and return its output. Raise `ProgramError` if it fails."""
+    # The services don't see this shell's variables, which could name another database.
+    variables = {key: value for key, value in os.environ.items() if not key.startswith("ZMQCHAT_")}
+    variables["PATH"] = os.pathsep.join([*os.get_exec_path(), "/usr/sbin"])  # su omits it
+    try:
+        result = subprocess.run(  # noqa: S603 # nosec B603
+            command, env=variables, capture_output=True, errors="replace", check=False
+        )
+    except FileNotFoundError:
+        raise ProgramError(f"{command[0]} is not installed") from None
+    if result.returncode:
+        lines = (result.stdout + result.stderr).splitlines()
+        output = "\n".join(line.removeprefix("zmqchat: ") for line in lines)
+        raise ProgramError(output or f"{command[0]} exited with {result.returncode}")
+    return result.stdout.strip()
+
+
+def run_release(release: Path, *arguments: str | Path) -> str:
+    """Run the `zmqchat` command of the virtual environment ``release``."""
+    return run(release / "bin/zmqchat", *arguments)
+
+
+def list_services(states: str = "active,activating,reloading") -> list[str]:
+    """Return this machine's nodes, then its forwarders; by default, those that should run."""
+    command = ("systemctl", "list-units", "--plain", "--no-legend", "--full", f"--state={states}")
+    return [
+        line.split()[0].removesuffix(".service")
+        for pattern in ("zmqchat@*", "zmqchat-forwarder@*")
+        for line in run(*command, pattern).splitlines()
+    ]
+
+
+def restart(service: str) -> None:
+    """Start or restart a service, and wait until it is ready. An error includes its log."""
+    try:
+        run("systemctl", "restart", service)
+    except ProgramError as error:
+        log = run("journalctl", f"--unit={service}", f"--lines={_LOG_LINES}", "--output=cat")
+        raise ProgramError(
+            f"{service} did not start. The end of its log (journalctl --unit {service}):\n"
+            f"{log or error}"
+        ) from error

@@ -1,0 +1,26 @@
+"""Plans the removal of a server's services. Data, configuration and backups stay."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from zmqchat.cli.server.layout import ServerLayout
+from zmqchat.cli.server.plan import ServerChange
+from zmqchat.cli.server.programs import run
+
+
+def plan_removal(layout: ServerLayout) -> Iterator[ServerChange]:
+    if units := [path for path in layout.packaged_units() if path.exists()]:
+        patterns = [path.name.replace("@", "@*") for path in units]
+        yield ServerChange(
+            "stop the chat and its daily backups", lambda: run("systemctl", "stop", *patterns)
+        )
+        yield ServerChange(f"remove their services from {layout.units}", lambda: _delete(units))
+
+
+def _delete(units: Sequence[Path]) -> None:
+    run("systemctl", "disable", *(path.name for path in units))  # and a template's instances
+    for path in units:
+        path.unlink()
+    run("systemctl", "daemon-reload")
