@@ -16,10 +16,10 @@ def find_internal_url(config: Config, node: Node, port: int) -> str:
     """Return the URL of a node that listens on ``port``, or "" for its public URL. Blocking."""
     if node.internal_url:
         return node.internal_url
-    if not _shares_url(config, node):
+    if not (config.acme.enabled or _shares_url(config, node)):
         return ""
     host = _mesh_host(config, node) if node.http_address.is_wildcard else node.http_address.host
-    return f"{'https' if config.tls.is_enabled else 'http'}://{Address(host, port)}"
+    return f"{'https' if config.serves_https else 'http'}://{Address(host, port)}"
 
 
 def _shares_url(config: Config, node: Node) -> bool:

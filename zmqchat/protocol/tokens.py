@@ -98,7 +98,6 @@ class Purpose(enum.StrEnum):
     MAIL = "mail"  # identifies a customer who follows a link in an e-mail to the address `jti`
     TYPED_ADDRESS = "typed address"  # held by the browser in which the address `jti` was entered
     COMMAND = "command"  # authenticates CLI commands to nodes
-    RELAY = "relay"  # the caller of a request that one node passes on to another
     PASSWORD_RESET = "password reset"  # nosec B105 # noqa: S105 - from the link in an e-mail
     SECOND_FACTOR = "second factor"  # to finish a sign-in with a second factor
     CONFIRM_RESET = "reset factor"  # to confirm a password reset with a second factor

@@ -13,6 +13,7 @@ import pytest
 
 from tests.support.certificates import make_certificates
 from zmqchat.config import Tls
+from zmqchat.config.formats import Address
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.web.monitoring.node_client import NodeResponse, request_all
 
@@ -39,9 +40,10 @@ async def listening(folder: Path) -> AsyncIterator[int]:
         yield server.sockets[0].getsockname()[1]
 
 
-async def ask(url: str, tls: Tls) -> NodeResponse:
+async def ask(url: str, tls: Tls, internal_url: str = "") -> NodeResponse:
     """Query one node."""
-    (answer,) = await request_all([NodeRecord(1, "n1", 1, "h:1", url, "")], "/", "", tls=tls)
+    node = NodeRecord(1, "n1", 1, "h:1", url, "", internal_url)
+    (answer,) = await request_all([node], "/", "", tls=tls)
     return answer
 
 
@@ -64,6 +66,21 @@ async def test_a_private_certificate_is_trusted_if_configured(tmp_path: Path) ->
             "its certificate is not trusted: IP address mismatch, certificate is not valid for"
             " '127.0.0.1'"
         )
+
+
+async def test_an_internal_url_needs_the_public_certificate_except_on_loopback(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    make_certificates(tmp_path)
+    trusted = Tls(ca=str(tmp_path / "ca.pem"))
+    async with listening(tmp_path) as port:
+        internal = f"https://127.0.0.1:{port}"
+        assert (await ask("https://chat.invalid", Tls(), internal)).data == "fine"
+        monkeypatch.setattr(Address, "is_loopback", False)
+        assert (await ask("https://localhost:1", trusted, internal)).data == "fine"
+        assert (await ask("https://localhost:1", Tls(), internal)).bad_certificate
+        problem = (await ask("https://chat.invalid", trusted, internal)).problem
+        assert problem.endswith(f"not valid for 'chat.invalid' (internal_url {internal})")
 
 
 async def test_node_without_tls_is_not_reported_as_a_permission_error() -> None:

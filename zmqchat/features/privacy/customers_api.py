@@ -12,8 +12,8 @@ from zmqchat.features.privacy.customer_requests import CustomerRequests, Erasure
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.web.api.attachment import AttachmentHandler
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
+from zmqchat.web.rest.relay import RelayHandler
 
 FILE_NAME = "customer.jsonl"
 
@@ -58,8 +58,10 @@ class CustomerExportHandler(AttachmentHandler):
                     await self.send(chunk)
 
 
-class CustomerErasureHandler(ApiHandler):
+class CustomerErasureHandler(RelayHandler):
     """Erases a customer."""
+
+    work = "erasures"
 
     @operation(
         "/api/customers/{user}/erasure",
@@ -88,5 +90,6 @@ class CustomerErasureHandler(ApiHandler):
         """
         name = await self.checked_conversation(user)
         self.parse_body(ErasureRequest)
+        await self.relay_or_take_over()
         requests = self.services.component(CustomerRequests)
         self.respond(ErasureProgress(await requests.erase(name, self.caller.user)))

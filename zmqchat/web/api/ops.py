@@ -16,10 +16,11 @@ from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.db.transactions import OPERATOR
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.monitoring import cluster_status
-from zmqchat.web.monitoring.node_client import TARGET_HEADER, NodeResponse, request_all
+from zmqchat.web.monitoring.node_client import NodeResponse, request_all
 from zmqchat.web.monitoring.node_status import NodeStatus
-from zmqchat.web.rest.handler import ApiHandler, check_user_name
+from zmqchat.web.rest.handler import check_user_name
 from zmqchat.web.rest.operations import operation
+from zmqchat.web.rest.relay import TargetedHandler
 
 NODE_TIMEOUT_S = 1.5  # the /ops page must report a dead node within 3 s
 MAX_SESSIONS = 1000
@@ -63,25 +64,14 @@ class DrainRequest(msgspec.Struct, frozen=True):
     node: str
 
 
-class OpsHandler(ApiHandler):
+class OpsHandler(TargetedHandler):
     """Identifies the operator, and forwards requests to other nodes."""
-
-    async def prepare(self) -> None:
-        """Refuse a request for another node, so that a wrong address never drains this one."""
-        await super().prepare()
-        if self.request.headers.get(TARGET_HEADER, self.own_name) != self.own_name:
-            text = f"its address leads to node {self.own_name}; set its internal_url in nodes.yaml"
-            raise Refused(ErrorCode.BAD_ARGUMENT, text)
 
     def actor(self, forwarded_by: str = "") -> str:
         """Return the name for the audit log. ``forwarded_by`` is the original caller, if any."""
         return (
             (clean_name(forwarded_by) or OPERATOR) if self.identity is None else self.identity.user
         )
-
-    @property
-    def own_name(self) -> str:
-        return self.services.cluster.peers.own.name
 
     def make_token(self) -> str:
         """Create a token that authenticates requests to nodes of this cluster."""

@@ -16,11 +16,12 @@ from zmqchat.store.db import nodes
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
+from zmqchat.web.rest.relay import RelayHandler
 from zmqchat.web.rest.streamed import BodyLimit, StreamedHandler
 
 
 class ImportStatus(msgspec.Struct, rename="camel"):
-    """The cluster's latest run, and this node's uploads."""
+    """The cluster's latest run, and the uploads."""
 
     run: ImportRun | None
     old_nodes: list[str]
@@ -36,7 +37,9 @@ class NewImportUpload(msgspec.Struct, forbid_unknown_fields=True):
     size: Annotated[int, Meta(ge=0)]
 
 
-class _LauncherHandler(ApiHandler):
+class _LauncherHandler(RelayHandler):
+    work = "import_uploads"
+
     @property
     def launcher(self) -> ImportLauncher:
         return self.services.component(ImportLauncher)
@@ -53,6 +56,7 @@ class ImportHandler(_LauncherHandler):
         accounts_only=True,
     )
     async def get(self) -> None:
+        await self.relay_if_possible()
         store = self.services.store
         run = await store.read(state.read, self.services.clock.now_ms())
         old_nodes = await store.read(nodes.list_outdated, nodes.IMPORT_LEVEL)
@@ -70,10 +74,13 @@ class ImportHandler(_LauncherHandler):
     async def post(self) -> None:
         """See [Import](../owners/import.md). To continue a run, repeat its request.
 
-        `archive`, `tutorial` and `mbox` need `uploads` on this node. `chatwoot` and `intercom` need
+        `archive`, `tutorial` and `mbox` need `uploads`. `chatwoot` and `intercom` need
         a `token`, which is never stored. During another run, the error is `setting_conflict`.
         """
-        self.respond(await self.launcher.launch(self.parse_body(ImportRequest), self.caller.user))
+        request = self.parse_body(ImportRequest)
+        if request.uploads:
+            await self.relay(self.request.body)
+        self.respond(await self.launcher.launch(request, self.caller.user))
 
 
 class ImportStopHandler(ApiHandler):
@@ -96,12 +103,13 @@ class ImportClearHandler(_LauncherHandler):
     @operation(
         "/api/import/clear",
         Right.ADMIN,
-        "Delete the latest import report and this node's uploads",
+        "Delete the latest import report and the uploads",
         response=None,
         accounts_only=True,
     )
     async def post(self) -> None:
         """The imported data remains."""
+        await self.relay_if_possible()
         await self.services.store.write(state.clear)
         await self.launcher.uploads.delete_all()
         self.respond(None)
@@ -119,8 +127,9 @@ class ImportUploadsHandler(_LauncherHandler):
         accounts_only=True,
     )
     async def post(self) -> None:
-        """The file is deleted after its import, after a day, or when this node stops."""
+        """The file is deleted after its import, after a day, or when its node stops."""
         file = self.parse_body(NewImportUpload)
+        await self.relay_or_take_over()
         self.respond(await self.launcher.uploads.add(file.name, file.size))
 
 
@@ -142,4 +151,6 @@ class ImportPieceHandler(StreamedHandler, _LauncherHandler):
     async def post(self, upload_id: str) -> None:
         """The body has at most `pieceBytes` bytes. A repeated piece is ignored."""
         offset = self.int_argument("offset", 0, MAX_UPLOAD_BYTES) or 0
-        self.respond(await self.launcher.uploads.write(upload_id, offset, self.take_body()))
+        piece = self.take_body()
+        await self.relay(piece)
+        self.respond(await self.launcher.uploads.write(upload_id, offset, piece))

@@ -58,7 +58,7 @@ class ImportUploads:
 
     def find(self, upload_id: str) -> ImportUpload:
         if upload_id not in self._files:
-            raise Refused(ErrorCode.NOT_FOUND, "this node has no such file; upload it again")
+            raise Refused(ErrorCode.NOT_FOUND, "there is no such file; upload it again")
         return self._files[upload_id].upload
 
     def complete_path(self, upload_id: str) -> str:

@@ -42,7 +42,7 @@
  * @property {string[]} oldNodes
  * @property {number} maxUploadBytes
  * @property {number} pieceBytes
- * @property {Upload[]} uploads those on the page's node
+ * @property {Upload[]} uploads
  */
 
 export const IMPORT_PATH = "/api/import";

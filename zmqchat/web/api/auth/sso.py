@@ -165,6 +165,7 @@ class SsoTestHandler(SsoHandler):
     )
     async def post(self) -> None:
         """Loads the discovery document and the keys, and tries the client ID and secret."""
+        await self.services.settings.reload()  # another node may just have saved it
         result = SsoTestResult(problem=None)
         try:
             await self.services.sso.test()

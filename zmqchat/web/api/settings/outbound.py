@@ -40,6 +40,7 @@ class MailTestHandler(ApiHandler):
             to = ""
         if not to:
             raise Refused(ErrorCode.BAD_ARGUMENT, "to: expected an e-mail address")
+        await self.services.settings.reload()  # another node may just have saved it
         self.respond(await self.services.outbound.send_test_mail(smtp_address(to), body.language))
 
 
@@ -55,6 +56,7 @@ class WebhookTestHandler(ApiHandler):
     )
     async def post(self, card_id: str) -> None:
         """Returns the start of the response, or the `reason` why the webhook was not contacted."""
+        await self.services.settings.reload()  # another node may just have saved it
         self.respond(await self.services.outbound.send_test_webhook(card_id))
 
 
