@@ -18,6 +18,7 @@ from zmqchat.protocol.names import check_name
 from zmqchat.protocol.server_events import Receipt, ScheduledMessage
 from zmqchat.store.db.paging import first_page
 from zmqchat.store.messages import scheduled
+from zmqchat.web.auth.authentication import OpenAuthenticator
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler, check_user_name
 from zmqchat.web.rest.operations import operation
@@ -72,9 +73,9 @@ class SenderHandler(ApiHandler):
 
         Raises `Limited` if the sender has exceeded the event rate limit.
         """
-        access, identity = self.services.access, self.caller
-        if sender is not None and access.sign_ins is None:
-            identity = access.authenticator.identify_socket(check_user_name(sender), None)
+        authenticator, identity = self.services.access.authenticator, self.caller
+        if sender is not None and isinstance(authenticator, OpenAuthenticator):
+            identity = authenticator.trust(check_user_name(sender))
         size = len(self.request.body)
         self.services.limiter.events.check(identity.user, size, agent=identity.is_agent)
         return identity

@@ -105,12 +105,15 @@ class OpenAuthenticator:
         *,
         trust_customers: bool = False,  # noqa: ARG002
     ) -> Identity | None:
-        return await self.identify_socket(self._desk, None)
+        return self.trust(self._desk)
 
     def websocket_query(self, identity: Identity, user: str, node: NodeRecord | None) -> str:  # noqa: ARG002
         return ""
 
     async def identify_socket(self, user: str, ticket: str | None) -> Identity:  # noqa: ARG002
+        return self.trust(user)
+
+    def trust(self, user: str) -> Identity:
         """Trust the name. Only the desk's account counts as an agent."""
         role = Role.AGENT if user == self._desk else Role.CUSTOMER
         return Identity(user, role, self._desk, user)
