@@ -27,7 +27,7 @@ def test_backups_expire_only_after_a_verified_one(layout: ServerLayout) -> None:
         return {name for name in AGES_IN_DAYS if not (layout.backups / name).exists()}
 
     layout.config.write_text(NODES)
-    layout.backups.mkdir()
+    layout.backups.mkdir(parents=True)
     for name, days in AGES_IN_DAYS.items():
         (layout.backups / name).touch()
         os.utime(layout.backups / name, (0, time.time() - days * 24 * 3600))

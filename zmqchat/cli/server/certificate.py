@@ -22,16 +22,8 @@ class _LastAttempt(msgspec.Struct):
 
 def wait_for_certificate(layout: ServerLayout, since_ms: float) -> None:
     """Raise `StartError` if an attempt after ``since_ms`` fails. Retry an earlier failure."""
-    deadline = time.monotonic() + _TIMEOUT_S
     try:
-        while attempt := _read_attempt(layout):
-            if attempt.failed_at and attempt.failed_at >= since_ms:
-                raise StartError(attempt.error)
-            if time.monotonic() > deadline:
-                raise StartError(f"no certificate after {_TIMEOUT_S} seconds")
-            if attempt.failed_at:
-                run_release(layout.release_link, "certificate", "renew", "--config", layout.config)
-            time.sleep(1)
+        _poll(layout, since_ms)
     except StartError as error:
         raise StartError(
             f"{error}\nThe chat is installed, but browsers cannot open it without a certificate.\n"
@@ -40,7 +32,20 @@ def wait_for_certificate(layout: ServerLayout, since_ms: float) -> None:
         ) from error
 
 
+def _poll(layout: ServerLayout, since_ms: float) -> None:
+    deadline = time.monotonic() + _TIMEOUT_S
+    while attempt := _read_attempt(layout):
+        if attempt.failed_at and attempt.failed_at >= since_ms:
+            raise StartError(attempt.error)
+        if time.monotonic() > deadline:
+            raise StartError(f"no certificate after {_TIMEOUT_S} seconds")
+        if attempt.failed_at:
+            run_release(layout.release_link, "certificate", "renew", "--config", layout.config)
+        time.sleep(1)
+
+
 def _read_attempt(layout: ServerLayout) -> _LastAttempt | None:
+    """Return None once the certificate is valid."""
     try:
         run_release(layout.release_link, "certificate", "show", "--json", "--config", layout.config)
     except ProgramError as error:

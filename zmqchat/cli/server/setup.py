@@ -15,7 +15,7 @@ from zmqchat.cli.server.choices import SetupChoices
 from zmqchat.cli.server.layout import ACCOUNT, BACKUP_TIMER, ServerLayout, read_file, write_file
 from zmqchat.cli.server.plan import ServerChange
 from zmqchat.cli.server.programs import restart, run
-from zmqchat.config.secrets import SECRET_VARIABLE
+from zmqchat.config.environment import SECRET_VARIABLE
 from zmqchat.errors import StartError
 
 
