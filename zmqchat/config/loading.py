@@ -137,6 +137,7 @@ def _build_config(
         config,
         mesh=mesh,
         tls=tls,
+        acme=msgspec.structs.replace(config.acme, folder=_resolve_path(path, config.acme.folder)),
         auth=auth,
         webhooks=webhooks,
         group_chats=_resolve_secret_files(path, config.group_chats),
