@@ -86,6 +86,7 @@ nav:
       - docs/operators/deploy.md
       - docs/operators/manual-install.md
       - docs/operators/https.md
+      - docs/operators/internal-requests.md
       - docs/operators/databases.md
       - docs/operators/operating.md
       - docs/operators/commands.md

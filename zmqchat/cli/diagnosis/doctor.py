@@ -152,7 +152,7 @@ _HANG_ADVICE = (
 _ADVICE = {  # {} is the name of the node, forwarder or webhook
     "database": "run zmqchat db status on the node's machine; messages are queued for the database",
     "silent": "start it: zmqchat node --name {}; if it is running, check its log and"
-    " whether its url is reachable",
+    " whether its url or internal_url is reachable",
     "refused": "upgrade the node if it is outdated; all nodes must have the same ZMQCHAT_SECRET",
     "forwarder": "start or restart it: zmqchat forwarder --name {}",
     "unheard": "check the mesh keys, and check that the node can reach the mesh endpoints",
