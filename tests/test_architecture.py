@@ -73,8 +73,8 @@ ORDERS = {
         "chat",
     ),
     "web": (
-        *("limits", "server", "uploads", "auth", "monitoring", "rest", "api", "assets"),
-        *("chat_socket", "routes", "app"),
+        *("limits", "server", "certificates", "uploads", "auth", "monitoring", "rest", "api"),
+        *("assets", "chat_socket", "routes", "app"),
     ),
     "features": ("record", *installed.NAMES, "installed"),
 }

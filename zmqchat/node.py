@@ -17,6 +17,7 @@ from tornado.netutil import bind_sockets
 from zmqchat.cluster.internal_url import find_internal_url
 from zmqchat.config import Config, Node, check_open_mode, read_cluster_secret
 from zmqchat.config.environment import PREVIOUS_SECRET_VARIABLE, SECRET_VARIABLE
+from zmqchat.config.formats import Address
 from zmqchat.config.secrets import read_previous_secret
 from zmqchat.errors import DatabaseDown, NodeReplaced, StartError, StoreUnavailable
 from zmqchat.log import mask_log
@@ -42,6 +43,7 @@ from zmqchat.store.cases import cases
 from zmqchat.store.database import Store
 from zmqchat.store.db import nodes
 from zmqchat.store.db.records import NodeRecord
+from zmqchat.web.certificates.renewal import AcmeCertificate
 from zmqchat.web.monitoring.secret_check import SecretCheck
 from zmqchat.web.server.tls import Certificate, load_certificate
 
@@ -94,6 +96,8 @@ async def _run(config: Config, node: Node, *, wait_for_db: bool = False) -> None
             certificate.reload()
 
     certificate = load_certificate(config.tls)
+    if config.acme.enabled:
+        certificate = AcmeCertificate(config)
     for number in (signal.SIGTERM, signal.SIGINT):
         loop.add_signal_handler(number, on_signal)
     loop.add_signal_handler(signal.SIGHUP, on_sighup)
@@ -153,9 +157,7 @@ async def running(
     async with contextlib.AsyncExitStack() as stack:
         # Bind first, so that a duplicate node fails before it changes anything. Binding runs in a
         # thread, because resolving a host name can be slow.
-        listeners = await asyncio.to_thread(_listen, node)
-        for listener in listeners:
-            stack.callback(listener.close)
+        listeners, acme_listeners = await asyncio.to_thread(_listen, config, node, stack)
         store = await _open_store(config, stopping if wait_for_db else None)
         stack.push_async_callback(store.close)
         port = listeners[0].getsockname()[1]
@@ -189,9 +191,19 @@ async def running(
                 await store.write(nodes.mark_stopped, record.number, record.incarnation)
             raise
         try:
-            yield instance
+            async with _renewing(certificate, instance, acme_listeners):
+                yield instance
         finally:
             await instance.stop()
+
+
+def _renewing(
+    certificate: Certificate | None, instance: RunningNode, listeners: list[socket.socket]
+) -> contextlib.AbstractAsyncContextManager[None]:
+    if not isinstance(certificate, AcmeCertificate):
+        return contextlib.nullcontext()
+    url, services = instance.record.url, instance.services
+    return certificate.renewing(listeners, url, services.limiter, services.store.health)
 
 
 async def _register(
@@ -275,16 +287,28 @@ async def _open_store(config: Config, stopping: asyncio.Event | None) -> Store:
             return store
 
 
-def _listen(node: Node) -> list[socket.socket]:
-    address = node.http_address
+def _listen(
+    config: Config, node: Node, stack: contextlib.AsyncExitStack
+) -> tuple[list[socket.socket], list[socket.socket]]:
+    """Bind the node's own address, and that for ACME, which the nodes of a machine share."""
+    listeners = _bind(node.http_address, f"{node.name}: cannot listen on {node.http}", stack)
+    if not config.acme.enabled:
+        return listeners, []
+    failure = f"{node.name}: cannot listen on {config.acme.http} (acme.http)"
+    return listeners, _bind(config.acme.http_address, failure, stack, is_shared=True)
+
+
+def _bind(
+    address: Address, failure: str, stack: contextlib.AsyncExitStack, *, is_shared: bool = False
+) -> list[socket.socket]:
     # Without a host, Tornado binds one socket per address family. IPv4 clients then appear with
     # their plain addresses, not with IPv4-mapped IPv6 addresses.
     host = None if address.host == "::" else address.host
     try:
-        return bind_sockets(address.port, host, backlog=1024)
+        listeners = bind_sockets(address.port, host, backlog=1024, reuse_port=is_shared)
     except OSError as error:
-        reason = error.strerror or str(error)
-        raise StartError(f"{node.name}: cannot listen on {node.http}: {reason}") from None
+        raise StartError(f"{failure}: {error.strerror or error}") from None
+    return [stack.enter_context(listener) for listener in listeners]
 
 
 def _make_bus(config: Config, node: Node, codec: Codec) -> Bus:

@@ -20,6 +20,7 @@ import click
 
 from zmqchat import __version__, config
 from zmqchat.cli.backup import backup_commands
+from zmqchat.cli.certificate import certificate_commands
 from zmqchat.cli.common import (
     DEFAULT_FILE,
     ERROR,
@@ -126,6 +127,7 @@ for command in (
     replies_commands,
     import_commands,
     db_commands,
+    certificate_commands,
     user_commands,
     token_commands,
     mail_commands,

@@ -6,7 +6,15 @@ from typing import Annotated
 
 import msgspec
 
-from zmqchat.config.formats import EMAIL, FILE, HTTP_URL, LISTEN_ADDRESS, ValueFormat
+from zmqchat.config.formats import (
+    EMAIL,
+    FILE,
+    HTTP_URL,
+    LISTEN_ADDRESS,
+    Address,
+    ValueFormat,
+    parse_listen_address,
+)
 
 LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory"
 DIRECTORY_URL = ValueFormat(
@@ -38,3 +46,9 @@ class Acme(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         "Folder for keys and certificates, relative to nodes.yaml. Defaults to 'certificates'"
         " beside the SQLite file, or else in the working directory.",
     ] = None
+
+    @property
+    def http_address(self) -> Address:
+        if (address := parse_listen_address(self.http)) is None:
+            raise ValueError(f"acme.http: expected {LISTEN_ADDRESS.expected}, got {self.http}")
+        return address

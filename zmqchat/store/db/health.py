@@ -45,10 +45,11 @@ class ServiceKind(enum.StrEnum):
     SSO = "sso"
     JOB = "job"  # the name of a timed job
     MODEL = "model"  # the name of the node that runs the suggestion model
+    CERTIFICATE = "certificate"  # the domain for which the nodes order it
 
 
 # These run inside the nodes, and are listed only while they fail.
-INTERNAL_KINDS = (ServiceKind.JOB, ServiceKind.MODEL)
+INTERNAL_KINDS = (ServiceKind.JOB, ServiceKind.MODEL, ServiceKind.CERTIFICATE)
 # The receiving side of a channel. Each is named like the section of its card.
 RECEIVING_KINDS = (ServiceKind.MAILBOX, ServiceKind.MESSENGER)
 

@@ -59,6 +59,8 @@ class Validity(NamedTuple):
 class Certificate:
     """The node's certificate. ``context`` is the TLS context for new connections."""
 
+    advice = "renew it, then send the node SIGHUP"
+
     def __init__(self, cert: str, key: str) -> None:
         self.expiry_check_task = PeriodicTask(
             "check the certificate", self._check, self._check_interval_s
@@ -80,7 +82,7 @@ class Certificate:
     async def _check(self) -> None:
         """Log a problem once per day."""
         if (problem := self.problem()) and self._last_logged != (problem, _now().date()):
-            log.warning("%s: renew it, then send the node SIGHUP", problem)
+            log.warning("%s: %s", problem, self.advice)
         self._last_logged = (problem, _now().date())
 
     def _check_interval_s(self) -> float:
