@@ -84,6 +84,7 @@ nav:
       - docs/developers/archive-format.md
   - Operators:
       - docs/operators/deploy.md
+      - docs/operators/containers.md
       - docs/operators/manual-install.md
       - docs/operators/https.md
       - docs/operators/internal-requests.md
@@ -102,6 +103,7 @@ nav:
       - docs/operators/performance.md
   - Reference:
       - docs/reference/configuration.md
+      - docs/reference/variables.md
       - docs/reference/limits.md
       - docs/reference/rest.md
       - docs/reference/protocol.md

@@ -13,9 +13,10 @@ RUN --mount=type=bind,from=build,source=/wheels,target=/wheels \
 USER zmqchat
 WORKDIR /var/lib/zmqchat
 
-# Nodes of the nodes.yaml beside this file listen on port 8000.
+# Port 8000 speaks plain HTTP: it is the node's http, or acme.http, which responds with a redirect.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=60s \
-    CMD ["python", "-c", "import urllib.request as r; r.urlopen('http://127.0.0.1:8000/livez', timeout=4)"]
+    CMD ["python", "-c", "import http.client as h; c = h.HTTPConnection('127.0.0.1', 8000, 4); c.request('GET', '/livez'); exit(c.getresponse().status >= 400)"]
 
+# The configuration comes from variables, and from /etc/zmqchat/nodes.yaml if that is mounted.
 ENTRYPOINT ["zmqchat"]
-CMD ["node", "--config", "/etc/zmqchat/nodes.yaml"]
+CMD ["node"]

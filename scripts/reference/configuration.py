@@ -47,7 +47,7 @@ One file, `nodes.yaml`, configures all nodes of a cluster. Only `nodes` is requi
 | `zmqchat config default` | prints this reference as YAML |
 
 Nodes read the file when they start: restart them after a change. Environment variables can override
-some keys, see [operating.md](../operators/operating.md#configuration). Keys with an empty default
+every key, see [variables.md](variables.md). Keys with an empty default
 are not set.
 
 Admins can also set the keys marked *browser*, without a restart. A value in the file wins unless it

@@ -7,7 +7,8 @@ from tests.support.accounts import ask, bearer, data_of, visitor
 from tests.support.template_database import copy_template
 from tests.web.one_node import GENEROUS, config_of, one_node
 from zmqchat.config import Auth, Node
-from zmqchat.config.secrets import PREVIOUS_SECRET_VARIABLE, SECRET_VARIABLE, check_secrets
+from zmqchat.config.environment import PREVIOUS_SECRET_VARIABLE, SECRET_VARIABLE
+from zmqchat.config.secrets import check_secrets
 from zmqchat.errors import ConfigError, StartError
 from zmqchat.features.alerts.delivery import AlertDelivery
 from zmqchat.settings.encryption import SecretCipher

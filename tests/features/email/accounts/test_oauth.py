@@ -11,7 +11,7 @@ from tests.settings.admin import admin_node
 from tests.support.accounts import ask, data_of, error_of
 from tests.support.client import until
 from zmqchat.config import SECRET_VARIABLE, Mail
-from zmqchat.config.secrets import PREVIOUS_SECRET_VARIABLE
+from zmqchat.config.environment import PREVIOUS_SECRET_VARIABLE
 from zmqchat.outbound.mail.oauth import CredentialsError
 
 

@@ -1,0 +1,83 @@
+# Three nodes behind one address, with Caddy, two forwarders and MySQL on one machine.
+# docs/operators/containers.md says how to create the file .env beside this one.
+name: zmqchat
+
+x-zmqchat: &zmqchat
+  image: zmqchat
+  build: {context: ../.., dockerfile: docs/deploy/Dockerfile}
+  restart: unless-stopped
+  stop_grace_period: 30s
+  read_only: true
+  tmpfs: [/tmp]
+  cap_drop: [ALL]
+
+x-node: &node
+  <<: *zmqchat
+  volumes: ["./backups:/backups"]
+  depends_on:
+    mysql: {condition: service_healthy}
+    f1: {condition: service_started}
+    f2: {condition: service_started}
+
+x-forwarder: &forwarder
+  <<: *zmqchat
+  command: [forwarder, --xsub, "tcp://0.0.0.0:5559", --xpub, "tcp://0.0.0.0:5560"]
+  environment: {ZMQCHAT_MESH_KEYS: "${ZMQCHAT_MESH_KEYS:?}"}
+  healthcheck:  # ZeroMQ greets each connection, unless the process hangs
+    test: [CMD, python, -c, "import socket; socket.create_connection(('127.0.0.1', 5559), 4).recv(1) or exit(1)"]
+
+x-settings: &settings
+  ZMQCHAT_URL: https://${CHAT_DOMAIN:?}
+  ZMQCHAT_NODES: |
+    - {name: n1, http: "0.0.0.0:8000"}
+    - {name: n2, http: "0.0.0.0:8000"}
+    - {name: n3, http: "0.0.0.0:8000"}
+  ZMQCHAT_MESH_TOPOLOGY: forwarder
+  ZMQCHAT_FORWARDERS: |
+    - {name: f1, xsub: "tcp://f1:5559", xpub: "tcp://f1:5560"}
+    - {name: f2, xsub: "tcp://f2:5559", xpub: "tcp://f2:5560"}
+  ZMQCHAT_TRUSTED_PROXIES: &subnet 172.30.0.0/24
+  ZMQCHAT_SECRET: ${ZMQCHAT_SECRET:-}
+  ZMQCHAT_DATABASE: mysql://zmqchat@mysql/zmqchat
+  ZMQCHAT_DB_PASSWORD: ${ZMQCHAT_DB_PASSWORD:?}
+  ZMQCHAT_MESH_KEYS: ${ZMQCHAT_MESH_KEYS:?}
+
+services:
+  n1: {<<: *node, environment: {<<: *settings, ZMQCHAT_NODE: n1}}
+  n2: {<<: *node, environment: {<<: *settings, ZMQCHAT_NODE: n2}}
+  n3: {<<: *node, environment: {<<: *settings, ZMQCHAT_NODE: n3}}
+  f1: *forwarder
+  f2: *forwarder
+
+  caddy:
+    image: caddy:2
+    restart: unless-stopped
+    environment:
+      CHAT_DOMAIN: ${CHAT_DOMAIN:?}
+      CHAT_NODES: n1:8000 n2:8000 n3:8000
+    volumes: ["./Caddyfile:/etc/caddy/Caddyfile:ro", "caddy:/data"]
+    ports: ["80:80", "443:443"]
+    depends_on: [n1, n2, n3]
+
+  mysql:
+    image: mysql:8.4
+    restart: unless-stopped
+    environment:
+      MYSQL_DATABASE: zmqchat
+      MYSQL_USER: zmqchat
+      MYSQL_PASSWORD: ${ZMQCHAT_DB_PASSWORD:?}
+      MYSQL_RANDOM_ROOT_PASSWORD: "yes"
+    volumes: ["mysql:/var/lib/mysql"]
+    healthcheck:
+      # By TCP: while the image prepares its data, the server listens on a socket only.
+      test: [CMD-SHELL, 'mysqladmin ping --protocol=tcp --host=127.0.0.1 --user=zmqchat --password="$$MYSQL_PASSWORD"']
+      interval: 5s
+      retries: 60
+
+volumes:
+  caddy:
+  mysql:
+
+networks:
+  default:
+    ipam: {config: [{subnet: *subnet}]}
