@@ -142,6 +142,22 @@ def check_certificate_file(cfg: config.Config) -> Iterator[Finding]:
         if cfg.tls.cert is not None:
             text = Path(cfg.tls.cert).read_text(errors="replace")
             yield _check_expiry(cfg.tls.cert, text)
+        elif cfg.acme.enabled:
+            yield _check_acme_certificate(cfg)
+
+
+def _check_acme_certificate(cfg: config.Config) -> Finding:
+    """Check only its validity. A failed renewal is reported with the services."""
+    from zmqchat.web.certificates.folder import CertificateFolder
+
+    folder = CertificateFolder.from_config(cfg)
+    try:
+        status = folder.read_status()
+    except OSError as error:
+        return error_finding("certificate", folder.describe(error), "run this as the node's user")
+    if status.valid:
+        return ok_finding("certificate", status.summary)
+    return error_finding("certificate", status.summary, "run zmqchat certificate renew")
 
 
 def check_served_certificate(url: str) -> Iterator[Finding]:

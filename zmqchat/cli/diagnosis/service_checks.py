@@ -37,6 +37,7 @@ _ADVICE = {
     "group_chat": f"check its address, then send a test at /settings/alerts; {_ALERT_RETRIES}",
     "sso": "check the identity provider, then test it at /settings/sign-in, and sign in with it;"
     " zmqchat user link NAME signs a user in without it",
+    "certificate": "remove the cause, then run zmqchat certificate renew",
     "job": "the log of a node has the traceback; the job is retried within 10 minutes",
     "model": "run zmqchat model download on that node's machine, which also replaces a damaged"
     " file; until then, the node suggests answers by words",

@@ -31,6 +31,7 @@ const KINDS = {
   group_chat: ["health.group_chat", "/settings/alerts"],
   sso: ["sso.title", "/settings/sign-in"],
   model: ["model.title", "/settings/replies#suggestions"],
+  certificate: ["health.certificate", "/ops"],
   job: ["health.job", "/ops"],
 };
 /** @type {Record<string, string>} */

@@ -45,7 +45,7 @@ class ServiceKind(enum.StrEnum):
     SSO = "sso"
     JOB = "job"  # the name of a timed job
     MODEL = "model"  # the name of the node that runs the suggestion model
-    CERTIFICATE = "certificate"  # the domain for which the nodes order it
+    CERTIFICATE = "certificate"
 
 
 # These run inside the nodes, and are listed only while they fail.

@@ -14,7 +14,7 @@ import msgspec
 
 from zmqchat.config import Config, sqlite_path
 from zmqchat.config.sections.acme import Acme
-from zmqchat.file_access import match_directory_owner
+from zmqchat.file_access import describe_os_error, match_directory_owner
 from zmqchat.web.certificates.schedule import IssuedCertificate, OrderHistory, next_order_at
 from zmqchat.web.server.tls import parse_validity
 
@@ -68,6 +68,9 @@ class CertificateFolder:
         default = (Path(database).parent if database else Path()) / "certificates"
         root = Path(config.acme.folder or default).absolute()
         return cls(root / config.node_host(config.nodes[0]), config.acme)
+
+    def describe(self, error: OSError) -> str:
+        return f"acme.folder: {self.path}: {describe_os_error(error)}"
 
     def create(self) -> None:
         for path in (self.path.parent, self.path):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import sys
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -12,6 +13,7 @@ import requests
 from acme import challenges, crypto_util, errors, messages
 from acme.client import ClientV2
 from cryptography import x509
+from cryptography.hazmat.primitives.serialization import load_pem_private_key
 
 from zmqchat.file_access import describe_os_error
 from zmqchat.process import exit_with_parent
@@ -45,9 +47,12 @@ def place_order(request: OrderRequest) -> OrderResult:
 
 
 def _load_account_key(folder: CertificateFolder) -> josepy.JWK:
-    if not folder.account_key.exists():
-        folder.write(folder.account_key, to_pem(new_key()))
-    return josepy.JWKEC.load(folder.account_key.read_bytes())
+    """Replace a missing or damaged key. A new account is as good as the old one."""
+    with contextlib.suppress(FileNotFoundError, ValueError):
+        return josepy.JWKEC(key=load_pem_private_key(folder.account_key.read_bytes(), None))
+    key = new_key()
+    folder.write(folder.account_key, to_pem(key))
+    return josepy.JWKEC(key=key)
 
 
 def _register(client: ClientV2, email: str | None) -> None:
@@ -57,7 +62,9 @@ def _register(client: ClientV2, email: str | None) -> None:
         client.new_account(wanted)
     except errors.ConflictError as existing:
         account = messages.RegistrationResource(uri=existing.location, body=messages.Registration())
-        client.update_registration(account, messages.Registration(contact=wanted.contact))
+        client.net.account = account
+        if email:
+            client.update_registration(account, messages.Registration(contact=wanted.contact))
 
 
 def _obtain(client: ClientV2, folder: CertificateFolder) -> None:

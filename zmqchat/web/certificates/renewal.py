@@ -11,11 +11,11 @@ from collections.abc import AsyncIterator
 
 from zmqchat.config import Config
 from zmqchat.errors import ConfigError, StartError
-from zmqchat.file_access import describe_os_error
 from zmqchat.store.db.health import HealthRecorder, ServiceKind
 from zmqchat.tasks import PeriodicTask, Tasks
 from zmqchat.web.certificates.challenges import make_challenge_app
 from zmqchat.web.certificates.folder import CertificateFolder, format_time, now_ms
+from zmqchat.web.certificates.keys import make_placeholder
 from zmqchat.web.certificates.order_process import OrderRequest, run_order
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.server.http import Server
@@ -43,7 +43,7 @@ class AcmeCertificate(Certificate):
             _prepare(folder)
             self._status = folder.read_status()
         except OSError as error:
-            raise StartError(self._describe(error)) from None
+            raise StartError(folder.describe(error)) from None
         super().__init__(self._status.file, self._status.file)
 
     def problem(self) -> str:
@@ -78,7 +78,7 @@ class AcmeCertificate(Certificate):
                     await self._order()
             await self._refresh()
         except OSError as error:
-            self._report(health, self._describe(error))
+            self._report(health, self._folder.describe(error))
         else:
             self._report(health, self._status.error)
 
@@ -109,14 +109,11 @@ class AcmeCertificate(Certificate):
         if error == self._reported_error and not is_outdated:
             return
         self._reported_error, self._reported_at = error, time.monotonic()
-        attempt = health.begin(ServiceKind.CERTIFICATE, self._folder.domain)
+        attempt = health.begin(ServiceKind.CERTIFICATE)
         if error:
             attempt.failed(error)
         else:
             attempt.succeeded()
-
-    def _describe(self, error: OSError) -> str:
-        return f"acme.folder: {self._folder.path}: {describe_os_error(error)}"
 
 
 def _prepare(folder: CertificateFolder) -> None:
@@ -129,6 +126,4 @@ def _prepare(folder: CertificateFolder) -> None:
             log.warning("%s is damaged, replacing it", folder.certificate)
         else:
             return
-    from zmqchat.web.certificates.keys import make_placeholder  # large, and rarely needed
-
     folder.write(folder.certificate, make_placeholder())

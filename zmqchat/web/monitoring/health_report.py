@@ -150,7 +150,7 @@ _Records = Mapping[tuple[ServiceId, str], HealthRecord]
 _INTERNAL_NAMES: dict[str, str] = {
     ServiceKind.JOB: "job '{}'",
     ServiceKind.MODEL: "suggestion model on {}",
-    ServiceKind.CERTIFICATE: "certificate for {}",
+    ServiceKind.CERTIFICATE: "certificate renewal",
 }
 
 
