@@ -8,7 +8,7 @@ import itertools
 import logging
 import random
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
-from typing import Any, TypeVar
+from typing import Any, Generic, TypeVar
 
 from zmqchat.errors import StoreUnavailable
 
@@ -19,6 +19,7 @@ BATCH_PAUSE_S = 0.02
 RESTART_AFTER_S = 60.0  # after an unexpected error in a supervised task
 
 T = TypeVar("T")
+_Result = TypeVar("_Result")
 
 
 def is_cancelled() -> bool:
@@ -72,6 +73,38 @@ class Tasks:
         if not task.cancelled() and (error := task.exception()) is not None:
             log.error("background task failed", exc_info=error)
             self._on_failure()
+
+
+class Batcher(Generic[T, _Result]):
+    """Runs ``work`` for one batch at a time. Items that arrive meanwhile form the next batch."""
+
+    def __init__(self, work: Callable[[set[T]], Awaitable[_Result]]) -> None:
+        self._work = work
+        self._items: set[T] = set()
+        self._next_batch: asyncio.Task[_Result] | None = None
+        self._current_batch: asyncio.Task[_Result] | None = None
+
+    async def submit(self, item: T) -> _Result:
+        """Add an item to the next batch, and return the result of that batch."""
+        self._items.add(item)
+        if self._next_batch is None:
+            self._next_batch = asyncio.create_task(self._run_after(self._current_batch))
+            # If all callers are cancelled, nothing else retrieves the task's exception.
+            self._next_batch.add_done_callback(retrieve_exception)
+        return await asyncio.shield(self._next_batch)
+
+    async def _run_after(self, previous: asyncio.Task[_Result] | None) -> _Result:
+        if previous is not None and not previous.done():
+            await asyncio.wait([previous])
+        items, self._items = self._items, set()
+        self._current_batch, self._next_batch = self._next_batch, None
+        return await self._work(items)
+
+    async def stop(self) -> None:
+        tasks = [task for task in (self._current_batch, self._next_batch) if task is not None]
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
 
 
 async def run_in_batches(values: Iterable[T], work: Callable[[T], object]) -> None:

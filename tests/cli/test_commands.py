@@ -202,14 +202,21 @@ def test_config_check_prints_summary(run: Run) -> None:
 
 def test_config_check_only_warns_about_values_that_nodes_accept(run: Run) -> None:
     """Services may run it before each start."""
-    url = "https://chat.example.com"
     Path("nodes.yaml").write_text(
-        f"nodes: [{{name: n1, http: '127.0.0.1:8001', url: '{url}'}},"
-        f" {{name: n2, http: '127.0.0.1:8002', url: '{url}'}}]"
+        "nodes: [{name: n1, http: '127.0.0.1:8001'}]\ntexts: [{key: assign.hint, text: {en: Hint}}]"
     )
     answer = run("config", "check")
     assert answer.code == SUCCESS
-    assert answer.err == [f"warning: nodes[1].url: {url} is already used by nodes[0].url"]
+    assert answer.err == [
+        "warning: texts[0].key: assign.hint is no longer used; see zmqchat/i18n/en.toml"
+    ]
+
+
+def test_user_link_is_printed_once_for_a_shared_url(run: Run) -> None:
+    Path("nodes.yaml").write_text(
+        "url: https://chat.example\nnodes: [{name: n1, http: '*:8001'}, {name: n2, http: '*:8002'}]"
+    )
+    assert str(run("user", "link", "super_admin").out).count("https://chat.example/sign-in") == 1
 
 
 def test_config_check_reports_each_missing_file(run: Run, tmp_path: Path) -> None:

@@ -187,8 +187,9 @@ class _ClusterRunner:
         if self._exit_code is not None:
             return
         urls = {child.name: child.url for child in self._children() if child.url is not None}
-        for name, url in urls.items():
-            self._write_line("up", f"customer {url}/  desk {url}/desk  ({name})")
+        for url in dict.fromkeys(urls.values()):
+            names = ", ".join(name for name in urls if urls[name] == url)
+            self._write_line("up", f"customer {url}/  desk {url}/desk  ({names})")
         if urls:
             for line in await asyncio.to_thread(self._welcome, next(iter(urls.values()))):
                 if line or not self._as_json:

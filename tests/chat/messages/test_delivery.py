@@ -178,7 +178,7 @@ async def test_session_opening_during_shutdown_is_rejected(
         monkeypatch.setattr(there.store, "read", never)
         opening = asyncio.ensure_future(there.enter("u1"))
         heads = there.feeds.heads
-        await until("it waits", lambda: heads._current_batch is not None, lambda: heads)
+        await until("it waits", lambda: heads._batcher._current_batch is not None, lambda: heads)
         await there.feeds.stop()
         with pytest.raises(StoreUnavailable, match="this node is stopping"):
             await opening

@@ -47,15 +47,15 @@ def test_presence_applies_changes_in_version_order(page: Page) -> None:
         page,
         "desk/state/presence.js",
         """const lists = [
-            { names: ["ann", "bob"], unknown: ["ann"], listVersion: 7 },
-            { names: ["dan", "fay"], unknown: ["fay"], listVersion: 20 },
+            { names: ["ann", "bob"], unknown: ["ann"], listVersion: 7, sources: ["n1"] },
+            { names: ["dan", "fay"], unknown: ["fay"], listVersion: 20, sources: ["n1"] },
         ];
         let reads = 0;
         const names = { update: () => {} };
         const p = new m.Presence(async () => lists[reads++], names, () => {});
         const change = (listVersion, opened, closed = [], unknown = []) =>
             p.onChange({ listVersion, opened, closed, unknown });
-        const following = p.follow("http://n1");
+        const following = p.follow("http://n1", "n1");
         change(7, ["eve"]);
         change(8, ["cid"], ["ann"]);
         await following;
@@ -70,6 +70,24 @@ def test_presence_applies_changes_in_version_order(page: Page) -> None:
     )
     last = [["dan", "online"], ["fay", "unknown"]]
     assert shown == [[["bob", "cid"], [["cid", "unknown"]], last], 2]
+
+
+def test_presence_ignores_the_list_version_of_another_node(page: Page) -> None:
+    """That node's first list lacks Bob, who came online just before the page connected."""
+    shown = run(
+        page,
+        "desk/state/presence.js",
+        """const lists = [["ann"], ["ann", "bob"]];
+        const rest = { unknown: [], listVersion: 90, sources: ["n2"] };
+        const read = async () => ({ names: lists.shift(), ...rest });
+        const p = new m.Presence(read, { update: () => {} }, () => {});
+        const following = p.follow("http://balancer", "n1");
+        p.onChange({ listVersion: 7, opened: [], closed: ["ann"], unknown: [] });
+        await following;
+        await p.onChange({ listVersion: 8, opened: ["cid"], closed: [], unknown: [] });
+        return [...p.people.keys()];""",
+    )
+    assert shown == ["bob", "cid"]
 
 
 def test_unread_state_ignores_stale_and_duplicate_updates(page: Page) -> None:

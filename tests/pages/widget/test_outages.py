@@ -33,6 +33,18 @@ def test_the_frame_is_covered_while_it_loads(windows: Windows, shop: Shop) -> No
     expect(widget.cover).to_be_hidden()
 
 
+def test_widget_retries_requests_that_a_proxy_fails(windows: Windows, shop: Shop) -> None:
+    windows.expect_outage()
+    widget = open_page(windows, shop.origin + shop.page())
+    for pattern, times in (("**/widget-look.js?*", 2), ("**/api/identity", 4)):
+        widget.page.route(pattern, lambda route: route.fulfill(status=502), times=times)
+    with widget.page.expect_response(lambda one: "widget-look" in one.url and one.ok):
+        widget.page.reload()
+    widget.launcher.click()
+    widget.say("hello")
+    widget.sees("hello")
+
+
 def agent_at_second_node(windows: Windows, staff: Staff) -> Peer:
     """Connect the agent, retrying while the node still names the dead one."""
     while True:

@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
-from zmqchat.web.auth.nonces import Nonces
+import asyncio
+from pathlib import Path
+
+from tests.web.one_node import one_node
+from zmqchat.web.auth.nonces import Nonces, SharedNonces
 
 
 def test_a_nonce_is_used_once() -> None:
@@ -11,6 +15,19 @@ def test_a_nonce_is_used_once() -> None:
     assert nonces.use("a", expires_at_ms=100, now_ms=0)
     assert not nonces.use("a", expires_at_ms=100, now_ms=99)
     assert nonces.use("b", expires_at_ms=100, now_ms=99)
+
+
+async def test_shared_nonces_are_used_once_by_concurrent_callers(tmp_path: Path) -> None:
+    async with one_node(tmp_path) as node:
+        first, second = SharedNonces(node.services.store), SharedNonces(node.services.store)
+
+        async def count_uses(nonce: str, expires_at_ms: int = 2**50) -> int:
+            uses = (nonces.use(nonce, expires_at_ms) for nonces in (first, first, second))
+            return sum(await asyncio.gather(*uses))
+
+        assert set(await asyncio.gather(*(count_uses(str(n)) for n in range(500)))) == {1}
+        assert await count_uses("0") == 0
+        assert await count_uses("expired", 1) == 0
 
 
 def test_nonces_are_forgotten_when_their_tickets_expire() -> None:

@@ -17,7 +17,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import Access, ConversationState
 from zmqchat.store.messages import conversations
-from zmqchat.tasks import is_cancelled, retrieve_exception
+from zmqchat.tasks import Batcher, is_cancelled
 
 _throttled_log = RateLimitedLog(logging.getLogger(__name__))
 
@@ -37,28 +37,17 @@ class HeadReader:
 
     def __init__(self, store: Store) -> None:
         self._store = store
-        self._requested: set[str] = set()  # conversations to include in the next read
-        self._next_batch: asyncio.Task[_Batch] | None = None
-        self._current_batch: asyncio.Task[_Batch] | None = None
+        self._batcher = Batcher(self._read_batch)
 
     async def read(self, conversation: str) -> tuple[ConversationState | None, Access]:
         """Return a conversation's state (None if it does not exist) and its customer's access.
 
         Raise `StoreUnavailable` if the database cannot be read.
         """
-        self._requested.add(conversation)
-        if self._next_batch is None:
-            self._next_batch = asyncio.create_task(self._read_after(self._current_batch))
-            # If all callers are cancelled, nothing else retrieves the task's exception.
-            self._next_batch.add_done_callback(retrieve_exception)
-        states, accesses = await asyncio.shield(self._next_batch)
+        states, accesses = await self._batcher.submit(conversation)
         return states.get(conversation), accesses[conversation]
 
-    async def _read_after(self, previous: asyncio.Task[_Batch] | None) -> _Batch:
-        if previous is not None and not previous.done():
-            await asyncio.wait([previous])
-        names, self._requested = self._requested, set()
-        self._current_batch, self._next_batch = self._next_batch, None
+    async def _read_batch(self, names: set[str]) -> _Batch:
         hashes = {self._store.name_hash(name): name for name in names}
 
         def read(database: Database) -> _Batch:
@@ -69,10 +58,7 @@ class HeadReader:
         return await self._store.read(read)
 
     async def stop(self) -> None:
-        tasks = [task for task in (self._current_batch, self._next_batch) if task is not None]
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
+        await self._batcher.stop()
 
 
 async def read_with_retry(read: Callable[[], Awaitable[_Result]]) -> _Result:

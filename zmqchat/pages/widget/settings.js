@@ -35,14 +35,16 @@ function parseSettings(raw) {
 /**
  * Load a script that stores its result as a property of its script element. We cannot use
  * `fetch`, because the Content-Security-Policy that we recommend to sites does not allow it.
- * @param {HTMLScriptElement} script the widget's tag
+ * @param {{src: string, nonce?: string}} script the widget's tag
  * @param {string} path
  * @param {(tag: any) => void} onLoad
+ * @param {number} retries a load balancer may pick another node for each
  */
-function loadScript({ src, nonce }, path, onLoad) {
+function loadScript({ src, nonce }, path, onLoad, retries = 2) {
   const tag = make("script");
   tag.nonce = nonce;
   tag.onload = () => onLoad(tag);
+  tag.onerror = () => retries && loadScript({ src, nonce }, path, onLoad, retries - 1);
   try {
     tag.src = new URL(path, src).href;
     document.head.appendChild(tag).remove();

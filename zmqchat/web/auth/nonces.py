@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import asyncio
 import collections
 
 from zmqchat.store.accounts import nonces
 from zmqchat.store.database import Store
-from zmqchat.tasks import retrieve_exception
+from zmqchat.tasks import Batcher
 
 
 class Nonces:
@@ -40,22 +39,13 @@ class SharedNonces:
     """
 
     def __init__(self, store: Store) -> None:
-        self._store = store
-        self._queued: dict[str, int] = {}
-        self._commit: asyncio.Task[set[str]] | None = None
+        self._batcher = Batcher[tuple[str, int], set[str]](
+            lambda batch: store.write(nonces.consume_tickets, dict(batch))
+        )
 
     async def use(self, nonce: str, expires_at_ms: int) -> bool:
         """Mark a nonce as used. Return False if it was already used, or has expired."""
-        if nonce in self._queued:
-            return False
-        if self._commit is None or not self._queued:
-            self._commit = asyncio.create_task(self._commit_after(self._commit))
-            self._commit.add_done_callback(retrieve_exception)
-        self._queued[nonce] = expires_at_ms
-        return nonce in await asyncio.shield(self._commit)
-
-    async def _commit_after(self, previous: asyncio.Task[set[str]] | None) -> set[str]:
-        if previous is not None:
-            await asyncio.wait([previous])
-        batch, self._queued = self._queued, {}
-        return await self._store.write(nonces.consume_tickets, batch)
+        unused = await self._batcher.submit((nonce, expires_at_ms))
+        is_first_use = nonce in unused
+        unused.discard(nonce)  # another caller in this batch may have the same nonce
+        return is_first_use
