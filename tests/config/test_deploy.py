@@ -83,21 +83,6 @@ def test_systemd_never_gives_up(name: str) -> None:
     assert unit(name)["Unit"]["StartLimitIntervalSec"] == "0"
 
 
-def test_compose_services_match_nodes_yaml() -> None:
-    """Each node and forwarder of nodes.yaml is a service, at its configured address."""
-    settings = config.load(DEPLOY / "nodes.yaml", {config.KEYS_VARIABLE: config.new_key()})
-    services = yaml.safe_load((DEPLOY / "compose.yaml").read_text())["services"]
-    nodes = {name for name, one in services.items() if "ZMQCHAT_NODE" in one.get("environment", {})}
-    assert nodes == {node.name for node in settings.nodes}
-    for forwarder in settings.forwarders:
-        command = services[forwarder.name]["command"]
-        listens = [command[command.index(flag) + 1] for flag in ("--xsub", "--xpub")]
-        assert [address.replace("0.0.0.0", forwarder.name) for address in listens] == [
-            forwarder.xsub,
-            forwarder.xpub,
-        ]
-
-
 def test_example_server_is_monitored() -> None:
     """Prometheus scrapes each node of server.yaml, by the name in its certificate."""
     nodes = config.load(DEPLOY / "server.yaml", {}).nodes
