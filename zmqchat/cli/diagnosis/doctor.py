@@ -125,6 +125,8 @@ def _check_nodes(
         )
     if not running:  # otherwise the nodes have reported on the forwarders
         yield from checks.check_forwarders(cfg)
+    if cfg.acme.enabled:  # its certificate has been checked in its folder
+        return
     for url in sorted({node.url for node in cluster.nodes}):
         yield from checks.check_served_certificate(url)
 
@@ -164,7 +166,8 @@ _ADVICE = {  # {} is the name of the node, forwarder or webhook
     "setting": "correct it in the browser, at /settings",
     "receiver": "see the node's log; events and e-mails to customers are retried for a day, alerts"
     " for 15 minutes",
-    "certificate": "renew it, then send the nodes SIGHUP; see docs/operators/https.md",
+    "certificate": "renew it with zmqchat certificate renew, or replace tls.cert and send the"
+    " nodes SIGHUP; see docs/operators/https.md",
     "clock": "synchronize the clocks of all machines with NTP",
     "busy": "check the CPU load on the node's machine, or add a node",
     "commits": "check the database disk",

@@ -1,0 +1,81 @@
+"""Failures of the authority that Pebble cannot produce."""
+
+from __future__ import annotations
+
+import http.server
+import ssl
+import threading
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from tests.support.certificates import make_certificates
+from tests.support.ports import free_ports
+from zmqchat.config.sections.acme import Acme
+from zmqchat.web.certificates import order_process, transport
+from zmqchat.web.certificates.order import place_order
+from zmqchat.web.certificates.order_process import OrderRequest, run_order
+
+
+class RateLimiting(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        body = b'{"type": "urn:ietf:params:acme:error:rateLimited", "detail": "too\\nmany"}'
+        self.send_response(429)
+        self.send_header("Retry-After", "86400")
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+
+@pytest.fixture(scope="module")
+def order(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("authority")
+    make_certificates(folder)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(folder / "server.pem", folder / "server.key")
+    with http.server.HTTPServer(("127.0.0.1", 0), RateLimiting) as server:
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        thread = threading.Thread(target=server.serve_forever, args=(0.01,))
+        thread.start()
+        acme = Acme(directory=f"https://localhost:{server.server_port}/dir")
+        yield OrderRequest(str(folder), acme, str(folder / "ca.pem"), None)
+        server.shutdown()
+        thread.join()
+
+
+def test_a_rate_limit_gives_its_cause_and_delay(order):
+    result = place_order(order)
+    assert result.error.endswith("refused the order (rateLimited): too many")
+    assert result.retry_after_ms == pytest.approx(86_400_000, rel=0.05)
+
+
+def test_an_untrusted_authority_is_rejected(order):
+    assert "set tls.ca" in place_order(replace(order, ca_file=None)).error
+
+
+async def test_the_child_process_trusts_ssl_cert_file(order, monkeypatch):
+    monkeypatch.setenv("SSL_CERT_FILE", order.ca_file)
+    assert "rateLimited" in (await run_order(replace(order, ca_file=None))).error
+
+
+async def test_a_slow_order_is_ended(order, monkeypatch):
+    monkeypatch.setattr(order_process, "ORDER_TIMEOUT_S", 0)
+    assert "did not finish" in (await run_order(order)).error
+
+
+def test_only_a_public_authority_is_reached_through_the_proxy(order, monkeypatch):
+    with_stopped_proxy = replace(order, proxy_url=f"http://127.0.0.1:{free_ports(1)[0]}")
+    assert "rateLimited" in place_order(with_stopped_proxy).error
+    monkeypatch.setattr(transport, "_is_internal", lambda _: False)
+    assert "through outgoing_proxy" in place_order(with_stopped_proxy).error
+
+
+def test_an_account_key_is_replaced_only_if_damaged(order):
+    file = Path(order.folder) / "account.key"
+    file.write_text("damaged")
+    place_order(order)
+    key = file.read_text()
+    assert "PRIVATE KEY" in key
+    place_order(order)
+    assert file.read_text() == key
