@@ -60,7 +60,7 @@ def as_yaml_with_sources(config: Config, sources: Mapping[str, str]) -> str:
     return "".join(["# Keys without a comment have their default.\n", *lines])
 
 
-def _key_positions(node: yaml.Node, prefix: str) -> Iterator[tuple[str, yaml.Mark]]:
+def _key_positions(node: yaml.Node | None, prefix: str) -> Iterator[tuple[str, yaml.Mark]]:
     if isinstance(node, yaml.MappingNode):
         for key, value in node.value:
             yield prefix + key.value, key.start_mark
