@@ -2,6 +2,9 @@
 
 cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit 1
 PROJECT=$PWD
+CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/zmqchat
+UNPACKED=$CACHE/debian # the programs that scripts/test unpacks
+PATH=$PATH:$UNPACKED/usr/bin:$UNPACKED/usr/sbin
 VENV=$PROJECT/.venv
 
 fail() {
