@@ -1,11 +1,17 @@
 """The URL at which one specific node is reached."""
 
-import pytest
+import json
 
+import pytest
+import yaml
+
+from tests.support.processes import ZMQCHAT, Process
+from tests.support.template_database import copy_template
 from zmqchat.cluster.internal_url import find_internal_url
 from zmqchat.config import Config, Forwarder, Mesh, Node, Tls
 
 URL = "https://chat.example"
+NOWHERE = "https://localhost:1"
 FORWARDED = {
     "mesh": Mesh("forwarder"),
     "forwarders": [Forwarder("f1", "tcp://localhost:1", "tcp://localhost:2")],
@@ -30,3 +36,28 @@ def test_internal_url(node, settings, expected):
     other = Node("n2", "*:0", url="https://n2.example")
     config = Config([node, other], **{"url": URL} | settings)
     assert find_internal_url(config, node, 8001) == expected
+
+
+@pytest.mark.long
+def test_status_and_doctor_need_neither_the_public_url_nor_a_certificate(tmp_path):
+    settings = {
+        "url": NOWHERE,
+        "acme": {"enabled": True, "directory": f"{NOWHERE}/directory", "http": "127.0.0.1:0"},
+        "database": f"sqlite:///{tmp_path}/chat.db",
+        "nodes": [{"name": "n1", "http": "*:0"}],
+    }
+    file = tmp_path / "nodes.yaml"
+    file.write_text(yaml.safe_dump(settings))
+    copy_template(tmp_path / "chat.db")
+
+    def start(name, *options):
+        return Process(tmp_path / f"{name}.log", (*ZMQCHAT, name, *options, "--config", str(file)))
+
+    with start("node", "--name", "n1") as node:
+        node.expect("n1 ready: .*")
+        with start("status", "--json") as status, start("doctor") as doctor:
+            status.wait()
+            doctor.wait()
+    (report,) = json.loads(status.output)["nodes"]
+    assert (report["url"], report["problem"], report["status"]["state"]) == (NOWHERE, "", "up")
+    assert "n1 is accepting connections" in doctor.output
