@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from pathlib import Path
 
+from tests.store.stores import TempDatabase
 from tests.web.one_node import one_node
 from zmqchat.web.auth.nonces import Nonces, SharedNonces
 
@@ -17,8 +18,10 @@ def test_a_nonce_is_used_once() -> None:
     assert nonces.use("b", expires_at_ms=100, now_ms=99)
 
 
-async def test_shared_nonces_are_used_once_by_concurrent_callers(tmp_path: Path) -> None:
-    async with one_node(tmp_path) as node:
+async def test_shared_nonces_are_used_once_by_concurrent_callers(
+    tmp_path: Path, db: TempDatabase
+) -> None:
+    async with one_node(tmp_path, database=db.url) as node:
         first, second = SharedNonces(node.services.store), SharedNonces(node.services.store)
 
         async def count_uses(nonce: str, expires_at_ms: int = 2**50) -> int:
