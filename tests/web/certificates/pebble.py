@@ -18,6 +18,8 @@ from tests.support.processes import Process, wait_until
 
 
 class Pebble(NamedTuple):
+    """A running certificate authority."""
+
     directory: str
     ca_file: str  # verifies the directory
     browser: ssl.SSLContext  # verifies the issued certificates

@@ -19,6 +19,8 @@ from zmqchat.web.certificates.order_process import OrderRequest, run_order
 
 
 class RateLimiting(http.server.BaseHTTPRequestHandler):
+    """An authority that refuses every request for a day."""
+
     def do_GET(self):
         body = b'{"type": "urn:ietf:params:acme:error:rateLimited", "detail": "too\\nmany"}'
         self.send_response(429)

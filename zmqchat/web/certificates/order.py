@@ -7,13 +7,14 @@ import sys
 from pathlib import Path
 from urllib.parse import urlsplit
 
-import josepy
 import msgspec
 import requests
 from acme import challenges, crypto_util, errors, messages
 from acme.client import ClientV2
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
+from josepy.errors import Error as JoseError
+from josepy.jwk import JWKEC
 
 from zmqchat.file_access import describe_os_error
 from zmqchat.process import exit_with_parent
@@ -34,7 +35,7 @@ def place_order(request: OrderRequest) -> OrderResult:
         client = ClientV2(ClientV2.get_directory(request.acme.directory, transport), transport)
         _register(client, request.acme.email)
         _obtain(client, folder)
-    except (errors.Error, josepy.Error, OSError, KeyError, ValueError) as error:
+    except (errors.Error, JoseError, OSError, KeyError, ValueError) as error:
         cause = _describe(error, folder.domain, urlsplit(request.acme.directory).netloc)
         return OrderResult(one_line(cause)[:MAX_ERROR_CHARS], transport.retry_after_ms)
     finally:
@@ -46,13 +47,13 @@ def place_order(request: OrderRequest) -> OrderResult:
     return OrderResult()
 
 
-def _load_account_key(folder: CertificateFolder) -> josepy.JWK:
+def _load_account_key(folder: CertificateFolder) -> JWKEC:
     """Replace a missing or damaged key. A new account is as good as the old one."""
     with contextlib.suppress(FileNotFoundError, ValueError):
-        return josepy.JWKEC(key=load_pem_private_key(folder.account_key.read_bytes(), None))
+        return JWKEC(key=load_pem_private_key(folder.account_key.read_bytes(), None))
     key = new_key()
     folder.write(folder.account_key, to_pem(key))
-    return josepy.JWKEC(key=key)
+    return JWKEC(key=key)
 
 
 def _register(client: ClientV2, email: str | None) -> None:

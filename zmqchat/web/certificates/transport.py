@@ -9,9 +9,10 @@ import time
 from typing import Any
 from urllib.parse import urlsplit
 
-import josepy
 import requests
 from acme import client, messages
+from josepy.jwa import ES256
+from josepy.jwk import JWK
 from requests.adapters import HTTPAdapter
 
 from zmqchat import __version__
@@ -25,8 +26,8 @@ NONCE_RETRIES = 5
 class AcmeTransport(client.ClientNetwork):
     """Signs and sends requests. ``retry_after_ms`` is the delay that the last error asked for."""
 
-    def __init__(self, key: josepy.JWK, request: OrderRequest) -> None:
-        super().__init__(key, alg=josepy.ES256, user_agent=f"zmqchat/{__version__}")
+    def __init__(self, key: JWK, request: OrderRequest) -> None:
+        super().__init__(key, alg=ES256, user_agent=f"zmqchat/{__version__}")
         self.retry_after_ms = 0
         self.session.trust_env = False  # nodes ignore HTTPS_PROXY everywhere
         self.session.mount("https://", _ContextAdapter(client_context(Tls(ca=request.ca_file))))
