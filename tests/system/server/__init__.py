@@ -1,0 +1,1 @@
+"""A server with a real systemd, in a virtual machine without a network device."""

@@ -1,0 +1,27 @@
+"""python exchange.py DESK_URL CUSTOMER_URL PASSWORD TEXT: a customer asks, and anna answers."""
+
+import asyncio
+import sys
+
+from zmqchat.client import Account, Client, Message, Visitor
+
+
+async def receive(client: Client, text: str) -> Message:
+    async for event in client:
+        if isinstance(event, Message) and event.msg == text:
+            return event
+    raise AssertionError(f"never received {text}")
+
+
+async def main(desk_url: str, customer_url: str, password: str, text: str) -> None:
+    async with (
+        Client.connect(desk_url, Account("anna", password), timeout=60) as desk,
+        Client.connect(customer_url, Visitor("Zoé"), timeout=60) as customer,
+    ):
+        await customer.send(f"{text}?")
+        question = await receive(desk, f"{text}?")
+        await desk.send(text, to=question.conversation)
+        await receive(customer, text)
+
+
+asyncio.run(main(*sys.argv[1:]))

@@ -1,0 +1,51 @@
+"""What an operator and an admin do with the chat inside the machine."""
+
+from __future__ import annotations
+
+import json
+import shlex
+from typing import Any
+
+from tests.system.server.machine import VirtualMachine
+
+URL = "https://chat.example.com"
+PASSWORD = "purple-kettle-on-tuesday"
+CURL = "curl --silent --show-error --fail-with-body"
+SERIAL = "openssl s_client -connect chat.example.com:443 2>/dev/null | openssl x509 -noout -serial"
+UNPACK = "tar xf /srv/supplies/zmqchat-*.tar.gz"
+INSTALL = "zmqchat-*/scripts/install"
+
+
+class InstalledChat:
+    """All requests use HTTPS, and verify the certificate."""
+
+    def __init__(self, machine: VirtualMachine) -> None:
+        self._machine = machine
+        self._xsrf = ""
+
+    def add_admin(self) -> None:
+        self._machine.run(f"zmqchat user add anna --role admin --password-stdin <<<{PASSWORD}")
+
+    def sign_in(self, link: str | None = None) -> None:
+        body = {"link": link} if link else {"name": "anna", "password": PASSWORD}
+        self._xsrf = self.post("/api/sign-in", body)["xsrf"]
+
+    def request(self, path: str, *options: str) -> Any:
+        session = ("-b", "cookies", "-c", "cookies", "-H", f"X-XSRF-Token: {self._xsrf}")
+        arguments = shlex.join((*session, *options, URL + path))
+        return json.loads(self._machine.run(f"{CURL} {arguments}"))["data"]
+
+    def post(self, path: str, body: object) -> Any:
+        return self.request(path, "--json", json.dumps(body))
+
+    def exchange(self, text: str, customer_url: str = URL) -> None:
+        """Pass a question and the answer ``text`` through WebSockets."""
+        arguments = shlex.join((URL, customer_url, PASSWORD, text))
+        self._machine.run(f"/opt/zmqchat/bin/python /srv/supplies/guest/exchange.py {arguments}")
+
+    def last_messages(self) -> list[str]:
+        self.sign_in()
+        return [item["lastMessage"]["msg"] for item in self.request("/api/conversations")]
+
+    def wait_until_ready(self) -> None:
+        self._machine.wait_for(f"{CURL} --max-time 60 {URL}/readyz")
