@@ -15,7 +15,11 @@ import click
 from rich.console import Console
 from rich.table import Table
 
+from tests.support.balancers import BALANCERS, BalancedCluster, find_program
+from tests.support.browser import chromium
+from tests.support.browser.pages import Windows
 from tests.support.cluster_processes import ClusterProcesses
+from tests.tools.restarts.balancer import restart_and_kill
 from tests.tools.restarts.forwarder import Absence, restart, take_away
 from tests.tools.restarts.rolling import Crowd, Rolled
 from tests.tools.restarts.scenario import SETTINGS, Scene
@@ -72,7 +76,7 @@ def _median_and_most(seconds: Sequence[float]) -> str:
 def main() -> None:
     """Stop, kill and freeze nodes and forwarders of a local cluster, and check presence.
 
-    Exits with 1 if a desk received incorrect presence.
+    Exits with 1 if a desk received incorrect presence, or if a message or a page was lost.
     """
 
 
@@ -164,6 +168,30 @@ def rolling(clients: int) -> None:
     for mistake in mistakes:
         click.echo(mistake)
     raise SystemExit(bool(mistakes))
+
+
+@main.command()
+@click.option("--clients", default=500, show_default=True, type=click.IntRange(3))
+@click.option("--proxy", default="caddy", show_default=True, type=click.Choice(BALANCERS))
+def balancer(clients: int, proxy: str) -> None:
+    """Restart, then kill, each of three nodes behind one address, while customers chat."""
+    with tempfile.TemporaryDirectory() as folder, chromium() as browser:
+        if (program := find_program(proxy)) is None or browser is None:
+            raise click.ClickException(f"this needs {proxy} and Chromium; run scripts/test first")
+        with BalancedCluster(Path(folder), program) as cluster:
+            found = restart_and_kill(cluster, Windows(browser), clients, len(cluster.nodes))
+    _show(
+        f"{clients} customers behind {proxy}; every message arrived once and in order",
+        ("", ""),
+        ("messages", str(2 * len(found.answers_s))),
+        ("seconds until the answer, median / max", _median_and_most(found.answers_s)),
+        ("reconnections", str(found.connections - clients)),
+        ("pages loaded", str(found.pages)),
+        ("pages failed", str(len(found.page_failures))),
+    )
+    for failure in found.page_failures:
+        click.echo(failure)
+    raise SystemExit(bool(found.page_failures))
 
 
 @main.command()
