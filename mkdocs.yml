@@ -87,6 +87,7 @@ nav:
       - docs/operators/containers.md
       - docs/operators/manual-install.md
       - docs/operators/https.md
+      - docs/operators/load-balancer.md
       - docs/operators/internal-requests.md
       - docs/operators/databases.md
       - docs/operators/operating.md

@@ -18,9 +18,7 @@ from packaging.version import Version
 
 from tests.support.processes import ANY_PORT, ROOT, Process
 from zmqchat import __version__, config
-from zmqchat.features.email.mailboxes.posted_mail import MAX_POSTED_BYTES
-from zmqchat.features.replies.csv_file import MAX_CSV_BYTES
-from zmqchat.web.server.http import MAX_MESSAGE_BODY_BYTES
+from zmqchat.web.server.http import MAX_MESSAGE_BODY_BYTES, STREAMED_PATHS
 
 DEPLOY = ROOT / "docs" / "deploy"
 UNITS = ("zmqchat@.service", "zmqchat-forwarder@.service")
@@ -92,17 +90,16 @@ def test_example_server_is_monitored() -> None:
     assert {urlsplit(node.url).hostname for node in nodes} == {job["tls_config"]["server_name"]}
 
 
-@pytest.mark.parametrize("name", ["nginx.conf", "nginx-https.conf"])
-def test_nginx_body_limits_cover_node_limits(name: str) -> None:
-    """Its limits are for messages, files of the default size, raw mail, bridges, and imports."""
-    sizes = re.findall(r"client_max_body_size +(\d+)([km]);", (DEPLOY / name).read_text())
-    units = {"k": 1024, "m": 1024**2}
-    messages, files, mails, bridged, imports = (int(size) * units[unit] for size, unit in sizes)
-    assert bridged >= config.Limits().file_bytes * 4 // 3 + MAX_MESSAGE_BODY_BYTES
-    assert messages >= MAX_MESSAGE_BODY_BYTES
-    assert files >= config.Limits().file_bytes
-    assert mails >= MAX_POSTED_BYTES
-    assert imports >= MAX_CSV_BYTES
+def test_nginx_accepts_every_body_that_a_node_accepts() -> None:
+    """The routes that stream their bodies have a location without a limit."""
+    text = (DEPLOY / "nginx.conf").read_text()
+    (default_kib,) = re.findall(r"client_max_body_size +(\d+)k;", text)
+    assert int(default_kib) * 1024 >= MAX_MESSAGE_BODY_BYTES
+    (unlimited,) = re.findall(r"location ~ (\S+) {[^}]*client_max_body_size 0;", text)
+    paths = json.loads((ROOT / "docs/openapi.json").read_text())["paths"]
+    streamed = [path for path in paths if re.match(STREAMED_PATHS, path)]
+    assert streamed
+    assert [path for path in streamed if not re.match(unlimited, path)] == []
 
 
 def test_guide_installs_the_current_version() -> None:
