@@ -1,4 +1,4 @@
-"""Explains permission errors, and fixes the ownership of files created by root."""
+"""Explains permission errors, replaces files, and fixes the ownership of those created by root."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import errno
 import os
 import pwd
 import stat
+import tempfile
 from pathlib import Path
 
 
@@ -66,3 +67,29 @@ def match_directory_owner(*paths: Path) -> None:
             is_root_file = file.st_uid == 0 and file.st_nlink == 1 and stat.S_ISREG(file.st_mode)
             if is_root_file and directory.st_uid != 0:
                 os.chown(path, directory.st_uid, directory.st_gid, follow_symlinks=False)
+
+
+def replace_file(path: Path, content: bytes, mode: int = 0o600) -> None:
+    """Replace a file atomically and durably. It belongs to the owner of its directory."""
+    descriptor, name = tempfile.mkstemp(dir=path.parent)
+    draft = Path(name)
+    try:
+        with os.fdopen(descriptor, "wb") as stream:
+            stream.write(content)
+            stream.flush()
+            os.fchmod(descriptor, mode)
+            match_directory_owner(draft)
+            os.fsync(descriptor)
+        draft.replace(path)
+    finally:
+        draft.unlink(missing_ok=True)
+    _sync_directory(path.parent)
+
+
+def _sync_directory(path: Path) -> None:
+    with contextlib.suppress(OSError):  # not every file system can
+        descriptor = os.open(path, os.O_RDONLY | os.O_DIRECTORY)
+        try:
+            os.fsync(descriptor)
+        finally:
+            os.close(descriptor)

@@ -10,6 +10,7 @@ import click
 from zmqchat import config
 from zmqchat.cli.common import ERROR, SUCCESS, with_config, write_json
 from zmqchat.errors import ConfigError
+from zmqchat.file_access import replace_file
 
 if TYPE_CHECKING:
     from zmqchat.web.certificates.folder import CertificateFolder, CertificateStatus
@@ -49,7 +50,7 @@ def renew(cfg: config.Config) -> int:
     folder = _find_folder(cfg)
     _require_node(folder)
     last_order_at = folder.read_history().ended_at
-    folder.write(folder.renewal_request, b"")
+    replace_file(folder.renewal_request, b"")
     try:
         _wait_for_order(folder, last_order_at)
     finally:

@@ -44,6 +44,8 @@ def test_invalid_domain_is_refused(text: str) -> None:
         ("1.2.3.4 2a00::1", "1.2.3.4 fd00::1", "Delete the AAAA record", True),
         ("1.2.3.4 2a00::1", "1.2.3.4 2a00::2", "2a00::2. Correct the AAAA record", True),
         ("1.2.3.4 2a00::1", "10.0.0.2 2a00::1", "behind a router", False),
+        ("104.16.0.1", "1.2.3.4", "DNS only", True),
+        ("2606:4700::1", "1.2.3.4", "DNS only", True),
         ("127.0.1.1", "1.2.3.4", "a private address", False),
     ],
 )

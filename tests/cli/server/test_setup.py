@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import errno
+import os
+from unittest.mock import Mock
+
 import pytest
 
 from tests.cli.runner import NODES
@@ -31,6 +35,17 @@ def test_secret_is_private_and_joins_other_variables(layout: ServerLayout) -> No
     variables = layout.read_variables()
     assert (variables["TZ"], len(variables["ZMQCHAT_SECRET"])) == ("UTC", 64)
     assert layout.environment.stat().st_mode & 0o777 == 0o600
+
+
+def test_setup_stops_unless_the_secret_reaches_the_disk(
+    layout: ServerLayout, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    layout.environment.write_text("TZ=UTC")
+    monkeypatch.setattr(os, "fsync", Mock(side_effect=OSError(errno.ENOSPC, "disk full")))
+    with pytest.raises(OSError, match="disk full"):
+        set_up(layout)
+    assert list(layout.config.parent.iterdir()) == [layout.environment]
+    assert layout.read_variables() == {"TZ": "UTC"}
 
 
 def test_existing_database_gets_no_secret(layout: ServerLayout) -> None:

@@ -1,13 +1,17 @@
-"""An upgrade's plan, and its refusals before any service is touched."""
+"""An upgrade's plan, its refusals, and its interruption."""
 
 from __future__ import annotations
 
+import contextlib
+import signal
 import sys
 from pathlib import Path
 
 import pytest
+from click.testing import CliRunner
 
 from tests.cli.runner import NODES
+from zmqchat.cli.server import checks, commands
 from zmqchat.cli.server.layout import ServerLayout
 from zmqchat.cli.server.upgrade import ServerUpgrade
 from zmqchat.errors import StartError
@@ -52,3 +56,23 @@ def test_failed_backup_changes_nothing(layout: ServerLayout, upgrade: ServerUpgr
     with pytest.raises(StartError, match="the backup failed"):
         next(upgrade.plan([], skip_backup=False)).apply()
     assert "nothing was changed" in upgrade.roll_back()
+
+
+def test_second_interrupt_does_not_stop_the_rollback(
+    layout: ServerLayout, upgrade: ServerUpgrade, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def press_ctrl_c(*_command: str) -> None:
+        signal.raise_signal(signal.SIGINT)
+
+    monkeypatch.setattr("zmqchat.cli.server.upgrade.run", press_ctrl_c)  # in place of systemctl
+    monkeypatch.setattr(checks, "require_root_and_systemd", lambda: None)
+    monkeypatch.setattr(commands, "list_services", list)
+    monkeypatch.setattr(ServerUpgrade, "check", lambda _: None)
+    monkeypatch.setattr(sys, "prefix", str(upgrade.new))
+    with contextlib.ExitStack() as stack:
+        for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
+            stack.callback(signal.signal, number, signal.getsignal(number))
+        result = CliRunner().invoke(commands.server_upgrade, "--yes --skip-backup", obj=layout)
+    assert "interrupted\nthe upgrade was undone" in str(result.exception)
+    assert layout.release_link.resolve() == upgrade.old
+    assert (layout.units / "zmqchat@.service").read_text() == "[Unit]\n"

@@ -9,6 +9,7 @@ import pytest
 
 from zmqchat import config
 from zmqchat.errors import ConfigError, StartError
+from zmqchat.file_access import replace_file
 from zmqchat.web.certificates.folder import CertificateFolder, now_ms
 from zmqchat.web.certificates.keys import make_placeholder
 from zmqchat.web.certificates.renewal import AcmeCertificate
@@ -70,6 +71,6 @@ def test_files_belong_to_the_owner_of_the_data(tmp_path):
     owner = os.geteuid() or 12345
     os.chown(tmp_path, owner, -1)
     folder = open_folder(tmp_path)
-    folder.write(folder.renewal_request, b"")
+    replace_file(folder.renewal_request, b"")
     paths = (folder.path.parent, folder.path, folder.renewal_request)
     assert {path.stat().st_uid for path in paths} == {owner}

@@ -28,7 +28,8 @@ def wait_for_certificate(layout: ServerLayout, since_ms: float) -> None:
         raise StartError(
             f"{error}\nThe chat is installed, but browsers cannot open it without a certificate.\n"
             "Check that the domain points to this server, and that ports 80 and 443 are open in"
-            " every firewall, also your hosting provider's. Then run this command again."
+            " every firewall: your hosting provider's, and this server's (with ufw: sudo ufw allow"
+            " 80,443/tcp). Then run this command again."
         ) from error
 
 

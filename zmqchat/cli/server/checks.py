@@ -17,6 +17,8 @@ from zmqchat.errors import StartError
 
 _PORTS = (80, 443)
 _RECORD_TYPES = {4: "A", 6: "AAAA"}
+# With its proxy, DNS returns other addresses than those that the operator has entered.
+_PROXY_ADVICE = 'At Cloudflare, set the records to "DNS only".'
 _Addresses = Sequence[IPv4Address | IPv6Address]
 
 
@@ -76,12 +78,12 @@ def check_records(domain: str, records: _Addresses, own: _Addresses) -> Iterator
             yield Obstacle(
                 f"{fact}, but this server is {public[address.version]}. Correct the"
                 f" {_RECORD_TYPES[address.version]} record in the DNS settings of your domain."
-                " A change can take an hour to appear."
+                f" {_PROXY_ADVICE} A change can take an hour to appear."
             )
         elif isinstance(address, IPv6Address):
             yield Obstacle(
                 f"{fact}, but this server has no public IPv6 address. Delete the AAAA record in"
-                " the DNS settings of your domain."
+                f" the DNS settings of your domain. {_PROXY_ADVICE}"
             )
         else:  # NAT hides the public address
             yield Obstacle(

@@ -21,6 +21,7 @@ from zmqchat.cli.server.setup import plan_setup
 from zmqchat.cli.server.upgrade import ServerUpgrade
 from zmqchat.errors import StartError
 
+_STOP_SIGNALS = (signal.SIGHUP, signal.SIGINT, signal.SIGTERM)
 _with_layout = click.make_pass_decorator(ServerLayout, ensure=True)
 _yes_option = click.option("--yes", is_flag=True, help="Continue without asking.")
 
@@ -112,12 +113,13 @@ def server_upgrade(layout: ServerLayout, skip_backup: bool, yes: bool) -> int:
     print_plan(plan)
     if not confirm_action("Continue?", yes=yes):
         return ERROR
-    for number in (signal.SIGHUP, signal.SIGTERM):  # a lost terminal must not leave half an upgrade
+    for number in _STOP_SIGNALS:  # a lost terminal must not leave half an upgrade
         signal.signal(number, signal.default_int_handler)
     try:
         apply_plan(plan)
     except (StartError, OSError, KeyboardInterrupt) as error:
-        signal.signal(signal.SIGHUP, signal.SIG_IGN)
+        for number in _STOP_SIGNALS:  # nor must a second Ctrl-C
+            signal.signal(number, signal.SIG_IGN)
         raise StartError(f"{str(error) or 'interrupted'}\n{upgrade.roll_back()}") from error
     click.echo(f"\nUpgraded to {__version__}. The previous release stays in {upgrade.old}.")
     if not services:

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import tempfile
 from pathlib import Path
 
 from zmqchat import config
 from zmqchat.cli.config_file import SERVICE_FILE, parse_variables
 from zmqchat.config.text_file import decode, read_limited
 from zmqchat.errors import ConfigError
-from zmqchat.file_access import match_directory_owner
+from zmqchat.file_access import replace_file
 
 ACCOUNT = "zmqchat"
 BACKUP_TIMER = "zmqchat-backup.timer"
@@ -52,10 +51,4 @@ def read_file(path: Path) -> str:
 
 
 def write_file(path: Path, text: str, mode: int = 0o644) -> None:
-    """Replace a file atomically. It belongs to the owner of its folder."""
-    with tempfile.TemporaryDirectory(dir=path.parent) as folder:
-        draft = Path(folder, path.name)
-        draft.write_text(text, encoding="utf-8")
-        draft.chmod(mode)
-        draft.replace(path)
-    match_directory_owner(path)
+    replace_file(path, text.encode(), mode)

@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import fcntl
 import os
-import tempfile
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -14,7 +13,7 @@ import msgspec
 
 from zmqchat.config import Config, sqlite_path
 from zmqchat.config.sections.acme import Acme
-from zmqchat.file_access import describe_os_error, match_directory_owner
+from zmqchat.file_access import describe_os_error, replace_file
 from zmqchat.web.certificates.schedule import IssuedCertificate, OrderHistory, next_order_at
 from zmqchat.web.server.tls import parse_validity
 
@@ -80,23 +79,9 @@ class CertificateFolder:
                     parent = path.parent.stat()
                     os.chown(path, parent.st_uid, parent.st_gid, follow_symlinks=False)
 
-    def write(self, file: Path, content: bytes) -> None:
-        """Replace a file atomically. Only the folder's owner can read it."""
-        descriptor, name = tempfile.mkstemp(dir=self.path)
-        temporary = Path(name)
-        try:
-            with os.fdopen(descriptor, "wb") as stream:
-                stream.write(content)
-                stream.flush()
-                os.fsync(descriptor)
-            match_directory_owner(temporary)
-            temporary.replace(file)
-        finally:
-            temporary.unlink(missing_ok=True)
-
     def write_issued(self, key: bytes, chain: str) -> None:
         text = f"{_DIRECTORY_LABEL}{self._acme.directory}\n{chain.strip()}\n"
-        self.write(self.certificate, text.encode() + key)
+        replace_file(self.certificate, text.encode() + key)
 
     def read_issued(self) -> IssuedCertificate | None:
         """Return None if the file is missing, damaged or only a placeholder."""
@@ -108,7 +93,7 @@ class CertificateFolder:
         return None
 
     def write_history(self, history: OrderHistory) -> None:
-        self.write(self._history, msgspec.json.encode(history))
+        replace_file(self._history, msgspec.json.encode(history))
 
     def read_history(self) -> OrderHistory:
         """Return the history; it is empty after the operator has changed the settings."""

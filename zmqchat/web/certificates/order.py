@@ -16,7 +16,7 @@ from cryptography.hazmat.primitives.serialization import load_pem_private_key
 from josepy.errors import Error as JoseError
 from josepy.jwk import JWKEC
 
-from zmqchat.file_access import describe_os_error
+from zmqchat.file_access import describe_os_error, replace_file
 from zmqchat.process import exit_with_parent
 from zmqchat.protocol.names import one_line
 from zmqchat.web.certificates.folder import CertificateFolder, now_ms
@@ -52,7 +52,7 @@ def _load_account_key(folder: CertificateFolder) -> JWKEC:
     with contextlib.suppress(FileNotFoundError, ValueError):
         return JWKEC(key=load_pem_private_key(folder.account_key.read_bytes(), None))
     key = new_key()
-    folder.write(folder.account_key, to_pem(key))
+    replace_file(folder.account_key, to_pem(key))
     return JWKEC(key=key)
 
 
@@ -86,7 +86,7 @@ def _answer_challenge(
     for challenge in authorization.challenges:
         if isinstance(challenge.chall, challenges.HTTP01):
             response, answer = challenge.response_and_validation(client.net.key)
-            folder.write(folder.challenge, answer.encode())
+            replace_file(folder.challenge, answer.encode())
             if challenge.status == messages.STATUS_PENDING:  # not after an interrupted order
                 client.answer_challenge(challenge, response)
             return

@@ -11,6 +11,7 @@ from collections.abc import AsyncIterator
 
 from zmqchat.config import Config
 from zmqchat.errors import ConfigError, StartError
+from zmqchat.file_access import replace_file
 from zmqchat.store.db.health import HealthRecorder, ServiceKind
 from zmqchat.tasks import PeriodicTask, Tasks
 from zmqchat.web.certificates.challenges import make_challenge_app
@@ -126,4 +127,4 @@ def _prepare(folder: CertificateFolder) -> None:
             log.warning("%s is damaged, replacing it", folder.certificate)
         else:
             return
-    folder.write(folder.certificate, make_placeholder())
+    replace_file(folder.certificate, make_placeholder())
