@@ -6,15 +6,18 @@ import errno
 import os
 from unittest.mock import Mock
 
+import msgspec
 import pytest
 
 from tests.cli.runner import NODES
+from zmqchat.cli.server.certificate import wait_for_certificate
 from zmqchat.cli.server.choices import SetupChoices
 from zmqchat.cli.server.layout import ServerLayout
 from zmqchat.cli.server.plan import apply_plan
 from zmqchat.cli.server.removal import plan_removal
 from zmqchat.cli.server.setup import plan_files, plan_setup
 from zmqchat.errors import ConfigError, StartError
+from zmqchat.web.certificates.folder import CertificateFolder
 
 
 def set_up(layout: ServerLayout, domain: str = "chat.test", email: str | None = None) -> list[str]:
@@ -83,6 +86,16 @@ def test_invalid_options_are_named(layout: ServerLayout) -> None:
         SetupChoices.from_options(layout, "chat.test", "owner", None)
     with pytest.raises(ConfigError, match=r"^--acme-directory: expected"):
         SetupChoices.from_options(layout, "chat.test", None, "staging")
+
+
+def test_failed_order_is_reported_with_a_remedy(layout: ServerLayout) -> None:
+    set_up(layout)
+    folder = CertificateFolder.from_config(layout.load_config())
+    folder.create()
+    history = msgspec.structs.replace(folder.read_history(), error="timed out", ended_at=2000)
+    folder.write_history(history)
+    with pytest.raises(StartError, match=r"(?s)^timed out.*ports 80 and 443"):
+        wait_for_certificate(layout, since_ms=1000)
 
 
 def test_removal_needs_installed_units(layout: ServerLayout) -> None:

@@ -2,28 +2,20 @@
 
 from __future__ import annotations
 
+import contextlib
 import time
 
-import msgspec
-
+from zmqchat.cli.certificate import PICKUP_TIMEOUT_S, POLL_INTERVAL_S
 from zmqchat.cli.server.layout import ServerLayout
-from zmqchat.cli.server.programs import ProgramError, run_release
+from zmqchat.cli.server.programs import run_release
 from zmqchat.errors import StartError
-
-_TIMEOUT_S = 240
-
-
-class _LastAttempt(msgspec.Struct):
-    """Part of the output of `zmqchat certificate show --json`."""
-
-    error: str
-    failed_at: int | None
 
 
 def wait_for_certificate(layout: ServerLayout, since_ms: float) -> None:
     """Raise `StartError` if an attempt after ``since_ms`` fails. Retry an earlier failure."""
     try:
-        _poll(layout, since_ms)
+        with contextlib.chdir(layout.data):  # as the node, whose folder may be relative to it
+            _poll(layout, since_ms)
     except StartError as error:
         raise StartError(
             f"{error}\nThe chat is installed, but browsers cannot open it without a certificate.\n"
@@ -34,24 +26,16 @@ def wait_for_certificate(layout: ServerLayout, since_ms: float) -> None:
 
 
 def _poll(layout: ServerLayout, since_ms: float) -> None:
-    deadline = time.monotonic() + _TIMEOUT_S
-    while attempt := _read_attempt(layout):
-        if attempt.failed_at and attempt.failed_at >= since_ms:
-            raise StartError(attempt.error)
+    from zmqchat.web.certificates.folder import CertificateFolder
+    from zmqchat.web.certificates.order_process import ORDER_TIMEOUT_S
+
+    folder = CertificateFolder.from_config(layout.load_config())
+    deadline = time.monotonic() + ORDER_TIMEOUT_S + PICKUP_TIMEOUT_S
+    while not (status := folder.read_status()).valid:
+        if status.failed_at and status.failed_at >= since_ms:
+            raise StartError(status.error)
         if time.monotonic() > deadline:
-            raise StartError(f"no certificate after {_TIMEOUT_S} seconds")
-        if attempt.failed_at:
+            raise StartError("the certificate did not arrive in time")
+        if status.failed_at:
             run_release(layout.release_link, "certificate", "renew", "--config", layout.config)
-        time.sleep(1)
-
-
-def _read_attempt(layout: ServerLayout) -> _LastAttempt | None:
-    """Return None once the certificate is valid."""
-    try:
-        run_release(layout.release_link, "certificate", "show", "--json", "--config", layout.config)
-    except ProgramError as error:
-        try:
-            return msgspec.json.decode(str(error).splitlines()[0], type=_LastAttempt)
-        except msgspec.DecodeError:
-            raise error from None
-    return None
+        time.sleep(POLL_INTERVAL_S)
