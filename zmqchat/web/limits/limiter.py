@@ -23,6 +23,7 @@ class Limiter:
         self, limits: Limits, proxies: Proxies, now: Callable[[], float], max_connections: int
     ) -> None:
         context = LimitContext(limits, proxies, now)
+        self.proxies = proxies
         self.limits = limits
         self.now = now
         self.rejection_counts = context.rejection_counts  # by limit

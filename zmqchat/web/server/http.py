@@ -47,6 +47,7 @@ from zmqchat.log import RateLimitedLog
 from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.limits.slots import Slot
+from zmqchat.web.server.lingering import LingeringSockets
 from zmqchat.web.server.stream import CallbackStream, CallbackTlsStream
 from zmqchat.web.server.tls import Certificate
 
@@ -86,6 +87,8 @@ class ClientStream(CallbackStream):
     slot: Slot
     half_open_slot: Slot  # held until the first request's headers have arrived
     had_request = False  # whether a request has been received on this connection
+    has_unread_body = False
+    lingering: LingeringSockets | None = None  # only for trusted proxies
     rate_limited_count = 0  # consecutive 429 responses
     _timer: asyncio.TimerHandle | None = None
 
@@ -127,6 +130,8 @@ class ClientStream(CallbackStream):
         super().close(exc_info)
 
     def close_fd(self) -> None:
+        if self.has_unread_body and self.lingering is not None:
+            self.lingering.add(self.socket)
         super().close_fd()
         self.stop_timer()
         self.end_half_open()
@@ -157,6 +162,7 @@ class Server(HTTPServer):
         self._limiter = limiter
         self._certificate = certificate
         self._all_closed = asyncio.Event()
+        self._lingering = LingeringSockets()
         gen_log.addFilter(_should_log)
         # Limit form parsing: Tornado does it for all routes, though only SSO logout needs it.
         set_parse_body_config(
@@ -183,6 +189,10 @@ class Server(HTTPServer):
             self._all_closed.clear()
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(self._all_closed.wait(), FINISH_TIMEOUT_S)
+
+    async def close_all_connections(self) -> None:
+        await super().close_all_connections()
+        self._lingering.close_all()
 
     def on_close(self, server_conn: object) -> None:
         super().on_close(server_conn)
@@ -242,6 +252,8 @@ class Server(HTTPServer):
                 slot.release()
             return
         stream.limiter = self._limiter
+        if self._limiter.proxies.trusts(peer):
+            stream.lingering = self._lingering
         stream.slot, stream.half_open_slot = slots
         self._limiter.sockets.add_half_open(peer, stream)
         self.handle_stream(stream, address)
@@ -285,6 +297,7 @@ class _Request(HTTPMessageDelegate):
         self, start_line: RequestStartLine | ResponseStartLine, headers: HTTPHeaders
     ) -> Any:
         self._stream.had_request = True
+        self._stream.has_unread_body = True
         self._stream.end_half_open()
         if self._stream.rate_limited_count >= MAX_RATE_LIMITED_RESPONSES:
             return self._reject(ErrorCode.RATE_LIMITED, "too many requests were refused")
@@ -308,6 +321,7 @@ class _Request(HTTPMessageDelegate):
         return self._delegate.data_received(chunk)
 
     def finish(self) -> None:
+        self._stream.has_unread_body = False
         self._set_timeout("answer_timeout_s", self._limiter.limits.answer_timeout_s)
         self._delegate.finish()
 
