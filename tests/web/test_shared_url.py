@@ -5,9 +5,11 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator
+from http.client import HTTPConnection
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from tests.support.accounts import Person, address_for, ask, connected_at, visitor
 from tests.support.client import V1Client, until
@@ -16,12 +18,14 @@ from tests.support.template_database import copy_template
 from tests.web.one_node import config_of
 from tests.web.world import close_code
 from zmqchat import running_node
-from zmqchat.config import Auth, Node
+from zmqchat.cli.diagnosis.checks import Verdict, check_public_url
+from zmqchat.config import Auth, Node, Tls
 from zmqchat.errors import CloseCode
 from zmqchat.node import running
 from zmqchat.protocol.client_events import Key
 from zmqchat.running_node import RunningNode
-from zmqchat.web.server import open_sockets
+from zmqchat.web.monitoring.cluster_status import collect_status
+from zmqchat.web.server import lingering, open_sockets
 
 URL = "https://chat.example"
 
@@ -35,7 +39,9 @@ def _prepare(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 @contextlib.asynccontextmanager
 async def start(folder: Path, name: str, url: str | None = None) -> AsyncIterator[RunningNode]:
     entry = Node(name=name, http="127.0.0.1:0", url=url)
-    config = config_of(folder, nodes=[entry], url=URL, auth=Auth(mode="accounts"))
+    config = config_of(
+        folder, nodes=[entry], url=URL, trusted_proxies=["127.0.0.1"], auth=Auth(mode="accounts")
+    )
     async with running(config, entry, None) as node:
         await node.join()
         yield node
@@ -91,3 +97,36 @@ async def test_stopping_node_serves_pages_until_its_clients_have_left(
         await client.close()
         await stopping
         await (await connect(n1, path, ann)).close()  # the ticket outlives its issuer
+
+
+async def test_doctor_checks_the_public_url(tmp_path: Path) -> None:
+    async with start(tmp_path, "n1") as n1:
+        url = direct(n1)
+        assert (await asyncio.to_thread(check_public_url, url, Tls())).verdict is Verdict.OK
+    assert (await asyncio.to_thread(check_public_url, url, Tls())).verdict is Verdict.WARNING
+
+
+async def test_status_reports_a_node_without_an_internal_url(tmp_path: Path) -> None:
+    async with start(tmp_path, "n1") as n1:
+        new = replace(n1.record, url=direct(n1))
+        old = replace(new, name="old", internal_url="")
+        token = n1.services.tokens.command_header(n1.services.clock.now_ms())
+        status = await collect_status(n1.services.config, [new, old], token, timeout_s=PATIENCE_S)
+    assert [one.subject for one in status.problems if "shares its URL" in one.text] == ["old"]
+
+
+def post_large_body(node: RunningNode, path: str) -> int:
+    """Send more than the socket buffers hold, and only then read the response's status."""
+    with contextlib.closing(HTTPConnection(node.record.http, timeout=PATIENCE_S)) as connection:
+        connection.request("POST", path, bytes(2**24))
+        with connection.getresponse() as response:
+            return response.status
+
+
+async def test_proxy_receives_an_early_rejection(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(lingering, "MAX_LINGER_S", PATIENCE_S)
+    async with start(tmp_path, "n1") as n1:
+        for path, status in {"/api/files/ann": 401, "/api/identity": 413}.items():
+            assert await asyncio.to_thread(post_large_body, n1, path) == status

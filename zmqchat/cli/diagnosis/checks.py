@@ -281,6 +281,24 @@ def _check_disk(free_bytes: int, reserved_bytes: int) -> Finding:
     return ok_finding("disk", text)
 
 
+# -- the public URL -----------------------------------------------------------------------------
+
+
+def check_public_url(url: str, tls: config.Tls) -> Finding:
+    """Check that it leads to a node. A failure is a warning, since NAT may block only this host."""
+    import asyncio
+
+    from zmqchat.store.db.records import NodeRecord
+    from zmqchat.web.monitoring.node_client import request_all
+
+    any_node = NodeRecord(0, "", 0, "", url, "")
+    (response,) = asyncio.run(request_all([any_node], "/livez", "", tls=tls))
+    if response.problem:
+        advice = "check the proxy or load balancer, and open the URL from another network"
+        return warning_finding("url", f"{url}: {response.problem}", advice)
+    return ok_finding("url", f"{url} leads to a node")
+
+
 # -- forwarders ---------------------------------------------------------------------------------
 
 

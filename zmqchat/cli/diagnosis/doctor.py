@@ -127,6 +127,8 @@ def _check_nodes(
         yield from checks.check_forwarders(cfg)
     if cfg.acme.enabled:  # its certificate has been checked in its folder
         return
+    if cfg.url and any(node.url == cfg.url and node.status for node in cluster.nodes):
+        yield checks.check_public_url(cfg.url, cfg.tls)
     for url in sorted({node.url for node in cluster.nodes}):
         yield from checks.check_served_certificate(url)
 

@@ -139,6 +139,7 @@ async def collect_status(
     ``read_services`` supplies the health of outside services if no node does.
     """
     responses = await request_all(nodes, PATH, authorization, timeout_s=timeout_s, tls=config.tls)
+    responses = _discard_ambiguous(responses)
     reports = sorted(map(_make_report, responses), key=lambda report: report.name)
     problems = [_request_problem(response) for response in responses if response.problem]
     missing = {node.name for node in config.nodes} - {report.name for report in reports}
@@ -162,6 +163,18 @@ async def collect_status(
     order = list(ProblemKind)
     problems.sort(key=lambda problem: (order.index(problem.kind), problem.subject))
     return ClusterStatus(config.cluster, config.database, problems, reports)
+
+
+def _discard_ambiguous(responses: Sequence[NodeResponse]) -> list[NodeResponse]:
+    """Replace responses that came through a load balancer, since any node may have sent them."""
+    shared_urls = {one.node.url for one in responses if one.node.internal_url}
+    problem = "it shares its URL but has no internal_url; upgrade it from 0.3, or set that key"
+    return [
+        NodeResponse(one.node, problem=problem)
+        if one.node.url in shared_urls and not one.node.internal_url
+        else one
+        for one in responses
+    ]
 
 
 def _incarnation(responses: Sequence[NodeResponse], name: str) -> int:
