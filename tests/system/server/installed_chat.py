@@ -38,6 +38,13 @@ class InstalledChat:
     def post(self, path: str, body: object) -> Any:
         return self.request(path, "--json", json.dumps(body))
 
+    def send(self, text: str) -> None:
+        """Write as a new customer."""
+        visitor = shlex.quote(json.dumps({"displayName": "Ida"}))
+        identity = self._machine.run(f"{CURL} --json {visitor} {URL}/api/identity")
+        token, body = json.loads(identity)["data"]["token"], shlex.quote(json.dumps({"msg": text}))
+        self._machine.run(f"{CURL} --oauth2-bearer {token} --json {body} {URL}/api/messages")
+
     def exchange(self, text: str, customer_url: str = URL) -> None:
         """Pass a question and the answer ``text`` through WebSockets."""
         arguments = shlex.join((URL, customer_url, PASSWORD, text))

@@ -69,7 +69,7 @@ def test_a_node_can_lower_priorities_and_read_its_memory_use(machine):
 def test_a_node_can_run_the_mail_parser(chat):
     chat.sign_in()
     mailbox = {"address": "support@example.com", "smtp_server": "localhost:25"}
-    chat.post("/api/settings/mailboxes/support", {"changes": mailbox})
+    chat.post("/api/settings/mailbox/support", {"changes": mailbox})
     token = chat.post("/api/mailboxes/support/token", {})["token"]
     headers = ("-H", f"Authorization: Bearer {token}", "-H", "Content-Type: message/rfc822")
     chat.request("/api/mailboxes/support/mail", *headers, "--data-binary", MAIL.format("ben"))
@@ -95,7 +95,7 @@ def test_a_node_can_run_an_import(chat):
 
 
 def test_the_timers_backup_is_restored(machine, chat):
-    chat.exchange("Before the backup")
+    chat.send("Before the backup")
     machine.run("""
         systemctl stop zmqchat-backup.service
         rm -f /var/backups/zmqchat/*
@@ -125,19 +125,19 @@ def test_a_frozen_node_is_replaced(machine, chat):
     machine.run(f"kill -STOP {pid}")
     machine.wait_for(f"[[ ! -e /proc/{pid} ]]")
     chat.wait_until_ready()
-    chat.exchange("After freezing")
+    chat.send("After freezing")
 
 
 def test_the_chat_is_back_after_a_reboot(machine, chat):
     machine.run("hwclock --systohc")  # other tests advance the clock
     machine.reboot()
     chat.wait_until_ready()
-    chat.exchange("After the reboot")
+    chat.send("After the reboot")
     machine.run("systemctl is-active zmqchat-backup.timer")
 
 
 def test_removal_keeps_the_data(machine, chat):
-    chat.exchange("Before the removal")
+    chat.send("Before the removal")
     before = machine.run(CHECKSUMS)
     machine.run("zmqchat server remove --yes")
     assert machine.run("find /etc/systemd/system -name 'zmqchat*'") == ""

@@ -22,7 +22,7 @@ def machine(tmp_path_factory):
         machine.run("bash -e /srv/supplies/guest/old-guide.sh")
         chat = InstalledChat(machine)
         chat.add_admin()
-        chat.exchange("Before the upgrade", SECOND_URL)
+        chat.send("Before the upgrade")
         machine.run(UNPACK)
         machine.run(f"{INSTALL} --yes")
         yield machine

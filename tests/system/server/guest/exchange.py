@@ -3,7 +3,11 @@
 import asyncio
 import sys
 
-from zmqchat.client import Account, Client, Message, Visitor
+from zmqchat.client import Account, Client, Message, Visitor, reconnecting, rest, session
+
+# Under emulation, checking a password alone takes longer than the client's usual timeouts.
+rest.REQUEST_TIMEOUT_S = reconnecting.START_TIMEOUT_S = 300
+session.WELCOME_TIMEOUT_S = session.PING_TIMEOUT_S = 300
 
 
 async def receive(client: Client, text: str) -> Message:

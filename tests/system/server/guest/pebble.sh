@@ -7,7 +7,7 @@ if [[ ! -e config.json ]]; then
     echo '203.0.113.10 chat.example.com' >>/etc/hosts
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 3650 \
         -subj /CN=localhost -addext subjectAltName=DNS:localhost -keyout api.key -out api.pem
-    cat api.pem >>$trusted
+    cat api.pem >$trusted # the usual authorities would take seconds to load
     echo '{"pebble": {
         "listenAddress": "127.0.0.1:14000", "managementListenAddress": "127.0.0.1:15000",
         "certificate": "api.pem", "privateKey": "api.key", "httpPort": 80,
