@@ -90,6 +90,7 @@ class ShopTraffic(Resource):
         self._agent = Account(Staff(cluster).hire("Bob"), PASSWORD)
         self._answered = [0] * customers
         self._connecting = asyncio.Semaphore(CONCURRENT_CONNECTS)
+        self._all_connected = asyncio.Barrier(customers)
         self._is_over = False
 
     def held(self) -> Iterator[None]:
@@ -133,8 +134,10 @@ class ShopTraffic(Resource):
         async with contextlib.AsyncExitStack() as stack:
             async with self._connecting:
                 customer = await stack.enter_async_context(self._connect(Visitor(f"Ann {index}")))
+            await self._all_connected.wait()
             received, expected = self._texts(customer), []
             while not self._is_over:
+                await asyncio.sleep(random.uniform(0, len(self._answered) * PAUSE_PER_CUSTOMER_S))
                 question, started = f"question {self._answered[index]}", time.monotonic()
                 expected += [question, _answer_to(question)]
                 async with asyncio.timeout(PATIENCE_S):
@@ -143,7 +146,6 @@ class ShopTraffic(Resource):
                 assert texts == expected[-2:], (texts, question)
                 self.report.answers_s.append(time.monotonic() - started)
                 self._answered[index] += 1
-                await asyncio.sleep(random.uniform(0, len(self._answered) * PAUSE_PER_CUSTOMER_S))
             stored = [message.msg for message in await customer.history(customer.welcome.user)]
             assert stored == expected[-PAGE_SIZE:], stored
 
