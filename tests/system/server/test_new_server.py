@@ -68,7 +68,7 @@ def test_a_node_can_lower_priorities_and_read_its_memory_use(machine):
 
 def test_a_node_can_run_the_mail_parser(chat):
     chat.sign_in()
-    mailbox = {"address": "support@example.com", "smtp_server": "localhost:25"}
+    mailbox = {"address": "support@example.com"}
     chat.post("/api/settings/mailbox/support", {"changes": mailbox})
     token = chat.post("/api/mailboxes/support/token", {})["token"]
     headers = ("-H", f"Authorization: Bearer {token}", "-H", "Content-Type: message/rfc822")
