@@ -54,6 +54,16 @@ def test_the_delay_survives_a_restart_but_not_a_change_of_settings(tmp_path):
     assert open_folder(tmp_path, acme=ACME | {"directory": "https://b.invalid/"}).is_order_due()
 
 
+def test_a_certificate_of_the_previous_authority_is_not_the_wanted_one(tmp_path, monkeypatch):
+    folder = open_folder(tmp_path)
+    folder.write_issued(b"", make_placeholder().decode())
+    assert not folder.has_wanted_certificate()
+    monkeypatch.setattr("zmqchat.web.certificates.folder.now_ms", lambda: 0)  # before its expiry
+    assert folder.has_wanted_certificate()
+    moved = open_folder(tmp_path, acme=ACME | {"directory": "https://b.invalid/"})
+    assert not moved.has_wanted_certificate()
+
+
 def test_damaged_files_do_not_prevent_the_start(tmp_path):
     folder = open_folder(tmp_path)
     folder.write_issued(b"", make_placeholder().decode()[:-100])

@@ -31,7 +31,8 @@ def _poll(layout: ServerLayout, since_ms: float) -> None:
 
     folder = CertificateFolder.from_config(layout.load_config())
     deadline = time.monotonic() + ORDER_TIMEOUT_S + PICKUP_TIMEOUT_S
-    while not (status := folder.read_status()).valid:
+    while not folder.has_wanted_certificate():
+        status = folder.read_status()
         if status.failed_at and status.failed_at >= since_ms:
             raise StartError(status.error)
         if time.monotonic() > deadline:

@@ -116,6 +116,15 @@ class CertificateFolder:
             file=str(self.certificate),
         )
 
+    def has_wanted_certificate(self) -> bool:
+        """Whether the certificate is valid, and from the authority that is now configured."""
+        issued = self.read_issued()
+        return (
+            issued is not None
+            and issued.directory == self._acme.directory
+            and now_ms() <= issued.expires_at
+        )
+
     def is_order_due(self) -> bool:
         return self.renewal_request.exists() or self.read_status().renews_at <= now_ms()
 
