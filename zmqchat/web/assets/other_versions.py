@@ -113,8 +113,9 @@ async def _fetch(node: NodeRecord, path: str, tls: Tls) -> PageFile | None:
 
 async def _get(node: NodeRecord, path: str, timeout_s: float, tls: Tls) -> HttpResponse | None:
     """Send a GET request to a node; return None if it does not respond."""
+    headers = {PEER_HEADER: "1", "Accept-Encoding": "identity"}  # compressing would delay a page
     (response,) = await send_to_all(
-        [node], path, {PEER_HEADER: "1"}, timeout_s=timeout_s, tls=tls, follow_redirects=False
+        [node], path, headers, timeout_s=timeout_s, tls=tls, follow_redirects=False
     )
     if response.problem:
         log.info("cannot fetch static files from %s: %s", node.name, response.problem)
