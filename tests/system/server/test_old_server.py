@@ -60,3 +60,17 @@ def test_the_nodes_can_use_a_forwarder(machine):
     connections = machine.run("ss --no-header --tcp state established sport = :5560")
     assert len(connections.splitlines()) >= 2
     assert machine.run("systemctl show --value --property NRestarts zmqchat-forwarder@f1") == "0"
+
+
+def test_a_release_whose_node_does_not_start_is_rolled_back(machine):
+    working, broken = machine.run("realpath /opt/zmqchat"), "/opt/zmqchat-broken"
+    program = f'#!/bin/sh\n[ $1 != node ] && exec {broken}/bin/python -m zmqchat "$@"'
+    machine.run(f"""
+        cp --archive --link {working} {broken}
+        echo '{program}' >broken.sh
+        install broken.sh {broken}/bin/zmqchat""")
+    status, output = machine.attempt(f"{broken}/bin/zmqchat server upgrade --yes --skip-backup")
+    assert status != 0
+    assert "the upgrade was undone" in output
+    assert machine.run("realpath /opt/zmqchat") == working
+    InstalledChat(machine).send("After the rollback")
