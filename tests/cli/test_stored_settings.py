@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from tests.cli.diagnostics import HOOK, content
+from tests.cli.diagnosis.bundles import HOOK, content
 from tests.settings.admin import admin_node
 from tests.store.stores import TempSqlite
 from zmqchat.cli.main import commands

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.cli.diagnostics import HOOK, content
+from tests.cli.diagnosis.bundles import HOOK, content
 from tests.cli.runner import Run
 from tests.support.certificates import make_authority
 from tests.support.client import V1Client
