@@ -19,9 +19,12 @@ from zmqchat.web.certificates.order_process import OrderRequest, run_order
 
 
 class RateLimiting(http.server.BaseHTTPRequestHandler):
-    """An authority that refuses every request for a day."""
+    """An authority that refuses every request for a day, or with the status in the query."""
 
     def do_GET(self):
+        if status := self.path.partition("?")[2]:
+            self.send_error(int(status))
+            return
         body = b'{"type": "urn:ietf:params:acme:error:rateLimited", "detail": "too\\nmany"}'
         self.send_response(429)
         self.send_header("Retry-After", "86400")
@@ -50,6 +53,15 @@ def test_a_rate_limit_gives_its_cause_and_delay(order):
     result = place_order(order)
     assert result.error.endswith("refused the order (rateLimited): too many")
     assert result.retry_after_ms == pytest.approx(86_400_000, rel=0.05)
+
+
+@pytest.mark.parametrize(
+    ("status", "cause"),
+    [(404, "check acme.directory"), (409, "an earlier order"), (503, "busy or unavailable")],
+)
+def test_a_status_without_details_is_explained(order, status, cause):
+    acme = Acme(directory=f"{order.acme.directory}?{status}")
+    assert cause in place_order(replace(order, acme=acme)).error
 
 
 def test_an_untrusted_authority_is_rejected(order):

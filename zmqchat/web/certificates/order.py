@@ -102,6 +102,10 @@ def _describe(error: Exception, domain: str, authority: str) -> str:
             return (
                 f"{authority} refused the order ({problem.code or problem.typ}): {problem.detail}"
             )
+        case errors.ClientError(args=[requests.Response(status_code=status)]) if status >= 500:
+            return f"{authority} is busy or unavailable (status {status})"
+        case errors.ConflictError():
+            return f"{authority} is still working on an earlier order"
         case errors.TimeoutError() | requests.Timeout():
             return f"{authority} did not respond in time"
         case requests.RequestException():
