@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import math
 import signal
@@ -56,9 +57,11 @@ class RunHeartbeat:
             thread.join()
 
     def _on_signal(self, *_: object) -> None:
+        """Leave a source's event loop intact: `on_progress` stops the run soon afterwards."""
         if not self._ended.is_set():
             self.must_stop = True
-            raise KeyboardInterrupt
+            if not _is_in_event_loop():
+                raise KeyboardInterrupt
 
     def _renew_after(self, interval_s: float) -> None:
         if (now := time.monotonic()) >= self._renewed_at + interval_s:
@@ -73,3 +76,11 @@ class RunHeartbeat:
                 self._renew_after(STALLED_AFTER_S)
             if self.must_stop and not was_stopping:
                 signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGTERM)
+
+
+def _is_in_event_loop() -> bool:
+    try:
+        asyncio.get_running_loop()
+    except RuntimeError:
+        return False
+    return True
