@@ -13,6 +13,7 @@ from zmqchat.cli.common import DEFAULT_FILE, ERROR, SUCCESS, config_option, load
 from zmqchat.cli.config import summarize
 from zmqchat.cli.config_file import find_file
 from zmqchat.cli.diagnosis import checks
+from zmqchat.cli.diagnosis.backup_checks import check_backups
 from zmqchat.cli.diagnosis.checks import (
     Finding,
     Verdict,
@@ -22,6 +23,7 @@ from zmqchat.cli.diagnosis.checks import (
 )
 from zmqchat.cli.diagnosis.ops import fetch_status
 from zmqchat.cli.diagnosis.service_checks import check_services
+from zmqchat.cli.server.layout import ServerLayout
 from zmqchat.errors import ConfigError
 
 if TYPE_CHECKING:
@@ -71,10 +73,14 @@ def run_checks(file: Path | None) -> list[Finding]:
         for text in (*warnings, *catalogues.find_problems())
     ]
     findings += checks.check_messengers(cfg)
-    findings += checks.check_secrets(cfg, file or find_file() or DEFAULT_FILE)
+    file = file or find_file() or DEFAULT_FILE
+    findings += checks.check_secrets(cfg, file)
     findings += checks.check_certificate_file(cfg)
     findings += checks.check_database(cfg)
     findings += checks.check_stored_settings(cfg)
+    server = ServerLayout()
+    if file.resolve() == server.config.resolve():
+        findings += check_backups(server.backups)
     services = check_services(cfg)
     findings += list(_check_nodes(cfg, findings, services))
     findings += services.values()
@@ -155,8 +161,8 @@ _HANG_ADVICE = (
 )
 _ADVICE = {  # {} is the name of the node, forwarder or webhook
     "database": "run zmqchat db status on the node's machine; messages are queued for the database",
-    "silent": "start it: zmqchat node --name {}; if it is running, check its log and"
-    " whether its url or internal_url is reachable",
+    "silent": "start it: systemctl start zmqchat@{0}, or without systemd: zmqchat node --name {0};"
+    " if it is running, check its log and whether its url or internal_url is reachable",
     "refused": "upgrade the node if it is outdated; all nodes must have the same ZMQCHAT_SECRET",
     "forwarder": "start or restart it: zmqchat forwarder --name {}",
     "unheard": "check the mesh keys, and check that the node can reach the mesh endpoints",
