@@ -14,10 +14,10 @@ from collections.abc import AsyncIterator
 
 from tornado.netutil import bind_sockets
 
-from zmqchat.cluster.internal_url import find_internal_url
 from zmqchat.config import Config, Node, check_open_mode, read_cluster_secret
 from zmqchat.config.environment import PREVIOUS_SECRET_VARIABLE, SECRET_VARIABLE
 from zmqchat.config.formats import Address
+from zmqchat.config.internal_url import find_internal_url
 from zmqchat.config.secrets import read_previous_secret
 from zmqchat.errors import DatabaseDown, NodeReplaced, StartError, StoreUnavailable
 from zmqchat.log import mask_log

@@ -17,7 +17,6 @@ from tests.support.processes import PATIENCE_S
 from tests.web.one_node import GENEROUS, one_node
 from tests.web.raw_sockets import raw_connection
 from tests.web.world import world
-from zmqchat.chat.sessions import heads
 from zmqchat.chat.sessions.hub import MAX_OUTBOX_EVENTS
 from zmqchat.config import SessionRules
 from zmqchat.errors import CloseCode
@@ -28,7 +27,7 @@ from zmqchat.store.accounts import access_checks, accounts
 
 @pytest.fixture(autouse=True)
 def _patient_node(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(heads, "OPEN_TIMEOUT_S", PATIENCE_S)
+    monkeypatch.setattr("zmqchat.store.db.open_timeout.OPEN_TIMEOUT_S", PATIENCE_S)
 
 
 @contextlib.asynccontextmanager

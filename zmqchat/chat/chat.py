@@ -26,7 +26,6 @@ from zmqchat.chat.presence.looking import LookingAgents
 from zmqchat.chat.presence.typing_status import TypingRelay
 from zmqchat.chat.revocation import Revocation
 from zmqchat.chat.sessions.event_filter import EventFilter
-from zmqchat.chat.sessions.heads import with_open_timeout
 from zmqchat.chat.sessions.hub import Hub, Session
 from zmqchat.chat.sessions.permissions import check_may_type, check_may_write
 from zmqchat.chat.sessions.single_session import SingleSession
@@ -60,6 +59,7 @@ from zmqchat.protocol.mesh_frames import (
 )
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store
+from zmqchat.store.db.open_timeout import with_open_timeout
 from zmqchat.tasks import PeriodicTask
 
 # Cached, because an enum lookup per frame would cost more than the comparison.

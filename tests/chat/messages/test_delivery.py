@@ -152,7 +152,7 @@ async def test_database_outage_while_a_session_opens(
 
         monkeypatch.setattr(there.store, "read", away)
         with monkeypatch.context() as patch:
-            patch.setattr(zmqchat.chat.sessions.heads, "OPEN_TIMEOUT_S", 0.05)
+            patch.setattr("zmqchat.store.db.open_timeout.OPEN_TIMEOUT_S", 0.05)
             with pytest.raises(StoreUnavailable):
                 await there.enter("u1")
         await here.say(writer, "one")

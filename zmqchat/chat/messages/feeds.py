@@ -22,13 +22,14 @@ from collections.abc import Callable, Iterable, Sequence
 from zmqchat.chat.messages.gaps import MAX_CONCURRENT_READS, GapReader
 from zmqchat.chat.messages.reorder import REORDER_WINDOW_S, Gap, ReorderBuffers
 from zmqchat.chat.messages.trace import DELIVERED, Step, Trace
-from zmqchat.chat.sessions.heads import RETRY_READ_S, HeadReader, read_with_retry, with_open_timeout
+from zmqchat.chat.sessions.heads import RETRY_READ_S, HeadReader, read_with_retry
 from zmqchat.chat.sessions.hub import Hub, Session
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.errors import StoreUnavailable
 from zmqchat.protocol.mesh_frames import ChatFrame
 from zmqchat.protocol.names import name_problem
 from zmqchat.store.database import Store
+from zmqchat.store.db.open_timeout import with_open_timeout
 from zmqchat.store.db.records import Access, ConversationState
 from zmqchat.store.messages import conversations
 from zmqchat.tasks import Tasks

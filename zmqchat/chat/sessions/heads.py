@@ -1,4 +1,4 @@
-"""Database reads for opening a feed: batched, retried, and limited by a timeout.
+"""Database reads for opening a feed: batched and retried.
 
 A feed starts at its conversation's head.
 """
@@ -17,12 +17,11 @@ from zmqchat.store.database import Store
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import Access, ConversationState
 from zmqchat.store.messages import conversations
-from zmqchat.tasks import Batcher, is_cancelled
+from zmqchat.tasks import Batcher
 
 _throttled_log = RateLimitedLog(logging.getLogger(__name__))
 
 RETRY_READ_S = 1.0
-OPEN_TIMEOUT_S = 5.0  # on timeout, the client is rejected and tries another node
 
 _Result = TypeVar("_Result")
 _Batch = tuple[dict[str, ConversationState], dict[str, Access]]
@@ -71,16 +70,3 @@ async def read_with_retry(read: Callable[[], Awaitable[_Result]]) -> _Result:
                 "cannot read conversation state, will retry", "conversations", str(error)
             )
             await asyncio.sleep(RETRY_READ_S)
-
-
-async def with_open_timeout(operation: Awaitable[_Result]) -> _Result:
-    """Await a database read during connection setup; may raise `StoreUnavailable`."""
-    try:
-        async with asyncio.timeout(OPEN_TIMEOUT_S):
-            return await operation
-    except TimeoutError:
-        raise StoreUnavailable("timeout while reading the conversation") from None
-    except asyncio.CancelledError:
-        if is_cancelled():
-            raise
-        raise StoreUnavailable("this node is stopping") from None

@@ -14,6 +14,7 @@ import click
 
 from zmqchat import config
 from zmqchat.cli.common import open_database
+from zmqchat.config.internal_url import find_internal_url
 from zmqchat.errors import ConfigError, StartError
 
 if TYPE_CHECKING:
@@ -103,7 +104,6 @@ def missing_secret_hint() -> str:
 
 
 def _configured_record(cfg: config.Config, node: config.Node) -> NodeRecord:
-    from zmqchat.cluster.internal_url import find_internal_url
     from zmqchat.store.db.records import NodeRecord
 
     internal_url = find_internal_url(cfg, node, node.http_address.port)

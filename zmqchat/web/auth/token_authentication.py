@@ -26,7 +26,6 @@ from collections.abc import Callable
 import msgspec
 from tornado.httputil import HTTPServerRequest, parse_cookie
 
-from zmqchat.chat.sessions.heads import with_open_timeout
 from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
@@ -45,6 +44,7 @@ from zmqchat.protocol.tokens import (
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.accounts import access_checks, sign_in_rules
 from zmqchat.store.database import Store
+from zmqchat.store.db.open_timeout import with_open_timeout
 from zmqchat.store.db.records import AccountRecord, NodeRecord
 from zmqchat.web.auth.authentication import (
     COOKIE_TTL_S,

@@ -7,8 +7,8 @@ import yaml
 
 from tests.support.processes import ZMQCHAT, Process
 from tests.support.template_database import copy_template
-from zmqchat.cluster.internal_url import find_internal_url
 from zmqchat.config import Config, Forwarder, Mesh, Node, Tls
+from zmqchat.config.internal_url import find_internal_url
 
 URL = "https://chat.example"
 NOWHERE = "https://localhost:1"

@@ -1,0 +1,27 @@
+"""Limits how long a connecting client waits for the database."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable
+from typing import TypeVar
+
+from zmqchat.errors import StoreUnavailable
+from zmqchat.tasks import is_cancelled
+
+OPEN_TIMEOUT_S = 5.0  # on timeout, the client is rejected and tries another node
+
+_Result = TypeVar("_Result")
+
+
+async def with_open_timeout(operation: Awaitable[_Result]) -> _Result:
+    """Await a database call during connection setup; may raise `StoreUnavailable`."""
+    try:
+        async with asyncio.timeout(OPEN_TIMEOUT_S):
+            return await operation
+    except TimeoutError:
+        raise StoreUnavailable("timeout while reading the conversation") from None
+    except asyncio.CancelledError:
+        if is_cancelled():
+            raise
+        raise StoreUnavailable("this node is stopping") from None
