@@ -50,7 +50,7 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     url: Annotated[
         str | None,
         ORIGIN,
-        "Public URL of every node that has no url of its own. With several nodes, it is the address"
+        "Public URL of every node that has no separate url. With several nodes, it is the address"
         " of their load balancer, which needs no sticky sessions.",
     ] = None
     cluster: Annotated[str, IDENTIFIER, "Cluster name. Frames from other clusters are dropped."] = (
