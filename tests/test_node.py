@@ -71,10 +71,11 @@ def test_bad_secret_is_reported_before_any_side_effect(
 
 
 @pytest.mark.parametrize("http", ["*:0", "[::]:0"])
-def test_a_node_on_all_addresses_is_reached_by_ipv4_and_ipv6(http: str) -> None:
+async def test_a_node_on_all_addresses_is_reached_by_ipv4_and_ipv6(http: str) -> None:
     """Both use the same port."""
-    with contextlib.ExitStack() as stack:
-        sockets = [stack.enter_context(one) for one in node._listen(Node(name="n1", http=http))]
+    own = Node(name="n1", http=http)
+    async with contextlib.AsyncExitStack() as stack:
+        sockets, _ = node._listen(Config(nodes=[own]), own, stack)
         (port,) = {one.getsockname()[1] for one in sockets}
         for address in ("127.0.0.1", "::1"):
             socket.create_connection((address, port), PATIENCE_S).close()

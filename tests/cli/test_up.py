@@ -159,7 +159,7 @@ def test_stages_start_in_order_and_stop_in_reverse(
     """Nodes start when the forwarder is ready and are gone before it is asked to stop."""
     slow = "time.sleep(0.3); ready()"
     up = start_up({"f1": slow}, {"n1": "ready()", "n2": slow})
-    up.expect(r"up \| customer http://127\.0\.0\.1:1/  desk http://127\.0\.0\.1:1/desk  \(n2\)")
+    up.expect(r"up \| customer (http://127\.0\.0\.1:1)/  desk \1/desk  \(f1, n1, n2\)")
     up.send(number)
     assert up.wait() == 0
     lines = [line for line in up.output.splitlines() if " has pid " not in line]
@@ -251,7 +251,7 @@ def test_signal_during_startup_stops_everything(start_up: StartUp) -> None:
 
 def test_dead_child_is_restarted(start_up: StartUp) -> None:
     up = start_up({"n1": "ready()", "n2": "ready()"})
-    up.expect(r"up \| customer .*\(n2\)")
+    up.expect(r"up \| customer .*n1, n2\)")
     for life, killed in enumerate((signal.SIGKILL, signal.SIGTERM), start=1):
         os.kill(pids_of(up, "n1")[-1], killed)
         await_restart(up, "n1", life + 1)
@@ -291,7 +291,7 @@ def test_frozen_child_is_restarted(start_up: StartUp) -> None:
         {"n1": f"{NOTIFYING}\nready(); beat()", "n2": "ready()"},
         timeouts=TIMEOUTS._replace(heartbeat_s=3.0),
     )
-    up.expect(r"up \| customer .*\(n2\)")
+    up.expect(r"up \| customer .*n1, n2\)")
     for name in ("n1", "n2"):
         os.kill(pids_of(up, name)[0], signal.SIGSTOP)
     up.expect(r"up \| \S+Z n1 sent no heartbeat for 3 s: killed")
@@ -327,7 +327,7 @@ def test_child_frozen_in_any_phase_is_restarted(
     )
     up.expect(rf"up \| \S+Z f1 {reason}: killed")
     up.expect(r"up \| \S+Z f1 was killed by SIGKILL; restarting in .*")
-    up.expect(r"up \| customer .*\(n1\)")
+    up.expect(r"up \| customer .*\(f1, n1\)")
 
 
 @pytest.mark.parametrize("code", [1, 2])
@@ -350,7 +350,7 @@ def test_replaced_node_does_not_stop_others(start_up: StartUp, tmp_path: Path) -
         {"n1": "sys.exit(3)", "n2": f"ready()\n{await_flag}\nsys.exit(3)"},
     )
     up.expect(r"up \| \S+Z n1 was replaced and exited with code 3; the other nodes keep running")
-    up.expect(r"up \| customer .*\(n2\)")
+    up.expect(r"up \| customer .*n1, n2\)")
     flag.touch()
     assert up.wait() == 3
     assert lines_from(up)[-1] == "n2 was replaced and exited with code 3; stopping"
