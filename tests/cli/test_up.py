@@ -350,7 +350,7 @@ def test_replaced_node_does_not_stop_others(start_up: StartUp, tmp_path: Path) -
         {"n1": "sys.exit(3)", "n2": f"ready()\n{await_flag}\nsys.exit(3)"},
     )
     up.expect(r"up \| \S+Z n1 was replaced and exited with code 3; the other nodes keep running")
-    up.expect(r"up \| customer .*n1, n2\)")
+    up.expect(r"up \| customer .*\(f1, n2\)")
     flag.touch()
     assert up.wait() == 3
     assert lines_from(up)[-1] == "n2 was replaced and exited with code 3; stopping"
