@@ -120,6 +120,8 @@ async def test_one_node_takes_over_the_uploads_from_a_crashed_one(tmp_path):
         )
         response = await cluster.request(f"{UPLOADS}/{32 * 'a'}", b"x")
         assert b"node n3 is not responding" in response.body
+        response = await cluster.request("/api/import", {"source": "mbox", "uploads": [32 * "a"]})
+        assert error_of(response) == (404, "not_found")
         assert (await cluster.call("/api/import"))["uploads"] == []
 
         new = {"name": "old.zip", "size": 1}

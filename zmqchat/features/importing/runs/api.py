@@ -79,7 +79,7 @@ class ImportHandler(_LauncherHandler):
         """
         request = self.parse_body(ImportRequest)
         if request.uploads:
-            await self.relay(self.request.body)
+            await self.relay_if_possible()  # the files of a dead node are reported as missing
         self.respond(await self.launcher.launch(request, self.caller.user))
 
 
