@@ -104,7 +104,7 @@ def test_quota_and_delivery_states(staff, bridge, windows):
     expect(page.locator("#all-panel .person")).to_have_count(0)
     page.goto(f"{staff.urls[0]}/numbers?period=")
     page.get_by_role("button", name="Channel").click()
-    expect(page.locator("#breakdown tbody th")).to_contain_text("API")
+    expect(page.locator("#breakdown tbody th")).to_have_text(["API"])
 
 
 def test_reply_window(staff, bridge, windows):
