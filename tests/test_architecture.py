@@ -191,6 +191,14 @@ def test_the_client_needs_no_server() -> None:
     subprocess.run([sys.executable, "-W", "error", "-c", code], check=True, cwd=ROOT)
 
 
+@pytest.mark.long
+def test_a_node_loads_large_libraries_only_when_it_needs_them() -> None:
+    late = {"acme", "aiohttp", "babel", "imaplib", "requests", "rich", "segno", "webauthn"}
+    code = "import sys, zmqchat.node; print(*sys.modules)"
+    loaded = subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True)
+    assert not late.intersection(loaded.split())
+
+
 def test_there_are_no_import_cycles() -> None:
     """This also applies within a package."""
     waiting = {

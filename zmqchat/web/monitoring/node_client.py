@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import importlib
 import os
 import ssl
+import sys
 from collections.abc import Iterable, Mapping
 from http import HTTPStatus
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
-import aiohttp
 import msgspec
 
 from zmqchat.config import Tls
@@ -87,6 +88,10 @@ async def send_to_all(
     ``tls`` defines the trusted certificates. Errors, including an invalid ``tls.ca``, are reported
     in the responses rather than raised.
     """
+    if "aiohttp" not in sys.modules:
+        await asyncio.to_thread(importlib.import_module, "aiohttp")
+    import aiohttp  # noqa: PLC0415 - large and slow to import, and many nodes never need it
+
     nodes = list(nodes)
     method = "GET" if data is None else "POST"
     try:
@@ -170,6 +175,8 @@ def _parse_response(node: NodeRecord, response: HttpResponse) -> NodeResponse:
 
 
 def _describe_error(error: Exception) -> str:
+    import aiohttp  # noqa: PLC0415 - see `send_to_all`
+
     if isinstance(error, aiohttp.ClientConnectorCertificateError):
         return f"its certificate is not trusted: {_tls_reason(error.certificate_error)}"
     if isinstance(error, aiohttp.ClientConnectorSSLError):

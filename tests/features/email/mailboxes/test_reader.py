@@ -3,8 +3,6 @@
 import datetime
 import email.utils
 import logging
-import subprocess
-import sys
 import threading
 import time
 
@@ -277,9 +275,3 @@ async def test_large_mail_and_wrong_sizes(tmp_path, box, mail_servers, monkeypat
             box.put(make_mail("end", padding=padding))
         *_, first, second, last = await eventually(shop.texts, lambda texts: len(texts) == 7)
         assert first == second != last == "end"
-
-
-@pytest.mark.long
-def test_imapclient_is_loaded_only_when_it_is_used():
-    code = "import sys, zmqchat.running_node; assert 'imaplib' not in sys.modules"
-    subprocess.run([sys.executable, "-c", code], check=True)
