@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import math
 
 import pytest
 
 from tests.support.processes import PATIENCE_S
 from zmqchat.errors import StoreUnavailable
-from zmqchat.tasks import PeriodicTask, Tasks
+from zmqchat.tasks import GRID_S, PeriodicTask, Tasks, align_to_grid
 
 
 async def test_failed_task_is_logged_and_reported(caplog: pytest.LogCaptureFixture) -> None:
@@ -59,6 +60,23 @@ async def test_work_that_finishes_in_time_is_not_cancelled() -> None:
     endless = tasks.spawn(asyncio.sleep(60))
     await tasks.finish(within_s=0)
     assert endless.cancelled()
+
+
+@pytest.mark.parametrize("delay_s", [0.5, 1.0, 4.3])
+def test_timers_converge_on_the_grid_and_are_never_late(delay_s: float) -> None:
+    grid_point = align_to_grid(0, 60)
+    for start_ms in range(0, 1000, 7):
+        now = start_ms / 1000
+        for _ in range(2):
+            aligned_s = align_to_grid(now, delay_s)
+            assert delay_s / 2 <= aligned_s < delay_s + 0.003
+            now += aligned_s
+        assert math.remainder(now - grid_point, GRID_S) == pytest.approx(0, abs=0.003)
+
+
+@pytest.mark.parametrize("delay_s", [0, 0.2, math.inf])
+def test_short_and_infinite_delays_are_not_aligned(delay_s: float) -> None:
+    assert align_to_grid(12.34, delay_s) == delay_s
 
 
 async def test_periodic_work_runs_again_on_request() -> None:

@@ -43,6 +43,7 @@ from zmqchat.store.cases import cases
 from zmqchat.store.database import Store
 from zmqchat.store.db import nodes
 from zmqchat.store.db.records import NodeRecord
+from zmqchat.tasks import align_to_grid
 from zmqchat.web.certificates.renewal import AcmeCertificate
 from zmqchat.web.monitoring.secret_check import SecretCheck
 from zmqchat.web.server.tls import Certificate, load_certificate
@@ -116,8 +117,9 @@ async def _run(config: Config, node: Node, *, wait_for_db: bool = False) -> None
         join_task.cancel()
         while not any(condition.done() for condition in exit_conditions):
             notify_supervisor("WATCHDOG=1")
+            delay_s = align_to_grid(loop.time(), WATCHDOG_INTERVAL_S)
             await asyncio.wait(
-                exit_conditions, timeout=WATCHDOG_INTERVAL_S, return_when=asyncio.FIRST_COMPLETED
+                exit_conditions, timeout=delay_s, return_when=asyncio.FIRST_COMPLETED
             )
         notify_supervisor("STOPPING=1")
         for condition in exit_conditions:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import itertools
 import logging
+import math
 import random
+import time
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from typing import Any, Generic, TypeVar
 
@@ -17,6 +18,9 @@ log = logging.getLogger(__name__)
 BATCH_SIZE = 100
 BATCH_PAUSE_S = 0.02
 RESTART_AFTER_S = 60.0  # after an unexpected error in a supervised task
+GRID_S = 0.5  # timers expire on this grid, because waking the process costs more than most polls
+_GRID_ORIGIN = round(time.monotonic(), 3)  # differs between nodes, so that they don't query in step
+_TIMER_ERROR_S = 0.002  # uvloop counts whole milliseconds
 
 T = TypeVar("T")
 _Result = TypeVar("_Result")
@@ -121,12 +125,23 @@ def jittered(interval_s: float, rng: random.Random) -> float:
     return interval_s * rng.uniform(0.8, 1.2)
 
 
+def align_to_grid(now: float, delay_s: float, grid_s: float = GRID_S) -> float:
+    """Shorten a delay, by at most half, so that it ends together with other timers.
+
+    ``now`` is the event loop's time. A delay below ``grid_s`` is returned unchanged.
+    """
+    if not grid_s <= delay_s < math.inf:
+        return delay_s
+    excess_s = (now + delay_s - _GRID_ORIGIN + _TIMER_ERROR_S) % grid_s - _TIMER_ERROR_S
+    return max(delay_s - excess_s, delay_s / 2)
+
+
 class PeriodicTask:
     """Calls ``work`` periodically, and immediately after `run_soon`.
 
-    ``interval_s`` returns the delay before each run. Runs are at least ``min_s`` apart, even after
-    `run_soon`. ``description`` is a verb phrase such as "reload the settings". It appears in the
-    log when a database outage begins, and when it ends.
+    ``interval_s`` returns the longest delay before each run; see `align_to_grid`. Runs are at least
+    ``min_s`` apart, even after `run_soon`. ``description`` is a verb phrase such as "reload the
+    settings". It appears in the log when a database outage begins, and when it ends.
     """
 
     def __init__(
@@ -159,11 +174,10 @@ class PeriodicTask:
             self.run_soon()
 
     async def run(self, on_success: Callable[[], None] = lambda: None) -> None:
+        min_s = 0.0  # the first run need not wait
         while True:
-            with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(self._interval_s()):
-                    await self._wake.wait()
-            self._wake.clear()
+            await self._wait_until_due(min_s)
+            min_s = self._min_s
             try:
                 await self._work()
             except StoreUnavailable as error:
@@ -175,4 +189,18 @@ class PeriodicTask:
                     log.info("can %s again", self._description)
                 self.is_failing = False
                 on_success()
-            await asyncio.sleep(self._min_s)
+
+    async def _wait_until_due(self, min_s: float) -> None:
+        loop = asyncio.get_running_loop()
+        started = loop.time()
+        if self._wake.is_set():
+            await asyncio.sleep(min_s)
+        else:
+            timer = loop.call_later(align_to_grid(started, self._interval_s()), self._wake.set)
+            try:
+                await self._wake.wait()
+            finally:
+                timer.cancel()
+            if (remaining_s := started + min_s - loop.time()) > 0:
+                await asyncio.sleep(remaining_s)
+        self._wake.clear()

@@ -143,7 +143,6 @@ class Chat:
             settings.teams,
             config.limits,
             cluster.peers.own.number,
-            rng,
         )
 
         self._handlers = self._create_handlers()

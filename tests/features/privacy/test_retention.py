@@ -95,6 +95,24 @@ async def test_retention_waits_during_the_restore_hold(db: TempDatabase) -> None
         assert await run(store, MONTH) == ["deleted files 2, messages 4"]
 
 
+async def test_job_queries_only_while_a_period_is_set_or_a_run_is_unfinished(
+    db: TempDatabase,
+) -> None:
+    await fill(db)
+    periods = Retention()
+    async with opened(db, clock=lambda: NOW_MS) as store:
+        job = retention.retention_job(store, DATA, lambda: periods, lambda: NOW_MS)
+        assert not await job.is_due()
+        periods = MONTH
+        assert await job.is_due()
+        await job.step()
+        periods = Retention()
+        assert await job.is_due()
+        await run(store, periods)
+        assert not await job.is_due()
+    assert not await job.is_due()  # a query would fail, since the store is closed
+
+
 async def test_one_node_runs_the_jobs_until_its_lease_expires(
     db: TempDatabase, caplog: pytest.LogCaptureFixture
 ) -> None:

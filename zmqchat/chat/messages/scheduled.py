@@ -9,7 +9,6 @@ from __future__ import annotations
 import asyncio
 import logging
 import math
-import random
 import secrets
 import time
 from collections.abc import Set
@@ -30,7 +29,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.db.records import Stored
 from zmqchat.store.messages import scheduled, scheduled_answers
 from zmqchat.store.messages.scheduled import DueMessage
-from zmqchat.tasks import PeriodicTask, jittered
+from zmqchat.tasks import PeriodicTask
 
 _throttled_log = RateLimitedLog(logging.getLogger(__name__))
 
@@ -49,12 +48,11 @@ class MessageScheduler:
         teams: TeamDirectory,
         limits: Limits,
         node: int,
-        rng: random.Random,
     ) -> None:
         self.recheck = PeriodicTask(
             "deliver scheduled messages",
             self._poll,
-            lambda: min(self._next_due_in_s, jittered(POLL_INTERVAL_S, rng)),
+            lambda: min(self._next_due_in_s, POLL_INTERVAL_S),
             min_s=MIN_POLL_INTERVAL_S,
         )
         self._store = store

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.models import EventTable, fetch_rows
+from zmqchat.store.models import EventTable
 from zmqchat.store.notifications.notifications import RECEIVER, Medium
 from zmqchat.store.outbound.event_queue import backoff_ms
 
@@ -27,10 +28,14 @@ class QueuedAlert(NamedTuple):
 
 def read(database: Database, medium: Medium) -> list[QueuedAlert]:
     """Return the whole queue, oldest first. Throttling and `MAX_AGE_MS` keep it short."""
+    return sorted(QueuedAlert(*row) for row in _select_queued(database, medium.value))
+
+
+@PreparedQuery
+def _select_queued(kind: str) -> Any:
     table = EventTable
     query = table.select(table.id, table.about, table.target, table.at, table.due_at, table.tries)
-    query = query.where(table.receiver == RECEIVER, table.kind == medium.value)
-    return sorted(QueuedAlert(*row) for row in fetch_rows(database, query))
+    return query.where(table.receiver == RECEIVER, table.kind == kind)
 
 
 def delete(transactions: Transactions, queued: QueuedAlert) -> None:

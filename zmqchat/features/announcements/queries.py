@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Collection
+from typing import Any
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Announcement, Recipients, iso_time
 from zmqchat.protocol.names import is_blank
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.transactions import OPERATOR, Transactions
 from zmqchat.store.models import AnnouncementTable, fetch_rows
@@ -49,18 +51,16 @@ def list_unseen(
     database: Database, seen_ids: Collection[int]
 ) -> list[tuple[Announcement, Recipients]]:
     """Return the recent announcements that are not in ``seen_ids``, each with its audience."""
-    is_unseen = AnnouncementTable.id.not_in(list(seen_ids))
-    if len(seen_ids) >= TRACKED_IDS:
-        is_unseen &= AnnouncementTable.id > min(seen_ids)
-    query = AnnouncementTable.select(
-        AnnouncementTable.id,
-        AnnouncementTable.msg,
-        AnnouncementTable.create_time,
-        AnnouncementTable.audience,
-    ).where(is_unseen)
+    after_id = min(seen_ids) if len(seen_ids) >= TRACKED_IDS else 0
+    rows = _select_unseen(database, after_id, [0, *seen_ids])  # NOT IN needs at least one value
     return [
         (Announcement(row_id, msg, iso_time(create_time)), Recipients(audience))
-        for row_id, msg, create_time, audience in fetch_rows(
-            database, query.order_by(AnnouncementTable.id)
-        )
+        for row_id, msg, create_time, audience in rows
     ]
+
+
+@PreparedQuery
+def _select_unseen(after_id: int, seen_ids: list[int]) -> Any:
+    table = AnnouncementTable
+    query = table.select(table.id, table.msg, table.create_time, table.audience)
+    return query.where(table.id > after_id, table.id.not_in(seen_ids)).order_by(table.id)

@@ -9,7 +9,7 @@ from zmqchat.store.cases import case_entries, topics
 from zmqchat.store.database import Store
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.jobs.timed_worker import TimedJob
+from zmqchat.store.jobs.timed_worker import TimedJob, throttled
 from zmqchat.store.models import CaseEntryTable, ConversationTable, fetch_rows
 
 CHECK_INTERVAL_MS = 30_000
@@ -17,17 +17,7 @@ BATCH_ENTRIES = 10
 
 
 def topic_backfill_job(store: Store, now_ms: Callable[[], int]) -> TimedJob:
-    next_check_ms = 0
-
-    async def is_due() -> bool:
-        nonlocal next_check_ms
-        if now_ms() < next_check_ms:
-            return False
-        if await store.read(_find_pending):
-            return True
-        next_check_ms = now_ms() + CHECK_INTERVAL_MS
-        return False
-
+    is_due = throttled(lambda: store.read(_find_pending), CHECK_INTERVAL_MS, now_ms)
     return TimedJob("topic backfill", is_due, lambda: store.write(_step))
 
 

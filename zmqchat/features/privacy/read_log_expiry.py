@@ -12,8 +12,10 @@ from zmqchat.store.db.paging import MAX_PARAMETERS
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.jobs import restore_hold
-from zmqchat.store.jobs.timed_worker import TimedJob
+from zmqchat.store.jobs.timed_worker import TimedJob, throttled
 from zmqchat.store.models import ReadLogTable, fetch_rows
+
+CHECK_INTERVAL_MS = 60_000
 
 
 def read_log_expiry_job(
@@ -26,7 +28,7 @@ def read_log_expiry_job(
 
     return TimedJob(
         "read log expiry",
-        lambda: store.read(_is_expiry_due, cutoff_ms()),
+        throttled(lambda: store.read(_is_expiry_due, cutoff_ms()), CHECK_INTERVAL_MS, now_ms),
         lambda: store.write(_delete_expired, cutoff_ms()),
     )
 

@@ -57,11 +57,19 @@ class RetentionPreview(msgspec.Struct, frozen=True, rename="camel"):
 def retention_job(
     store: Store, data: FeatureData, periods: Callable[[], Retention], now_ms: Callable[[], int]
 ) -> TimedJob:
-    return TimedJob(
-        "retention",
-        lambda: store.read(is_due, periods(), now_ms()),
-        lambda: store.write(step, data, periods()),
-    )
+    """Return the job. Without periods, it stops querying as soon as the last run has ended."""
+    is_off = False
+
+    async def check() -> bool:
+        nonlocal is_off
+        is_unset = periods() == Retention()
+        if is_off and is_unset:
+            return False
+        has_work = await store.read(is_due, periods(), now_ms())
+        is_off = is_unset and not has_work
+        return has_work
+
+    return TimedJob("retention", check, lambda: store.write(step, data, periods()))
 
 
 def is_due(database: Database, periods: Retention, now_ms: int) -> bool:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import peewee
 
@@ -10,8 +10,9 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.models import ConversationTable, TeamMemberTable, UserTable, fetch_rows
+from zmqchat.store.models import ConversationTable, TeamMemberTable, UserTable
 
 
 class StaffMember(NamedTuple):
@@ -28,22 +29,27 @@ class StaffMember(NamedTuple):
     is_public: bool = False
 
 
-def read_staff(database: Database) -> dict[str, StaffMember]:
-    """Return all staff accounts by name; a single query keeps the result consistent."""
+@PreparedQuery
+def _select_staff() -> Any:
     user, member = UserTable, TeamMemberTable
-    query = (
+    return (
         user.select(user.name, user.role, user.is_bot, user.is_auditor, user.disabled_at)
         .select_extend(user.changed_at, member.team, member.is_lead)
         .select_extend(user.display_name, user.picture, user.is_public)
         .join(member, peewee.JOIN.LEFT_OUTER, on=member.agent == user.name)
         .where(user.role.in_([Role.AGENT, Role.ADMIN]))
     )
+
+
+def read_staff(database: Database) -> dict[str, StaffMember]:
+    """Return all staff accounts by name; a single query keeps the result consistent."""
     staff: dict[str, StaffMember] = {}
-    for row in fetch_rows(database, query):
-        name, role, is_bot, auditor, disabled_at, changed_at, team, is_lead, *profile = row
+    for *row, display_name, picture, is_public in _select_staff(database):
+        name, role, is_bot, auditor, disabled_at, changed_at, team, is_lead = row
+        profile = (display_name, picture, bool(is_public))
         role, active = Role.BOT if is_bot else Role(role), disabled_at is None and not auditor
         account = staff.setdefault(
-            name, StaffMember(role, auditor, active, changed_at, set(), set(), *profile)
+            name, StaffMember(role, bool(auditor), active, changed_at, set(), set(), *profile)
         )
         if team is not None:
             account.teams.add(team)
@@ -52,14 +58,19 @@ def read_staff(database: Database) -> dict[str, StaffMember]:
     return staff
 
 
+@PreparedQuery
+def _select_next_team(after: str) -> Any:
+    column = ConversationTable.team
+    return ConversationTable.select(peewee.fn.MIN(column)).where(column > after)
+
+
 def read_teams_in_use(database: Database) -> frozenset[str]:
     """Return the teams that have conversations, including deleted teams.
 
     This takes one index lookup per team, whereas DISTINCT would scan the index on SQLite.
     """
-    column, teams, team = ConversationTable.team, set(), ""
-    query = ConversationTable.select(peewee.fn.MIN(column)).bind(database)
-    while (team := query.where(column > team).scalar()) is not None:
+    teams, team = set(), ""
+    while (team := _select_next_team(database, team)[0][0]) is not None:
         teams.add(team)
     return frozenset(teams)
 

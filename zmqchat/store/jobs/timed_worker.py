@@ -40,6 +40,24 @@ class TimedJob(NamedTuple):
     is_costly: Callable[[], bool] = lambda: False
 
 
+def throttled(
+    find_work: Callable[[], Awaitable[object]], interval_ms: int, now_ms: Callable[[], int]
+) -> Callable[[], Awaitable[bool]]:
+    """Return an ``is_due`` that pauses for ``interval_ms`` whenever ``find_work`` finds nothing."""
+    pause_ms = range(0)  # a range, so that a backward clock jump ends the pause
+
+    async def is_due() -> bool:
+        nonlocal pause_ms
+        if (checked_ms := now_ms()) in pause_ms:
+            return False
+        if await find_work():
+            return True
+        pause_ms = range(checked_ms, checked_ms + interval_ms)
+        return False
+
+    return is_due
+
+
 class TimedWorker:
     """Runs the steps of due jobs in turn; ``holder`` identifies this node."""
 

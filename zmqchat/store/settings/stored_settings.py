@@ -10,7 +10,8 @@ from typing import Any, NamedTuple
 
 from zmqchat.config.cards import CardId
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.models import ConversationTable, SecretTable, ShopSettingTable, fetch_rows
+from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.models import ConversationTable, SecretTable, ShopSettingTable
 from zmqchat.store.settings import shared_values
 
 
@@ -30,17 +31,25 @@ class StoredSettings(NamedTuple):
     secrets: dict[str, str]
 
 
-def read(database: Database) -> StoredSettings:
+@PreparedQuery
+def _select_cards() -> Any:
     table = ShopSettingTable
-    cards = table.select(
+    return table.select(
         table.section, table.item, table.value, table.version, table.changed_at, table.changed_by
     ).order_by(table.id)
-    secrets = SecretTable.select(SecretTable.name, SecretTable.value)
+
+
+@PreparedQuery
+def _select_secrets() -> Any:
+    return SecretTable.select(SecretTable.name, SecretTable.value)
+
+
+def read(database: Database) -> StoredSettings:
     return StoredSettings(
-        {CardId(*row[:2]): CardRow(*row[2:]) for row in fetch_rows(database, cards)},
+        {CardId(*row[:2]): CardRow(*row[2:]) for row in _select_cards(database)},
         {
             name: value
-            for name, value in fetch_rows(database, secrets)
+            for name, value in _select_secrets(database)
             if not name.startswith(shared_values.PREFIX)
         },
     )

@@ -25,6 +25,7 @@ from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store
 from zmqchat.store.db import nodes
 from zmqchat.store.jobs.maintenance import StoreClock
+from zmqchat.tasks import align_to_grid
 from zmqchat.web.monitoring.health_monitor import HealthMonitor
 from zmqchat.web.monitoring.health_report import ServiceHealth
 from zmqchat.web.monitoring.outages import ClockJumpDetector, ForwarderMonitor
@@ -125,9 +126,11 @@ class NodeMonitor:
 
     async def run(self) -> None:
         """Measure until cancelled."""
+        loop = asyncio.get_running_loop()
         for tick in itertools.count(1):
-            due = time.monotonic() + TICK_S
-            await asyncio.sleep(TICK_S)
+            delay_s = align_to_grid(loop.time(), TICK_S, grid_s=TICK_S)
+            due = time.monotonic() + delay_s
+            await asyncio.sleep(delay_s)
             self._lags.append(max(0.0, time.monotonic() - due))
             if tick * TICK_S % 1 == 0:
                 self._samples.append(self._take_sample())
