@@ -15,18 +15,17 @@ from typing import Any
 import click
 
 from tests.tools.bench import report
-from tests.tools.bench.builds import CHECKOUT, Build
+from tests.tools.bench.builds import CHECKOUT, PEERS, Build
 from tests.tools.bench.channels import channels
 from tests.tools.bench.importing import importing
-from tests.tools.bench.load import Settings
 from tests.tools.bench.mail import mail
-from tests.tools.bench.scenarios import SCENARIOS, peers
+from tests.tools.bench.scenarios import PEER_SCENARIOS, SCENARIOS
 from tests.tools.bench.servers import BenchError
+from tests.tools.bench.settings import Settings
 
 # The last three run only if they are named.
 _KNOWN = {**SCENARIOS, "mail": mail, "channels": channels, "import": importing}
-_DEFAULTS = Settings()
-_QUICK = Settings(seconds=1.0, warm_up=1000, rates=(500, 2000), connects=500, agents=50)
+_QUICK = Settings(seconds=1.0, warm_up=1000, rates=(2000,), connects=500, agents=50)
 _QUICK = _QUICK._replace(old_mails=100, mail_mb=1, mail_rounds=1, channel_messages=500)
 _QUICK = _QUICK._replace(import_sizes=(1000, 10_000))
 _ON_DISK = Path("/var/tmp")  # kept between reboots, so never in memory, as /tmp may be
@@ -56,7 +55,7 @@ def _numbers(
 @click.option("--seconds", type=click.FloatRange(0.1), help="Duration of each phase. [5]")
 @click.option("--messages", type=click.IntRange(1), help="Maximum messages per phase.")
 @click.option("--warm-up", type=click.IntRange(0), help="Warm-up messages per phase. [20000]")
-@click.option("--rates", callback=_numbers, help="Messages per second. [500,1000,2000,5000]")
+@click.option("--rates", callback=_numbers, help="Messages per second. [1000,2000,5000]")
 @click.option("--connects", type=click.IntRange(1, 9000), help="Idle sessions. [2000]")
 @click.option("--agents", type=click.IntRange(1), help="Fan-out sessions. [200]")
 @click.option("--old-mails", type=click.IntRange(0, 10**6), help="In the mailbox. [100000]")
@@ -71,23 +70,18 @@ def _numbers(
 @click.option("--auth", type=click.Choice(["open", "accounts"]), default="open")
 @click.option("--stored", type=click.IntRange(0), default=0, help="Messages to store beforehand.")
 @click.option(
-    "--peers", "with_peers", is_flag=True, help="Also measure Node.js with socket.io and Redis."
+    "--peers", "with_peers", is_flag=True, help="Also measure Node.js, with and without search."
 )
 @click.option(
     "--build",
     "other_builds",
     multiple=True,
-    help="Also measure the zmqchat in this virtual environment, or a release such as 5e04755.",
+    help="Also measure the zmqchat in this virtual environment, or a release such as ab92aa19.",
 )
 @click.option(
     "--shop",
     type=click.Choice(["all", "teams"]),
-    help="Use alerts, a webhook, and teams with this visibility; releases run without them.",
-)
-@click.option(
-    "--events",
-    callback=lambda _context, _option, value: value and value.split(","),
-    help=f"Events for the webhook. [{','.join(_DEFAULTS.events)}]",
+    help="Use alerts, a webhook, and teams with this visibility.",
 )
 @click.option("--pin", is_flag=True, help="One core for the clients, the others for the servers.")
 @click.option("--quick", is_flag=True, help="One short run, as a smoke test.")
@@ -103,9 +97,12 @@ def main(
     other_builds: Sequence[str],
     **options: Any,
 ) -> None:
-    """Benchmark a two-node cluster on this machine, and compare it with bare Tornado."""
+    """Benchmark a two-node cluster on this machine.
+
+    CPU time counts from the first message until the search index and all queues have caught up.
+    """
     given = {name: value for name, value in options.items() if value is not None}
-    settings = (_QUICK if quick else _DEFAULTS)._replace(**given)
+    settings = (_QUICK if quick else Settings())._replace(**given)
     _raise_file_limit()
     signal.signal(signal.SIGTERM, _leave)
     measured: list[report.Run] = []
@@ -118,8 +115,12 @@ def main(
         except ValueError as error:
             raise click.BadParameter(str(error), param_hint="--build") from None
         builds = [CHECKOUT, *others]
-        steps = [(_KNOWN[scenario], build) for scenario in only for build in builds]
-        steps += [(peers, CHECKOUT)] * with_peers
+        peers = dict.fromkeys(PEER_SCENARIOS, PEERS) if with_peers else {}
+        steps = [
+            (_KNOWN[scenario], build)
+            for scenario in only
+            for build in (*builds, *peers.get(scenario, ()))
+        ]
         for number in range(runs or (1 if quick else 3)):
             run: report.Run = {}
             for scenario, build in steps:
@@ -131,6 +132,7 @@ def main(
                 run |= {build.label(key): figures for key, figures in found.items()}
             report.add_ratios(run, builds)
             measured.append(run)
+            steps.reverse()  # so that a drift in the machine's speed favours no build
     result = report.summary(measured)
     if as_json:
         print(json.dumps(_for_programs(result, settings, machine), indent=2))

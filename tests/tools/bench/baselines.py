@@ -1,13 +1,11 @@
 """Bare Tornado to compare with: an echo server, and a handler that only sends pings.
 
 ``python -m tests.tools.bench.baselines echo`` (or ``pings``) runs one and prints where it listens.
-``receiver`` runs the server that a shop's webhook and alerts post to.
 """
 
 from __future__ import annotations
 
 import asyncio
-import collections
 import contextlib
 import signal
 from typing import Any
@@ -46,20 +44,9 @@ class Silent(tornado.websocket.WebSocketHandler):
         """Ignore it."""
 
 
-class Receiver(tornado.web.RequestHandler):
-    """Counts POST requests by path, and returns the counts for a GET request."""
-
-    def post(self, path: str) -> None:
-        self.settings["counts"][path] += 1
-
-    def get(self, _path: str) -> None:
-        self.write(self.settings["counts"])
-
-
 _KINDS: dict[str, tuple[type[tornado.web.RequestHandler], dict[str, Any]]] = {
     "echo": (Echo, {}),
     "pings": (Silent, {"websocket_ping_interval": _PING_INTERVAL_S}),
-    "receiver": (Receiver, {"counts": collections.Counter()}),
 }
 
 

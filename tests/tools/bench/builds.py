@@ -52,3 +52,6 @@ class Build(NamedTuple):
 
 
 CHECKOUT = Build("", source=str(ROOT))
+# The Node.js chat in ``socketio`` takes the place of a build; only the names of these are used.
+PEER_WITH_SEARCH = Build("socketio_search")
+PEERS = (PEER_WITH_SEARCH, Build("socketio"))

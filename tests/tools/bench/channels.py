@@ -16,9 +16,10 @@ from tests.support.cluster_processes import NO_LIMITS, ClusterProcesses
 from tests.support.mail_servers.shop import MailShop
 from tests.support.messengers.api import MockBridge
 from tests.support.messengers.service import Shown
-from tests.tools.bench.load import Figures, Settings
+from tests.tools.bench.load import Figures
 from tests.tools.bench.relay import percentiles
 from tests.tools.bench.servers import BenchError
+from tests.tools.bench.settings import Settings
 from tests.tools.bench.texts import texts
 from zmqchat.client import Bridge, BridgeMessage, BridgeUser
 from zmqchat.protocol.client_events import Key

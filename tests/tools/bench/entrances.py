@@ -132,6 +132,11 @@ class SocketIo(Entrance):
         return f'42{wants_ack}["message",{event}]'.encode()
 
 
+def first_word(number: int, counter: int) -> str:
+    """The word that identifies a message."""
+    return f"{number:0{CUSTOMER_DIGITS}d}{counter:0{COUNTER_DIGITS}d}"
+
+
 def _role(user: str) -> Role:
     return Role.AGENT if user in (DESK, AGENT) else Role.CUSTOMER
 

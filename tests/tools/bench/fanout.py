@@ -18,7 +18,6 @@ from tests.tools.bench.clients import (
 from tests.tools.bench.load import (
     Bound,
     Figures,
-    Settings,
     await_mesh,
     broken,
     connect_all,
@@ -26,6 +25,7 @@ from tests.tools.bench.load import (
     measure,
 )
 from tests.tools.bench.servers import Servers
+from tests.tools.bench.settings import Settings
 
 _IN_FLIGHT = 20  # messages that not every session has got yet
 
@@ -121,7 +121,7 @@ async def fan_out(servers: Servers, settings: Settings) -> Figures:
     await customer.connect(servers.entrances["n1"], customer_name(1))
     await await_mesh(servers, lambda: desk.probed)
     figures = await measure(
-        servers.processes,
+        servers,
         settings,
         desk.run,
         missing=lambda: desk.missing() + customer.missing(),

@@ -21,10 +21,11 @@ from tests.support.accounts import address_for, connected, visitor
 from tests.support.client import V1
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.mail_servers.shop import MailShop, shop_settings
-from tests.tools.bench.load import Figures, Settings
+from tests.tools.bench.load import Figures
 from tests.tools.bench.mail import TimingDesk, peak_mb
 from tests.tools.bench.relay import percentiles
 from tests.tools.bench.servers import BenchError
+from tests.tools.bench.settings import Settings
 from tests.tools.bench.texts import texts
 from zmqchat.protocol.client_events import iso_time
 

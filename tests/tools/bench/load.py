@@ -1,7 +1,6 @@
 """Load on the servers: sessions opened, messages kept in flight or sent at a fixed rate.
 
-Everything is bounded in time: a phase by its seconds, the wait for stragglers by five seconds
-without any progress.
+Everything is bounded in time: a phase by its seconds, and a wait by a period without progress.
 """
 
 from __future__ import annotations
@@ -14,11 +13,11 @@ from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from tests.support.processes import Process
-from tests.tools.bench.builds import CHECKOUT, Build
+from tests.tools.bench.backlog import read_backlog
 from tests.tools.bench.clients import PROBE, Client, Customer, customer_name
 from tests.tools.bench.entrances import Entrance
 from tests.tools.bench.servers import BenchError, Servers, Usage
-from tests.tools.bench.shop import EVENTS
+from tests.tools.bench.settings import Settings
 
 Figures = dict[str, float]
 
@@ -26,6 +25,8 @@ CONNECTS_AT_ONCE = 50
 _POLL_S = 0.002
 _TICK_S = 0.001  # at a fixed rate, each tick sends all messages that are due
 _STALL_S = 5.0
+_BACKLOG_POLL_S = 0.05
+_BACKLOG_STALL_S = 30.0  # longer than any pause of the indexer
 _WARM_UP = 0.2  # warm-up of a paced phase, as a fraction of its length
 _MAX_WARM_UP_S = 120.0
 _LATE_S = 0.1  # wait for duplicates of the last messages
@@ -38,30 +39,6 @@ class Bound(NamedTuple):
 
     seconds: float
     messages: int
-
-
-class Settings(NamedTuple):
-    """Benchmark settings from the command line."""
-
-    seconds: float = 5.0  # per phase
-    messages: int = 10_000_000  # maximum per phase
-    warm_up: int = 20_000  # messages before an unpaced phase, to warm up JIT compilers
-    topology: str = "direct"
-    client_ids: str = "growing"  # or "random", or "none": then nothing is acknowledged
-    auth: str = "open"  # or "accounts"
-    stored: int = 0  # messages stored beforehand
-    rates: Sequence[int] = (500, 1000, 2000, 5000)  # messages per second
-    connects: int = 2000
-    agents: int = 200  # sessions of the desk in the fan-out
-    old_mails: int = 100_000  # in the mailbox before it is connected
-    mail_mb: int = 25  # of files in a large mail
-    mail_rounds: int = 5
-    channel_messages: int = 10_000
-    import_sizes: Sequence[int] = (100_000, 1_000_000)  # messages per archive
-    pin: bool = False
-    shop: str = ""  # `routing.visibility` of a shop with teams, alerts and a webhook
-    events: Sequence[str] = EVENTS  # the events that the shop's webhook subscribes to
-    build: Build = CHECKOUT
 
 
 def warm_up_bound(settings: Settings) -> Bound:
@@ -83,16 +60,28 @@ class Meter:
     def cpu_s(self) -> dict[str, float]:
         return Usage.read(self._processes).since(self._before)
 
-    def figures(self, count: int, what: str = "messages") -> Figures:
-        """The cost of ``count`` operations so far, in total and per process."""
-        usage = Usage.read(self._processes)
-        spent = usage.since(self._before)
-        elapsed = usage.at - self._before.at
+    def wakeups(self) -> int:
+        return Usage.read(self._processes).wakeups - self._before.wakeups
+
+    def elapsed_s(self) -> float:
+        return time.perf_counter() - self._before.at
+
+    def cost(self, count: int, what: str) -> Figures:
+        """The cost of ``count`` operations so far, in all processes together."""
+        cpu_s = sum(self.cpu_s().values())
+        return {
+            f"{what}_per_cpu_s": count / cpu_s,
+            "cpu_us_each": 1e6 * cpu_s / max(1, count),
+            "wakeups_each": self.wakeups() / max(1, count),
+        }
+
+    def rates(self, count: int, what: str = "messages") -> Figures:
+        """The rate of ``count`` operations so far, and the load on each process."""
+        spent, elapsed = self.cpu_s(), self.elapsed_s()
         generator = time.process_time() - self._own_cpu_s
         return {
             what: count,
             f"{what}_per_s": count / elapsed,
-            f"{what}_per_cpu_s": count / sum(spent.values()),
             "generator_cpu_percent": 100 * generator / elapsed,
             **{f"cpu_percent_{name}": 100 * cpu / elapsed for name, cpu in spent.items()},
         }
@@ -145,7 +134,7 @@ async def pace(
 
 
 async def measure(
-    processes: Mapping[str, Process],
+    servers: Servers,
     settings: Settings,
     run: Callable[[Bound], Awaitable[None]],
     *,
@@ -154,30 +143,45 @@ async def measure(
     what: str = "messages",
     warm_up: Bound | None = None,
 ) -> Figures:
-    """Warm up, then run and measure a load.
+    """Warm up, then run a load, and count its cost until the servers have caught up.
 
     ``missing`` and ``arrived`` return the numbers of outstanding and delivered messages.
     ``warm_up`` defaults to a fraction of the phase.
     """
     part = Bound(settings.seconds * _WARM_UP, math.ceil(settings.messages * _WARM_UP))
-    await run(warm_up or part)
-    await settle(missing)
-    meter, before = Meter(processes), arrived()
+    if settings.warm_up:
+        await run(warm_up or part)
+        await settle(missing)
+        if any((backlog := await catch_up(servers)).values()):
+            raise BenchError(f"the nodes did not catch up after the warm-up: {backlog}")
+    meter, before = Meter(servers.processes), arrived()
     await run(Bound(settings.seconds, settings.messages))
     await settle(missing)
-    figures = meter.figures(arrived() - before, what)
+    count, delivered_s = arrived() - before, meter.elapsed_s()
+    figures = meter.rates(count, what)
+    figures |= await catch_up(servers)
+    figures |= {**meter.cost(count, what), "catch_up_s": meter.elapsed_s() - delivered_s}
     await asyncio.sleep(_LATE_S)
     return figures
 
 
-async def settle(missing: Callable[[], int]) -> None:
-    """Wait until nothing is outstanding, or five seconds pass without progress."""
-    before = missing()
-    deadline = time.monotonic() + _STALL_S
+async def catch_up(servers: Servers) -> dict[str, int]:
+    """Wait for the search index and the queues; return their remaining backlog."""
+    database = servers.database
+    await settle(lambda: sum(read_backlog(database).values()), _BACKLOG_POLL_S, _BACKLOG_STALL_S)
+    return read_backlog(database)
+
+
+async def settle(
+    missing: Callable[[], int], poll_s: float = _POLL_S, stall_s: float = _STALL_S
+) -> None:
+    """Wait until nothing is outstanding, or ``stall_s`` pass without progress."""
+    least = missing()
+    deadline = time.monotonic() + stall_s
     while (now := missing()) > 0 and time.monotonic() < deadline:
-        if now != before:
-            before, deadline = now, time.monotonic() + _STALL_S
-        await asyncio.sleep(_POLL_S)
+        if now < least:
+            least, deadline = now, time.monotonic() + stall_s
+        await asyncio.sleep(poll_s)
 
 
 async def connect_all(clients: Iterable[Client], entrance: Entrance, users: Iterable[str]) -> None:

@@ -18,9 +18,10 @@ from tests.support.cluster_processes import ClusterProcesses
 from tests.support.mail_servers import Account, MailServers
 from tests.support.mail_servers.shop import MailShop, shop_settings
 from tests.support.processes import read_thread_files
-from tests.tools.bench.load import Figures, Settings
+from tests.tools.bench.load import Figures
 from tests.tools.bench.relay import percentiles
 from tests.tools.bench.servers import BenchError
+from tests.tools.bench.settings import Settings
 from zmqchat.protocol.client_events import Key
 
 OLD_S = 30 * 86_400

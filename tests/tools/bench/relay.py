@@ -8,13 +8,13 @@ from collections.abc import Mapping, Sequence
 from typing import Self
 
 from tests.support.processes import Process
+from tests.tools.bench.builds import PEERS
 from tests.tools.bench.clients import Arrived, Customer, Desk, EchoCustomer, customer_name
-from tests.tools.bench.entrances import Entrance
+from tests.tools.bench.entrances import Entrance, first_word
 from tests.tools.bench.load import (
     Bound,
     Figures,
     Flow,
-    Settings,
     await_mesh,
     broken,
     connect_all,
@@ -23,8 +23,9 @@ from tests.tools.bench.load import (
     pace,
     warm_up_bound,
 )
+from tests.tools.bench.receiver import Receipts
 from tests.tools.bench.servers import MESSAGES_PER_CONVERSATION, Servers
-from tests.tools.bench.shop import Shop
+from tests.tools.bench.settings import Settings
 
 PERCENTILES = {"p50_ms": 0.5, "p99_ms": 0.99, "p999_ms": 0.999, "max_ms": 1.0}
 
@@ -32,8 +33,8 @@ PERCENTILES = {"p50_ms": 0.5, "p99_ms": 0.99, "p999_ms": 0.999, "max_ms": 1.0}
 class Sessions:
     """The customers and the desk, connected to a cluster."""
 
-    def __init__(self, customers: list[Customer], desk: Desk, shop: Shop | None) -> None:
-        self._shop = shop
+    def __init__(self, customers: list[Customer], desk: Desk, servers: Servers) -> None:
+        self._receiver = servers.receiver
         self.customers = customers
         self.desk = desk
 
@@ -53,33 +54,49 @@ class Sessions:
         await desk.connect(servers.entrances["n2"], servers.agent)
         await connect_all(customers, servers.entrances["n1"], users(size, settings.stored))
         await await_mesh(servers, lambda: desk.probed)
-        return cls(customers, desk, servers.shop)
+        return cls(customers, desk, servers)
 
     def missing(self) -> int:
-        """The number of outstanding deliveries, echoes, ACKs and webhook events."""
+        """The number of outstanding deliveries, echoes and ACKs."""
         sent = sum(customer.sent for customer in self.customers)
         owed = sum(customer.missing() for customer in self.customers)
-        queued = self._shop.queued() if self._shop else 0
-        return owed + max(0, sent - self.desk.received) + queued
+        return owed + max(0, sent - self.desk.received)
 
-    async def close(self) -> Figures:
-        """Disconnect all clients, and return their error counts."""
+    async def finish(self, measured: Figures, settings: Settings) -> Figures:
+        """Disconnect all clients; add their error counts and the receiver's figures."""
         views = [
             (customer.sent, stream)
             for customer in self.customers
             for stream in (customer.echoes, self.desk.streams[customer.number])
         ]
         figures = {
+            **measured,
             "lost": sum(stream.lost(sent) for sent, stream in views),
             "doubled": sum(stream.doubled for _, stream in views),
             "out_of_order": sum(stream.out_of_order for _, stream in views),
             "unacknowledged": sum(customer.unacknowledged() for customer in self.customers),
             **broken([self.desk, *self.customers]),
         }
-        if self._shop:
-            figures |= {**self._shop.received(), "undelivered": self._shop.queued()}
+        if self._receiver:
+            receipts = self._receiver.receipts()
+            figures |= {"webhook_events": receipts.events, "alerts": receipts.alerts}
+            if settings.webhook:
+                figures |= self._webhook_figures(receipts, int(measured["messages"]))
         await disconnect_all([self.desk, *self.customers])
         return figures
+
+    def _webhook_figures(self, receipts: Receipts, count: int) -> Figures:
+        """Check that every message was posted; the delays are those of the last ``count``."""
+        delays = percentiles(list(receipts.delays_s.values())[-count:])
+        return {
+            "webhook_connections": receipts.connections,
+            **{f"webhook_delay_{name}": delay for name, delay in delays.items()},
+            "not_posted": sum(
+                first_word(customer.number, counter) not in receipts.delays_s
+                for customer in self.customers
+                for counter in range(1, customer.sent + 1)
+            ),
+        }
 
 
 def users(size: int, stored: int) -> list[str]:
@@ -97,41 +114,46 @@ async def keep_in_flight(servers: Servers, load: tuple[int, int], settings: Sett
     sessions = await Sessions.open(servers, size, settings, echoed=flow.echoed)
     flow.senders.update({customer.number: customer for customer in sessions.customers})
     figures = await measure(
-        servers.processes,
+        servers,
         settings,
         flow.run,
         missing=sessions.missing,
         arrived=lambda: sessions.desk.received,
         warm_up=warm_up_bound(settings),
     )
-    return figures | await sessions.close()
+    return await sessions.finish(figures, settings)
 
 
 async def keep_pace(servers: Servers, size: int, rate: int, settings: Settings) -> Figures:
     """Measure the latency to the desk at a total of ``rate`` messages per second."""
-    sent_at: list[list[float]] = [[0.0] for _ in range(size + 1)]  # by customer and counter
+    sent_at: dict[tuple[int, int], float] = {}  # by customer and counter
     latencies: list[float] = []
 
     def send(customer: Customer) -> None:
-        sent_at[customer.number].append(time.perf_counter())
+        sent_at[customer.number, customer.sent + 1] = time.perf_counter()
         customer.send_next()
 
     def arrived(customer: int, counter: int) -> None:
-        latencies.append(time.perf_counter() - sent_at[customer][counter])
+        if began := sent_at.pop((customer, counter), None):
+            latencies.append(time.perf_counter() - began)
 
     async def run(bound: Bound) -> None:
         latencies.clear()
         await pace(sessions.customers, rate, min(int(rate * bound.seconds), bound.messages), send)
 
-    sessions = await Sessions.open(servers, size, settings, arrived=arrived)
+    flow = Flow(1)
+    sessions = await Sessions.open(servers, size, settings, echoed=flow.echoed, arrived=arrived)
+    if settings.build in PEERS and settings.warm_up:  # a paced warm-up is too short for a JIT
+        flow.senders.update({customer.number: customer for customer in sessions.customers})
+        await flow.run(warm_up_bound(settings))
     figures = await measure(
-        servers.processes,
+        servers,
         settings,
         run,
         missing=sessions.missing,
         arrived=lambda: sessions.desk.received,
     )
-    return figures | percentiles(latencies) | await sessions.close()
+    return await sessions.finish(figures | percentiles(latencies), settings)
 
 
 async def echo(
@@ -152,7 +174,7 @@ async def echo(
         return sum(client.sent for client in clients) - missing()
 
     figures = await measure(
-        processes,
+        Servers(processes, {}),
         settings,
         flow.run,
         missing=missing,

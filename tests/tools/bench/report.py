@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from tests.tools.bench.builds import CHECKOUT, Build
+from tests.tools.bench.builds import CHECKOUT, PEERS, Build
 from tests.tools.bench.load import Figures
 
 Run = dict[str, Figures]  # by scenario
@@ -23,9 +23,16 @@ FAULTS = (
     "out_of_order",
     "unacknowledged",
     "undelivered",
+    "unindexed",
+    "not_posted",
     "errors",
     "disconnects",
 )
+# The figure by which builds are compared, by scenario.
+_COMPARED = {
+    **dict.fromkeys(("windowed", "wide", "steady", "webhook", "https"), "messages_per_cpu_s"),
+    "idle": "cpu_percent",
+}
 _FSYNCS = 50
 
 
@@ -62,15 +69,16 @@ Summary = dict[str, dict[str, Spread]]  # by scenario and figure
 
 def add_ratios(run: Run, builds: Sequence[Build] = (CHECKOUT,)) -> None:
     """Add the ratios for which this run has both scenarios."""
-    yardsticks = ["echo", "socketio", *(build.name for build in builds if build.is_release)]
-    throughput = [
-        Ratio(build.label(load), "messages_per_cpu_s", f"{yardstick}_{load}")
+    releases = [build for build in builds if build.is_release]
+    yardsticks = ["echo", *(build.name for build in (*PEERS, *releases))]
+    between_builds = [
+        Ratio(build.label(scenario), figure, f"{yardstick}_{scenario}")
         for build in builds
-        for load in ("windowed", "wide")
+        for scenario, figure in _COMPARED.items()
         for yardstick in yardsticks
         if yardstick != build.name
     ]
-    for ratio in (*throughput, *RATIOS):
+    for ratio in (*between_builds, *RATIOS):
         ours = run.get(ratio.scenario, {}).get(ratio.figure)
         theirs = run.get(ratio.yardstick, {}).get(ratio.figure)
         if ours is not None and theirs:
@@ -97,11 +105,11 @@ def faults(result: Summary) -> list[str]:
 
 def table(result: Summary) -> Iterable[str]:
     for scenario, figures in result.items():
-        yield f"{scenario:<44}{'median':>12}{'least':>12}{'most':>12}"
+        yield f"{scenario:<50}{'median':>12}{'least':>12}{'most':>12}"
         for figure, spread in figures.items():
             if figure not in FAULTS:
                 cells = "".join(f"{_number(value):>12}" for value in spread)
-                yield f"  {_words(figure):<42}{cells}"
+                yield f"  {_words(figure):<48}{cells}"
         counts = (f"{_words(name)} {figures[name].most:g}" for name in FAULTS if name in figures)
         yield f"  {', '.join(counts)}"
         yield ""

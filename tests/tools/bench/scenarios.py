@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import shutil
+import time
 from collections.abc import Callable, Coroutine, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
@@ -13,16 +14,19 @@ import uvloop
 
 from tests.support.processes import Process
 from tests.tools.bench import fanout, relay
+from tests.tools.bench.builds import PEER_WITH_SEARCH, PEERS
 from tests.tools.bench.clients import Client, customer_name
 from tests.tools.bench.entrances import Entrance
-from tests.tools.bench.load import Figures, Meter, Settings, broken, connect_all, disconnect_all
+from tests.tools.bench.load import Figures, Meter, broken, connect_all, disconnect_all
 from tests.tools.bench.servers import Servers, baseline, cluster, pin, socket_io
-from tests.tools.bench.shop import Shop
+from tests.tools.bench.settings import Settings
 
 WINDOWED = (10, 20)  # customers, messages in flight of each
 WIDE = (200, 1)
 ECHO_WIDE = (100, 1)
 PACED_CUSTOMERS = 100
+STEADY_RATE = 500  # messages per second
+_STARTUP_S = 5.0  # until heartbeats have slowed down and the first jobs have run
 _WARM_UP = 100  # sessions opened beforehand, to exclude one-time costs
 _QUIET_S = 1.0  # until presence batches are sent and memory use is stable
 
@@ -48,14 +52,39 @@ def wide(settings: Settings, folder: Path) -> Result:
     return {"wide": _in_flight(settings, folder, WIDE)}
 
 
+def steady(settings: Settings, folder: Path) -> Result:
+    """A hundred customers who together write 500 messages per second."""
+    return {"steady": _paced(settings, folder, STEADY_RATE)}
+
+
 def fixed_rates(settings: Settings, folder: Path) -> Result:
-    """A hundred customers who together write at a fixed rate."""
-    result = {}
-    for rate in settings.rates:
-        with _cluster(settings, folder) as servers:
-            figures = _run(relay.keep_pace(servers, PACED_CUSTOMERS, rate, settings))
-            result[f"rate_{rate}"] = figures
-    return result
+    """The customers of `steady` at other rates."""
+    return {f"rate_{rate}": _paced(settings, folder, rate) for rate in settings.rates}
+
+
+def webhook(settings: Settings, folder: Path) -> Result:
+    """The load of `windowed`, with a webhook over HTTP for every message."""
+    return {"webhook": _in_flight(settings._replace(webhook="http"), folder, WINDOWED)}
+
+
+def https(settings: Settings, folder: Path) -> Result:
+    """The load of `steady`, with a webhook over HTTPS for every message."""
+    return {"https": _paced(settings._replace(webhook="https"), folder, STEADY_RATE)}
+
+
+def idle(settings: Settings, folder: Path) -> Result:
+    """Two nodes without clients. The memory is that of the larger one."""
+    with _cluster(settings, folder) as servers:
+        time.sleep(_STARTUP_S)
+        meter = Meter(servers.processes)
+        time.sleep(settings.seconds)
+        memory_kib = max(servers.processes[name].rss_kib() for name in servers.entrances)
+        figures = {
+            "cpu_percent": 100 * sum(meter.cpu_s().values()) / meter.elapsed_s(),
+            "wakeups_per_s": meter.wakeups() / meter.elapsed_s(),
+            "mb_per_node": memory_kib * 1024 / 1e6,
+        }
+    return {"idle": figures}
 
 
 def connect(settings: Settings, folder: Path) -> Result:
@@ -85,24 +114,20 @@ def fan_out(settings: Settings, folder: Path) -> Result:
         return {"fanout": _run(fanout.fan_out(servers, settings))}
 
 
-def peers(settings: Settings, folder: Path) -> Result:
-    """The loads of `windowed` and `wide` on two nodes of Node with socket.io and Redis."""
-    result = {}
-    for name, load in (("socketio_windowed", WINDOWED), ("socketio_wide", WIDE)):
-        with _folder(folder) as own, socket_io(own) as servers:
-            result[name] = _run(relay.keep_in_flight(servers, load, settings))
-    return result
-
-
 SCENARIOS: dict[str, Callable[[Settings, Path], Result]] = {
     "echo": echo,
     "windowed": windowed,
     "wide": wide,
+    "steady": steady,
     "rates": fixed_rates,
+    "webhook": webhook,
+    "https": https,
+    "idle": idle,
     "connects": connect,
     "visits": visits,
     "fanout": fan_out,
 }
+PEER_SCENARIOS = ("windowed", "wide", "steady")
 
 
 async def open_sessions(
@@ -120,7 +145,7 @@ async def open_sessions(
     memory_kib = server.rss_kib()
     meter = Meter(processes)
     await connect_all(clients, entrance, map(customer_name, range(count)))
-    opened = meter.figures(count, "connects")
+    opened = meter.rates(count, "connects")
     await asyncio.sleep(_QUIET_S)
     spent = meter.cpu_s()
     figures = {
@@ -141,33 +166,22 @@ def _in_flight(settings: Settings, folder: Path, load: tuple[int, int]) -> Figur
         return _run(relay.keep_in_flight(servers, load, settings))
 
 
+def _paced(settings: Settings, folder: Path, rate: int) -> Figures:
+    with _cluster(settings, folder) as servers:
+        return _run(relay.keep_pace(servers, PACED_CUSTOMERS, rate, settings))
+
+
 @contextmanager
 def _cluster(settings: Settings, folder: Path) -> Iterator[Servers]:
-    with (
-        _folder(folder) as own,
-        _shop(settings, own) as shop,
-        cluster(
-            own,
-            settings.build,
-            topology=settings.topology,
-            auth="accounts" if shop else settings.auth,  # teams require accounts
-            stored=settings.stored,
-            shop=shop,
-        ) as servers,
-    ):
-        if settings.pin:
-            pin(servers.processes)
-        yield servers
-
-
-@contextmanager
-def _shop(settings: Settings, folder: Path) -> Iterator[Shop | None]:
-    """Run the shop's receiver, unless the build is a release, which has no teams or alerts."""
-    if not settings.shop or settings.build.is_release:
-        yield None
-        return
-    with baseline("receiver", folder) as (_, url):
-        yield Shop(folder, url, settings.shop, settings.events)
+    with _folder(folder) as own:
+        if settings.build in PEERS:
+            running = socket_io(own, search=settings.build == PEER_WITH_SEARCH)
+        else:
+            running = cluster(own, settings)
+        with running as servers:
+            if settings.pin:
+                pin(servers.processes)
+            yield servers
 
 
 @contextmanager

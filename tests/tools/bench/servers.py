@@ -3,21 +3,24 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import os
 import sys
 import time
+import urllib.request
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from shutil import which
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from tests.support.client import DESK
 from tests.support.cluster_processes import ClusterProcesses
-from tests.support.processes import Process
-from tests.tools.bench.builds import Build
-from tests.tools.bench.entrances import Entrance, SocketIo, Tickets
+from tests.support.processes import PATIENCE_S, Process, read_thread_files
+from tests.tools.bench.entrances import Entrance, SocketIo, Tickets, first_word
 from tests.tools.bench.filled import fill
-from tests.tools.bench.shop import AGENT, Shop
+from tests.tools.bench.receiver import RunningReceiver, run_receiver
+from tests.tools.bench.settings import Settings
+from tests.tools.bench.shop import AGENT, add_agents, shop_config
 from zmqchat.protocol.tokens import Tokens
 from zmqchat.store.db import nodes
 from zmqchat.store.db.transactions import open_database
@@ -32,15 +35,21 @@ class BenchError(Exception):
 
 
 class Usage(NamedTuple):
-    """CPU seconds of each process, by name, and the moment they were read."""
+    """CPU seconds of each process, by name, the wakeups of all threads, and the time."""
 
     cpu_s: dict[str, float]
+    wakeups: int
     at: float
 
     @classmethod
     def read(cls, processes: Mapping[str, Process]) -> Usage:
         spent = {name: process.cpu_s() for name, process in processes.items()}
-        return cls(spent, time.perf_counter())
+        wakeups = sum(
+            int(status.partition("\nvoluntary_ctxt_switches:")[2].split()[0])
+            for process in processes.values()
+            for status in read_thread_files(process.pid, "status")
+        )
+        return cls(spent, wakeups, time.perf_counter())
 
     def since(self, before: Usage) -> dict[str, float]:
         """CPU seconds spent since an earlier reading, by name."""
@@ -52,49 +61,61 @@ class Servers(NamedTuple):
 
     processes: Mapping[str, Process]
     entrances: Mapping[str, Entrance]
-    shop: Shop | None = None
-
-    @property
-    def agent(self) -> str:
-        """The account of the desk's sessions."""
-        return AGENT if self.shop else DESK
+    agent: str = DESK  # the account of the desk's sessions
+    database: Path | None = None  # if the servers leave work for later
+    receiver: RunningReceiver | None = None
 
 
 @contextlib.contextmanager
-def cluster(
-    folder: Path, build: Build, *, topology: str, auth: str, stored: int, shop: Shop | None
-) -> Iterator[Servers]:
-    """Run the nodes n1 and n2, optionally with a prefilled database or a shop's settings."""
-    if build.is_release and (stored or auth != "open"):
-        raise BenchError(f"release {build.name} can be measured only in open mode, and empty")
-    running = ClusterProcesses(
-        folder,
-        topology=topology,
-        forwarders=int(topology == "forwarder"),
-        # Start fresh processes, as `zmqchat up` does, instead of forking a running one.
-        own_argv=lambda _name, argv: build.command(argv[1:]),
-        auth={"mode": auth},
-        sessions={"agent": "many"},  # a fan-out has many desks
-        **(shop.settings() if shop else {}),
-    )
-    if stored:
-        fill(running.database, stored, stored // MESSAGES_PER_CONVERSATION)
-    if shop:
-        shop.add_agents()
-    with running:
-        if auth == "open":
+def cluster(folder: Path, settings: Settings) -> Iterator[Servers]:
+    """Run the nodes n1 and n2, and a receiver if they have a webhook."""
+    build, is_open = settings.build, settings.auth == "open" and not settings.shop
+    if build.is_release and (settings.stored or not is_open):
+        raise BenchError(f"release {build.name} cannot run with accounts, --shop or --stored")
+    with contextlib.ExitStack() as stack:
+        receiver = None
+        if settings.shop or settings.webhook:
+            receiver = stack.enter_context(run_receiver(folder, https=settings.webhook == "https"))
+        running = stack.enter_context(_prepare_cluster(folder, settings, receiver))
+        if is_open:
             entrances = {name: Entrance(url) for name, url in running.url_of.items()}
         else:
             with open_database(f"sqlite:///{running.database}") as transactions:
                 tokens = Tokens(nodes.cluster_secret(transactions), CLUSTER)
                 records = nodes.list_registered(transactions.database)
             entrances = {node.name: Tickets(node, tokens) for node in records}
-        yield Servers(running.processes, entrances, shop)
+        agent = AGENT if settings.shop else DESK
+        yield Servers(running.processes, entrances, agent, running.database, receiver)
         _check_alive(running.processes)
 
 
+def _prepare_cluster(
+    folder: Path, settings: Settings, receiver: RunningReceiver | None
+) -> ClusterProcesses:
+    config: dict[str, Any] = {"auth": {"mode": settings.auth}}
+    if receiver and settings.shop:
+        config |= shop_config(receiver, settings.shop)
+    if receiver and settings.webhook:
+        config["webhooks"] = [receiver.webhook()]
+    trust = ("env", f"SSL_CERT_FILE={receiver.ca_file}") if receiver and receiver.ca_file else ()
+    prepared = ClusterProcesses(
+        folder,
+        topology=settings.topology,
+        forwarders=int(settings.topology == "forwarder"),
+        # Start fresh processes, as `zmqchat up` does, instead of forking a running one.
+        own_argv=lambda _name, argv: (*trust, *settings.build.command(argv[1:])),
+        sessions={"agent": "many"},  # a fan-out has many desks
+        **config,
+    )
+    if settings.stored:
+        fill(prepared.database, settings.stored, settings.stored // MESSAGES_PER_CONVERSATION)
+    if settings.shop:
+        add_agents(prepared.database)
+    return prepared
+
+
 @contextlib.contextmanager
-def socket_io(folder: Path) -> Iterator[Servers]:
+def socket_io(folder: Path, *, search: bool) -> Iterator[Servers]:
     """Run an equivalent chat on Node.js, with socket.io, Redis and SQLite."""
     home, node, redis = Path(__file__).parent / "socketio", which("node"), which("redis-server")
     if node is None or redis is None:
@@ -108,13 +129,25 @@ def socket_io(folder: Path) -> Iterator[Servers]:
         stack.enter_context(processes["redis"])
         processes["redis"].expect(".*ready to accept connections at .*")
         entrances = {}
+        options = ["search"] if search else []
         for name in ("n1", "n2"):
-            own = (name, channel, str(folder / "chat.db"), str(os.getpid()))
+            own = (name, channel, str(folder / "chat.db"), str(os.getpid()), *options)
             processes[name] = Process(folder / f"{name}.log", [node, str(home / "server.js"), *own])
             stack.enter_context(processes[name])
             entrances[name] = SocketIo(processes[name].expect(rf"{name} ready: (http://\S+)")[1])
         yield Servers(processes, entrances)
         _check_alive(processes)
+        if search:
+            _check_search(entrances["n2"].url)
+
+
+def _check_search(url: str) -> None:
+    """Search the Node.js chat for a part of the first word that the first customer sent."""
+    word = first_word(1, 1)
+    with urllib.request.urlopen(f"{url}/search?q={word[1:]}", timeout=PATIENCE_S) as response:
+        found = json.load(response)
+    if not any(text.startswith(word) for text in found):
+        raise BenchError(f"the search of the Node.js chat did not find {word}, but {found}")
 
 
 @contextlib.contextmanager

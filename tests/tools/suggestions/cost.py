@@ -19,9 +19,10 @@ from tests.tools.bench import relay
 from tests.tools.bench.builds import CHECKOUT
 from tests.tools.bench.entrances import Entrance
 from tests.tools.bench.filled import fill
-from tests.tools.bench.load import Figures, Settings
+from tests.tools.bench.load import Figures
 from tests.tools.bench.scenarios import WINDOWED
 from tests.tools.bench.servers import BenchError, Servers
+from tests.tools.bench.settings import Settings
 from tests.tools.suggestions.desk import RestDesk
 from tests.tools.suggestions.quality import GYM, read_set
 from zmqchat.features.replies import queries

@@ -1,14 +1,15 @@
 // A chat node as one would write it with socket.io, its Redis adapter and SQLite:
-//   node server.js NAME REDIS_SOCKET DATABASE PARENT
+//   node server.js NAME REDIS_SOCKET DATABASE PARENT [search]
 // Customers write to the desk. Each message gets the next seq of its conversation, is stored, sent to
 // the customer's own sessions and to the agents on all nodes, and acknowledged.
+// With `search`, a trigger indexes each message, and GET /search?q= finds any part of a text.
 import { createServer } from "node:http";
 import { createAdapter } from "@socket.io/redis-adapter";
 import Database from "better-sqlite3";
 import { createClient } from "redis";
 import { Server } from "socket.io";
 
-const [name, path, file, parent] = process.argv.slice(2);
+const [name, path, file, parent, search] = process.argv.slice(2);
 const PARENT_CHECK_MS = 1000;
 
 const database = new Database(file, { timeout: 5000 });
@@ -29,11 +30,26 @@ const store = database.transaction((message) => {
   message.id = Number(insert.run(message).lastInsertRowid);
 });
 
+// The index stores neither a copy of the texts nor their sizes, which only ranking would need.
+function createSearchHandler() {
+  database.exec(`
+    CREATE VIRTUAL TABLE IF NOT EXISTS search USING fts5(
+      msg, content = message, content_rowid = id, columnsize = 0, tokenize = trigram);
+    CREATE TRIGGER IF NOT EXISTS index_message AFTER INSERT ON message BEGIN
+      INSERT INTO search (rowid, msg) VALUES (new.id, new.msg);
+    END`);
+  const find = database.prepare("SELECT msg FROM search(?) ORDER BY rowid DESC LIMIT 50").pluck();
+  return (request, response) => {
+    const query = new URL(request.url, "http://localhost").searchParams.get("q") ?? "";
+    response.end(JSON.stringify(find.all(`"${query.replaceAll('"', '""')}"`)));
+  };
+}
+
 const publisher = createClient({ socket: { path } });
 const subscriber = publisher.duplicate();
 await Promise.all([publisher.connect(), subscriber.connect()]);
 
-const http = createServer();
+const http = createServer(search ? createSearchHandler() : undefined);
 const io = new Server(http, { transports: ["websocket"], adapter: createAdapter(publisher, subscriber) });
 
 io.on("connection", (socket) => {
