@@ -17,13 +17,17 @@ import pytest
 from click.testing import CliRunner
 
 from tests.compat.releases import LAST, released
+from tests.store.stores import TempSqlite
 from tests.support.processes import PATIENCE_S
+from tests.tools.bench import load, report
 from tests.tools.bench.__main__ import main
+from tests.tools.bench.filled import fill
+from tests.tools.bench.servers import Servers
 
 pytestmark = pytest.mark.long
 
 ROOT = Path(__file__).parents[2]
-FAULTS = {"lost", "doubled", "out_of_order", "errors", "disconnects"}
+FAULTS = {"lost", "doubled", "out_of_order", "unindexed", "undelivered", "errors", "disconnects"}
 
 
 @contextlib.contextmanager
@@ -43,6 +47,7 @@ def _bench(folder: Path, *options: str) -> Iterator[subprocess.Popen[str]]:
 
 def _measured(folder: Path, *options: str) -> dict[str, Any]:
     few = ["--json", "--runs", "1", "--seconds", "60", "--messages", "200"]
+    few += ["--warm-up", "0", "--texts", "same"]
     with _bench(folder, *few, *options) as bench:
         output, errors = bench.communicate(timeout=PATIENCE_S)
     assert bench.returncode == 0, errors
@@ -88,14 +93,38 @@ def test_installed_build_does_not_run_the_checkout(tmp_path: Path) -> None:
 
 
 @pytest.mark.cluster
-def test_latency_is_measured_at_a_fixed_rate(tmp_path: Path) -> None:
-    """200 messages at 400 per second take half a second."""
-    found = _measured(tmp_path, "--only", "rates", "--rates", "400")["rate_400"]
-    assert found["messages"]["median"] == 200
-    assert found["messages_per_s"]["median"] < 410
+def test_latency_is_measured_at_a_fixed_rate_with_a_webhook(tmp_path: Path) -> None:
+    found = _measured(tmp_path, "--only", "https")["https"]
+    _check_delivered_once(found)
+    assert found["not_posted"]["most"] == 0
+    assert found["webhook_delay_p50_ms"]["median"] > 0
+    assert found["messages_per_s"]["median"] < 510
     ranks = [found[name]["median"] for name in ("p50_ms", "p99_ms", "p999_ms", "max_ms")]
     assert ranks == sorted(ranks)
     assert ranks[0] > 0
+
+
+@pytest.mark.large
+@pytest.mark.cluster
+def test_idle_nodes_and_a_chosen_rate_after_a_warm_up(tmp_path: Path) -> None:
+    options = ("--rates", "400", "--seconds", "1", "--warm-up", "100", "--texts", "varied")
+    figures = _measured(tmp_path, "--only", "idle,rates", *options)
+    _check_delivered_once(figures["rate_400"])
+    assert figures["rate_400"]["messages_per_s"]["median"] < 410
+    assert figures["idle"]["wakeups_per_s"]["median"] > 0
+    assert 20 < figures["idle"]["mb_per_node"]["median"] < 300
+
+
+async def test_a_backlog_that_never_drains_is_a_fault(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(load, "_BACKLOG_STALL_S", 0)
+    place = TempSqlite(tmp_path)
+    fill(place.path, 100, 2)
+    place.run("UPDATE search_mark SET seq = seq - 3")
+    backlog = await load.catch_up(Servers({}, {}, database=place.path))
+    result = report.summary([{"wide": {**backlog}}])
+    assert report.faults(result) == ["wide: unindexed 6 to 6, expected 0"]
 
 
 @pytest.mark.cluster
@@ -116,7 +145,7 @@ def test_fan_out_reaches_every_session(tmp_path: Path) -> None:
 
 
 def test_bare_echo_is_measured_as_baseline(tmp_path: Path) -> None:
-    figures = _measured(tmp_path, "--only", "echo")
+    figures = _measured(tmp_path, "--only", "echo", "--warm-up", "100")
     assert figures["echo_windowed"]["messages"]["median"] == 200
     assert figures["echo_wide"]["messages"]["median"] == 200
 
@@ -143,7 +172,7 @@ def test_an_unknown_build_is_named(tmp_path: Path) -> None:
 
 
 def test_sigterm_stops_servers_and_removes_folder(tmp_path: Path) -> None:
-    with _bench(tmp_path, "--only", "echo", "--seconds", "60") as bench:
+    with _bench(tmp_path, "--only", "echo", "--seconds", "60", "--texts", "same") as bench:
         children = _children_at_work(bench.pid)
         bench.send_signal(signal.SIGTERM)
         bench.communicate(timeout=PATIENCE_S)
@@ -154,7 +183,7 @@ def test_sigterm_stops_servers_and_removes_folder(tmp_path: Path) -> None:
 
 def test_servers_do_not_outlive_a_bench_that_was_killed(tmp_path: Path) -> None:
     """SIGKILL allows no cleanup, so the servers must exit by themselves."""
-    with _bench(tmp_path, "--only", "echo", "--seconds", "60") as bench:
+    with _bench(tmp_path, "--only", "echo", "--seconds", "60", "--texts", "same") as bench:
         children = _children_at_work(bench.pid)
         bench.kill()
         bench.communicate(timeout=PATIENCE_S)

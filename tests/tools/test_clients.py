@@ -50,7 +50,7 @@ def test_seq_out_of_step_with_counter_counts_as_reordered() -> None:
 def test_clients_speak_the_wire_format(client_ids: str) -> None:
     """A node understands what the clients send, and they find counter and seq in its answer."""
     template = Entrance("http://localhost").template("c23", 23, client_ids)
-    event = decode_event(template % {b"n": 17, b"r": 2**32 - 1})
+    event = decode_event(template % {b"n": 17, b"r": 2**32 - 1, b"t": "订单 42".encode()})
     assert isinstance(event, Send)
     assert (event.client_id is None) == (client_ids == "none")
     message = Message(

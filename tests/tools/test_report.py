@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from tests.tools.bench import report
+from tests.tools.bench.builds import Build
 
 
 def _run(echo: float, windowed: float, lost: int = 0) -> report.Run:
@@ -18,6 +19,18 @@ def test_summary_shows_median_and_extremes() -> None:
     result = report.summary([_run(10, 20), _run(10, 50), _run(10, 30)])
     assert result["windowed"]["messages_per_cpu_s"] == report.Spread(30, 20, 50)
     assert result["windowed"]["messages_per_cpu_s_to_echo_windowed"] == report.Spread(3, 2, 5)
+
+
+def test_a_build_is_compared_with_both_peers_and_a_release() -> None:
+    rates = {"venv": 12, "socketio_search": 4, "socketio": 24, "old": 6}
+    run: report.Run = {f"{name}_steady": {"messages_per_cpu_s": n} for name, n in rates.items()}
+    report.add_ratios(run, [Build("venv"), Build("old", is_release=True)])
+    assert run["venv_steady"] == {
+        "messages_per_cpu_s": 12,
+        "messages_per_cpu_s_to_socketio_search_steady": 3,
+        "messages_per_cpu_s_to_socketio_steady": 0.5,
+        "messages_per_cpu_s_to_old_steady": 2,
+    }
 
 
 def test_no_ratio_without_its_baseline() -> None:

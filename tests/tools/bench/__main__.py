@@ -67,6 +67,12 @@ def _numbers(
     default="growing",
     help="Time-ordered as in the pages, random, or none (which disables ACKs).",
 )
+@click.option(
+    "--texts",
+    type=click.Choice(["varied", "same"]),
+    default="varied",
+    help="Realistic word frequencies, or one short sentence, which is cheaper to index.",
+)
 @click.option("--auth", type=click.Choice(["open", "accounts"]), default="open")
 @click.option("--stored", type=click.IntRange(0), default=0, help="Messages to store beforehand.")
 @click.option(

@@ -3,19 +3,24 @@
 from __future__ import annotations
 
 import asyncio
+import functools
+import itertools
 import random
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 import picows
 
 from tests.tools.bench.entrances import COUNTER_DIGITS, CUSTOMER_DIGITS, Entrance
 from tests.tools.bench.servers import BenchError
+from tests.tools.bench.settings import Settings
+from tests.tools.bench.texts import texts
 
 TEXT = picows.WSMsgType.TEXT
 PROBE = 0  # the customer that probes the mesh; the others are numbered from 1
 _MSG = b'"msg":"'
 _SEQ = b'"seq":'
 _CONNECT_TIMEOUT_S = 20.0
+_VARIED_TEXTS = 50_000  # then they repeat
 
 Arrived = Callable[[int, int], None]  # customer, counter
 
@@ -56,6 +61,13 @@ class Stream:
 def customer_name(number: int) -> str:
     """The account name of a customer, always of the same length."""
     return f"c{number:0{CUSTOMER_DIGITS}d}"
+
+
+@functools.cache
+def _text_supply(kind: str) -> Iterator[bytes]:
+    """The endless supply that all customers share. No text needs escaping in JSON."""
+    chosen = texts(_VARIED_TEXTS) if kind == "varied" else ["is my order on its way?"]
+    return itertools.cycle([text.encode() for text in chosen])
 
 
 def read_message(payload: bytes) -> tuple[int, int, int]:
@@ -125,13 +137,14 @@ class Client(picows.WSListener):
 class Customer(Client):
     """Writes to the desk and sees its own messages come back."""
 
-    def __init__(self, number: int, client_ids: str, echoed: Arrived | None = None) -> None:
+    def __init__(self, number: int, settings: Settings, echoed: Arrived | None = None) -> None:
         super().__init__()
         self.number = number
         self.sent = 0
         self.acks = 0
         self.echoes = Stream()
-        self.client_ids = client_ids
+        self.client_ids = settings.client_ids
+        self._texts = _text_supply(settings.texts)
         self._template = b""
         self._echoed = echoed
 
@@ -141,7 +154,7 @@ class Customer(Client):
 
     def send_next(self) -> int:
         self.sent = counter = self.sent + 1
-        values = {b"n": counter, b"r": random.getrandbits(32)}
+        values = {b"n": counter, b"r": random.getrandbits(32), b"t": next(self._texts)}
         self.transport.send(TEXT, self._template % values)
         return counter
 

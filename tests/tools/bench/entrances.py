@@ -48,7 +48,7 @@ class Entrance:
         return None
 
     def template(self, user: str, number: int, client_ids: str) -> bytes:
-        """A message template, with ``%`` placeholders for the counter ``n`` and a random ``r``."""
+        """A message with ``%`` placeholders: the counter ``n``, a random ``r``, the text ``t``."""
         fields = f'"msg":"{_text(number)}","sender":"{user}","receiver":"{DESK}"'
         return f"{{{fields}{_client_id(number, client_ids)}}}".encode()
 
@@ -142,7 +142,7 @@ def _role(user: str) -> Role:
 
 
 def _text(number: int) -> str:
-    return f"{number:0{CUSTOMER_DIGITS}d}%(n)0{COUNTER_DIGITS}d is my order on its way?"
+    return f"{number:0{CUSTOMER_DIGITS}d}%(n)0{COUNTER_DIGITS}d %(t)s"
 
 
 def _client_id(number: int, kind: str) -> str:

@@ -114,7 +114,7 @@ class DeskSession(Client):
 
 async def fan_out(servers: Servers, settings: Settings) -> Figures:
     """Load both nodes, and return the deliveries per second and per CPU second."""
-    customer = Customer(1, settings.client_ids)
+    customer = Customer(1, settings)
     desk = Desk(settings.agents, customer)
     clients: list[Client] = [customer, *desk.sessions]
     await connect_all(desk.sessions, servers.entrances["n2"], itertools.repeat(servers.agent))

@@ -203,7 +203,7 @@ async def await_mesh(servers: Servers, heard: Callable[[], bool]) -> None:
 
     Raise `BenchError` after ten seconds. Probes are not counted in the results.
     """
-    probe = Customer(PROBE, "none")
+    probe = Customer(PROBE, Settings(client_ids="none", texts="same"))
     await probe.connect(servers.entrances["n1"], customer_name(PROBE))
     for _ in range(_PROBES):
         probe.send_next()

@@ -50,7 +50,7 @@ class Sessions:
     ) -> Self:
         """Connect all clients, and wait until messages from n1 reach n2."""
         desk = Desk(size, arrived)
-        customers = [Customer(number, settings.client_ids, echoed) for number in range(1, size + 1)]
+        customers = [Customer(number, settings, echoed) for number in range(1, size + 1)]
         await desk.connect(servers.entrances["n2"], servers.agent)
         await connect_all(customers, servers.entrances["n1"], users(size, settings.stored))
         await await_mesh(servers, lambda: desk.probed)
@@ -163,7 +163,8 @@ async def echo(
     size, in_flight = load
     flow = Flow(in_flight)
     numbers = range(1, size + 1)
-    clients = [EchoCustomer(number, "none", flow.echoed) for number in numbers]
+    without_acks = settings._replace(client_ids="none")
+    clients = [EchoCustomer(number, without_acks, flow.echoed) for number in numbers]
     flow.senders.update(zip(numbers, clients, strict=True))
     await connect_all(clients, Entrance(url), map(customer_name, numbers))
 

@@ -16,6 +16,7 @@ class Settings(NamedTuple):
     warm_up: int = 20_000  # messages before an unpaced phase, to warm up JIT compilers
     topology: str = "direct"
     client_ids: str = "growing"  # or "random", or "none": then nothing is acknowledged
+    texts: str = "varied"  # or "same", which is unrealistically cheap to index
     auth: str = "open"  # or "accounts"
     stored: int = 0  # messages stored beforehand
     rates: Sequence[int] = (1000, 2000, 5000)  # messages per second
