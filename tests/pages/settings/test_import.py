@@ -10,7 +10,8 @@ from msgspec.structs import replace
 from playwright.sync_api import expect
 
 from tests.features.importing.runs.inputs import TOKEN, write_tutorial
-from tests.pages.settings.forms import box, click, field, fits_a_phone, open_as, stored
+from tests.pages.settings.forms import box, click, field, fits_a_phone, is_saved, open_as, stored
+from tests.support.browser.pages import DeskPage
 from zmqchat.features.importing.format.report import Caution, ImportCounts, Skip
 from zmqchat.features.importing.runs import state
 from zmqchat.features.importing.runs.state import RunState
@@ -83,6 +84,7 @@ def mbox(name, sender, recipient, hour):
 def test_a_table_is_corrected_checked_and_imported_across_reloads(windows, start, tmp_path):
     page = open_as(windows, start(), "Greta", "/settings/data")
     page.get_by_label("Conversations", exact=True).select_option(label="1 year")
+    is_saved(page, "Conversations")
     page.get_by_role("link", name="Import", exact=True).click()
     choose(page, "Spring Boot tutorial")
     click(page, "Start a dry run")
@@ -114,7 +116,8 @@ def test_a_table_is_corrected_checked_and_imported_across_reloads(windows, start
     expect(shows(page, "The import is finished")).to_be_focused()
     counts(page, "Messages", 2)
     page.get_by_role("link", name="See what has arrived").click()
-    page.locator("#all-tab").click()
+    page.wait_for_url("**/desk*")
+    DeskPage(page).open_tab("All")
     expect(page.get_by_role("tabpanel")).to_contain_text("Good day")
 
 
