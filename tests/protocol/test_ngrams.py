@@ -42,6 +42,12 @@ def test_tokens_suit_both_databases(text: str, other: str) -> None:
     assert len(tokens) <= len(fold(text + other))
 
 
+@given(st.text(st.characters(codec="ascii")))
+@example("".join(map(chr, range(128))))
+def test_ascii_text_has_the_same_tokens_beside_other_scripts(text: str) -> None:
+    assert tokenize(f"{text} 海") == tokenize(text) + tokenize("海")
+
+
 def found_by_tokens(wanted: SearchQuery, text: str) -> bool:
     tokens = f"{tokenize(text)} "
     return all(f" {token}{'' if is_prefix else ' '}" in tokens for token, is_prefix in wanted.grams)

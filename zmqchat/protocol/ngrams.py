@@ -30,6 +30,7 @@ _LETTERS_PER_TOKEN = 6
 _IDEOGRAPHS_PER_TOKEN = 2  # for tokens that start with a Chinese or Korean character or an emoji
 _FIRST_IDEOGRAPH = "\u3400"
 _MAX_CACHED_CHARS = 65_536
+_ASCII_GRAM = re.compile(f"(?=([0-9a-z]{{2,{_LETTERS_PER_TOKEN}}})).")
 _SHORT_TERM = re.compile(r"(?<!\S)(?:[0-9](?:[.,][0-9])+|[a-z](?:\+\+|#))(?!\S)")
 
 
@@ -73,7 +74,11 @@ def tokenize(text: str) -> str:
     >>> tokenize("上海 voucher")
     ' 0_4e0a_6d77 0_6d77 0vouche 0oucher 0ucher 0cher 0her 0er'
     """
-    grams = [gram for run in split_runs(fold(text)) for gram in _grams(run)]
+    folded = fold(text)
+    if folded.isascii():  # the same result, but faster
+        grams = _ASCII_GRAM.findall(folded)
+    else:
+        grams = [gram for run in split_runs(folded) for gram in _grams(run)]
     tokens = " 0".join(["", *dict.fromkeys(grams)])
     return tokens if tokens.isascii() else tokens.translate(_ascii_codes)
 

@@ -5,8 +5,10 @@ indexes a batch in its own transaction, which locks out erasures and other index
 numbers (seqs) are assigned in commit order, so one seq per conversation is enough to record
 progress.
 
-On startup a node checks all conversations once (the *sweep*), newest first, to fill any gaps left
-by a crash or a clock adjustment. After that it only checks conversations that have changed.
+New messages are indexed in id order, which writes the fewest pages. That misses messages that are
+committed out of order, so the indexer then checks the conversations that have changed. On startup
+it checks all conversations once (the *sweep*), newest first, to fill any gaps left by a crash or a
+clock adjustment.
 
 Indexing blocks other writers on SQLite, so it adapts to the cluster's message rate. The indexer
 runs half of the time on an idle cluster and much less on a busy one. It pauses under very high
@@ -15,18 +17,18 @@ load. Searches scan any messages that have not been indexed yet.
 
 from __future__ import annotations
 
+import itertools
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from zmqchat.features.search.customers import EMAIL_SOURCE, NAME_SOURCE
+from zmqchat.features.search.index_batches import IndexBatch, read_by_conversation, read_by_id
 from zmqchat.features.search.index_writer import IndexWriter
 from zmqchat.features.search.notes import NOTES
 from zmqchat.features.search.spans import (
     Span,
-    in_spans,
     indexed_until,
-    limit_spans,
     list_spans_before,
     list_unindexed_spans,
     newest_change_ms,
@@ -39,16 +41,10 @@ from zmqchat.store.db.dialects.base import Clock, Database, SearchStatements, ex
 from zmqchat.store.db.ids import lowest_id
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.models import (
-    IndexProgressTable,
-    MessageTable,
-    SettingTable,
-    fetch_rows,
-)
+from zmqchat.store.models import IndexProgressTable, MessageTable, SettingTable
 
 # Keep batches small: a step holds the GIL while preparing, and the SQLite lock while writing.
 BATCH_MESSAGES = 50
-BATCH_CHARS = 20_000  # a batch has at least one message; a very long one takes 0.1 s
 BATCH_CONVERSATIONS = 50
 SWEEP_CONVERSATIONS = 200
 
@@ -56,9 +52,10 @@ BUSY_MESSAGES = 200  # the cluster is busy if it stored this many messages withi
 BUSY_MS = 1000
 IDLE_MS = 2000  # the cluster is idle after this long without a message
 IDLE_DUTY_CYCLE = 0.5  # fraction of time spent indexing while idle
-IDLE_BATCH_FACTOR = 4
+IDLE_BATCH_FACTOR = 10
 BUSY_PAUSE_FACTOR = 4.0  # on a busy machine, the pause is this multiple of a step's duration
 MAX_WAIT_S = 20.0  # longest pause under load, since a search scans only 5,000 unindexed messages
+COLLECT_S = 5.0  # while messages keep arriving, wait this long for fuller batches
 POLL_INTERVAL_S = 1.0  # polling interval while the index is up to date
 
 
@@ -82,7 +79,11 @@ class Indexer:
         self._sweep_cursor: int | None = MAX_NUMBER
         self._indexed_until_ms = 0  # valid once the sweep has finished
         self._caught_up_at = time.monotonic()  # when the index was last complete
+        self._id_cursor: int | None = None  # indexing in id order continues after this message
+        self._newest_id = 0  # at the last poll
+        self._is_behind = True  # whether the last step left work
         self._is_idle = False
+        self._was_overtaken = False  # whether another node indexed a batch of this run first
 
     def close(self) -> None:
         """Wait for the current step to finish."""
@@ -90,11 +91,16 @@ class Indexer:
 
     def run(self) -> float:
         """Index some messages, customers and notes; return the seconds to wait afterwards."""
+        previous_id, self._newest_id = self._newest_id, _newest_id(self._transactions.reader)
         if self._should_pause():
             return POLL_INTERVAL_S
-        self._is_idle = not self._stored_recently(1, IDLE_MS)
+        self._is_idle = self._newest_id < _lowest_id_within(IDLE_MS)
+        self._was_overtaken = False
         started, lock_time_before_s = time.monotonic(), self._writer.lock_time_s
-        has_more = any([self.step(), *(indexer.step() for indexer in self._word_indexers)])
+        if self._is_step_due(previous_id):
+            self._is_behind = self.step()
+        has_messages = self._is_behind and not self._was_overtaken  # leave them to the faster node
+        has_more = any([has_messages, *(indexer.step() for indexer in self._word_indexers)])
         elapsed_s = time.monotonic() - started
         if self._is_idle:
             pause_s = elapsed_s * (1 / IDLE_DUTY_CYCLE - 1)
@@ -109,17 +115,42 @@ class Indexer:
         """Whether to pause: the load is high, and the index is not far behind."""
         if time.monotonic() - self._caught_up_at > MAX_WAIT_S:
             return False
-        return self._stored_recently(BUSY_MESSAGES, BUSY_MS)
+        first_id = _lowest_id_within(BUSY_MS)
+        return self._newest_id >= first_id and bool(
+            _select_nth_message(self._transactions.reader, first_id, BUSY_MESSAGES - 1)
+        )
 
-    def _stored_recently(self, messages: int, within_ms: int) -> bool:
-        first_id = lowest_id(time.time_ns() // 1_000_000 - within_ms)
-        return bool(_select_nth_message(self._transactions.reader, first_id, messages - 1))
+    def _is_step_due(self, previous_id: int) -> bool:
+        """Whether there is a backlog, the last step is old, or messages have stopped arriving."""
+        if self._is_behind or time.monotonic() - self._caught_up_at > COLLECT_S:
+            return True
+        return self._newest_id == previous_id and self._newest_id != self._id_cursor
+
+    @property
+    def _batch_messages(self) -> int:
+        return BATCH_MESSAGES * (IDLE_BATCH_FACTOR if self._is_idle else 1)
 
     def step(self) -> bool:
         """Index some messages; return whether there may be more."""
         reader = self._transactions.reader  # most steps find nothing to do
+        has_more = self._index_new(reader)  # even during the sweep, which can take hours
         if self._sweep_cursor is not None:
             return self._sweep(reader, self._sweep_cursor)
+        return has_more or self._index_changed(reader)
+
+    def _index_new(self, reader: Database) -> bool:
+        """Index a batch in id order; return whether there may be more."""
+        newest_id = _newest_id(reader)
+        if self._id_cursor is None or newest_id <= self._id_cursor:
+            self._id_cursor = newest_id
+            return False
+        batch, last_id = read_by_id(reader, self._id_cursor, newest_id, self._batch_messages)
+        if not batch.texts or self._store(batch):
+            self._id_cursor = last_id
+        return self._id_cursor < newest_id
+
+    def _index_changed(self, reader: Database) -> bool:
+        """Index a batch from recently changed conversations; return whether there may be more."""
         newest_ms = newest_change_ms(reader)  # read first, so the next step finds later changes
         spans = list_unindexed_spans(reader, self._indexed_until_ms, BATCH_CONVERSATIONS)
         completed = self._index(reader, spans)
@@ -146,29 +177,32 @@ class Indexer:
         return True
 
     def _index(self, reader: Database, spans: list[Span]) -> int:
-        """Index one batch from the start of ``spans``; return the number of completed spans.
-
-        With SQLite the transaction blocks all other writes, so as much as possible is prepared in
-        advance. If anything has changed by then, the next step tries again.
-        """
+        """Index one batch from the start of ``spans``; return the number of completed spans."""
         if not spans:
             return 0
+        batch = read_by_conversation(reader, spans, self._batch_messages)
+        if not self._store(batch):
+            return 0
+        return sum(batch.seqs_after.get(span.conversation) == span.last for span in spans)
+
+    def _store(self, batch: IndexBatch) -> bool:
+        """Add a batch to the index; return False if anything has changed since it was read.
+
+        With SQLite the transaction blocks all other writes, so as much as possible is prepared in
+        advance.
+        """
         database = self._transactions.database
-        batch, texts = _next_batch(
-            reader, spans, BATCH_MESSAGES * (IDLE_BATCH_FACTOR if self._is_idle else 1)
-        )
-        tokens = {message_id: tokenize(msg) for message_id, _, msg in texts}
-        versions = {message_id: version for message_id, version, _ in texts}
-        changes = list(_write_statements(database, batch, tokens))
+        versions = {message_id: version for message_id, version, _ in batch.texts}
+        changes = list(_write_statements(database, batch))
 
         def store() -> bool:
             # This waits for any other node that is indexing.
             ((since_ms,),) = self._lock_progress(database)
-            indexed_seqs = dict(
-                _select_indexed_seqs(database, [span.conversation for span in batch])
-            )
-            if any(indexed_seqs.get(span.conversation, 0) != span.first - 1 for span in batch):
-                return False  # another node has already indexed part of the batch
+            indexed_seqs = dict.fromkeys(batch.seqs_before, 0)
+            indexed_seqs.update(_select_indexed_seqs(database, list(indexed_seqs)))
+            if indexed_seqs != batch.seqs_before:
+                self._was_overtaken = True
+                return False
             if dict(self._lock_messages(database, list(versions))) != versions:
                 return False  # some of the messages have been deleted or edited
             for change in changes:
@@ -177,17 +211,17 @@ class Indexer:
                 self._save_progress()
             return True
 
-        if not self._writer.write(store):
-            return 0
-        return len(batch) - (batch[-1].last < spans[len(batch) - 1].last)
+        return self._writer.write(store)
 
     def _save_progress(self) -> None:
         database = self._transactions.database
         since_ms = max(indexed_until(database), self._indexed_until_ms)
-        update = SettingTable.update(value=str(since_ms)).where(
-            SettingTable.key == key_values.SEARCH_SINCE
-        )
-        update.execute(database)
+        _update_progress(database, str(since_ms))
+
+
+@PreparedQuery
+def _update_progress(since_ms: str) -> Any:
+    return SettingTable.update(value=since_ms).where(SettingTable.key == key_values.SEARCH_SINCE)
 
 
 @PreparedQuery
@@ -196,17 +230,17 @@ def _select_nth_message(first_id: int, offset: int) -> Any:
     return query.order_by(MessageTable.id).limit(1).offset(offset)
 
 
-def _next_batch(
-    database: Database, spans: list[Span], messages: int
-) -> tuple[list[Span], list[tuple[int, int, str]]]:
-    """Limit spans to the size of one step, and read each message's id, version and text."""
-    while True:
-        batch = limit_spans(messages, spans)
-        query = MessageTable.select(MessageTable.id, MessageTable.version, MessageTable.msg)
-        texts = fetch_rows(database, query.where(in_spans(batch)))
-        if messages == 1 or sum(len(msg) for _, _, msg in texts) <= BATCH_CHARS:
-            return batch, texts
-        messages //= 2
+@PreparedQuery
+def _select_newest_id() -> Any:
+    return MessageTable.select(MessageTable.id).order_by(MessageTable.id.desc()).limit(1)
+
+
+def _newest_id(database: Database) -> int:
+    return next((message_id for (message_id,) in _select_newest_id(database)), 0)
+
+
+def _lowest_id_within(past_ms: int) -> int:
+    return lowest_id(time.time_ns() // 1_000_000 - past_ms)
 
 
 def _progress_row() -> Any:
@@ -226,14 +260,12 @@ def _select_indexed_seqs(conversations: list[int]) -> Any:
     return query.where(IndexProgressTable.conversation.in_(conversations))
 
 
-def _write_statements(
-    database: Database, spans: list[Span], tokens: Mapping[int, str]
-) -> Iterator[tuple[str, Sequence[Any]]]:
+def _write_statements(database: Database, batch: IndexBatch) -> Iterator[tuple[str, Sequence[Any]]]:
     """Yield the statements that store tokens and progress, in plain SQL for speed."""
     placeholders = f"[({database.param},{database.param})]"
-    if tokens:
-        rows = sorted(tokens.items())  # FTS5 writes a new segment whenever the row id decreases
+    # Keep the id order: FTS5 writes a new segment whenever the row id decreases.
+    if rows := [(message_id, tokenize(msg)) for message_id, _, msg in batch.texts]:
         sql = f"INSERT INTO search_text (message, tokens) VALUES {placeholders}"  # nosec B608 # noqa: S608 - placeholders only
-        yield expand_rows(sql, len(tokens)), [value for row in rows for value in row]
+        yield expand_rows(sql, len(rows)), list(itertools.chain(*rows))
     sql = f"REPLACE INTO search_mark (conversation, seq) VALUES {placeholders}"  # nosec B608 # noqa: S608 - as above
-    yield expand_rows(sql, len(spans)), [value for span in spans for value in (span[0], span.last)]
+    yield expand_rows(sql, len(batch.seqs_after)), list(itertools.chain(*batch.seqs_after.items()))

@@ -38,7 +38,7 @@ class Span(NamedTuple):
         return self.last - self.first + 1
 
 
-_INDEXED_SEQ = fn.COALESCE(IndexProgressTable.seq, 0)
+INDEXED_SEQ = fn.COALESCE(IndexProgressTable.seq, 0)
 
 
 def _read_spans(database: Database, where: Any, order_by: Any, limit: int) -> list[Span]:
@@ -49,7 +49,7 @@ def _select_spans(where: Any, order_by: Any, limit: int) -> Any:
     return (
         ConversationTable.select(
             ConversationTable.id,
-            _INDEXED_SEQ + 1,
+            INDEXED_SEQ + 1,
             ConversationTable.last_seq,
             ConversationTable.updated_at,
         )
@@ -98,7 +98,7 @@ def _select_unindexed(since_ms: int, limit: int) -> Any:
 
 
 def _is_behind(since_ms: int) -> Any:
-    return (ConversationTable.updated_at >= since_ms) & (ConversationTable.last_seq > _INDEXED_SEQ)
+    return (ConversationTable.updated_at >= since_ms) & (ConversationTable.last_seq > INDEXED_SEQ)
 
 
 def list_spans_before(database: Database, conversation: int, limit: int) -> list[Span]:
