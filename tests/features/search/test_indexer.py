@@ -7,6 +7,7 @@ import pytest
 from tests.features.search.searching import index, search_of, step
 from tests.store.stores import draft, opened, store_draft
 from zmqchat.features.search import indexer
+from zmqchat.features.search.index_batches import read_by_id
 
 
 @pytest.fixture(autouse=True)
@@ -126,3 +127,14 @@ async def test_new_messages_do_not_wait_for_the_sweep(db, monkeypatch):
         await say(store, "a1")
         await step(store)
         assert indexed(db) == ["a1", "an old message", "an old message"]
+
+
+async def test_backlog_is_read_without_scanning_or_sorting(db):
+    async with opened(db) as store:
+        db.fill(200, 2000)
+        db.run("INSERT INTO search_mark (conversation, seq) SELECT id, 1 FROM conversation")
+        queries = []
+        store._database.query_hooks.append(queries.append)
+        await store.read(read_by_id, 100, 2000, 50)
+        (query,) = queries
+        assert db.scans(query.sql, query.params, may_walk=False) == []
