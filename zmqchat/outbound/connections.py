@@ -58,6 +58,7 @@ async def open_stream(
         stream = await _open_tunnel(proxy.url, [target] if proxy.send_host_names else by_address)
     else:
         stream = await _connect(target, _Resolved(checked), str(target))
+    stream.set_nodelay(True)
     if tls is None:
         return stream
     try:

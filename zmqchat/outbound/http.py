@@ -1,20 +1,24 @@
 """Sends HTTP requests to URLs that users have entered, with protection against SSRF.
 
 The IP address of each connection is checked; see `addresses`. Redirects are not followed.
+
+Connections are reused, and a server may close one just as a request arrives. A *repeatable* request
+is then sent again on a new connection. Any other is never sent twice, so it avoids connections that
+have been idle for long enough to time out.
 """
 
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import functools
 import os
 import ssl
+import time
 from collections.abc import Awaitable, Callable, Mapping
 from http.client import responses
 from urllib.parse import urlsplit
 
-from tornado.iostream import IOStream
+from tornado.iostream import IOStream, StreamClosedError
 
 from zmqchat.config import OutgoingProxy
 from zmqchat.config.formats import Address
@@ -22,6 +26,7 @@ from zmqchat.errors import StoreUnavailable
 from zmqchat.outbound.addresses import CheckedResolver, NotPublicError
 from zmqchat.outbound.connections import describe, open_stream
 from zmqchat.outbound.http_messages import HttpResponse, Payload, exchange
+from zmqchat.outbound.pool import MAX_IDLE_S, ConnectionPool, PooledConnection
 from zmqchat.outbound.results import NotSent, ObsoleteError, SendResult
 from zmqchat.store.outbound.deliveries import MAX_RESPONSE_CHARS, is_accepted
 
@@ -29,6 +34,7 @@ __all__ = ["CheckedHttpClient", "HttpFailure", "HttpResponse", "Payload"]
 
 CONNECT_TIMEOUT_S = 5.0
 REQUEST_TIMEOUT_S = 10.0  # includes the time to connect
+UNREPEATABLE_MAX_IDLE_S = 0.5
 MAX_RESOLVERS = 64  # each has a thread
 MAX_FETCHED_BYTES = 4 * 1024 * 1024
 NO_PROXY = OutgoingProxy()
@@ -54,6 +60,7 @@ class CheckedHttpClient:
     def __init__(self, *, internal: bool, proxy: OutgoingProxy = NO_PROXY) -> None:
         self._allows_internal = internal
         self._proxy = proxy
+        self._pool = ConnectionPool()
         self._resolvers: dict[tuple[str, str], CheckedResolver] = {}  # least recently used first
 
     async def request(
@@ -64,21 +71,25 @@ class CheckedHttpClient:
         async def build() -> Payload:
             return Payload(body, headers)
 
-        return await self.send(url, build, max_response_bytes)
+        return await self.send(url, build, max_response_bytes, is_repeatable=body is None)
 
     async def send(
         self,
         url: str,
         build: Callable[[], Awaitable[Payload]],
         max_response_bytes: int = MAX_RESPONSE_CHARS,
+        *,
+        is_repeatable: bool = True,
     ) -> SendResult:
-        """Like `request`, but call ``build`` only once the connection is open.
+        """Like `request`, but call ``build`` for each attempt, once its connection is open.
 
         A text that is withdrawn while connecting is therefore not sent. ``build`` may raise
         `ObsoleteError` or `StoreUnavailable`, which are passed on.
         """
         try:
-            response = await self._exchange(url, build, max_response_bytes, REQUEST_TIMEOUT_S)
+            response = await self._exchange(
+                url, build, max_response_bytes, REQUEST_TIMEOUT_S, is_repeatable=is_repeatable
+            )
         except HttpFailure as failure:
             return failure.to_result()
         status = response.status
@@ -94,29 +105,56 @@ class CheckedHttpClient:
         max_bytes: int = MAX_FETCHED_BYTES,
         timeout_s: float | None = None,
     ) -> HttpResponse:
-        """POST a body, or else GET; raise `HttpFailure` if there is no response."""
+        """POST a body at most once, or else GET; raise `HttpFailure` if there is no response."""
 
         async def build() -> Payload:
             return Payload(body, dict(headers or {}))
 
-        return await self._exchange(url, build, max_bytes, timeout_s or REQUEST_TIMEOUT_S)
+        return await self._exchange(
+            url, build, max_bytes, timeout_s or REQUEST_TIMEOUT_S, is_repeatable=body is None
+        )
 
     async def _exchange(
-        self, url: str, build: Callable[[], Awaitable[Payload]], max_bytes: int, timeout_s: float
+        self,
+        url: str,
+        build: Callable[[], Awaitable[Payload]],
+        max_bytes: int,
+        timeout_s: float,
+        *,
+        is_repeatable: bool,
     ) -> HttpResponse:
-        stream = None
+        has_left = False
+
+        async def attempt(connection: PooledConnection) -> HttpResponse:
+            nonlocal has_left
+            has_left = True
+            try:
+                response = await exchange(connection.stream, url, await build(), max_bytes)
+            except BaseException:
+                connection.stream.close()
+                raise
+            self._pool.release(connection)
+            return response
+
+        max_idle_s = MAX_IDLE_S if is_repeatable else UNREPEATABLE_MAX_IDLE_S
         try:
+            origin = urlsplit(url)[:2]
             async with asyncio.timeout(timeout_s):
+                if reused := self._pool.take(origin, max_idle_s):
+                    try:
+                        return await attempt(reused)
+                    except (StreamClosedError, ConnectionError, ssl.SSLError):
+                        if not is_repeatable:
+                            raise
                 stream = await self._connect(url)
-                with contextlib.closing(stream):
-                    return await exchange(stream, url, await build(), max_bytes)
+                return await attempt(PooledConnection(origin, stream, time.monotonic()))
         except (ObsoleteError, StoreUnavailable):
             raise
         except TimeoutError:
             text = f"timeout: no response within {timeout_s:g} s"
-            raise HttpFailure(text, has_left=stream is not None) from None
+            raise HttpFailure(text, has_left=has_left) from None
         except Exception as error:  # noqa: BLE001 - a server may return anything
-            raise self._to_failure(error, is_connected=stream is not None) from None
+            raise self._to_failure(error, is_connected=has_left) from None
 
     async def probe(self, url: str) -> SendResult:
         """Connect and verify the certificate, without sending a request."""
@@ -158,7 +196,8 @@ class CheckedHttpClient:
         return resolver
 
     def close(self) -> None:
-        """Free the resolvers' threads; requests in progress continue."""
+        """Free the connections and the resolvers' threads; requests in progress continue."""
+        self._pool.close()
         for resolver in self._resolvers.values():
             resolver.close()
         self._resolvers.clear()

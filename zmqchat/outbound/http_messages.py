@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import base64
 import string
 import time
@@ -11,10 +12,13 @@ from urllib.parse import quote, urlsplit
 
 from tornado.http1connection import HTTP1Connection, HTTP1ConnectionParameters
 from tornado.httputil import HTTPHeaders, HTTPMessageDelegate, RequestStartLine
-from tornado.iostream import IOStream, StreamClosedError
+from tornado.iostream import IOStream
 
 from zmqchat import __version__
 
+# The unwanted rest of a response is read within these limits, so that its connection can be reused.
+MAX_DRAINED_BYTES = 64 * 1024
+DRAIN_TIMEOUT_S = 0.1
 _PARAMETERS = HTTP1ConnectionParameters(decompress=True, max_body_size=2**62)  # `_Reader` limits it
 
 
@@ -31,7 +35,7 @@ class HttpResponse(NamedTuple):
     status: int
     headers: HTTPHeaders
     body: bytes
-    is_truncated: bool  # the rest of the body was not read
+    is_truncated: bool  # the rest of the body was discarded
 
     @property
     def retry_after_s(self) -> int | None:
@@ -44,20 +48,34 @@ class _Reader(HTTPMessageDelegate):
     def __init__(self, stream: IOStream, max_bytes: int) -> None:
         self.status, self.headers, self.body = 0, HTTPHeaders(), bytearray()
         self.is_truncated = self.is_complete = False
-        self._stream, self._max_bytes = stream, max_bytes
+        self._stream, self._room = stream, max_bytes
+        self._is_persistent = False
+        self._drain_timer: asyncio.TimerHandle | None = None
 
     def headers_received(self, start_line: Any, headers: HTTPHeaders) -> None:
         self.status, self.headers = start_line.code, headers
+        is_closing = "close" in headers.get("Connection", "").lower()
+        self._is_persistent = start_line.version == "HTTP/1.1" and not is_closing
 
     def data_received(self, chunk: bytes) -> None:
-        room = self._max_bytes - len(self.body)
-        self.body += chunk[:room]
-        if len(chunk) > room:
-            self.is_truncated = True
+        self.body += chunk[: max(0, self._room)]
+        self._room -= len(chunk)
+        self.is_truncated = self._room < 0
+        if self._room < -MAX_DRAINED_BYTES:
             self._stream.close()
+        elif self.is_truncated and self._drain_timer is None:
+            loop = asyncio.get_running_loop()
+            self._drain_timer = loop.call_later(DRAIN_TIMEOUT_S, self._stream.close)
 
     def finish(self) -> None:
         self.is_complete = True
+
+    def release_stream(self) -> None:
+        """Leave the connection open only if it can carry another request."""
+        if self._drain_timer is not None:
+            self._drain_timer.cancel()
+        if not (self.is_complete and self._is_persistent):
+            self._stream.close()
 
 
 async def exchange(stream: IOStream, url: str, payload: Payload, max_bytes: int) -> HttpResponse:
@@ -71,9 +89,11 @@ async def exchange(stream: IOStream, url: str, payload: Payload, max_bytes: int)
     reader = _Reader(stream, max_bytes)
     try:
         await connection.read_response(reader)
-    except StreamClosedError:
+    except OSError:
         if not reader.is_truncated:
             raise
+    finally:
+        reader.release_stream()
     if not (reader.is_complete or reader.is_truncated):
         raise OSError("malformed HTTP response")
     return HttpResponse(reader.status, reader.headers, bytes(reader.body), reader.is_truncated)
@@ -84,7 +104,6 @@ def _build_head(url: str, payload: Payload) -> tuple[RequestStartLine, HTTPHeade
     headers["Host"] = parts.netloc.rpartition("@")[2]
     headers["User-Agent"] = f"zmqchat/{__version__}"
     headers["Accept-Encoding"] = "gzip"
-    headers["Connection"] = "close"
     if payload.body is not None:
         headers["Content-Length"] = str(len(payload.body))
         headers["Content-Type"] = "application/x-www-form-urlencoded"

@@ -53,9 +53,9 @@ class RetryingTransport:
             self._run(asyncio.sleep(delay_s))
 
     def close(self) -> None:
-        self._runner.close()
         self._public.close()
         self._internal.close()
+        self._runner.close()
 
     def _run(self, work: Coroutine[Any, Any, T]) -> T:
         loop = self._runner.get_loop()

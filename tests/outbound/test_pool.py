@@ -1,0 +1,172 @@
+"""Reusing HTTP connections, with a server that may close them at any moment."""
+
+import asyncio
+import contextlib
+import functools
+import select
+import socket
+import ssl
+
+import pytest
+
+from tests.support.certificates import make_authority
+from tests.support.client import until
+from zmqchat.outbound import http, http_messages, pool
+from zmqchat.outbound.http import CheckedHttpClient, HttpFailure, Payload
+
+HEAD = b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n"
+OK = HEAD % 2 + b"ok"
+TIMED_OUT = b"HTTP/1.1 408 Timeout\r\nContent-Length: 0\r\n\r\n"
+
+
+@pytest.fixture(autouse=True)
+def _long_intervals(monkeypatch):
+    for name in ("MAX_IDLE_S", "UNREPEATABLE_MAX_IDLE_S", "CONNECT_TIMEOUT_S", "REQUEST_TIMEOUT_S"):
+        monkeypatch.setattr(http, name, 600)
+    monkeypatch.setattr(pool, "MAX_IDLE_S", 600)
+    monkeypatch.setattr(http_messages, "DRAIN_TIMEOUT_S", 600)
+
+
+class ScriptedServer:
+    """Sends ``responses``, and then `OK`. None closes the connection instead."""
+
+    def __init__(self, responses):
+        self.url = ""
+        self.writers = []
+        self.requests = []  # the number of each one's connection
+        self._responses = iter(responses)
+
+    async def serve(self, reader, writer):
+        self.writers.append(writer)
+        with contextlib.suppress(asyncio.IncompleteReadError, OSError):
+            while await reader.readuntil(b"\r\n\r\n"):
+                self.requests.append(self.writers.index(writer))
+                if (response := next(self._responses, OK)) is None:
+                    break
+                writer.write(response)
+        writer.transport.abort()
+
+    async def until_open(self, count):
+        def still_open():
+            return sum(not writer.is_closing() for writer in self.writers)
+
+        await until(f"{count} connections", lambda: still_open() == count, still_open)
+
+
+@contextlib.asynccontextmanager
+async def serving(*responses, tls=None):
+    server = ScriptedServer(responses)
+    async with await asyncio.start_server(server.serve, "127.0.0.1", ssl=tls) as listener:
+        port = listener.sockets[0].getsockname()[1]
+        server.url = f"{'https' if tls else 'http'}://127.0.0.1:{port}/"
+        with contextlib.closing(CheckedHttpClient(internal=True)) as client:
+            yield server, client
+        await server.until_open(0)
+
+
+@pytest.fixture(params=["http", "https"])
+def tls(request, tmp_path, monkeypatch):
+    if request.param == "http":
+        return None
+    make_authority(tmp_path, "hook", "IP:127.0.0.1")
+    trusting = ssl.create_default_context(cafile=tmp_path / "hook.pem")
+    monkeypatch.setattr(http, "_tls_context", functools.cache(lambda: trusting))
+    context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+    context.load_cert_chain(tmp_path / "hook.pem", tmp_path / "hook.key")
+    return context
+
+
+async def test_a_repeatable_request_is_built_and_sent_again_once(tls):
+    built = []
+
+    async def build():
+        built.append(Payload(b"", {}))
+        return built[-1]
+
+    async with serving(OK, None, OK, None, None, tls=tls) as (server, client):
+        results = [await client.send(server.url, build, 0) for _ in range(3)]
+    assert [result.ok for result in results] == [True, True, False]
+    assert (server.requests, len(built)) == ([0, 0, 1, 1, 2], 5)
+
+
+async def test_other_posts_are_never_sent_twice(tls):
+    async with serving(OK, None, OK, None, tls=tls) as (server, client):
+        await client.fetch(server.url)
+        with pytest.raises(HttpFailure) as caught:
+            await client.fetch(server.url, body=b"")
+        assert caught.value.has_left
+        await client.fetch(server.url)
+        assert not (await client.request(server.url, b"", {}, 9)).ok
+    assert server.requests == [0, 0, 1, 1]
+
+
+async def test_other_posts_avoid_a_connection_that_may_time_out(monkeypatch):
+    monkeypatch.setattr(http, "UNREPEATABLE_MAX_IDLE_S", 0)
+    async with serving() as (server, client):
+        for body in (None, None, b""):
+            await client.fetch(server.url, body=body)
+    assert server.requests == [0, 0, 1]
+
+
+async def test_a_closed_connection_is_detected_before_the_event_loop_runs(tls):
+    async with serving(tls=tls) as (server, client):
+        await client.fetch(server.url)
+        server.writers[0].get_extra_info("socket").shutdown(socket.SHUT_WR)
+        select.select([idle.stream.socket for idle in client._pool._idle_since], [], [])
+        await client.fetch(server.url, body=b"")
+    assert server.requests == [0, 1]
+
+
+@pytest.mark.parametrize(
+    "response",
+    [
+        pytest.param(OK.replace(b"1.1", b"1.0"), id="old"),
+        pytest.param(OK.replace(b"OK", b"OK\r\nConnection: Close"), id="closing"),
+        pytest.param(OK + TIMED_OUT, id="unrequested"),
+        pytest.param(HEAD % 70_000 + bytes(70_000), id="long"),
+    ],
+)
+async def test_responses_that_end_a_connection(response):
+    async with serving(response) as (server, client):
+        for _ in range(2):
+            assert (await client.fetch(server.url, body=b"", max_bytes=2)).status == 200
+    assert server.requests == [0, 1]
+
+
+async def test_an_unwanted_body_that_stalls_is_no_failure(monkeypatch):
+    monkeypatch.setattr(http_messages, "DRAIN_TIMEOUT_S", 0.01)
+    async with serving(OK[:-1]) as (server, client):
+        assert (await client.request(server.url, b"", {}, 0)).ok
+        await server.until_open(0)
+
+
+async def test_a_connection_serves_only_its_origin_and_its_client():
+    async with serving() as (server, client), serving() as (other, _):
+        for url in (server.url, other.url, server.url):
+            await client.fetch(url)
+        strict = CheckedHttpClient(internal=False)
+        with contextlib.closing(strict), pytest.raises(HttpFailure, match="not public"):
+            await strict.fetch(server.url)
+        client.close()
+    assert (server.requests, other.requests) == ([0, 0], [0])
+
+
+@pytest.mark.parametrize(
+    ("limit", "value", "kept"),
+    [("MAX_IDLE_CONNECTIONS", 2, 2), ("MAX_IDLE_S", 0.01, 0), ("MAX_AGE_S", 0, 0)],
+)
+async def test_limits(monkeypatch, limit, value, kept):
+    monkeypatch.setattr(pool, limit, value)
+    async with serving() as (server, client):
+        await asyncio.gather(*(client.fetch(server.url) for _ in range(3)))
+        await server.until_open(kept)
+
+
+async def test_a_request_that_outlasts_its_client_closes_its_connection():
+    async def build():
+        client.close()
+        return Payload(None, {})
+
+    async with serving() as (server, client):
+        assert (await client.send(server.url, build)).ok
+        await server.until_open(0)
