@@ -194,10 +194,10 @@ async def test_records_introduced_by_0_2_are_readable(old: Old) -> None:
         told = {
             receiver: [
                 waiting.event and waiting.event.kind
-                for conversation in await store.read(
-                    event_queue.due_conversations, receiver, 2**60, [], 9
-                )
-                for waiting in await store.read(event_queue.read_oldest, receiver, conversation)
+                for events in (
+                    await store.read(event_queue.read_due, receiver, 2**60, [], 9)
+                ).values()
+                for waiting in events
             ]
             for receiver in ("hook", "mail")
         }

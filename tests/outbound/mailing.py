@@ -4,7 +4,7 @@ from tests.outbound.smtp_server import PASSWORD, USER
 from tests.store.stores import draft, store_draft
 from zmqchat.config import Config
 from zmqchat.config.sections.outbound import Mail
-from zmqchat.outbound.event_sender import Backlog
+from zmqchat.outbound.event_sender import Backlog, EventReader
 from zmqchat.outbound.mail.mailer import RECEIVER, Mailer
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.settings.live import LiveSettings
@@ -40,8 +40,9 @@ async def answers(node, *times, customer="zoe", text="hi"):
 async def read_backlog(node, customer="zoe"):
     """Return a customer's queued answers, as if they had been queued at time 0."""
     store = node.services.store
-    for row in await store.read(event_queue.due_conversations, RECEIVER, 2**60, [], 99):
-        events = await store.read(event_queue.read_oldest, RECEIVER, row)
+    for events in (await store.read(event_queue.read_due, RECEIVER, 2**60, [], 99)).values():
         if events[0].event.conversation == customer:
-            return Backlog(store, [event._replace(at_ms=0) for event in events], lambda: True)
+            return Backlog(
+                EventReader(store), [event._replace(at_ms=0) for event in events], lambda: True
+            )
     raise LookupError(customer)

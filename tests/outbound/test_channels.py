@@ -11,7 +11,7 @@ from tests.store.stores import draft, opened, store_draft
 from zmqchat.errors import StoreUnavailable
 from zmqchat.outbound.channels.channel import ChannelKind, HandoverResult
 from zmqchat.outbound.channels.channels import Channels
-from zmqchat.outbound.event_sender import Backlog
+from zmqchat.outbound.event_sender import Backlog, EventReader
 from zmqchat.outbound.results import ObsoleteError
 from zmqchat.outbound.sender import SenderContext
 from zmqchat.protocol.channels import ReplyRoute
@@ -66,9 +66,11 @@ class Pager:
 
     async def deliver(self):
         """Empty the queue, as the holder of the lease does."""
-        while due := await self.store.read(event_queue.due_conversations, CHANNEL, 2**60, [], 1):
-            events = await self.store.read(event_queue.read_oldest, CHANNEL, due[0])
-            await self.channels.transports[CHANNEL].send(Backlog(self.store, events, lambda: True))
+        while due := await self.store.read(event_queue.read_due, CHANNEL, 2**60, [], 1):
+            (events,) = due.values()
+            await self.channels.transports[CHANNEL].send(
+                Backlog(EventReader(self.store), events, lambda: True)
+            )
 
     async def states(self, customer=ZOE):
         reports = await self.store.read(delivery_states.list_reports, customer)

@@ -18,6 +18,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.jobs import leases
 from zmqchat.store.outbound import event_queue
 from zmqchat.store.outbound.event_queue import Deferral, DeliveryFailure, QueuedEvent
+from zmqchat.tasks import Batcher
 
 log = logging.getLogger(__name__)
 
@@ -37,10 +38,17 @@ class Outcome(NamedTuple):
     wait_ms: int = 0  # for ``DEFERRED``, if the delay is known
 
 
+class EventReader(Batcher[tuple[int, ...], dict[int, QueuedEvent]]):
+    """Reads events by their row ids, in one call for all deliveries that are waiting."""
+
+    def __init__(self, store: Store) -> None:
+        super().__init__(lambda groups: store.read(event_queue.read_rows, set().union(*groups)))
+
+
 class Backlog(NamedTuple):
     """A conversation's oldest events. Their texts may have been changed since they were read."""
 
-    store: Store
+    reader: EventReader
     events: Sequence[QueuedEvent]
     may_send: Callable[[], bool]
 
@@ -51,12 +59,13 @@ class Backlog(NamedTuple):
 
     async def reload(self, count: int) -> list[QueuedEvent]:
         """Return the first events as they are now; raise `ObsoleteError` if one was deleted."""
-        rows = [event.row for event in self.events[:count]]
-        events = await self.store.read(event_queue.read_rows, rows)
+        rows = tuple(event.row for event in self.events[:count])
+        current = await self.reader.submit(rows)
         self.check()
-        if len(events) < len(rows):
-            raise ObsoleteError
-        return events
+        try:
+            return [current[row] for row in rows]
+        except KeyError:
+            raise ObsoleteError from None
 
 
 class EventTransport(Protocol):
@@ -78,8 +87,11 @@ class EventTransport(Protocol):
         """Send the first events, with the texts that `Backlog.reload` returns once connected."""
 
 
-class EventSender(Sender[int, int]):
-    """Sends a receiver's events. Its keys and items are the row ids of conversations."""
+_Due = tuple[int, Sequence[QueuedEvent]]  # a conversation, and its oldest events
+
+
+class EventSender(Sender[int, _Due]):
+    """Sends a receiver's events. Its keys are the row ids of conversations."""
 
     idle_interval_s = leases.RENEW_AFTER_S  # while another node holds the lease
     min_interval_s = 0.02  # to batch more results
@@ -88,6 +100,7 @@ class EventSender(Sender[int, int]):
         lease_name = leases.RECEIVER_PREFIX + receiver
         super().__init__(context, receiver, lease_name, f"read events for {transport.label}")
         self.transport = transport
+        self._reader = EventReader(context.store)
         self._recoveries = transport.gate.recoveries
         self._retry_requested = False
         self._delivered_rows: list[int] = []
@@ -112,7 +125,11 @@ class EventSender(Sender[int, int]):
         self._next_discard_at = 0.0
         self.poll_soon()
 
-    async def _find_due(self, busy: Collection[int], limit: int) -> dict[int, int]:
+    async def stop(self) -> None:
+        await super().stop()
+        await self._reader.stop()
+
+    async def _find_due(self, busy: Collection[int], limit: int) -> dict[int, _Due]:
         if not await self._hold_lease():
             self.waiting = 0
             return {}
@@ -130,12 +147,12 @@ class EventSender(Sender[int, int]):
         if not limit:
             return {}
         due = await self._store.read(
-            event_queue.due_conversations, self.receiver, self._now_ms(), busy, limit
+            event_queue.read_due, self.receiver, self._now_ms(), busy, limit
         )
-        return {conversation: conversation for conversation in due}
+        return {conversation: (conversation, events) for conversation, events in due.items()}
 
-    async def _deliver(self, conversation: int, /) -> None:
-        events = await self._store.read(event_queue.read_oldest, self.receiver, conversation)
+    async def _deliver(self, due: _Due, /) -> None:
+        conversation, events = due
         while events and self._may_send():
             verdict, count, wait_ms = await self._try_to_send(events)
             self.sent += verdict is Verdict.SENT
@@ -151,7 +168,7 @@ class EventSender(Sender[int, int]):
 
     async def _try_to_send(self, events: Sequence[QueuedEvent]) -> Outcome:
         try:
-            return await self.transport.send(Backlog(self._store, events, self._may_send))
+            return await self.transport.send(Backlog(self._reader, events, self._may_send))
         except (ObsoleteError, StoreUnavailable):
             raise
         except Exception:  # a bug: pause before the next attempt

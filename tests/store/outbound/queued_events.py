@@ -23,8 +23,8 @@ def clock() -> tuple[Callable[[], int], list[int]]:
 
 async def waiting(store: Store, receiver: str, now_ms: int = 2**60) -> list[list[QueuedEvent]]:
     """Return the due events by conversation."""
-    due = await store.read(event_queue.due_conversations, receiver, now_ms, [], 9)
-    return [await store.read(event_queue.read_oldest, receiver, one) for one in sorted(due)]
+    due = await store.read(event_queue.read_due, receiver, now_ms, [], 9)
+    return [due[one] for one in sorted(due)]
 
 
 async def kinds(store: Store, receiver: str = "all") -> list[str]:

@@ -21,11 +21,12 @@ from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.health import clean_cause
 from zmqchat.store.db.paging import batched
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import AuditEntry
-from zmqchat.store.db.rows import CASE_ROW, make_case
+from zmqchat.store.db.rows import CASE_ROW, MESSAGE_ROW, MessageRow, make_case
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.jobs.leases import RECEIVER_PREFIX
-from zmqchat.store.messages import conversations, customer_profile, delivery_states
+from zmqchat.store.messages import customer_profile, delivery_states
 from zmqchat.store.models import (
     CaseEntryTable,
     ConversationTable,
@@ -79,6 +80,12 @@ def due_conversations(
 
     Conversations that are ``in_flight``, or backing off after a failure, are omitted.
     """
+    omitted = list(in_flight) or [0]  # no row has this id; an empty list would omit all
+    return [row for (row,) in _select_due(database, receiver, now_ms, omitted, limit)]
+
+
+@PreparedQuery
+def _select_due(receiver: str, now_ms: int, omitted: list[int], limit: int) -> Any:
     other = EventTable.alias()
     in_backoff = other.select(other.id).where(
         other.conversation == EventTable.conversation,
@@ -90,26 +97,43 @@ def due_conversations(
     query = query.where(
         EventTable.receiver == receiver, EventTable.due_at <= now_ms, ~fn.EXISTS(in_backoff)
     )
-    query = query.where(EventTable.conversation.not_in(list(in_flight))).limit(limit)
-    return [conversation for (conversation,) in fetch_rows(database, query)]
+    return query.where(EventTable.conversation.not_in(omitted)).limit(limit)
 
 
 def count(database: Database, receiver: str) -> int:
     return int(EventTable.select().where(EventTable.receiver == receiver).bind(database).count())
 
 
-def read_oldest(database: Database, receiver: str, conversation: int) -> list[QueuedEvent]:
-    """Return a conversation's oldest events that are queued for a receiver."""
-    where = (EventTable.conversation == conversation) & (EventTable.receiver == receiver)
-    return _read_events(database, where)
+def read_due(
+    database: Database, receiver: str, now_ms: int, in_flight: Collection[int], limit: int
+) -> dict[int, list[QueuedEvent]]:
+    """Return the oldest events of each of the `due_conversations`."""
+    oldest = {
+        conversation: [
+            row for (row,) in _select_oldest(database, receiver, conversation, BATCH_EVENTS)
+        ]
+        for conversation in due_conversations(database, receiver, now_ms, in_flight, limit)
+    }
+    events = read_rows(database, [row for rows in oldest.values() for row in rows])
+    return {
+        conversation: [events[row] for row in rows if row in events]
+        for conversation, rows in oldest.items()
+    }
 
 
-def read_rows(database: Database, rows: Sequence[int]) -> list[QueuedEvent]:
-    """Return those of at most `BATCH_EVENTS` events that are still queued."""
-    return _read_events(database, EventTable.id.in_(rows))
+@PreparedQuery
+def _select_oldest(receiver: str, conversation: int, limit: int) -> Any:
+    query = EventTable.select(EventTable.id).order_by(EventTable.id).limit(limit)
+    return query.where(EventTable.conversation == conversation, EventTable.receiver == receiver)
 
 
-def _read_events(database: Database, where: Any) -> list[QueuedEvent]:
+def read_rows(database: Database, rows: Collection[int]) -> dict[int, QueuedEvent]:
+    """Return those of the events that are still queued, by their row ids."""
+    return {one.row: one for batch in batched(rows) for one in _read_events(database, list(batch))}
+
+
+@PreparedQuery
+def _select_events(rows: list[int]) -> Any:
     customer = UserTable.name == ConversationTable.customer
     query = EventTable.select(
         EventTable.id,
@@ -121,7 +145,11 @@ def _read_events(database: Database, where: Any) -> list[QueuedEvent]:
         *_CONVERSATION_COLUMNS,
     )
     query = query.join(ConversationTable).join(UserTable, peewee.JOIN.LEFT_OUTER, on=customer)
-    results = fetch_rows(database, query.where(where).order_by(EventTable.id).limit(BATCH_EVENTS))
+    return query.where(EventTable.id.in_(rows))
+
+
+def _read_events(database: Database, rows: list[int]) -> list[QueuedEvent]:
+    results = _select_events(database, rows)
     # Column 3 is the kind. Column 4, ``about``, is the id of the event's message, rating or state.
     messages = _read_messages(database, [row[4] for row in results if row[3] in _MESSAGE_KINDS])
     ratings = _read_ratings(database, [row[4] for row in results if row[3] == EventKind.RATED])
@@ -150,10 +178,15 @@ def _read_events(database: Database, where: Any) -> list[QueuedEvent]:
     return queued
 
 
-def _read_messages(database: Database, ids: Sequence[int]) -> dict[int, Any]:
+@PreparedQuery
+def _select_messages(ids: list[int]) -> Any:
+    return MessageTable.select(*MESSAGE_ROW).join(ConversationTable).where(MessageTable.id.in_(ids))
+
+
+def _read_messages(database: Database, ids: list[int]) -> dict[int, Any]:
     if not ids:
         return {}
-    rows = conversations.message_rows(database, MessageTable.id.in_(ids), MessageTable.id)
+    rows = map(MessageRow._make, _select_messages(database, ids))
     return {row.id: row.to_message() for row in rows}
 
 
@@ -178,7 +211,7 @@ def record_results(
     with transactions.write() as now_ms:
         database = transactions.database
         for batch in batched(delivered):
-            EventTable.delete().where(EventTable.id.in_(batch)).execute(database)
+            _delete_events(database, list(batch))
         for conversation, row, tries in failures:
             new_tries = peewee.Case(None, [(EventTable.id == row, tries)], EventTable.tries)
             update = EventTable.update(due_at=now_ms + backoff_ms(tries), tries=new_tries)
@@ -187,6 +220,11 @@ def record_results(
         for conversation, delay_ms in deferrals:
             affected = (EventTable.conversation == conversation) & (EventTable.receiver == receiver)
             EventTable.update(due_at=now_ms + delay_ms, tries=0).where(affected).execute(database)
+
+
+@PreparedQuery
+def _delete_events(rows: list[int]) -> Any:
+    return EventTable.delete().where(EventTable.id.in_(rows))
 
 
 def backoff_ms(tries: int) -> int:

@@ -20,7 +20,7 @@ from zmqchat.features.messengers.sending import statuses
 from zmqchat.features.messengers.sending.channel import MessengerChannel
 from zmqchat.outbound.channels.channel import ChannelKind
 from zmqchat.outbound.channels.channels import Channels
-from zmqchat.outbound.event_sender import Backlog
+from zmqchat.outbound.event_sender import Backlog, EventReader
 from zmqchat.outbound.sender import SenderContext
 from zmqchat.protocol.channels import Capabilities
 from zmqchat.protocol.client_events import File
@@ -154,9 +154,8 @@ class SteppedTalk(Talk):
         """Make one attempt, if anything is queued."""
         self.now_ms[0] += self.channel.gather_ms
         self.channel.gate.recover()
-        for row in await self.store.read(event_queue.due_conversations, CHANNEL, 2**60, [], 1):
-            events = await self.store.read(event_queue.read_oldest, CHANNEL, row)
-            backlog = Backlog(self.store, events, lambda: True)
+        for events in (await self.store.read(event_queue.read_due, CHANNEL, 2**60, [], 1)).values():
+            backlog = Backlog(EventReader(self.store), events, lambda: True)
             return await self.channels.transports[CHANNEL].send(backlog)
         return None
 
