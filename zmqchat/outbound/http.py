@@ -25,7 +25,8 @@ from zmqchat.config.formats import Address
 from zmqchat.errors import StoreUnavailable
 from zmqchat.outbound.addresses import CheckedResolver, NotPublicError
 from zmqchat.outbound.connections import describe, open_stream
-from zmqchat.outbound.http_messages import HttpResponse, Payload, exchange
+from zmqchat.outbound.http_messages import Payload, exchange
+from zmqchat.outbound.http_response import HttpResponse
 from zmqchat.outbound.pool import MAX_IDLE_S, ConnectionPool, PooledConnection
 from zmqchat.outbound.results import NotSent, ObsoleteError, SendResult
 from zmqchat.store.outbound.deliveries import MAX_RESPONSE_CHARS, is_accepted

@@ -16,7 +16,7 @@ from zmqchat.features.messengers.interface.errors import (
 )
 from zmqchat.features.messengers.interface.loose_json import LooseJson
 from zmqchat.features.wechat.failures import STALE_ACCESS_TOKEN, code_error, gateway_error
-from zmqchat.outbound.http_messages import HttpResponse, Payload
+from zmqchat.outbound.http import HttpResponse, Payload
 
 _ACCESS_TOKEN = "access_token"  # nosec B105 # noqa: S105 - only its name
 _DEFAULT_LIFETIME_S = 7200
