@@ -80,10 +80,14 @@ class Tasks:
 
 
 class Batcher(Generic[T, _Result]):
-    """Runs ``work`` for one batch at a time. Items that arrive meanwhile form the next batch."""
+    """Runs ``work`` for one batch at a time. Items that arrive meanwhile form the next batch.
 
-    def __init__(self, work: Callable[[set[T]], Awaitable[_Result]]) -> None:
+    Each batch first waits ``gather_s`` for more items.
+    """
+
+    def __init__(self, work: Callable[[set[T]], Awaitable[_Result]], gather_s: float = 0) -> None:
         self._work = work
+        self._gather_s = gather_s
         self._items: set[T] = set()
         self._next_batch: asyncio.Task[_Result] | None = None
         self._current_batch: asyncio.Task[_Result] | None = None
@@ -100,6 +104,8 @@ class Batcher(Generic[T, _Result]):
     async def _run_after(self, previous: asyncio.Task[_Result] | None) -> _Result:
         if previous is not None and not previous.done():
             await asyncio.wait([previous])
+        if self._gather_s:
+            await asyncio.sleep(self._gather_s)
         items, self._items = self._items, set()
         self._current_batch, self._next_batch = self._next_batch, None
         return await self._work(items)

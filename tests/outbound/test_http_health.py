@@ -75,7 +75,7 @@ async def test_a_receiver_that_fails_now_and_then_does_not_fill_the_log(tmp_path
 
 async def test_a_long_backlog_follows_a_successful_test_at_once(tmp_path, monkeypatch):
     monkeypatch.setattr(event_queue, "backoff_ms", lambda _: 600_000)
-    monkeypatch.setattr(event_queue, "BATCH_EVENTS", 2)
+    monkeypatch.setattr(event_queue, "LISTED_EVENTS", 2)
     hook, texts = Hook(tmp_path), list("12345")
     hook.answer = lambda _: 500
     webhooks = [msgspec.convert(hook.settings(events=["message"]), Webhook)]

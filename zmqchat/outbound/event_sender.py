@@ -23,6 +23,7 @@ from zmqchat.tasks import Batcher
 log = logging.getLogger(__name__)
 
 DISCARD_INTERVAL_S = 60.0
+GATHER_READS_S = 0.002  # so that parallel deliveries share each read
 COUNT_INTERVAL_S = 10.0  # how often the queue length is measured
 
 # An event that has not failed is tried again after a tenth of its age, within these limits.
@@ -42,7 +43,9 @@ class EventReader(Batcher[tuple[int, ...], dict[int, QueuedEvent]]):
     """Reads events by their row ids, in one call for all deliveries that are waiting."""
 
     def __init__(self, store: Store) -> None:
-        super().__init__(lambda groups: store.read(event_queue.read_rows, set().union(*groups)))
+        super().__init__(
+            lambda groups: store.read(event_queue.read_rows, set().union(*groups)), GATHER_READS_S
+        )
 
 
 class Backlog(NamedTuple):
@@ -63,13 +66,15 @@ class Backlog(NamedTuple):
         current = await self.reader.submit(rows)
         self.check()
         try:
-            return [current[row] for row in rows]
+            return [current.pop(row) for row in rows]  # the reader must not keep texts
         except KeyError:
             raise ObsoleteError from None
 
 
 class EventTransport(Protocol):
     """Sends events to one receiver, by HTTP or SMTP."""
+
+    reads_ahead: bool  # whether it needs the events' content before it connects
 
     @property
     def gate(self) -> Gate:
@@ -94,7 +99,7 @@ class EventSender(Sender[int, _Due]):
     """Sends a receiver's events. Its keys are the row ids of conversations."""
 
     idle_interval_s = leases.RENEW_AFTER_S  # while another node holds the lease
-    min_interval_s = 0.02  # to batch more results
+    min_interval_s = 0.05  # to batch more results
 
     def __init__(self, context: SenderContext, receiver: str, transport: EventTransport) -> None:
         lease_name = leases.RECEIVER_PREFIX + receiver
@@ -146,9 +151,8 @@ class EventSender(Sender[int, _Due]):
             await self._store.write(event_queue.retry_now, self.receiver, only_failed=only_failed)
         if not limit:
             return {}
-        due = await self._store.read(
-            event_queue.read_due, self.receiver, self._now_ms(), busy, limit
-        )
+        read = event_queue.read_due if self.transport.reads_ahead else event_queue.list_due
+        due = await self._store.read(read, self.receiver, self._now_ms(), busy, limit)
         return {conversation: (conversation, events) for conversation, events in due.items()}
 
     async def _deliver(self, due: _Due, /) -> None:

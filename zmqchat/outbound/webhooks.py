@@ -32,6 +32,12 @@ from zmqchat.store.db.health import HealthRecorder, ServiceKind
 from zmqchat.store.outbound import deliveries
 from zmqchat.store.outbound.deliveries import MAX_DELIVERIES, MAX_RESPONSE_CHARS, WebhookDelivery
 
+_TEST = "test"  # the kind of a sample event in the delivery log
+
+
+class _SubjectDeletedError(ObsoleteError):
+    """An event is still queued, but its message or rating has been deleted."""
+
 
 def make_receiver(webhook_id: str, webhook: Webhook) -> Receiver:
     is_in_config_file = bool(webhook.secret_file)
@@ -46,6 +52,8 @@ def make_receiver(webhook_id: str, webhook: Webhook) -> Receiver:
 
 class WebhookClient:
     """An `EventTransport` that posts signed events to one webhook; call `update` first."""
+
+    reads_ahead = False
 
     def __init__(
         self,
@@ -85,18 +93,19 @@ class WebhookClient:
     async def send(self, backlog: Backlog) -> Outcome:
         """Post the first event."""
         first = backlog.events[0]
-        if first.event is None:  # its message was deleted
-            return Outcome(Verdict.SKIPPED)
 
         async def reload() -> Event:
             (current,) = await backlog.reload(1)
             if current.event is None:
-                raise ObsoleteError
+                raise _SubjectDeletedError
             return current.event
 
         async with self.gate.enter(Priority.RETRY if first.tries else Priority.NORMAL):
             backlog.check()
-            result = await self._post(first.event, reload)
+            try:
+                result = await self._post(first.kind, reload)
+            except _SubjectDeletedError:
+                return Outcome(Verdict.SKIPPED)
             if result.unreachable or result.status == HTTPStatus.TOO_MANY_REQUESTS:
                 self.gate.receiver_failed()
             elif not result.ok:
@@ -113,7 +122,7 @@ class WebhookClient:
         async def reload() -> Event:
             return event
 
-        return await self._post(event, reload)
+        return await self._post(_TEST, reload)
 
     def take_attempts(self) -> list[WebhookDelivery]:
         """Return and clear the attempts recorded since the previous call."""
@@ -121,26 +130,26 @@ class WebhookClient:
         self._attempts.clear()
         return attempts
 
-    async def _post(self, event: Event, reload: Callable[[], Awaitable[Event]]) -> SendResult:
+    async def _post(self, kind: str, reload: Callable[[], Awaitable[Event]]) -> SendResult:
         secret = self._secret
         if secret is None:
             raise ObsoleteError
 
         async def build() -> Payload:
-            body = encode_event(await reload())
+            event = await reload()
+            body = encode_event(event)
             signature = signature_headers(secret, event.id, int(time.time()), body)
             return Payload(body, {"Content-Type": "application/json", **signature})
 
         sent_at_ms, started = self._now_ms(), time.monotonic()
         attempt = self._health.begin(ServiceKind.WEBHOOK, self._receiver)
         # Keep the response body only for tests: for a real event it may quote customer data.
-        max_response_bytes = MAX_RESPONSE_CHARS if event.test else 0
+        max_response_bytes = MAX_RESPONSE_CHARS if kind == _TEST else 0
         result = await self._client.send(self._webhook.url, build, max_response_bytes)
         self._reporter.report(attempt, self.label, result.without_body())
         if result.ok:
             self.gate.recover()
         duration_ms = round((time.monotonic() - started) * 1000)
-        kind = "test" if event.test else event.kind
         response = result.response[:MAX_RESPONSE_CHARS]
         self._attempts.append(
             WebhookDelivery(sent_at_ms, kind, result.ok, result.status, response, duration_ms)

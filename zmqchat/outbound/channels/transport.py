@@ -30,6 +30,7 @@ class ChannelTransport:
     """An `EventTransport` for one channel."""
 
     paused = False
+    reads_ahead = True
 
     def __init__(
         self,
@@ -77,7 +78,7 @@ class ChannelTransport:
         return _to_outcome(await self._attempt(backlog, answers), len(answers))
 
     async def _send_edit(self, backlog: Backlog) -> Outcome:
-        ((row, _, _, event),) = await backlog.reload(1)
+        ((row, *_, event),) = await backlog.reload(1)
         if not (event and event.message and isinstance(self.channel, EditingChannel)):
             return Outcome(Verdict.SKIPPED)
         result = await self.channel.send_edit(event.message, backlog.check)

@@ -87,6 +87,7 @@ class Mailer:
     """An `EventTransport` that e-mails customers through the configured server."""
 
     label = "mail"
+    reads_ahead = True
 
     def __init__(
         self,

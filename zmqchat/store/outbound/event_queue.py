@@ -40,11 +40,13 @@ from zmqchat.store.models import (
 MAX_AGE_MS = 24 * 3600 * 1000
 MAX_BACKOFF_MS = 10 * 60 * 1000
 BATCH_EVENTS = 20  # events read per conversation; kept small, since messages may be long
+LISTED_EVENTS = 200  # per conversation, if their content is not read
 LETTER_RECEIVER = "mail"
 IS_ANSWER = EventTable.kind == str(EventKind.ANSWER)
 IS_CHANNEL_ANSWER = IS_ANSWER & (EventTable.receiver != LETTER_RECEIVER)
 CHANNEL_EDIT = "channel edit"  # the ``target`` of an edit that a channel must follow
 _PAUSE_PREFIX = "paused_"
+_QUEUE_COLUMNS = (EventTable.id, EventTable.at, EventTable.tries, EventTable.kind)
 _CONVERSATION_COLUMNS = (ConversationTable.customer, *CASE_ROW)
 _MESSAGE_KINDS = (EventKind.MESSAGE, EventKind.EDITED, EventKind.ANSWER)
 
@@ -55,7 +57,8 @@ class QueuedEvent(NamedTuple):
     row: int  # the id in the event table
     at_ms: int
     tries: int  # failed attempts
-    event: webhooks.Event | None  # None if its subject has since been deleted
+    kind: str
+    event: webhooks.Event | None = None  # None if not read, or if its subject has been deleted
 
 
 class DeliveryFailure(NamedTuple):
@@ -109,21 +112,32 @@ def read_due(
 ) -> dict[int, list[QueuedEvent]]:
     """Return the oldest events of each of the `due_conversations`."""
     oldest = {
-        conversation: [
-            row for (row,) in _select_oldest(database, receiver, conversation, BATCH_EVENTS)
-        ]
+        conversation: _select_oldest(database, receiver, conversation, BATCH_EVENTS)
         for conversation in due_conversations(database, receiver, now_ms, in_flight, limit)
     }
-    events = read_rows(database, [row for rows in oldest.values() for row in rows])
+    events = read_rows(database, [row for rows in oldest.values() for row, *_ in rows])
     return {
-        conversation: [events[row] for row in rows if row in events]
+        conversation: [events[row] for row, *_ in rows if row in events]
         for conversation, rows in oldest.items()
+    }
+
+
+def list_due(
+    database: Database, receiver: str, now_ms: int, in_flight: Collection[int], limit: int
+) -> dict[int, list[QueuedEvent]]:
+    """Like `read_due`, but return more events, without reading their content."""
+    return {
+        conversation: [
+            QueuedEvent(*row)
+            for row in _select_oldest(database, receiver, conversation, LISTED_EVENTS)
+        ]
+        for conversation in due_conversations(database, receiver, now_ms, in_flight, limit)
     }
 
 
 @PreparedQuery
 def _select_oldest(receiver: str, conversation: int, limit: int) -> Any:
-    query = EventTable.select(EventTable.id).order_by(EventTable.id).limit(limit)
+    query = EventTable.select(*_QUEUE_COLUMNS).order_by(EventTable.id).limit(limit)
     return query.where(EventTable.conversation == conversation, EventTable.receiver == receiver)
 
 
@@ -136,10 +150,7 @@ def read_rows(database: Database, rows: Collection[int]) -> dict[int, QueuedEven
 def _select_events(rows: list[int]) -> Any:
     customer = UserTable.name == ConversationTable.customer
     query = EventTable.select(
-        EventTable.id,
-        EventTable.at,
-        EventTable.tries,
-        EventTable.kind,
+        *_QUEUE_COLUMNS,
         EventTable.about,
         UserTable.display_name,
         *_CONVERSATION_COLUMNS,
@@ -174,7 +185,7 @@ def _read_events(database: Database, rows: list[int]) -> list[QueuedEvent]:
             email=None if profile is None else profile.preferred_email,
         )
         is_complete = subject_id is None or any((message, rating, delivery))
-        queued.append(QueuedEvent(row_id, at_ms, tries, event if is_complete else None))
+        queued.append(QueuedEvent(row_id, at_ms, tries, kind, event if is_complete else None))
     return queued
 
 
