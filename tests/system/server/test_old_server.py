@@ -54,6 +54,7 @@ def test_the_nodes_can_use_a_forwarder(machine):
     machine.run(f"""
         systemctl stop zmqchat@n1 zmqchat@n2
         echo 'forwarders: [{forwarder}]' >>/etc/zmqchat/nodes.yaml
+        echo 'mesh: {{topology: forwarder}}' >>/etc/zmqchat/nodes.yaml
         systemctl start zmqchat-forwarder@f1
         systemctl start zmqchat@n1 zmqchat@n2""")
     InstalledChat(machine).exchange("Through the forwarder", SECOND_URL)
