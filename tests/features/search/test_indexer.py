@@ -1,5 +1,6 @@
 """The order in which messages are indexed, and when."""
 
+import asyncio
 import contextlib
 
 import pytest
@@ -97,7 +98,12 @@ async def test_slower_node_pauses(db, monkeypatch):
         await index(faster)
         await say(store, *"aaaaaaa")
         monkeypatch.setattr(indexer, "COLLECT_S", 0)
-        before_next_write(store, monkeypatch, search_of(faster).indexer.step)
+        loop = asyncio.get_running_loop()
+
+        def overtake():
+            asyncio.run_coroutine_threadsafe(step(faster), loop).result()
+
+        before_next_write(store, monkeypatch, overtake)
         assert await search_of(store).index_batch() == indexer.POLL_INTERVAL_S
         assert len(indexed(db)) == 3
         assert await search_of(store).index_batch() < indexer.POLL_INTERVAL_S
