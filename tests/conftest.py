@@ -27,6 +27,7 @@ from typing import Any, TypeVar
 
 import hypothesis
 import pytest
+import uvloop
 from xdist.scheduler import LoadFileScheduling
 
 from tests.cli.runner import run
@@ -128,9 +129,6 @@ def _command(pid: int) -> str:
         return str(pid)
 
 
-_plain_run = asyncio.run
-
-
 def _run_and_check(main: Coroutine[Any, Any, T], **options: Any) -> T:
     """Run as `asyncio.run` does, which would silently cancel the tasks that are left."""
 
@@ -144,9 +142,16 @@ def _run_and_check(main: Coroutine[Any, Any, T], **options: Any) -> T:
             await asyncio.sleep(0.005)
         return answer
 
-    answer = _plain_run(checked(), **options)
+    with asyncio.Runner(**options) as runner:
+        answer = runner.run(checked())
     gc.collect()  # report unclosed resources in this test, not in a later one
     return answer
+
+
+@pytest.fixture(params=[asyncio.new_event_loop, uvloop.new_event_loop], ids=["asyncio", "uvloop"])
+def loop_factory(request):
+    """Run a test on both event loops: nodes use uvloop, and commands do not."""
+    return request.param
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -156,7 +161,8 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     if not inspect.iscoroutinefunction(test):
         return None
     names = inspect.signature(test).parameters
-    _run_and_check(test(**{name: pyfuncitem.funcargs[name] for name in names}))
+    main = test(**{name: pyfuncitem.funcargs[name] for name in names})
+    _run_and_check(main, loop_factory=pyfuncitem.funcargs.get("loop_factory"))
     return True
 
 

@@ -9,14 +9,11 @@ from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
 import pytest
-import uvloop
 import zmq
 
 from tests.support.client import until
 from zmqchat.mesh.bus import DRAIN_LIMIT
 from zmqchat.mesh.receiving import SocketReader
-
-LOOPS = {"asyncio": asyncio.new_event_loop, "uvloop": uvloop.new_event_loop}
 
 
 class Pipe(NamedTuple):
@@ -50,9 +47,8 @@ async def _rounds(count: int = 5) -> None:
         await asyncio.sleep(0)
 
 
-@pytest.mark.parametrize("new_loop", LOOPS.values(), ids=LOOPS)
 def test_frames_before_and_after_start_are_read(
-    pipe: Pipe, new_loop: Callable[[], asyncio.AbstractEventLoop]
+    pipe: Pipe, loop_factory: Callable[[], asyncio.AbstractEventLoop]
 ) -> None:
     async def main() -> None:
         pipe.near.send(b"early")
@@ -63,13 +59,12 @@ def test_frames_before_and_after_start_are_read(
         await until("the last", lambda: len(pipe.taken) == 20, lambda: pipe.taken)
         pipe.reader.stop()
 
-    with asyncio.Runner(loop_factory=new_loop) as runner:
+    with asyncio.Runner(loop_factory=loop_factory) as runner:
         runner.run(main())
 
 
-@pytest.mark.parametrize("new_loop", LOOPS.values(), ids=LOOPS)
 def test_schedule_reads_frames_after_the_edge_was_consumed(
-    pipe: Pipe, new_loop: Callable[[], asyncio.AbstractEventLoop]
+    pipe: Pipe, loop_factory: Callable[[], asyncio.AbstractEventLoop]
 ) -> None:
     async def main() -> None:
         pipe.reader.start()
@@ -84,7 +79,7 @@ def test_schedule_reads_frames_after_the_edge_was_consumed(
         assert len(pipe.taken) == 10
         pipe.reader.stop()
 
-    with asyncio.Runner(loop_factory=new_loop) as runner:
+    with asyncio.Runner(loop_factory=loop_factory) as runner:
         runner.run(main())
 
 
