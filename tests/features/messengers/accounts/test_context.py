@@ -19,16 +19,14 @@ async def test_only_the_origin_in_the_file_may_be_internal(tmp_path):
     async with loft() as url, loft() as other, pigeon_node(tmp_path, url=f"{url}/") as shop:
         context = shop.messenger.context
         assert (await context.fetch(f"{context.api_url}/{TOKEN}")).body == b"coo"
-        await context.connect(url)
         with pytest.raises(UnconfirmedError):
             await context.fetch(f"{url}/hang-up", body=b"")
         disguised = other.replace("http://", f"{url}@")
         for refused in (other, other.replace("http:", "https:"), disguised, ""):
-            for call in (context.fetch, context.connect):
-                with pytest.raises(OutageError) as error:
-                    await call(f"{refused}/{TOKEN}")
-                assert error.value.problem == "not_public"
-                assert TOKEN not in str(error.value)
+            with pytest.raises(OutageError) as error:
+                await context.fetch(f"{refused}/{TOKEN}")
+            assert error.value.problem == "not_public"
+            assert TOKEN not in str(error.value)
 
 
 async def test_shared_values_are_secret_and_end_with_the_credentials(tmp_path):

@@ -12,7 +12,6 @@ from zmqchat.features.messengers.interface.errors import OutageError, Unconfirme
 from zmqchat.features.messengers.interface.kinds import MessengerKind
 from zmqchat.features.messengers.interface.shared import Create, SharedValues
 from zmqchat.outbound.http import CheckedHttpClient, HttpFailure, HttpResponse
-from zmqchat.outbound.results import NotSent
 
 MAX_RESPONSE_BYTES = 2**20
 TIMEOUT_S = 20.0
@@ -101,14 +100,6 @@ class MessengerContext:
                 raise OutageError(_NOT_PUBLIC, "not_public") from None
             error_class = UnconfirmedError if failure.has_left else OutageError
             raise error_class(self.redact(str(failure))) from None
-
-    async def connect(self, url: str) -> None:
-        """Connect without sending a request, or raise `OutageError`."""
-        result = await self._client_for(url).probe(url)
-        if result.reason is NotSent.NOT_PUBLIC:
-            raise OutageError(_NOT_PUBLIC, "not_public")
-        if not result.ok:
-            raise OutageError(result.summary)
 
     def _client_for(self, url: str) -> CheckedHttpClient:
         if self.problem:
