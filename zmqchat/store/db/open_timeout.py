@@ -20,7 +20,7 @@ async def with_open_timeout(operation: Awaitable[_Result]) -> _Result:
         async with asyncio.timeout(OPEN_TIMEOUT_S):
             return await operation
     except TimeoutError:
-        raise StoreUnavailable("timeout while reading the conversation") from None
+        raise StoreUnavailable("timeout while waiting for the database") from None
     except asyncio.CancelledError:
         if is_cancelled():
             raise
