@@ -88,7 +88,7 @@ async def send_to_all(
     ``tls`` defines the trusted certificates. Errors, including an invalid ``tls.ca``, are reported
     in the responses rather than raised.
     """
-    if "aiohttp" not in sys.modules:
+    if not hasattr(sys.modules.get("aiohttp"), "ClientSession"):  # also while it is being imported
         await asyncio.to_thread(importlib.import_module, "aiohttp")
     import aiohttp  # noqa: PLC0415 - large and slow to import, and many nodes never need it
 
