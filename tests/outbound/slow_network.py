@@ -11,12 +11,12 @@ class SlowNetwork:
     def __init__(self, monkeypatch):
         self.connections = 0
         self.resume = asyncio.Event()
-        self._open_stream = http.open_stream
-        monkeypatch.setattr(http, "open_stream", self._open)
+        self._open_connection = http.open_connection
+        monkeypatch.setattr(http, "open_connection", self._open)
         monkeypatch.setattr(http, "CONNECT_TIMEOUT_S", 600)
         monkeypatch.setattr(http, "REQUEST_TIMEOUT_S", 600)
 
     async def _open(self, *arguments):
         self.connections += 1
         await self.resume.wait()
-        return await self._open_stream(*arguments)
+        return await self._open_connection(*arguments)

@@ -15,6 +15,7 @@ from zmqchat.config import Webhook
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
 from zmqchat.store.messages import edits
+from zmqchat.store.models import MessageTable
 
 
 @pytest.mark.parametrize("is_erased", [False, True])
@@ -37,3 +38,19 @@ async def test_webhook(tmp_path, monkeypatch, is_erased):
             lambda: hook.posts,
         )
     assert hook.texts("zoe") == ([] if is_erased else ["edited", "[withdrawn]"])
+
+
+async def test_the_event_of_a_deleted_message_is_skipped(tmp_path, monkeypatch):
+    def delete_first(transactions):
+        with transactions.write():
+            MessageTable.delete().where(MessageTable.seq == 1).execute(transactions.database)
+
+    hook, network = Hook(tmp_path), SlowNetwork(monkeypatch)
+    webhooks = [msgspec.convert(hook.settings(events=["message"]), Webhook)]
+    async with hook.serving(), one_node(tmp_path, webhooks=webhooks) as node:
+        for text in ("expired", "kept"):
+            await store_draft(node.services.store, draft("zoe", text))
+        await node.services.store.write(delete_first)
+        network.resume.set()
+        await until("a post", lambda: hook.posts, lambda: None)
+    assert hook.texts("zoe") == ["kept"]

@@ -43,7 +43,7 @@ def test_valid_responses(parse, data):
     assert parser.is_reusable
     status, headers, body, is_truncated = parser.take_response()
     assert (status, body, is_truncated) == (200, b"hello", False)
-    assert "Link" not in headers
+    assert "link" not in headers
 
 
 def test_a_body_without_a_length_ends_with_the_connection(parse):

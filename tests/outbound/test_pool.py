@@ -11,8 +11,10 @@ import pytest
 
 from tests.support.certificates import make_authority
 from tests.support.client import until
-from zmqchat.outbound import http, http_messages, pool
+from zmqchat.outbound import http, http_connection, pool
 from zmqchat.outbound.http import CheckedHttpClient, HttpFailure, Payload
+
+pytestmark = pytest.mark.usefixtures("loop_factory")
 
 HEAD = b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n"
 OK = HEAD % 2 + b"ok"
@@ -24,7 +26,8 @@ def _long_intervals(monkeypatch):
     for name in ("MAX_IDLE_S", "UNREPEATABLE_MAX_IDLE_S", "CONNECT_TIMEOUT_S", "REQUEST_TIMEOUT_S"):
         monkeypatch.setattr(http, name, 600)
     monkeypatch.setattr(pool, "MAX_IDLE_S", 600)
-    monkeypatch.setattr(http_messages, "DRAIN_TIMEOUT_S", 600)
+    monkeypatch.setattr(pool, "OVERDUE_AFTER_S", 600)
+    monkeypatch.setattr(http_connection, "DRAIN_TIMEOUT_S", 600)
 
 
 class ScriptedServer:
@@ -34,10 +37,15 @@ class ScriptedServer:
         self.url = ""
         self.writers = []
         self.requests = []  # the number of each one's connection
+        self.slots = asyncio.Semaphore(100)  # connections that it serves at once
         self._responses = iter(responses)
 
     async def serve(self, reader, writer):
         self.writers.append(writer)
+        async with self.slots:
+            await self._respond(reader, writer)
+
+    async def _respond(self, reader, writer):
         with contextlib.suppress(asyncio.IncompleteReadError, OSError):
             while await reader.readuntil(b"\r\n\r\n"):
                 self.requests.append(self.writers.index(writer))
@@ -111,8 +119,10 @@ async def test_other_posts_avoid_a_connection_that_may_time_out(monkeypatch):
 async def test_a_closed_connection_is_detected_before_the_event_loop_runs(tls):
     async with serving(tls=tls) as (server, client):
         await client.fetch(server.url)
-        server.writers[0].get_extra_info("socket").shutdown(socket.SHUT_WR)
-        select.select([idle.stream.socket for idle in client._pool._idle_since], [], [])
+        with server.writers[0].get_extra_info("socket").dup() as accepted:
+            accepted.shutdown(socket.SHUT_WR)
+        (idle,) = client._pool._idle
+        select.select([idle._transport.get_extra_info("socket")], [], [])
         await client.fetch(server.url, body=b"")
     assert server.requests == [0, 1]
 
@@ -134,10 +144,28 @@ async def test_responses_that_end_a_connection(response):
 
 
 async def test_an_unwanted_body_that_stalls_is_no_failure(monkeypatch):
-    monkeypatch.setattr(http_messages, "DRAIN_TIMEOUT_S", 0.01)
+    monkeypatch.setattr(http_connection, "DRAIN_TIMEOUT_S", 0.01)
     async with serving(OK[:-1]) as (server, client):
         assert (await client.request(server.url, b"", {}, 0)).ok
         await server.until_open(0)
+
+
+async def test_a_server_that_serves_one_connection_at_a_time(monkeypatch):
+    monkeypatch.setattr(pool, "OVERDUE_AFTER_S", 0.01)
+    async with serving() as (server, client):
+        server.slots = asyncio.Semaphore(1)
+        await asyncio.gather(*(client.fetch(server.url) for _ in range(3)))
+        monkeypatch.setattr(pool, "OVERDUE_AFTER_S", 600)
+        for _ in range(2):
+            await client.fetch(server.url)
+    assert server.requests[:3] == [0, 1, 2]
+    assert server.requests[3] == server.requests[4]
+
+
+async def test_a_body_that_ends_with_its_connection(tls):
+    async with serving(b"HTTP/1.0 200 OK\r\n\r\nall", None, tls=tls) as (server, client):
+        # The server takes this body for a second request, and closes the connection.
+        assert (await client.fetch(server.url, body=b"\r\n\r\n")).body == b"all"
 
 
 async def test_a_connection_serves_only_its_origin_and_its_client():

@@ -1,4 +1,4 @@
-"""Opens outgoing TCP connections to checked addresses, directly or through an HTTP proxy.
+"""Opens outgoing HTTP connections to checked addresses, directly or through an HTTP proxy.
 
 The proxy gets the IP address that was checked, so a second lookup cannot lead it elsewhere.
 Internal addresses, where they are allowed, are contacted directly.
@@ -6,6 +6,7 @@ Internal addresses, where they are allowed, are contacted directly.
 
 from __future__ import annotations
 
+import asyncio
 import base64
 import contextlib
 import os
@@ -25,6 +26,7 @@ from zmqchat.config.formats import Address
 from zmqchat.config.sections.outbound import PROXY_PASSWORD_VARIABLE
 from zmqchat.outbound import addresses
 from zmqchat.outbound.addresses import CheckedResolver, NotPublicError
+from zmqchat.outbound.http_connection import CLOSED, HttpConnection
 
 _MAX_HEADER_BYTES = 16 * 1024
 _STATUS_LINE = re.compile(rb"HTTP/1\.[01] (\d{3})\b")
@@ -40,9 +42,9 @@ class _Resolved(Resolver):
         return self._checked
 
 
-async def open_stream(
+async def open_connection(
     target: Address, resolver: CheckedResolver, proxy: OutgoingProxy, tls: ssl.SSLContext | None
-) -> IOStream:
+) -> HttpConnection:
     """Connect, and verify the host's certificate if ``tls`` is given; raise `OSError` on failure.
 
     The caller must set a time limit.
@@ -58,13 +60,19 @@ async def open_stream(
         stream = await _open_tunnel(proxy.url, [target] if proxy.send_host_names else by_address)
     else:
         stream = await _connect(target, _Resolved(checked), str(target))
-    stream.set_nodelay(True)
-    if tls is None:
-        return stream
+    with contextlib.closing(stream):
+        if stream.closed():
+            raise OSError(f"cannot connect to {target}: {CLOSED}")
+        stream.set_nodelay(True)
+        connected = stream.socket.dup()
     try:
-        return await stream.start_tls(False, tls, server_hostname=target.host)
+        _, connection = await asyncio.get_running_loop().create_connection(
+            HttpConnection, sock=connected, ssl=tls, server_hostname=target.host if tls else None
+        )
     except OSError as error:
-        raise OSError(f"TLS handshake with {target} failed: {describe(error)}") from error
+        failure = f"TLS handshake with {target} failed" if tls else f"cannot connect to {target}"
+        raise OSError(f"{failure}: {describe(error)}") from error
+    return connection
 
 
 async def _connect(address: Address, resolver: Resolver, name: str) -> IOStream:
@@ -116,7 +124,9 @@ async def _request_tunnel(stream: IOStream, target: Address, authorization: str)
 def describe(error: BaseException) -> str:
     """Return the cause of a network error; Tornado's own message is only "Stream closed"."""
     if isinstance(error, StreamClosedError):
-        return describe(error.real_error) if error.real_error else "the connection was closed"
+        return describe(error.real_error) if error.real_error else CLOSED
+    if isinstance(error, ConnectionError) and not error.args:
+        return CLOSED
     if isinstance(error, ssl.SSLCertVerificationError):
         return f"invalid certificate: {error.verify_message}"
     return getattr(error, "strerror", None) or str(error) or type(error).__name__

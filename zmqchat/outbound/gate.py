@@ -47,6 +47,16 @@ class Gate:
     @contextlib.asynccontextmanager
     async def enter(self, priority: Priority = Priority.NORMAL) -> AsyncIterator[None]:
         """Wait until an attempt is allowed. Report its result before leaving the block."""
+        if self._waiting or self._pause_s or self._active >= self._limit:
+            await self._wait_for_turn(priority)
+        self._active += 1
+        try:
+            yield
+        finally:
+            self._active -= 1
+            self._wake()
+
+    async def _wait_for_turn(self, priority: Priority) -> None:
         ticket = (priority, next(self._numbers))
         self._waiting.add(ticket)
         try:
@@ -57,12 +67,6 @@ class Gate:
         finally:
             self._waiting.remove(ticket)
             self._wake()
-        self._active += 1
-        try:
-            yield
-        finally:
-            self._active -= 1
-            self._wake()
 
     def _delay_s(self, ticket: tuple[Priority, int]) -> float | None:
         """Return how long an item must wait, or None if that depends on other items."""
@@ -72,8 +76,9 @@ class Gate:
         return max(0.0, self._paused_until - time.monotonic()) if is_probe else 0
 
     def _wake(self) -> None:
-        self._changed.set()
-        self._changed.clear()
+        if self._waiting:
+            self._changed.set()
+            self._changed.clear()
 
     def recover(self) -> None:
         """End the probing, after a success or a change of the receiver's settings."""

@@ -13,21 +13,19 @@ import asyncio
 import functools
 import os
 import ssl
-import time
 from collections.abc import Awaitable, Callable, Mapping
 from http.client import responses
 from urllib.parse import urlsplit
-
-from tornado.iostream import IOStream, StreamClosedError
 
 from zmqchat.config import OutgoingProxy
 from zmqchat.config.formats import Address
 from zmqchat.errors import StoreUnavailable
 from zmqchat.outbound.addresses import CheckedResolver, NotPublicError
-from zmqchat.outbound.connections import describe, open_stream
-from zmqchat.outbound.http_messages import Payload, exchange
+from zmqchat.outbound.connections import describe, open_connection
+from zmqchat.outbound.http_connection import HttpConnection
+from zmqchat.outbound.http_request import Payload, encode_request
 from zmqchat.outbound.http_response import HttpResponse
-from zmqchat.outbound.pool import MAX_IDLE_S, ConnectionPool, PooledConnection
+from zmqchat.outbound.pool import MAX_IDLE_S, ConnectionPool
 from zmqchat.outbound.results import NotSent, ObsoleteError, SendResult
 from zmqchat.store.outbound.deliveries import MAX_RESPONSE_CHARS, is_accepted
 
@@ -126,15 +124,15 @@ class CheckedHttpClient:
     ) -> HttpResponse:
         has_left = False
 
-        async def attempt(connection: PooledConnection) -> HttpResponse:
+        async def attempt(connection: HttpConnection) -> HttpResponse:
             nonlocal has_left
             has_left = True
             try:
-                response = await exchange(connection.stream, url, await build(), max_bytes)
+                response = await connection.exchange(encode_request(url, await build()), max_bytes)
             except BaseException:
-                connection.stream.close()
+                connection.close()
                 raise
-            self._pool.release(connection)
+            self._pool.release(origin, connection)
             return response
 
         max_idle_s = MAX_IDLE_S if is_repeatable else UNREPEATABLE_MAX_IDLE_S
@@ -144,11 +142,11 @@ class CheckedHttpClient:
                 if reused := self._pool.take(origin, max_idle_s):
                     try:
                         return await attempt(reused)
-                    except (StreamClosedError, ConnectionError, ssl.SSLError):
+                    except (ConnectionError, ssl.SSLError):
                         if not is_repeatable:
                             raise
-                stream = await self._connect(url)
-                return await attempt(PooledConnection(origin, stream, time.monotonic()))
+                with self._pool.making_room(origin):
+                    return await attempt(await self._connect(url))
         except (ObsoleteError, StoreUnavailable):
             raise
         except TimeoutError:
@@ -165,7 +163,7 @@ class CheckedHttpClient:
             return self._to_failure(error, is_connected=False).to_result()
         return SendResult(ok=True, status=None, response="connected")
 
-    async def _connect(self, url: str) -> IOStream:
+    async def _connect(self, url: str) -> HttpConnection:
         parts = urlsplit(url)
         if parts.scheme not in ("http", "https") or not parts.hostname:
             raise OSError("the URL must start with http:// or https://, and a host")
@@ -173,7 +171,7 @@ class CheckedHttpClient:
         target = Address(parts.hostname, parts.port or (80 if tls is None else 443))
         try:
             async with asyncio.timeout(CONNECT_TIMEOUT_S):
-                return await open_stream(target, self._get_resolver(url), self._proxy, tls)
+                return await open_connection(target, self._get_resolver(url), self._proxy, tls)
         except TimeoutError:
             raise OSError(f"timeout while connecting to {target}") from None
 

@@ -8,15 +8,14 @@ from __future__ import annotations
 import time
 import zlib
 from email.utils import parsedate_to_datetime
-from http import HTTPStatus
 from typing import NamedTuple
 
 import httptools
-from tornado.httputil import HTTPHeaders
 
 MAX_HEADER_BYTES = 64 * 1024
 MAX_DISCARDED_BYTES = 64 * 1024  # of a body that is longer than wanted
 _MAX_BYTES_PER_BODY_BYTE = 8  # a chunk of one byte takes six
+_MIN_FINAL_STATUS = 200
 _GZIP = 16 + zlib.MAX_WBITS
 _MALFORMED = "malformed HTTP response"
 
@@ -25,15 +24,15 @@ class HttpResponse(NamedTuple):
     """A response with any status."""
 
     status: int
-    headers: HTTPHeaders
+    headers: dict[str, str]  # with names in lower case
     body: bytes
     is_truncated: bool  # the rest of the body was discarded
 
     @property
     def retry_after_s(self) -> int | None:
-        if "Retry-After" not in self.headers:
+        if "retry-after" not in self.headers:
             return None
-        return parse_retry_after(self.headers["Retry-After"], time.time())
+        return parse_retry_after(self.headers["retry-after"], time.time())
 
 
 class ResponseParser:
@@ -45,7 +44,7 @@ class ResponseParser:
         self._max_bytes = max_bytes
         self._received_bytes = self._body_bytes = 0
         self._status = 0  # set once the final headers are complete
-        self._headers = HTTPHeaders()
+        self._headers: dict[str, str] = {}
         self._body = bytearray()
         self._gzip: zlib._Decompress | None = None
         self._parser = httptools.HttpResponseParser(self)
@@ -61,7 +60,7 @@ class ResponseParser:
     @property
     def ends_with_connection(self) -> bool:
         """Whether a body without a stated length has begun."""
-        has_length = "Content-Length" in self._headers or "Transfer-Encoding" in self._headers
+        has_length = "content-length" in self._headers or "transfer-encoding" in self._headers
         return bool(self._status) and not has_length
 
     def feed(self, data: bytes) -> None:
@@ -70,7 +69,7 @@ class ResponseParser:
             self._parser.feed_data(data)
         except (httptools.HttpParserError, httptools.HttpParserUpgrade):
             self._status = self._status or self._parser.get_status_code()
-            is_status_enough = not self._max_bytes and self._status >= HTTPStatus.OK
+            is_status_enough = not self._max_bytes and self._status >= _MIN_FINAL_STATUS
             if not (self.is_finished or is_status_enough):
                 raise OSError(_MALFORMED) from None
             self.is_finished, self.is_reusable = True, False
@@ -85,15 +84,16 @@ class ResponseParser:
     def on_message_begin(self) -> None:
         if self.is_finished:
             raise ValueError("a second response")
+        self._headers.clear()  # those of an interim response
 
     def on_header(self, name: bytes, value: bytes) -> None:
-        if not self._status and self._parser.get_status_code() >= HTTPStatus.OK:
-            self._headers[name.decode("latin-1")] = value.strip().decode("latin-1")
+        if not self._status:
+            self._headers[name.lower().decode("latin-1")] = value.strip().decode("latin-1")
 
     def on_headers_complete(self) -> None:
-        if (status := self._parser.get_status_code()) >= HTTPStatus.OK:
+        if (status := self._parser.get_status_code()) >= _MIN_FINAL_STATUS:
             self._status = status
-            if self._max_bytes and self._headers.get("Content-Encoding", "").lower() == "gzip":
+            if self._max_bytes and self._headers.get("content-encoding", "").lower() == "gzip":
                 self._gzip = zlib.decompressobj(_GZIP)
 
     def on_body(self, data: bytes) -> None:

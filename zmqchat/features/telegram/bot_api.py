@@ -19,7 +19,7 @@ from zmqchat.features.messengers.interface.errors import (
     UnconfirmedError,
 )
 from zmqchat.features.messengers.interface.parts import PartFile
-from zmqchat.outbound.http_messages import Payload
+from zmqchat.outbound.http_request import Payload
 from zmqchat.outbound.multipart import encode_form
 from zmqchat.protocol.delivery import FailureReason
 

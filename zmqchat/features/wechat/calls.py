@@ -58,8 +58,8 @@ def json_call(path: str, body: object) -> WeComCall:
 
 def is_file(response: HttpResponse) -> bool:
     """Distinguish a download from an error, which also has status 200."""
-    is_media = response.headers.get("Content-Type", "").startswith(("image/", "audio/", "video/"))
-    has_name = "Content-Disposition" in response.headers
+    is_media = response.headers.get("content-type", "").startswith(("image/", "audio/", "video/"))
+    has_name = "content-disposition" in response.headers
     return response.status == HTTPStatus.OK and (is_media or has_name)
 
 

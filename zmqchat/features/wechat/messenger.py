@@ -114,10 +114,10 @@ class WeChatMessenger(Messenger):
             raise OutageError("the response has no file")
         if response.is_truncated:
             raise RejectedError(f"the file exceeds {max_bytes} bytes", FailureReason.TOO_LARGE)
-        name = _read_file_name(response.headers.get("Content-Disposition", ""))
+        name = _read_file_name(response.headers.get("content-disposition", ""))
         if not name or name.startswith(file.reference):
             name = file.name + name.removeprefix(file.reference)
-        content_type = response.headers.get("Content-Type", "")
+        content_type = response.headers.get("content-type", "")
         return OutsideFile(file.reference, name, content_type, len(response.body), response.body)
 
     async def upload(self, file: PartFile, /) -> str:

@@ -27,7 +27,7 @@ from zmqchat.features.messengers.interface.updates import HookResult, OutsideFil
 from zmqchat.features.whatsapp.failures import UnknownObjectError, to_error
 from zmqchat.features.whatsapp.incoming import group_by_number, read_updates
 from zmqchat.features.whatsapp.outgoing import CAPABILITIES, MAX_PICTURE_BYTES, to_request
-from zmqchat.outbound.http_messages import Payload
+from zmqchat.outbound.http_request import Payload
 from zmqchat.outbound.multipart import encode_form
 from zmqchat.protocol.channels import Capabilities
 from zmqchat.protocol.delivery import FailureReason

@@ -160,7 +160,7 @@ class RemoteClient:
             if response.status not in _REDIRECTS:
                 return response
             try:
-                previous, url = url, urljoin(url, response.headers["Location"])
+                previous, url = url, urljoin(url, response.headers["location"])
             except (KeyError, ValueError):
                 break
         raise FileUnavailable("invalid address, or too many redirects")

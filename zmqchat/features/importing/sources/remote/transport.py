@@ -73,6 +73,6 @@ def is_temporary(status: int) -> bool:
 
 def requested_delay_s(response: HttpResponse, now_s: float) -> float:
     """Read Retry-After, or the Unix time at which Intercom's rate limit is reset."""
-    reset = response.headers.get("X-RateLimit-Reset", "")
+    reset = response.headers.get("x-ratelimit-reset", "")
     until_reset_s = float(reset) - now_s if reset.isdecimal() else 0
     return max(0, min(response.retry_after_s or until_reset_s, MAX_DELAY_S))
