@@ -6,6 +6,7 @@ import functools
 import select
 import socket
 import ssl
+import struct
 
 import pytest
 
@@ -64,7 +65,8 @@ class ScriptedServer:
 @contextlib.asynccontextmanager
 async def serving(*responses, tls=None):
     server = ScriptedServer(responses)
-    async with await asyncio.start_server(server.serve, "127.0.0.1", ssl=tls) as listener:
+    listener = await asyncio.start_server(server.serve, "127.0.0.1", ssl=tls, limit=2**24)
+    async with listener:
         port = listener.sockets[0].getsockname()[1]
         server.url = f"{'https' if tls else 'http'}://127.0.0.1:{port}/"
         with contextlib.closing(CheckedHttpClient(internal=True)) as client:
@@ -166,6 +168,29 @@ async def test_a_body_that_ends_with_its_connection(tls):
     async with serving(b"HTTP/1.0 200 OK\r\n\r\nall", None, tls=tls) as (server, client):
         # The server takes this body for a second request, and closes the connection.
         assert (await client.fetch(server.url, body=b"\r\n\r\n")).body == b"all"
+
+
+async def test_a_download_that_is_reset_is_incomplete():
+    async with serving(b"HTTP/1.0 200 OK\r\n\r\nhalf") as (server, client):
+        download = asyncio.create_task(client.fetch(server.url))
+        await until("a request", lambda: server.requests, lambda: None)
+        no_linger = (socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        server.writers[0].get_extra_info("socket").setsockopt(*no_linger)
+        server.writers[0].transport.abort()
+        with pytest.raises(HttpFailure, match="reset"):
+            await download
+
+
+async def test_a_large_request_is_written_to_its_end(tls):
+    async with serving(b"", OK, tls=tls) as (server, client):
+        assert (await client.fetch(server.url, body=bytes(2**23) + b"\r\n\r\n")).body == b"ok"
+
+
+async def test_a_refusal_during_an_upload_ends_the_connection(tls):
+    async with serving(OK.replace(b"200", b"413"), tls=tls) as (server, client):
+        assert (await client.fetch(server.url, body=bytes(2**23))).status == 413
+        await client.fetch(server.url)
+    assert server.requests == [0, 1]
 
 
 async def test_a_connection_serves_only_its_origin_and_its_client():
