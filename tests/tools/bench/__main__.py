@@ -76,7 +76,7 @@ def _numbers(
 @click.option("--auth", type=click.Choice(["open", "accounts"]), default="open")
 @click.option("--stored", type=click.IntRange(0), default=0, help="Messages to store beforehand.")
 @click.option(
-    "--peers", "with_peers", is_flag=True, help="Also measure Node.js, with and without search."
+    "--peers", "with_peers", is_flag=True, help="Also measure three variants of a Node.js chat."
 )
 @click.option(
     "--build",

@@ -52,6 +52,10 @@ class Build(NamedTuple):
 
 
 CHECKOUT = Build("", source=str(ROOT))
-# The Node.js chat in ``socketio`` takes the place of a build; only the names of these are used.
-PEER_WITH_SEARCH = Build("socketio_search")
-PEERS = (PEER_WITH_SEARCH, Build("socketio"))
+# The Node.js chat in ``socketio`` takes the place of a build; these are its options.
+PEER_OPTIONS = {
+    "socketio_search": ("search",),
+    "socketio_tuned": ("search", "tuned"),
+    "socketio": (),
+}
+PEERS = tuple(map(Build, PEER_OPTIONS))

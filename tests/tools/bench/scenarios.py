@@ -14,7 +14,7 @@ import uvloop
 
 from tests.support.processes import Process
 from tests.tools.bench import fanout, relay
-from tests.tools.bench.builds import PEER_WITH_SEARCH, PEERS
+from tests.tools.bench.builds import PEER_OPTIONS, PEERS
 from tests.tools.bench.clients import Client, customer_name
 from tests.tools.bench.entrances import Entrance
 from tests.tools.bench.load import Figures, Meter, broken, connect_all, disconnect_all
@@ -175,7 +175,7 @@ def _paced(settings: Settings, folder: Path, rate: int) -> Figures:
 def _cluster(settings: Settings, folder: Path) -> Iterator[Servers]:
     with _folder(folder) as own:
         if settings.build in PEERS:
-            running = socket_io(own, search=settings.build == PEER_WITH_SEARCH)
+            running = socket_io(own, PEER_OPTIONS[settings.build.name])
         else:
             running = cluster(own, settings)
         with running as servers:

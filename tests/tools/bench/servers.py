@@ -115,7 +115,7 @@ def _prepare_cluster(
 
 
 @contextlib.contextmanager
-def socket_io(folder: Path, *, search: bool) -> Iterator[Servers]:
+def socket_io(folder: Path, options: tuple[str, ...]) -> Iterator[Servers]:
     """Run an equivalent chat on Node.js, with socket.io, Redis and SQLite."""
     home, node, redis = Path(__file__).parent / "socketio", which("node"), which("redis-server")
     if node is None or redis is None:
@@ -129,7 +129,6 @@ def socket_io(folder: Path, *, search: bool) -> Iterator[Servers]:
         stack.enter_context(processes["redis"])
         processes["redis"].expect(".*ready to accept connections at .*")
         entrances = {}
-        options = ["search"] if search else []
         for name in ("n1", "n2"):
             own = (name, channel, str(folder / "chat.db"), str(os.getpid()), *options)
             processes[name] = Process(folder / f"{name}.log", [node, str(home / "server.js"), *own])
@@ -137,7 +136,7 @@ def socket_io(folder: Path, *, search: bool) -> Iterator[Servers]:
             entrances[name] = SocketIo(processes[name].expect(rf"{name} ready: (http://\S+)")[1])
         yield Servers(processes, entrances)
         _check_alive(processes)
-        if search:
+        if "search" in options:
             _check_search(entrances["n2"].url)
 
 

@@ -1,15 +1,16 @@
 // A chat node as one would write it with socket.io, its Redis adapter and SQLite:
-//   node server.js NAME REDIS_SOCKET DATABASE PARENT [search]
+//   node server.js NAME REDIS_SOCKET DATABASE PARENT [search] [tuned]
 // Customers write to the desk. Each message gets the next seq of its conversation, is stored, sent to
 // the customer's own sessions and to the agents on all nodes, and acknowledged.
-// With `search`, a trigger indexes each message, and GET /search?q= finds any part of a text.
+// With `search`, each message is indexed in its transaction, and GET /search?q= finds any part of a text.
+// With `tuned`, messages that arrive together share a commit, and the index merges as rarely as zmqchat's.
 import { createServer } from "node:http";
 import { createAdapter } from "@socket.io/redis-adapter";
 import Database from "better-sqlite3";
 import { createClient } from "redis";
 import { Server } from "socket.io";
 
-const [name, path, file, parent, search] = process.argv.slice(2);
+const [name, path, file, parent, search, tuned] = process.argv.slice(2);
 const PARENT_CHECK_MS = 1000;
 
 const database = new Database(file, { timeout: 5000 });
@@ -25,19 +26,23 @@ const insert = database.prepare(
   `INSERT INTO message (conversation, seq, sender, msg, client_id, create_time)
    VALUES (@conversation, @seq, @sender, @msg, @clientId, @createTime)`,
 );
-const store = database.transaction((message) => {
-  message.seq = (lastSeq.get(message.conversation) ?? 0) + 1;
-  message.id = Number(insert.run(message).lastInsertRowid);
+let index = null;
+const store = database.transaction((batch) => {
+  for (const { message } of batch) {
+    message.seq = (lastSeq.get(message.conversation) ?? 0) + 1;
+    message.id = Number(insert.run(message).lastInsertRowid);
+    index?.run(message.id, message.msg);
+  }
 });
 
 // The index stores neither a copy of the texts nor their sizes, which only ranking would need.
 function createSearchHandler() {
   database.exec(`
     CREATE VIRTUAL TABLE IF NOT EXISTS search USING fts5(
-      msg, content = message, content_rowid = id, columnsize = 0, tokenize = trigram);
-    CREATE TRIGGER IF NOT EXISTS index_message AFTER INSERT ON message BEGIN
-      INSERT INTO search (rowid, msg) VALUES (new.id, new.msg);
-    END`);
+      msg, content = message, content_rowid = id, columnsize = 0, tokenize = trigram)`);
+  if (tuned) database.exec("INSERT INTO search (search, rank) VALUES ('automerge', 64), ('crisismerge', 256)");
+  // A trigger would make FTS5 write a segment for each message, even within one transaction.
+  index = database.prepare("INSERT INTO search (rowid, msg) VALUES (?, ?)");
   const find = database.prepare("SELECT msg FROM search(?) ORDER BY rowid DESC LIMIT 50").pluck();
   return (request, response) => {
     const query = new URL(request.url, "http://localhost").searchParams.get("q") ?? "";
@@ -52,15 +57,26 @@ await Promise.all([publisher.connect(), subscriber.connect()]);
 const http = createServer(search ? createSearchHandler() : undefined);
 const io = new Server(http, { transports: ["websocket"], adapter: createAdapter(publisher, subscriber) });
 
+const pending = [];
+
+function flush() {
+  const batch = pending.splice(0);
+  store.immediate(batch);
+  for (const { message, acknowledge } of batch) {
+    io.to("desk").to(`customer ${message.conversation}`).emit("message", message);
+    acknowledge?.({ id: message.id, seq: message.seq });
+  }
+}
+
 io.on("connection", (socket) => {
   const { user, agent } = socket.handshake.auth;
   socket.join(agent ? "desk" : `customer ${user}`);
   socket.on("message", ({ msg, receiver, clientId = null }, acknowledge) => {
     const conversation = agent ? receiver : user;
     const message = { msg, seq: 0, conversation, sender: user, clientId, createTime: Date.now() };
-    store.immediate(message);
-    io.to("desk").to(`customer ${conversation}`).emit("message", message);
-    acknowledge?.({ id: message.id, seq: message.seq });
+    pending.push({ message, acknowledge });
+    if (!tuned) flush();
+    else if (pending.length === 1) setImmediate(flush);
   });
 });
 
