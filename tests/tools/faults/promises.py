@@ -12,6 +12,7 @@ import re
 import tempfile
 from collections.abc import AsyncIterator, Callable, Coroutine
 from contextlib import asynccontextmanager
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -22,6 +23,7 @@ from rich.table import Table
 from tests.support.client import DESK, Event, V1Client, fetch, until
 from tests.tools.faults.databases import SqliteFile
 from tests.tools.faults.site import INWARD, OUTWARD, Site
+from zmqchat.chat.messages.recovery import QUICK_RECHECK_S
 from zmqchat.protocol.client_events import Key
 
 CHAT = b"m/"
@@ -120,9 +122,10 @@ async def lost_in_the_middle(site: Site) -> float:
         return await desk.shows(f"{customer.user} lost") - followed_at
 
 
-async def lost_at_the_end(site: Site) -> float:
+async def lost_at_the_end(site: Site, quiet_s: float = 0) -> float:
     """Drop the last message, so that only the next heartbeat reveals the gap."""
     async with pair(site) as (customer, desk):
+        await asyncio.sleep(quiet_s)  # a recheck that is still pending would find the message first
         acked_at = await _lose(site, customer, f"{customer.user} last")
         return await desk.shows(f"{customer.user} last") - acked_at
 
@@ -175,7 +178,7 @@ async def _recovered(site: Site) -> int:
 # Each failure, its measurement, and its limit in seconds.
 PROMISES: tuple[tuple[str, Measure, float], ...] = (
     ("a frame in the middle: after the next one", lost_in_the_middle, 0.15),
-    ("the frame of the last message", lost_at_the_end, 1.0),
+    ("the frame of the last message", partial(lost_at_the_end, quiet_s=2 * QUICK_RECHECK_S), 1.0),
     ("a node, between commit and publishing", never_published, 7.5),
     ("every forwarder: the slowest of five", without_forwarders, 1.0),
 )
