@@ -21,10 +21,10 @@ def test_summary_shows_median_and_extremes() -> None:
     assert result["windowed"]["messages_per_cpu_s_to_echo_windowed"] == report.Spread(3, 2, 5)
 
 
-def test_a_build_is_compared_with_both_peers_and_a_release() -> None:
+def test_a_build_is_compared_with_peers_and_other_builds() -> None:
     rates = {"venv": 12, "socketio_search": 4, "socketio": 24, "old": 6}
     run: report.Run = {f"{name}_steady": {"messages_per_cpu_s": n} for name, n in rates.items()}
-    report.add_ratios(run, [Build("venv"), Build("old", is_release=True)])
+    report.add_ratios(run, [Build("venv"), Build("old")])
     assert run["venv_steady"] == {
         "messages_per_cpu_s": 12,
         "messages_per_cpu_s_to_socketio_search_steady": 3,

@@ -69,8 +69,7 @@ Summary = dict[str, dict[str, Spread]]  # by scenario and figure
 
 def add_ratios(run: Run, builds: Sequence[Build] = (CHECKOUT,)) -> None:
     """Add the ratios for which this run has both scenarios."""
-    releases = [build for build in builds if build.is_release]
-    yardsticks = ["echo", *(build.name for build in (*PEERS, *releases))]
+    yardsticks = ["echo", *(build.name for build in (*PEERS, *builds) if build.name)]
     between_builds = [
         Ratio(build.label(scenario), figure, f"{yardstick}_{scenario}")
         for build in builds
