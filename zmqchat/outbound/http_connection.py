@@ -114,7 +114,7 @@ class HttpConnection(asyncio.Protocol):
         if self._drain_timer is not None:
             self._drain_timer.cancel()
             self._drain_timer = None
-        # A refusal may arrive before a large request is written, and TLS hides what is left.
+        # A refusal may arrive before a large request is written, and TLS hides unsent bytes.
         if error or not parser.is_reusable or self._is_large:
             self.close()
         if not self._response_ended.done():
