@@ -191,6 +191,8 @@ class MailServer(NamedTuple):
             raise
         finally:
             client.close()
+            with contextlib.suppress(OSError):  # it may be closed already
+                connection.shutdown(socket.SHUT_RD)  # or TLS would wait for the server to close
 
     async def _log_in(self, client: aiosmtplib.SMTP, user: str) -> None:
         if self.account and self.tokens:
