@@ -3,7 +3,6 @@
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from tornado.httputil import HTTPHeaders
 
 from tests.features.api_channel.bridged import ANN, PDF, bridged
 from tests.support.client import until
@@ -156,7 +155,7 @@ async def test_the_connection_test_names_the_problem(tmp_path):
     ],
 )
 def test_responses(status, text, error, details):
-    headers = HTTPHeaders({"Retry-After": text})
+    headers = {"retry-after": text}
     with pytest.raises(error) as raised:
         check_response(HttpResponse(status, headers, text.encode(), is_truncated=False))
     assert vars(raised.value).items() >= details.items()

@@ -3,7 +3,6 @@
 from contextlib import closing
 
 import pytest
-from tornado.httputil import HTTPHeaders
 
 from tests.features.importing.sources.remote.reading import Reading, source_of
 from tests.support.messengers.service import Response
@@ -63,15 +62,15 @@ def test_a_lost_file_is_skipped_but_an_outage_ends_the_import(chatwoot, response
 @pytest.mark.parametrize(
     ("headers", "delay_s"),
     [
-        ({"Retry-After": "7"}, 7),
-        ({"X-RateLimit-Reset": "1009"}, 9),
-        ({"X-RateLimit-Reset": "5"}, 0),
-        ({"X-RateLimit-Reset": "soon"}, 0),
-        ({"Retry-After": "9" * 400}, transport.MAX_DELAY_S),
+        ({"retry-after": "7"}, 7),
+        ({"x-ratelimit-reset": "1009"}, 9),
+        ({"x-ratelimit-reset": "5"}, 0),
+        ({"x-ratelimit-reset": "soon"}, 0),
+        ({"retry-after": "9" * 400}, transport.MAX_DELAY_S),
     ],
 )
 def test_the_requested_delay(headers, delay_s):
-    response = HttpResponse(429, HTTPHeaders(headers), b"", is_truncated=False)
+    response = HttpResponse(429, headers, b"", is_truncated=False)
     assert transport.requested_delay_s(response, 1000) == delay_s
 
 
