@@ -120,7 +120,8 @@ def retry_after_s(headers: Mapping[str, str] | None) -> float:
 
 def retry_delay_s(failures: int) -> float:
     """Return a jittered retry delay, so that a failed node's clients do not all retry together."""
-    return _rng.uniform(0.0, min(MAX_RETRY_DELAY_S, FIRST_RETRY_DELAY_S * 2**failures))
+    doublings = min(failures, 20)  # a long outage would overflow the float
+    return _rng.uniform(0.0, min(MAX_RETRY_DELAY_S, FIRST_RETRY_DELAY_S * 2**doublings))
 
 
 def error_text(error: BaseException) -> str:
