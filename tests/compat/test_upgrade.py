@@ -6,7 +6,6 @@ import asyncio
 import contextlib
 import itertools
 import re
-from collections.abc import Callable, Sequence
 from pathlib import Path
 
 import pytest
@@ -21,8 +20,7 @@ from tests.support.accounts import (
     visitor,
 )
 from tests.support.client import DESK, V1Client, fetch, until
-from tests.support.cluster_processes import ClusterProcesses, Config
-from tests.support.ports import free_ports
+from tests.support.cluster_processes import ClusterProcesses
 from tests.system.conversations import read, write
 from tests.tools.restarts.rolling import Crowd
 from tests.tools.restarts.scenario import SETTINGS
@@ -59,17 +57,6 @@ async def _told(client: V1Client, key: Key, what: str) -> None:
     )
 
 
-def on_ports(ports: Sequence[int]) -> Callable[[str, Config], Config]:
-    """Let nodes keep their addresses when they are restarted, as those of a real cluster do."""
-
-    def own_config(_: str, config: Config) -> Config:
-        for node, port in zip(config["nodes"], ports, strict=True):
-            node["http"] = f"127.0.0.1:{port}"
-        return config
-
-    return own_config
-
-
 async def test_upgrade_is_invisible_to_users(tmp_path: Path, last_release: Path) -> None:
     """Messages arrive once and in order, and no user appears offline while changing nodes."""
     upgraded: set[str] = set()
@@ -78,8 +65,8 @@ async def test_upgrade_is_invisible_to_users(tmp_path: Path, last_release: Path)
         upgraded.add(name)
         await crowd.restart(name)
 
-    own = {"own_argv": by_release(last_release, upgraded), "own_config": on_ports(free_ports(2))}
-    with ClusterProcesses(tmp_path, nodes=2, **own, **SETTINGS) as cluster:
+    own_argv = by_release(last_release, upgraded)
+    with ClusterProcesses(tmp_path, own_argv=own_argv, keep_ports=True, **SETTINGS) as cluster:
         over = asyncio.Event()
         counts = dict.fromkeys(WRITERS, 0)
         crowd = Crowd(cluster, CUSTOMERS)

@@ -14,7 +14,7 @@ from typing import Any
 
 import yaml
 
-from tests.support.ports import free_endpoint
+from tests.support.ports import free_endpoint, free_ports
 from tests.support.processes import (
     PATIENCE_S,
     ZMQCHAT,
@@ -73,6 +73,8 @@ class ClusterProcesses(Resource):
     builds each node's configuration from its name and the common one, ``own_argv`` its command.
     ``keys_file`` holds the mesh keys. A ``shared`` cluster serves several tests, which may
     restart its processes. Nodes of another version, by ``own_argv``, create their own database.
+    With ``keep_ports``, a restarted node keeps its URL, as in a real cluster. A client that
+    outlives all nodes needs that.
     """
 
     def __init__(
@@ -85,6 +87,7 @@ class ClusterProcesses(Resource):
         own_config: Callable[[str, Config], Config] | None = None,
         own_argv: OwnArgv | None = None,
         shared: bool = False,
+        keep_ports: bool = False,
         keys_file: Path | None = None,
         **settings: object,
     ) -> None:
@@ -97,6 +100,7 @@ class ClusterProcesses(Resource):
             f"f{i}": (free_endpoint(), free_endpoint()) for i in range(1, forwarders + 1)
         }
         self._nodes = [f"n{i}" for i in range(1, nodes + 1)]
+        self._ports = {name: free_ports(1)[0] if keep_ports else 0 for name in self._nodes}
         self._own_config = own_config
         self._own_argv = own_argv or (lambda _, argv: argv)
         self._use_template = own_argv is None and "database" not in settings
@@ -235,7 +239,9 @@ class ClusterProcesses(Resource):
                 {"name": name, "xsub": xsub, "xpub": xpub}
                 for name, (xsub, xpub) in self._endpoints.items()
             ],
-            "nodes": [{"name": name, "http": "127.0.0.1:0"} for name in self._nodes],
+            "nodes": [
+                {"name": name, "http": f"127.0.0.1:{port}"} for name, port in self._ports.items()
+            ],
         }
         self.config_file.write_text(yaml.safe_dump(config))
         if self._own_config is not None:

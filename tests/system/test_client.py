@@ -13,6 +13,7 @@ import pytest
 from tests.support.client import DESK, until
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.freezing import freeze
+from tests.support.processes import PATIENCE_S
 from tests.system.conversations import read, write
 from zmqchat.client import Client, Name
 
@@ -22,8 +23,8 @@ CUSTOMERS = [f"u{number}" for number in range(8)]
 
 
 async def test_a_rolling_restart_is_not_noticed(tmp_path: Path) -> None:
-    """Clients reconnect where the draining node directs them, and continue."""
-    with ClusterProcesses(tmp_path, nodes=2) as cluster:
+    """Clients continue, even if a node stops before it has heard that the other is back."""
+    with ClusterProcesses(tmp_path, nodes=2, keep_ports=True) as cluster:
         over = asyncio.Event()
         counts = dict.fromkeys(CUSTOMERS, 0)
         async with contextlib.AsyncExitStack() as stack, asyncio.TaskGroup() as group:
@@ -44,6 +45,20 @@ async def test_a_rolling_restart_is_not_noticed(tmp_path: Path) -> None:
             written = {user: await task for user, task in writing.items()}
             await until("all is read", lambda: counts == written, lambda: (counts, written))
             reading.cancel()
+
+
+async def test_a_draining_node_directs_a_client_to_an_unknown_node(tmp_path: Path) -> None:
+    with ClusterProcesses(tmp_path, nodes=1) as cluster:
+        async with Client.connect(cluster.urls, Name("u1"), timeout=PATIENCE_S) as client:
+            cluster.launch("new")
+            await asyncio.to_thread(cluster.await_ready, "new")
+            offered = ()
+            while cluster.url_of["new"] not in offered:
+                async with Client.connect(cluster.urls, Name("u2")) as later:
+                    offered = later.welcome.nodes
+            await asyncio.to_thread(cluster.stop, "n1")
+            assert (await client.send("hello")).seq == 1
+            assert client.welcome.node == "new"
 
 
 @pytest.mark.long
