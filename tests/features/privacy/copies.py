@@ -41,5 +41,6 @@ def erase(db: TempDatabase, name: str) -> dict[str, int]:
 
 
 async def run_retention(store: Store, periods: Retention) -> None:
+    """Finish a run. A running node takes steps too, so it must have the same periods."""
     while await store.read(retention.is_due, periods, await store.time_ms()):
         await store.write(retention.step, DATA, periods)

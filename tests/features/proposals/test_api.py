@@ -65,6 +65,7 @@ async def test_lists_follow_the_messages(tmp_path, db):
         db.run("UPDATE message SET author = '' WHERE author = 'tom'")  # automatic messages
         assert await counts(shop) == [[], [6]]
         db.run("UPDATE message SET create_time = 1000")
+        await shop.admin.change("retention/-", {"conversations_days": 30})
         await run_retention(shop.store, Retention(conversations_days=30))
         assert await counts(shop) == [[], []]
 

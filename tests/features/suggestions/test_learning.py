@@ -111,13 +111,17 @@ async def test_a_vector_goes_with_its_text(tmp_path, with_model, db):
 
     async def expire(_):
         db.run("UPDATE message SET create_time = 1000")
-        await run_retention(shop.store, Retention(conversations_days=30))
+        db.run("DELETE FROM setting WHERE `key` = 'retention_progress'")  # today's run
+        await run_retention(shop.store, month)
 
     async def delete_reply(_):
         await shop.call("replies", name="hours", texts={})
         await shop.component(Learner).clean()
 
-    async with open_shop(tmp_path, database=db.url, suggestions=with_model) as shop:
+    month = Retention(conversations_days=30)
+    async with open_shop(
+        tmp_path, database=db.url, suggestions=with_model, retention=month
+    ) as shop:
         for remove in (edit, withdraw, export_and_erase, expire, delete_reply):
             customer = await shop.teach(ODD, "hours")
             assert await shop.vectors_in_memory() == 1

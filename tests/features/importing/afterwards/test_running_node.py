@@ -18,7 +18,7 @@ from tests.outbound.smtp_server import SmtpServer, text_of
 from tests.store.stores import draft, store_draft
 from tests.support.accounts import ask, connected, data_of, error_of
 from tests.web.one_node import one_node
-from tests.web.teams import call, request
+from tests.web.teams import call, configure, request
 from tests.web.world import world
 from zmqchat.config import Retention
 from zmqchat.features.search import customers
@@ -70,6 +70,7 @@ async def test_old_history_is_found_counted_and_expires(tmp_path, db):
         groups = await call(here, "root", f"/api/numbers/groups?by=agent&{period}")
         assert [group["key"] for group in groups] == ["olga"]
 
+        await configure(here, "retention/-", conversations_days=30)
         await run_retention(store, Retention(conversations_days=30))
         assert await read_pages(here, "/api/search?q=teapot&") == ["new"]
         assert await read_pages(here, "/api/conversations?") == ["new"]

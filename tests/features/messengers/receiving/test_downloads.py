@@ -92,7 +92,7 @@ async def test_retention_deletes_outside_ids_and_the_backlog(tmp_path, db):
         await shop.receive(*updates)
         db.run("UPDATE messenger_message SET at = 1")
         db.run("UPDATE messenger_backlog SET at = 1")
-        await shop.change("retention/-", {"conversations_days": 30})  # the node takes steps too
+        await shop.change("retention/-", {"conversations_days": 30})
         await run_retention(shop.store, Retention(conversations_days=30))
         assert not places(db, TEXT)
         assert all(one.is_duplicate for one in await shop.receive(*updates))
