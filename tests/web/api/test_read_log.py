@@ -4,13 +4,15 @@ import pytest
 
 from tests.support.client import until
 from tests.web.teams import call, configure, request, start_conversation, two_teams
+from zmqchat.features.privacy import read_log_expiry
 from zmqchat.features.privacy.purge import DAY_MS
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.models import ReadLogTable
 
 
 @pytest.mark.long
-async def test_reads_are_logged_and_expire(tmp_path):
+async def test_reads_are_logged_and_expire(tmp_path, monkeypatch):
+    monkeypatch.setattr(read_log_expiry, "CHECK_INTERVAL_MS", 100)
     async with two_teams(tmp_path) as here:
         ann = here["ann"].user
         file = await start_conversation(here, "ann", "sales")
