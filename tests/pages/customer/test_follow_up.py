@@ -12,6 +12,7 @@ from tests.pages.mail.server import mail_section, trusted_mail_server
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.pages import CustomerPage
 from tests.support.browser.staff import Staff
+from tests.support.browser.timers import pause_clock
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import wait_until
 
@@ -139,6 +140,23 @@ def test_a_typed_address_is_saved_without_a_confirmation(windows, shop):
         "the address",
         state=lambda: agent.request(path),
     )
+
+
+def test_the_field_does_not_take_the_focus_back(windows, shop):
+    page = windows.page(f"{shop.urls[0]}/?site=closed", prepare=lambda page: page.clock.install())
+    visitor = Visitor(page)
+    expect(visitor.status).to_have_attribute("data-state", "online")
+    pause_clock(page)
+    visitor.say("Which yarn?")
+    wait_until(
+        lambda: page.clock.run_for(20) or visitor.address.is_visible(),
+        "the field",
+        state=page.content,
+    )
+    visitor.address.fill("ida")
+    visitor.box.focus()
+    page.clock.run_for(2000)
+    expect(visitor.box).to_be_focused()
 
 
 def test_no_thanks_is_remembered_and_can_be_undone(windows, shop):

@@ -303,7 +303,7 @@ export class FollowUp {
       const { composer } = this.#options.chat;
       const focused = document.activeElement;
       const isIdle = focused === this.#log || byId("composer", HTMLElement).contains(focused);
-      const isWriting = composer.text !== "" || composer.hasFiles;
+      const isWriting = composer.text !== "" || composer.hasFiles || this.#form.hasInput;
       if (isIdle && !isWriting && isPageVisible() && document.hasFocus()) this.#form.focus();
     }, FOCUS_DELAY_MS);
   }
