@@ -128,6 +128,7 @@ def test_recipients_never_change_silently(windows, staff, mailbox, mail_servers)
     page.get_by_label("Another address").fill("refused@home.example")
     page.keyboard.press("Enter")
     expect(outlook).to_contain_text(f"with a copy to {tom.address}")
+    expect(desk.box).to_be_focused()  # the line can change before the panel has its response
     desk.box.press("Enter")  # the agent's own change needs no confirmation
     answer = desk.bubble("It leaves today.")
     expect(answer).to_contain_text(re.compile("E-mailed.*delivered to refused@home.example"))
