@@ -9,6 +9,7 @@ from typing import Any
 
 from zmqchat.chat.bell import Bell
 from zmqchat.chat.cases import Cases
+from zmqchat.chat.connected import announce_changes
 from zmqchat.chat.imports import ImportWatcher
 from zmqchat.chat.messages.delivery import Delivery, write_denied_error
 from zmqchat.chat.messages.delivery_reports import DeliveryReporter
@@ -152,6 +153,7 @@ class Chat:
         self._handlers = self._create_handlers()
         _configure_store(store, settings)
         settings.on_change(lambda: _configure_store(store, settings))
+        announce_changes(settings, self.hub)
         settings.teams.on_change(self._on_teams_changed)
         cluster.listen(
             self._on_online_change, self.availability.set_connected_agents, self._on_member_event

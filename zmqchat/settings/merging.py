@@ -185,6 +185,16 @@ class MergedSettings:
             },
         )
 
+    @property
+    def connected(self) -> dict[str, dict[str, str]]:
+        """The ``staff_facts`` of each usable card that has them, by section."""
+        return {
+            card.id.section: facts
+            for card in self.cards.values()
+            if card.id not in self.violations
+            and (facts := card.section.staff_facts(card)) is not None
+        }
+
     def cards_in(self, section: str) -> dict[str, Card]:
         """Return the items of a list by id, including those that are inactive or break a rule."""
         return {card.id.item_id: card for card in self._cards_in_section(section) if card.exists}

@@ -155,6 +155,9 @@ class SettingsSection:
     secret_parts: Callable[[Card], Iterable[bytes]] = lambda _: ()  # also hidden in a bundle
     redact: Callable[[Values], Values] = lambda values: values  # for the audit log
 
+    # What the pages of all staff may know about a single card; None while it is not connected.
+    staff_facts: Callable[[Card], dict[str, str] | None] = lambda _: None
+
     # Deletes the feature's data for an item id, in a transaction. It must be repeatable.
     on_removal: Callable[[Database, str], None] = lambda *_: None
     # Lists the ids that have such data, if a release without ``on_removal`` may have left some.

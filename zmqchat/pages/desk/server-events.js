@@ -4,6 +4,7 @@ import { currentAccount } from "../net/account.js";
 import { KEY } from "../net/protocol.js";
 import { desk, names, observers } from "../chat/session.js";
 import { showForRole } from "../shell/app-header.js";
+import { onConnectedChange } from "../shell/connected.js";
 import { reloadEditorQuestions } from "./writing/reply-dialog.js";
 import {
   alerts,
@@ -87,7 +88,8 @@ const handlers = {
     roster.unhide(data.conversation);
     onCaseChange(data);
   },
-  // The agent has lost access to one conversation, their access has changed, or an import has ended.
+  // The agent has lost access to one conversation, their access or the connected features have
+  // changed, or an import has ended.
   [KEY.HIDDEN]: ({ data }) => {
     if (data.conversation === null) reportErrors(onAccessChanged());
     else removal.onHidden(data.conversation);
@@ -122,6 +124,7 @@ const handlers = {
 export function handleServerEvents() {
   observers.push({ onEvent: (/** @type {any} */ { data }) => renderPace.countEvent(data?.conversation === chat.name) });
   observers.push({ onEvent: (event) => handlers[event.key]?.(event) }, person);
+  onConnectedChange(render);
   setInterval(() => reportErrors(inbox.reload()), RETENTION_RELOAD_MS);
 }
 
@@ -140,6 +143,7 @@ function onOtherMessage(message, answersOpenChat) {
 /** Reload everything that depends on the agent's teams and role. */
 async function onAccessChanged() {
   search.close();
+  setup?.refresh();
   const reloaded = Promise.all([inbox.reload(), presence.reload()]);
   const pruned = reloaded.then(() => removal.removeUnlisted());
   const loads = [pruned, directory?.reload(), mentions?.reload()];

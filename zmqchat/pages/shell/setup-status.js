@@ -15,6 +15,7 @@ import { NO_AUTH, rethrowUnexpected, sendRequest } from "../net/rest.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { byId, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
+import { setConnected } from "./connected.js";
 
 const POLL_MS = 5000;
 
@@ -63,6 +64,7 @@ export class SetupStatus {
     const auth = this.#credentials.authFor(location.origin) ?? NO_AUTH;
     const { data } = await sendRequest(location.origin, request, auth);
     this.#banner.hidden = !data.restoreHold;
+    setConnected(data.connected ?? {}); // older nodes omit it
     this.#view?.show(data);
   }
 }

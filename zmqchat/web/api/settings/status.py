@@ -6,6 +6,8 @@ confirms the restore.
 
 from __future__ import annotations
 
+import msgspec
+
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.settings import setup
 from zmqchat.store.settings.setup import SetupStatus
@@ -17,7 +19,8 @@ from zmqchat.web.rest.operations import operation
 async def _read_status(handler: ApiHandler) -> SetupStatus:
     services = handler.services
     can_send_mail = services.outbound.can_send_mail
-    return await services.store.read(setup.read, services.config, handler.viewer, can_send_mail)
+    status = await services.store.read(setup.read, services.config, handler.viewer, can_send_mail)
+    return msgspec.structs.replace(status, connected=services.settings.merged.connected)
 
 
 class SetupHandler(ApiHandler):
@@ -32,7 +35,8 @@ class SetupHandler(ApiHandler):
         `oldNodes` lists the nodes of an older release, which ignore the settings made in the
         browser. `nodesWithoutMasking` lists those that cannot mask card numbers, and
         `nodesWithoutChannels` those that must be upgraded before a mailbox is added.
-        `restoreHold` is true while a restore is waiting for confirmation.
+        `restoreHold` is true while a restore is waiting for confirmation. `connected` has the
+        optional features that are set up, by settings section, each with a few facts for agents.
         """
         self.respond(await _read_status(self))
 
