@@ -386,7 +386,7 @@ export class Api {
    * @param {(node: string) => Auth | null} authFor
    */
   #requestWithAuth(request, authFor) {
-    return this.#withFailover(authFor, (node, auth) => sendOnce(node, request, auth));
+    return this.#withFailover(authFor, (node, auth) => sendOnce(node, request, auth), request.signal);
   }
 
   /**

@@ -16,6 +16,7 @@
  * @property {Record<string, string | number | undefined>} [query]
  * @property {object} [body] if present, the request is a POST
  * @property {boolean} [keepalive] whether the request continues after the page has closed
+ * @property {AbortSignal} [signal] cancels the request, which then throws like a timeout
  * @property {number} [timeoutMs]
  * @property {string} [timeoutCode] if set, a timeout throws `Refused` with this code. This prevents
  *   a retry on another node, which would only add to the database load.
@@ -128,9 +129,12 @@ export function checkResponse(node, status, result, headers) {
  * @returns {Promise<[Response, any]>} the response and its parsed body
  */
 async function fetchJson(url, request, { credentials, headers }) {
-  const { body, keepalive, timeoutMs = RESPONSE_TIMEOUT_MS, timeoutCode } = request;
+  const { body, keepalive, signal, timeoutMs = RESPONSE_TIMEOUT_MS, timeoutCode } = request;
   const controller = new AbortController();
-  const timer = setTimeout(() => controller.abort(), timeoutMs);
+  const abort = () => controller.abort();
+  const timer = setTimeout(abort, timeoutMs);
+  if (signal?.aborted) abort();
+  signal?.addEventListener("abort", abort);
   /** @type {RequestInit} */
   const options = { credentials, headers, keepalive, cache: "no-store", signal: controller.signal };
   if (body !== undefined) {
@@ -152,6 +156,7 @@ async function fetchJson(url, request, { credentials, headers }) {
     throw new Unreachable(`${url.origin}: ${error}`);
   } finally {
     clearTimeout(timer);
+    signal?.removeEventListener("abort", abort);
   }
 }
 
