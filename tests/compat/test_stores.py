@@ -31,7 +31,12 @@ from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.migrate import migrate
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.jobs import restore_hold
-from zmqchat.store.messages import conversations, customer_profile, files, scheduled
+from zmqchat.store.messages import (
+    conversations,
+    customer_profile,
+    files,
+    scheduled_lists,
+)
 from zmqchat.store.models import tables
 from zmqchat.store.outbound import event_queue
 from zmqchat.store.writer import logins
@@ -211,7 +216,7 @@ async def test_records_introduced_by_0_2_are_readable(old: Old) -> None:
         to_come = [
             (one.client_id, one.msg)
             for author in ("mia", "anna")
-            for one in await store.read(scheduled.list_by_author, author, "", 9)
+            for one in await store.read(scheduled_lists.list_by_author, author, "", 9)
         ]
         assert to_come == [("later-1", "Is it here yet?"), ("later-2", "We call you.")]
         told = {

@@ -43,7 +43,7 @@ from zmqchat.store.db.records import (
 )
 from zmqchat.store.db.threads import DatabaseThreadPool
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.messages import files, scheduled
+from zmqchat.store.messages import files, scheduled_claims
 from zmqchat.store.writer.routing import Router
 from zmqchat.store.writer.writer import Writer
 from zmqchat.timeouts import scaled
@@ -327,7 +327,7 @@ class Store:
 
         Returns infinity if no message is scheduled.
         """
-        return await self.read(scheduled.seconds_until_due, node, self.clock)
+        return await self.read(scheduled_claims.seconds_until_due, node, self.clock)
 
     async def add_chunk(self, upload: Upload, number: int, data: bytes) -> None:
         await self.write_chunk(files.add_chunk, upload, number, data, self.file_limits)

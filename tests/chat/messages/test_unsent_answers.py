@@ -13,7 +13,7 @@ from zmqchat.protocol.client_events import Role, Send, Typing
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import case_entries, cases
 from zmqchat.store.cases.case_events import Block
-from zmqchat.store.messages import scheduled
+from zmqchat.store.messages import scheduled_lists
 
 ANNA = identity_of("anna", agent=True)
 
@@ -61,7 +61,7 @@ async def test_answer_that_cannot_be_sent_becomes_a_note(tmp_path, change):
             node.repeat(node.scheduled.recheck, has_timer=True)
         await until("the note", lambda: notes() == [("Approved.", "not_sent")], notes)
         assert (await here.store.read(case_entries.read_case, "u1")).waiting_since is not None
-        assert await here.store.read(scheduled.list_by_author, "anna", "", 9) == []
+        assert await here.store.read(scheduled_lists.list_by_author, "anna", "", 9) == []
         assert desk.texts() == ["Refund?"]
 
 
@@ -71,8 +71,8 @@ async def test_refused_release_leaves_the_answer_scheduled(tmp_path):
         await make_auditor(here)
         with pytest.raises(Refused, match="read-only"):
             await here.scheduled.release(ANNA, "c1")
-        assert len(await here.store.read(scheduled.list_answers, "u1")) == 1
-        (listed,) = await here.store.read(scheduled.list_by_author, "anna", "", 9)
+        assert len(await here.store.read(scheduled_lists.list_answers, "u1")) == 1
+        (listed,) = await here.store.read(scheduled_lists.list_by_author, "anna", "", 9)
         assert listed.reply_to == 1
 
 

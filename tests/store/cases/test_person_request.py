@@ -11,7 +11,7 @@ from zmqchat.errors import Refused
 from zmqchat.store.accounts import bots
 from zmqchat.store.cases import case_entries, cases
 from zmqchat.store.cases.case_events import Close, Give, Reopen, Snooze, Take
-from zmqchat.store.messages import earlier_texts, scheduled, scheduled_answers
+from zmqchat.store.messages import earlier_texts, scheduled, scheduled_answers, scheduled_claims
 
 BOT, ANNA = ("faq", "FAQ"), ("anna", "Anna")
 QUESTION = draft("zoe", "Where is it?")
@@ -37,7 +37,7 @@ async def test_only_a_person_ends_the_wait(db):
                 await store.write(cases.act, "zoe", action)
         later = replace(BY_BOT, client_id="later")
         await store.write(scheduled.add, later, 1, is_held=False, node=1, max_scheduled=1)
-        (due,) = await store.write(scheduled.claim_due, 1, [])
+        (due,) = await store.write(scheduled_claims.claim_due, 1, [])
         seq = (await store_draft(store, due.draft)).message.seq
         await store.write(scheduled_answers.confirm, due, seq)
         assert await store.read(case_entries.read_case, "zoe") == case

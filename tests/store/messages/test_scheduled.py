@@ -18,8 +18,15 @@ from zmqchat.store.cases.case_entries import read_case
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import Draft
 from zmqchat.store.db.transactions import open_database
-from zmqchat.store.messages import files, scheduled, scheduled_answers
-from zmqchat.store.messages.scheduled import TAKEOVER_DELAY_MS, DueMessage
+from zmqchat.store.messages import (
+    files,
+    scheduled,
+    scheduled_answers,
+    scheduled_claims,
+    scheduled_lists,
+)
+from zmqchat.store.messages.scheduled import DueMessage
+from zmqchat.store.messages.scheduled_claims import TAKEOVER_DELAY_MS
 from zmqchat.store.models import EndedWaitTable
 
 DUE_MS = 1_000_000
@@ -59,17 +66,17 @@ async def test_other_nodes_take_over_late_message(db: TempDatabase) -> None:
         assert await store.seconds_until_scheduled(1) == 2
         assert await store.seconds_until_scheduled(3) == 2 + TAKEOVER_DELAY_MS / 1000
         now_ms = DUE_MS - 1
-        assert await store.write(scheduled.claim_due, 1, []) == []
+        assert await store.write(scheduled_claims.claim_due, 1, []) == []
         now_ms = DUE_MS
-        assert take_due(await store.write(scheduled.claim_due, 1, [])) == [LATER]
+        assert take_due(await store.write(scheduled_claims.claim_due, 1, [])) == [LATER]
         for node in (1, 3):
-            assert await store.write(scheduled.claim_due, node, []) == []
+            assert await store.write(scheduled_claims.claim_due, node, []) == []
         now_ms += TAKEOVER_DELAY_MS
-        both = await store.write(scheduled.claim_due, 3, [])
+        both = await store.write(scheduled_claims.claim_due, 3, [])
         assert sorted(take_due(both), key=lambda one: one.by_desk) == [LATER, ANSWER]
-        assert await store.write(scheduled.claim_due, 2, []) == []
+        assert await store.write(scheduled_claims.claim_due, 2, []) == []
         now_ms += TAKEOVER_DELAY_MS
-        assert await store.write(scheduled.claim_due, 2, both) == []
+        assert await store.write(scheduled_claims.claim_due, 2, both) == []
     assert db.run("SELECT COUNT(*) FROM scheduled_message") == [(0,)]
 
 
@@ -80,7 +87,7 @@ async def test_overdue_messages_are_ordered_by_due_time(db: TempDatabase) -> Non
             await store.write(
                 scheduled.add, message, due_at, is_held=False, node=1, max_scheduled=9
             )
-        found = await store.write(scheduled.claim_due, 1, [])
+        found = await store.write(scheduled_claims.claim_due, 1, [])
         assert [one.msg for one in take_due(found)] == ["1", "2", "3"]
 
 
@@ -89,15 +96,15 @@ async def test_deleting_delivered_rows_spares_new_ones(db: TempDatabase) -> None
     now_ms = DUE_MS
     async with opened(db, clock=lambda: now_ms) as store:
         await add(store)
-        (due,) = await store.write(scheduled.claim_due, 1, [])
-        assert await store.write(scheduled.claim_due, 1, [due]) == []
+        (due,) = await store.write(scheduled_claims.claim_due, 1, [])
+        assert await store.write(scheduled_claims.claim_due, 1, [due]) == []
         await add(store, ANSWER)
-        assert await store.write(scheduled.claim_due, 2, [due]) == []
-        (answer,) = await store.write(scheduled.claim_due, 1, [])
-        assert await store.write(scheduled.claim_due, 2, [due]) == []
+        assert await store.write(scheduled_claims.claim_due, 2, [due]) == []
+        (answer,) = await store.write(scheduled_claims.claim_due, 1, [])
+        assert await store.write(scheduled_claims.claim_due, 2, [due]) == []
         assert answer.draft == ANSWER
         now_ms += TAKEOVER_DELAY_MS
-        assert take_due(await store.write(scheduled.claim_due, 1, [])) == [ANSWER]
+        assert take_due(await store.write(scheduled_claims.claim_due, 1, [])) == [ANSWER]
 
 
 async def test_each_due_message_is_taken_by_one_node(db: TempDatabase) -> None:
@@ -111,7 +118,7 @@ async def test_each_due_message_is_taken_by_one_node(db: TempDatabase) -> None:
             await add(one, message)
         found = await asyncio.gather(
             *(
-                store.write(scheduled.claim_due, node, [])
+                store.write(scheduled_claims.claim_due, node, [])
                 for node, store in enumerate((one, two), 2)
             )
         )
@@ -133,10 +140,10 @@ async def test_client_id_identifies_one_scheduled_or_delivered_message(db: TempD
         assert await refusal(store, draft("u1", "x", client_id="c3"), most=1) is (
             ErrorCode.TOO_MANY_SCHEDULED
         )
-        assert [row.msg for row in await store.read(scheduled.list_by_author, "u1", "", 9)] == [
-            "later"
-        ]
-        assert await store.read(scheduled.list_by_author, "u1", "c1", 9) == []
+        assert [
+            row.msg for row in await store.read(scheduled_lists.list_by_author, "u1", "", 9)
+        ] == ["later"]
+        assert await store.read(scheduled_lists.list_by_author, "u1", "c1", 9) == []
 
 
 async def test_held_message_is_released_or_discarded(db: TempDatabase) -> None:
@@ -149,10 +156,10 @@ async def test_held_message_is_released_or_discarded(db: TempDatabase) -> None:
         assert isinstance(due, DueMessage)
         assert await store.write(scheduled.release, "u1", "c1") == due  # its node may have died
         stored = await store_draft(store, due.draft)
-        await store.write(scheduled.claim_due, 1, [due])
+        await store.write(scheduled_claims.claim_due, 1, [due])
         assert await store.write(scheduled.release, "u1", "c1") == stored.message
         now_ms = DUE_MS
-        assert await store.write(scheduled.claim_due, 1, []) == []
+        assert await store.write(scheduled_claims.claim_due, 1, []) == []
         with pytest.raises(Refused, match="'u1' has no scheduled message 'c2'"):
             await store.write(scheduled.release, "u1", "c2")
     assert db.run("SELECT COUNT(*) FROM scheduled_message") == [(0,)]
@@ -164,10 +171,10 @@ async def test_message_cannot_be_cancelled_once_delivery_starts(db: TempDatabase
         for _ in range(2):
             await store.write(scheduled.cancel, "u1", "c1")
         await add(store)
-        (due,) = await store.write(scheduled.claim_due, 1, [])
+        (due,) = await store.write(scheduled_claims.claim_due, 1, [])
         assert await cancel_error(store) is ErrorCode.DELIVERED
         await store_draft(store, due.draft)
-        await store.write(scheduled.claim_due, 1, [due])
+        await store.write(scheduled_claims.claim_due, 1, [due])
         assert await cancel_error(store) is ErrorCode.DELIVERED
 
 
@@ -187,7 +194,7 @@ async def test_file_of_scheduled_message_is_retained(db: TempDatabase) -> None:
         await add(store, message)
         now_ms = 2 * files.UNSENT_RETENTION_MS
         assert await store.write(files.delete_unsent) == 0
-        assert take_due(await store.write(scheduled.claim_due, 1, [])) == [message]
+        assert take_due(await store.write(scheduled_claims.claim_due, 1, [])) == [message]
 
 
 async def test_erasure_deletes_and_prevents_scheduled_messages(db: TempDatabase) -> None:
@@ -226,9 +233,9 @@ async def test_answer_ends_only_the_wait_that_its_author_knew(db, story, waits_s
             now_ms += 1
             if step == "schedule":
                 await add(store, ANSWER)
-                assert [one.msg for one in await store.read(scheduled.list_answers, "u1")] == [
-                    "an answer"
-                ]
+                assert [
+                    one.msg for one in await store.read(scheduled_lists.list_answers, "u1")
+                ] == ["an answer"]
             elif step == "deliver":
                 due = await store.write(scheduled.release, ANSWER.author, "c1")
                 stored = await store_draft(store, due.draft)
@@ -241,4 +248,4 @@ async def test_answer_ends_only_the_wait_that_its_author_knew(db, story, waits_s
             waits_since and iso_time(waits_since)
         )
         assert await store.read(EndedWaitTable.select().count) == ended_waits
-        assert await store.read(scheduled.list_answers, "u1") == []
+        assert await store.read(scheduled_lists.list_answers, "u1") == []

@@ -28,7 +28,7 @@ from zmqchat.protocol.server_events import Receipt
 from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import Stored
-from zmqchat.store.messages import scheduled, scheduled_answers
+from zmqchat.store.messages import scheduled, scheduled_answers, scheduled_claims
 from zmqchat.store.messages.scheduled import DueMessage
 from zmqchat.tasks import PeriodicTask
 
@@ -156,7 +156,7 @@ class MessageScheduler:
         due_in_s = await self._store.seconds_until_scheduled(self._node)
         if due_in_s <= 0 or self._processed:
             processed, self._processed = self._processed, []
-            claimed = await self._store.write(scheduled.claim_due, self._node, processed)
+            claimed = await self._store.write(scheduled_claims.claim_due, self._node, processed)
             customers = {due.draft.conversation for due in claimed if due.draft.by_desk}
             blocked = set[str]()
             if customers:

@@ -19,7 +19,7 @@ from zmqchat.store.db.paging import MAX_PARAMETERS, batched
 from zmqchat.store.db.records import StoredFile
 from zmqchat.store.db.rows import MessageRow
 from zmqchat.store.declarations import ExpiredRows, PersonalData, PurgeRule, Record
-from zmqchat.store.messages import conversations, earlier_texts, files, scheduled
+from zmqchat.store.messages import conversations, earlier_texts, files, scheduled_lists
 from zmqchat.store.models import (
     ConversationTable,
     FileTable,
@@ -121,8 +121,8 @@ OLD_MESSAGES = PurgeRule(
 
 SCHEDULED_MESSAGE = PersonalData(
     "scheduled message",
-    scheduled.export_for_person,
-    lambda database, person: scheduled.delete_for_person(database, person.name),
+    scheduled_lists.export_for_person,
+    lambda database, person: scheduled_lists.delete_for_person(database, person.name),
 )
 OLD_SCHEDULED_MESSAGES = PurgeRule(
     "scheduled messages",

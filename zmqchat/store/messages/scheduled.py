@@ -1,14 +1,8 @@
 """Scheduled messages: delivered at a set time, or held until their sender releases them.
 
-The node that accepted a message also delivers it. Any other node takes over once the message is
-`TAKEOVER_DELAY_MS` late, for example after a node failure.
-
 The delivering node first marks the row, so that the message can no longer be cancelled. The node
 then stores the message under its client id, and finally deletes the row. The client id ensures that
 the message is stored only once, even if several nodes deliver it.
-
-An answer with ``hold_if_answered`` becomes a held message if a colleague has answered first; see
-`scheduled_answers.hold_overtaken`.
 
 A row with a ``letter`` is an e-mail that becomes several messages. It is claimed like any other,
 and delivered by the e-mail feature.
@@ -16,36 +10,28 @@ and delivered by the e-mail feature.
 
 from __future__ import annotations
 
-import math
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Sequence
 from typing import Any, NamedTuple
 
 import msgspec
 from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.buttons import read_labels
 from zmqchat.protocol.card_numbers import is_same_text
 from zmqchat.protocol.client_events import Message, iso_time
-from zmqchat.protocol.server_events import LetterFields, Receipt, ScheduledMessage
-from zmqchat.store.cases import case_history, cases
+from zmqchat.protocol.server_events import LetterFields, Receipt
+from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import ScheduledAnswerCancelled
-from zmqchat.store.db.dialects.base import Clock, Database
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
-from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import Draft
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import conversations, files
 from zmqchat.store.models import ConversationTable, MessageTable, ScheduledMessageTable, fetch_rows
 from zmqchat.store.writer.drafts import has_same_content, reply_problem
 
-TAKEOVER_DELAY_MS = 500
-BATCH_ROWS = 500  # matches the writer's batch size
-MAX_LISTED_ANSWERS = 20  # per conversation
-
 _author, _client_id = ScheduledMessageTable.author, ScheduledMessageTable.client_id
 _due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held
-_is_formatted = ScheduledMessageTable.is_formatted
 
 
 class DueMessage(NamedTuple):
@@ -65,17 +51,6 @@ class Schedule(NamedTuple):
     max_scheduled: int
     is_held: bool = False
     hold_if_answered: bool = False
-
-
-class ScheduledAnswer(msgspec.Struct, rename="camel"):
-    """An agent's scheduled answer, as shown to colleagues."""
-
-    author: str
-    agent: str  # the author's display name
-    msg: str
-    due_at: str
-    formatted: bool
-    client_id: str
 
 
 def add(
@@ -137,7 +112,7 @@ def insert(
     if letter is not None:
         row[table.letter] = msgspec.json.encode(letter).decode()
     table.insert(row | {_due_at: due_at, _is_held: is_held, table.node: node}).execute(database)
-    return Receipt(str(draft.client_id), **_time_field(due_at, is_held))
+    return Receipt(str(draft.client_id), **time_field(due_at, is_held))
 
 
 def find(database: Database, draft: Draft) -> Receipt | None:
@@ -145,51 +120,12 @@ def find(database: Database, draft: Draft) -> Receipt | None:
     pending = _by_client_id(draft.author, draft.client_id) & ScheduledMessageTable.node.is_null(
         False
     )
-    query = ScheduledMessageTable.select(*_LIST_COLUMNS).where(pending)
+    query = ScheduledMessageTable.select(*SUMMARY_COLUMNS).where(pending)
     for client_id, receiver, msg, file, due_at, is_held in fetch_rows(database, query):
         if (receiver, file) != (draft.receiver, draft.file) or not is_same_text(msg, draft.msg):
             raise Refused(ErrorCode.CLIENT_ID_REUSED, repr(client_id))
-        return Receipt(client_id, duplicate=True, **_time_field(due_at, is_held))
+        return Receipt(client_id, duplicate=True, **time_field(due_at, is_held))
     return None
-
-
-def list_by_author(
-    database: Database, author: str, after: str, limit: int
-) -> list[ScheduledMessage]:
-    """List an author's scheduled messages in client id order, starting after ``after``."""
-    condition = (_author == author) & (_client_id > after)
-    table = ScheduledMessageTable
-    details = (table.reply_to, _is_formatted, table.button_count, table.hold_if_answered)
-    query = table.select(*_LIST_COLUMNS, *details, table.letter)
-    rows = fetch_rows(database, query.where(condition).order_by(_client_id).limit(limit))
-    return [
-        ScheduledMessage(
-            key,
-            to,
-            msg,
-            file,
-            reply_to=quoted,
-            formatted=bool(formatted),
-            buttons=read_labels(msg, buttons),
-            answered_by_colleague=bool(is_held and yields),
-            letter=letter and msgspec.json.decode(letter, type=LetterFields),
-            **_time_field(due_at, is_held),
-        )
-        for key, to, msg, file, due_at, is_held, quoted, formatted, buttons, yields, letter in rows
-    ]
-
-
-def list_answers(database: Database, customer: str) -> list[ScheduledAnswer]:
-    """List the next `MAX_LISTED_ANSWERS` answers to a customer, earliest first."""
-    table = ScheduledMessageTable
-    query = table.select(_author, table.agent, table.msg, _due_at, _is_formatted, _client_id).where(
-        table.receiver == customer, case_history.is_scheduled_answer(), table.node.is_null(False)
-    )
-    rows = fetch_rows(database, query.order_by(_due_at).limit(MAX_LISTED_ANSWERS))
-    return [
-        ScheduledAnswer(author, agent, msg, iso_time(due), bool(formatted), client_id)
-        for author, agent, msg, due, formatted, client_id in rows
-    ]
 
 
 def mark_outdated(database: Database, customer: str, seq: int) -> None:
@@ -201,107 +137,6 @@ def mark_outdated(database: Database, customer: str, seq: int) -> None:
         table.update(after_seq=seq - 1).where(table.id.in_(ids)).execute(database)
 
 
-def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
-    """Yield the scheduled messages by and to a person. A forward of their e-mail is neither."""
-    table = ScheduledMessageTable
-    is_theirs = (_author == name) | table.letter.is_null() | table.after_seq.is_null(False)
-    query = table.select(_author, *_LIST_COLUMNS).where(_involves(name), is_theirs)
-    query = query.order_by(table.id)
-    for author, client_id, receiver, msg, file, due_at, is_held in fetch_rows(database, query):
-        fields = {"author": author, "receiver": receiver, "msg": msg, "clientId": client_id}
-        yield fields | {"file": file, "dueAt": iso_time(due_at), "held": bool(is_held)}
-
-
-def delete_for_person(database: Database, name: str) -> int:
-    return int(ScheduledMessageTable.delete().where(_involves(name)).execute(database))
-
-
-def _involves(name: str) -> Any:
-    return (_author == name) | (ScheduledMessageTable.receiver == name)
-
-
-def seconds_until_due(database: Database, node: int, clock: Clock) -> float:
-    """Return the seconds until a node must deliver its next message, or infinity."""
-    ((first_due_at,),) = _select_first_due(database)
-    if first_due_at is None:
-        return math.inf
-    ((local_due_at,),) = _select_first_due_on(database, node)
-    due_at = (
-        first_due_at + TAKEOVER_DELAY_MS
-        if local_due_at is None
-        else min(local_due_at, first_due_at + TAKEOVER_DELAY_MS)
-    )
-    return float(due_at - clock(database.cursor())) / 1000
-
-
-@PreparedQuery
-def _select_first_due() -> Any:
-    return ScheduledMessageTable.select(fn.MIN(_due_at))
-
-
-@PreparedQuery
-def _select_first_due_on(node: int) -> Any:
-    return ScheduledMessageTable.select(fn.MIN(_due_at)).where(ScheduledMessageTable.node == node)
-
-
-def claim_due(
-    transactions: Transactions, node: int, processed: Collection[DueMessage]
-) -> list[DueMessage]:
-    """Claim the messages that a node must deliver now, and delete those already ``processed``.
-
-    Held messages that have expired are discarded.
-    """
-    database = transactions.database
-    with transactions.write() as now_ms:
-        # SQLite may have reused the row ids of delivered messages.
-        same_message = _author.in_([message.draft.author for message in processed])
-        same_message &= _client_id.in_([message.draft.client_id for message in processed])
-        _delete(
-            database,
-            [message.row for message in processed],
-            same_message & ScheduledMessageTable.node.is_null(),
-        )
-        is_late = _due_at <= now_ms - TAKEOVER_DELAY_MS
-        is_due = (_due_at <= now_ms) & ((ScheduledMessageTable.node == node) | is_late)
-        query = ScheduledMessageTable.select(ScheduledMessageTable.id)
-        query = query.where(is_due, ~is_overtaken(), ~_follows_colleague(now_ms))
-        query = query.order_by(_due_at, ScheduledMessageTable.id)
-        ids = [row_id for (row_id,) in fetch_rows(database, query.limit(BATCH_ROWS))]
-        # Lock by primary key; otherwise, concurrent nodes would wait for every row.
-        rows = _read_and_lock(database, ScheduledMessageTable.id.in_(ids) & is_due) if ids else []
-        _delete(database, [row_id for row_id, is_held, *_ in rows if is_held], _is_held)
-        rows.sort(key=lambda row: ids.index(row[0]))
-        return _start_delivery(database, now_ms, [row for row in rows if not row[1]])
-
-
-def is_overtaken() -> Any:
-    """Match the answers that must be held when due, because a colleague has answered."""
-    table, message = ScheduledMessageTable, MessageTable
-    is_by_colleague = (message.author != _author) & (message.create_time >= table.written_at)
-    answers = case_history.select_human_answers(table.receiver).where(
-        message.seq > table.after_seq, is_by_colleague
-    )
-    return _may_be_held() & fn.EXISTS(answers)
-
-
-def _follows_colleague(now_ms: int) -> Any:
-    """Match answers that are due together with a colleague's, which may be about to overtake."""
-    table, other = ScheduledMessageTable, ScheduledMessageTable.alias()
-    others = other.select(other.id).where(
-        other.receiver == table.receiver,
-        other.author != _author,
-        other.written_at.is_null(False),
-        other.due_at + 0 <= now_ms,
-        other.node.is_null() | (other.id + 0 < table.id),
-    )
-    return _may_be_held() & fn.EXISTS(others)
-
-
-def _may_be_held() -> Any:
-    table = ScheduledMessageTable
-    return table.hold_if_answered & ~_is_held & table.node.is_null(False)
-
-
 def release(transactions: Transactions, author: str, client_id: str) -> DueMessage | Message:
     """Claim a message for immediate delivery, or return it if it was already delivered.
 
@@ -309,8 +144,8 @@ def release(transactions: Transactions, author: str, client_id: str) -> DueMessa
     """
     database = transactions.database
     with transactions.write() as now_ms:
-        if rows := _read_and_lock(database, _by_client_id(author, client_id)):
-            return _start_delivery(database, now_ms, rows)[0]
+        if rows := read_and_lock(database, _by_client_id(author, client_id)):
+            return start_delivery(database, now_ms, rows)[0]
         if delivered := find_delivered(database, author, client_id):
             return delivered[0]
     raise Refused(ErrorCode.NOT_FOUND, f"{author!r} has no scheduled message {client_id!r}")
@@ -364,7 +199,7 @@ def remove_undelivered(database: Database, author: str, client_id: str) -> DueMe
     """Delete a message's row; return the message, unless it was delivered or already removed."""
     where = _by_client_id(author, client_id)
     if due := lock(database, author, client_id):
-        _delete(database, [due.row], where)
+        delete_rows(database, [due.row], where)
         delivered = find_delivered(database, author, client_id, due.draft.conversation)
         if not any(has_same_content(message, due.draft) for message in delivered):
             return due
@@ -372,7 +207,7 @@ def remove_undelivered(database: Database, author: str, client_id: str) -> DueMe
 
 
 def lock(database: Database, author: str, client_id: str) -> DueMessage | None:
-    return next(map(_from_row, _read_and_lock(database, _by_client_id(author, client_id))), None)
+    return next(map(_from_row, read_and_lock(database, _by_client_id(author, client_id))), None)
 
 
 def is_letter(database: Database, author: str, client_id: str) -> bool:
@@ -384,7 +219,7 @@ def _by_client_id(author: str, client_id: str | None) -> Any:
     return (_author == author) & (_client_id == client_id)
 
 
-def _read_and_lock(database: Database, where: Any) -> list[tuple[Any, ...]]:
+def read_and_lock(database: Database, where: Any) -> list[tuple[Any, ...]]:
     """Read rows, and lock them until the end of the transaction."""
     table = ScheduledMessageTable
     query = table.select(table.id, _is_held, table.written_at, table.letter, *_DRAFT_COLUMNS)
@@ -392,7 +227,7 @@ def _read_and_lock(database: Database, where: Any) -> list[tuple[Any, ...]]:
     return fetch_rows(database, query.for_update() if database.for_update else query)
 
 
-def _start_delivery(
+def start_delivery(
     database: Database, now_ms: int, rows: Sequence[tuple[Any, ...]]
 ) -> list[DueMessage]:
     """Mark rows as being delivered. If delivery fails, they become overdue and are retried."""
@@ -440,7 +275,7 @@ def _draft_from_row(
     )
 
 
-def _delete(database: Database, ids: Collection[int], where: Any) -> None:
+def delete_rows(database: Database, ids: Collection[int], where: Any) -> None:
     if ids:
         rows = ScheduledMessageTable.id.in_(list(ids)) & where
         ScheduledMessageTable.delete().where(rows).execute(database)
@@ -457,7 +292,7 @@ def find_delivered(
     return [row.to_message() for row in newest]
 
 
-def _time_field(due_at: int, is_held: int) -> dict[str, Any]:
+def time_field(due_at: int, is_held: int) -> dict[str, Any]:
     return {"held_until" if is_held else "due_at": iso_time(due_at)}
 
 
@@ -471,10 +306,10 @@ _DRAFT_COLUMNS = (
     ScheduledMessageTable.file,
     ScheduledMessageTable.reply_to,
     ScheduledMessageTable.after_seq,
-    _is_formatted,
+    ScheduledMessageTable.is_formatted,
     ScheduledMessageTable.button_count,
 )
-_LIST_COLUMNS = (
+SUMMARY_COLUMNS = (
     _client_id,
     ScheduledMessageTable.receiver,
     ScheduledMessageTable.msg,

@@ -15,7 +15,7 @@ from zmqchat.store.cases.case_events import (
 from zmqchat.store.cases.case_state import Answer
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.messages import scheduled
+from zmqchat.store.messages import scheduled, scheduled_claims
 from zmqchat.store.messages.scheduled import DueMessage
 from zmqchat.store.models import (
     FileTable,
@@ -67,9 +67,11 @@ def hold_overtaken(transactions: Transactions) -> list[tuple[str, cases.CaseUpda
     updates: list[tuple[str, cases.CaseUpdate]] = []
     with transactions.write() as now_ms:
         columns = (table.id, table.receiver, table.author, table.agent, table.msg, table.written_at)
-        query = table.select(*columns).where(table.due_at <= now_ms, scheduled.is_overtaken())
+        query = table.select(*columns).where(
+            table.due_at <= now_ms, scheduled_claims.is_overtaken()
+        )
         for row_id, customer, author, agent, text, written_at in fetch_rows(
-            database, query.order_by(table.due_at).limit(scheduled.BATCH_ROWS)
+            database, query.order_by(table.due_at).limit(scheduled_claims.BATCH_ROWS)
         ):
             hold = table.update(is_held=True, due_at=now_ms + HOLD_MS, written_at=None)
             is_pending = (table.id == row_id) & ~table.is_held & table.node.is_null(False)

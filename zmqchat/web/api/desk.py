@@ -18,7 +18,7 @@ from zmqchat.store.cases import case_entries, cases
 from zmqchat.store.cases import case_events as events
 from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.visibility import visible
-from zmqchat.store.messages import conversations, scheduled
+from zmqchat.store.messages import conversations, scheduled_lists
 from zmqchat.store.notifications import looking
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
@@ -188,12 +188,12 @@ class ScheduledAnswersHandler(ApiHandler):
         "/api/conversations/{user}/scheduled",
         Right.AGENT,
         "List the next answers that agents have scheduled for a customer",
-        response=list[scheduled.ScheduledAnswer],
+        response=list[scheduled_lists.ScheduledAnswer],
     )
     async def get(self, user: str) -> None:
         conversation = await self.checked_conversation(user)
         await self.respond_large(
-            await self.services.store.read(scheduled.list_answers, conversation)
+            await self.services.store.read(scheduled_lists.list_answers, conversation)
         )
 
 

@@ -17,7 +17,7 @@ from zmqchat.protocol.event_decoder import validate_send
 from zmqchat.protocol.names import check_name
 from zmqchat.protocol.server_events import Receipt, ScheduledMessage
 from zmqchat.store.db.paging import first_page
-from zmqchat.store.messages import scheduled
+from zmqchat.store.messages import scheduled_lists
 from zmqchat.web.auth.authentication import OpenAuthenticator
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler, check_user_name
@@ -165,7 +165,7 @@ class ScheduledMessagesHandler(SenderHandler):
         identity = self.sender_identity(self.get_query_argument("sender", None))
         after = self.get_query_argument("after", "")
         candidates = await self.services.store.read(
-            scheduled.list_by_author, identity.user, after, PAGE_ROWS + 1
+            scheduled_lists.list_by_author, identity.user, after, PAGE_ROWS + 1
         )
         rows, has_more = first_page(candidates, PAGE_ROWS)
         await self.respond_large(rows, hasMore=has_more)

@@ -1,0 +1,111 @@
+"""Which scheduled messages a node must deliver, and when.
+
+The node that accepted a message also delivers it. Any other node takes over once the message is
+`TAKEOVER_DELAY_MS` late, for example after a node failure.
+
+An answer with ``hold_if_answered`` becomes a held message if a colleague has answered first; see
+`scheduled_answers.hold_overtaken`.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Collection
+from typing import Any
+
+from peewee import fn
+
+from zmqchat.store.cases import case_history
+from zmqchat.store.db.dialects.base import Clock, Database
+from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.messages.scheduled import DueMessage, delete_rows, read_and_lock, start_delivery
+from zmqchat.store.models import MessageTable, ScheduledMessageTable, fetch_rows
+
+TAKEOVER_DELAY_MS = 500
+BATCH_ROWS = 500  # matches the writer's batch size
+
+_author, _client_id = ScheduledMessageTable.author, ScheduledMessageTable.client_id
+_due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held
+
+
+def seconds_until_due(database: Database, node: int, clock: Clock) -> float:
+    """Return the seconds until a node must deliver its next message, or infinity."""
+    ((first_due_at,),) = _select_first_due(database)
+    if first_due_at is None:
+        return math.inf
+    ((local_due_at,),) = _select_first_due_on(database, node)
+    due_at = (
+        first_due_at + TAKEOVER_DELAY_MS
+        if local_due_at is None
+        else min(local_due_at, first_due_at + TAKEOVER_DELAY_MS)
+    )
+    return float(due_at - clock(database.cursor())) / 1000
+
+
+@PreparedQuery
+def _select_first_due() -> Any:
+    return ScheduledMessageTable.select(fn.MIN(_due_at))
+
+
+@PreparedQuery
+def _select_first_due_on(node: int) -> Any:
+    return ScheduledMessageTable.select(fn.MIN(_due_at)).where(ScheduledMessageTable.node == node)
+
+
+def claim_due(
+    transactions: Transactions, node: int, processed: Collection[DueMessage]
+) -> list[DueMessage]:
+    """Claim the messages that a node must deliver now, and delete those already ``processed``.
+
+    Held messages that have expired are discarded.
+    """
+    database = transactions.database
+    with transactions.write() as now_ms:
+        # SQLite may have reused the row ids of delivered messages.
+        same_message = _author.in_([message.draft.author for message in processed])
+        same_message &= _client_id.in_([message.draft.client_id for message in processed])
+        delete_rows(
+            database,
+            [message.row for message in processed],
+            same_message & ScheduledMessageTable.node.is_null(),
+        )
+        is_late = _due_at <= now_ms - TAKEOVER_DELAY_MS
+        is_due = (_due_at <= now_ms) & ((ScheduledMessageTable.node == node) | is_late)
+        query = ScheduledMessageTable.select(ScheduledMessageTable.id)
+        query = query.where(is_due, ~is_overtaken(), ~_follows_colleague(now_ms))
+        query = query.order_by(_due_at, ScheduledMessageTable.id)
+        ids = [row_id for (row_id,) in fetch_rows(database, query.limit(BATCH_ROWS))]
+        # Lock by primary key; otherwise, concurrent nodes would wait for every row.
+        rows = read_and_lock(database, ScheduledMessageTable.id.in_(ids) & is_due) if ids else []
+        delete_rows(database, [row_id for row_id, is_held, *_ in rows if is_held], _is_held)
+        rows.sort(key=lambda row: ids.index(row[0]))
+        return start_delivery(database, now_ms, [row for row in rows if not row[1]])
+
+
+def is_overtaken() -> Any:
+    """Match the answers that must be held when due, because a colleague has answered."""
+    table, message = ScheduledMessageTable, MessageTable
+    is_by_colleague = (message.author != _author) & (message.create_time >= table.written_at)
+    answers = case_history.select_human_answers(table.receiver).where(
+        message.seq > table.after_seq, is_by_colleague
+    )
+    return _may_be_held() & fn.EXISTS(answers)
+
+
+def _follows_colleague(now_ms: int) -> Any:
+    """Match answers that are due together with a colleague's, which may be about to overtake."""
+    table, other = ScheduledMessageTable, ScheduledMessageTable.alias()
+    others = other.select(other.id).where(
+        other.receiver == table.receiver,
+        other.author != _author,
+        other.written_at.is_null(False),
+        other.due_at + 0 <= now_ms,
+        other.node.is_null() | (other.id + 0 < table.id),
+    )
+    return _may_be_held() & fn.EXISTS(others)
+
+
+def _may_be_held() -> Any:
+    table = ScheduledMessageTable
+    return table.hold_if_answered & ~_is_held & table.node.is_null(False)

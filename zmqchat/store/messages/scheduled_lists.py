@@ -1,0 +1,91 @@
+"""The scheduled messages by or to a person: listing, export and erasure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+import msgspec
+
+from zmqchat.protocol.buttons import read_labels
+from zmqchat.protocol.client_events import iso_time
+from zmqchat.protocol.server_events import LetterFields, ScheduledMessage
+from zmqchat.store.cases import case_history
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.messages.scheduled import SUMMARY_COLUMNS, time_field
+from zmqchat.store.models import ScheduledMessageTable, fetch_rows
+
+MAX_LISTED_ANSWERS = 20  # per conversation
+
+_author, _client_id = ScheduledMessageTable.author, ScheduledMessageTable.client_id
+
+
+class ScheduledAnswer(msgspec.Struct, rename="camel"):
+    """An agent's scheduled answer, as shown to colleagues."""
+
+    author: str
+    agent: str  # the author's display name
+    msg: str
+    due_at: str
+    formatted: bool
+    client_id: str
+
+
+def list_by_author(
+    database: Database, author: str, after: str, limit: int
+) -> list[ScheduledMessage]:
+    """List an author's scheduled messages in client id order, starting after ``after``."""
+    condition = (_author == author) & (_client_id > after)
+    table = ScheduledMessageTable
+    details = (table.reply_to, table.is_formatted, table.button_count, table.hold_if_answered)
+    query = table.select(*SUMMARY_COLUMNS, *details, table.letter)
+    rows = fetch_rows(database, query.where(condition).order_by(_client_id).limit(limit))
+    return [
+        ScheduledMessage(
+            key,
+            to,
+            msg,
+            file,
+            reply_to=quoted,
+            formatted=bool(formatted),
+            buttons=read_labels(msg, buttons),
+            answered_by_colleague=bool(is_held and yields),
+            letter=letter and msgspec.json.decode(letter, type=LetterFields),
+            **time_field(due_at, is_held),
+        )
+        for key, to, msg, file, due_at, is_held, quoted, formatted, buttons, yields, letter in rows
+    ]
+
+
+def list_answers(database: Database, customer: str) -> list[ScheduledAnswer]:
+    """List the next `MAX_LISTED_ANSWERS` answers to a customer, earliest first."""
+    table = ScheduledMessageTable
+    query = table.select(
+        _author, table.agent, table.msg, table.due_at, table.is_formatted, _client_id
+    ).where(
+        table.receiver == customer, case_history.is_scheduled_answer(), table.node.is_null(False)
+    )
+    rows = fetch_rows(database, query.order_by(table.due_at).limit(MAX_LISTED_ANSWERS))
+    return [
+        ScheduledAnswer(author, agent, msg, iso_time(due), bool(formatted), client_id)
+        for author, agent, msg, due, formatted, client_id in rows
+    ]
+
+
+def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
+    """Yield the scheduled messages by and to a person. A forward of their e-mail is neither."""
+    table = ScheduledMessageTable
+    is_theirs = (_author == name) | table.letter.is_null() | table.after_seq.is_null(False)
+    query = table.select(_author, *SUMMARY_COLUMNS).where(_involves(name), is_theirs)
+    query = query.order_by(table.id)
+    for author, client_id, receiver, msg, file, due_at, is_held in fetch_rows(database, query):
+        fields = {"author": author, "receiver": receiver, "msg": msg, "clientId": client_id}
+        yield fields | {"file": file, "dueAt": iso_time(due_at), "held": bool(is_held)}
+
+
+def delete_for_person(database: Database, name: str) -> int:
+    return int(ScheduledMessageTable.delete().where(_involves(name)).execute(database))
+
+
+def _involves(name: str) -> Any:
+    return (_author == name) | (ScheduledMessageTable.receiver == name)
