@@ -69,6 +69,7 @@ class ErrorCode(enum.StrEnum):
     TOO_COMMON = "too_common", 422, False, "too many messages match; add another word"
     QUERY_TIMEOUT = "query_timeout", 503, True, "the database query timed out; try again later"
     BUSY = "busy", 503, True, "the server is busy, try again"
+    SERVICE_FAILED = "service_failed", 424, False, "an outside service cannot be used"
     NOT_FOUND = "not_found", 404, False, "not found"
     METHOD_NOT_ALLOWED = "method_not_allowed", 405, False, "method not allowed for this URL"
     UNAVAILABLE = "unavailable", 503, True, "the database is unavailable; try again"

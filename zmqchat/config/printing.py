@@ -133,6 +133,8 @@ _NEW_KEYS: dict[type, set[str]] = {
         "masking",
         "mailboxes",
         "messengers",
+        "assist",
+        "orders",
     },
     Auth: {"require_second_factor", "passkey_domain"},
     Site: {

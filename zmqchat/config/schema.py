@@ -23,6 +23,7 @@ from zmqchat.config.formats import (
 from zmqchat.config.key_specs import MapOf
 from zmqchat.config.sections.acme import Acme
 from zmqchat.config.sections.alerts import Alerts
+from zmqchat.config.sections.assist import AssistConfig
 from zmqchat.config.sections.auth import Auth, SessionRules
 from zmqchat.config.sections.data import Files, Masking, Retention
 from zmqchat.config.sections.desk import DeskConfig
@@ -32,6 +33,7 @@ from zmqchat.config.sections.log import Log
 from zmqchat.config.sections.mailboxes import MailboxConfig
 from zmqchat.config.sections.messengers import MessengerConfig
 from zmqchat.config.sections.network import Forwarder, Join, Mesh, Node, Tls
+from zmqchat.config.sections.orders import OrdersConfig
 from zmqchat.config.sections.outbound import Mail, OutgoingProxy, Webhook
 from zmqchat.config.sections.sites import Site
 from zmqchat.config.sections.sso import SsoConfig
@@ -121,6 +123,8 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     alerts: Alerts = Alerts()
     desk: DeskConfig = DeskConfig()
     suggestions: SuggestionsConfig = SuggestionsConfig()
+    assist: AssistConfig = AssistConfig()
+    orders: OrdersConfig = OrdersConfig()
     texts: Annotated[
         list[CustomText], "Replacements for built-in texts; see docs/owners/languages.md."
     ] = []

@@ -61,6 +61,7 @@ class Service(NamedTuple):
     # Connects without sending anything, and returns the cause of a failure, or None.
     probe: Callable[[], Awaitable[str | None]] | None = None
     needs_node: bool = False  # its probe is registered with `HealthMonitor.add_probe` instead
+    may_be_slow: bool = False  # slow responses are normal, and are not reported
 
     @property
     def can_be_probed(self) -> bool:

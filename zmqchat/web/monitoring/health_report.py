@@ -230,7 +230,7 @@ def assess(
     failing = [record for record in stages if record.failing_since is not None]
     failing_s = _seconds_since(_earliest(record.failing_since for record in failing), now_ms)
     last_failure = max(failing or stages, key=lambda record: record.failed_at or 0)
-    slow = [record for record in stages if _is_slow(record)]
+    slow = [record for record in stages if _is_slow(record) and not service.may_be_slow]
     is_late = _seconds_since(late_since, now_ms) * 1000 > MAX_QUEUE_AGE_MS
     state, is_problem, cause = ServiceState.WORKING, True, last_failure.cause
     if service.is_paused or (is_held and service.channel_card):

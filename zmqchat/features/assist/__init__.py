@@ -1,0 +1,1 @@
+"""Translations, drafts and summaries for agents, by a language model that the owner connects."""

@@ -1,0 +1,172 @@
+"""Access to the language model, within its limits, and with a health record."""
+
+from __future__ import annotations
+
+import contextlib
+import string
+from collections.abc import AsyncIterator, Iterator
+
+import msgspec
+
+from zmqchat.features.assist import queries
+from zmqchat.features.assist.completions import (
+    CompletionClient,
+    EndpointProfile,
+    Shape,
+    decode_output,
+)
+from zmqchat.features.assist.discovery import discover
+from zmqchat.features.assist.failures import FailureReason, ModelFailure
+from zmqchat.features.assist.settings import ASSIST, HEALTH_KIND, is_connected
+from zmqchat.outbound.http import CheckedHttpClient
+from zmqchat.settings.sections import Card, SecretState
+from zmqchat.store.database import Store
+from zmqchat.store.jobs import restore_hold
+from zmqchat.web.limits.slots import Slot, SlotCounter
+from zmqchat.web.rest.services import Services
+
+MAX_ACTIONS_PER_NODE = 16
+MAX_ACTIONS_PER_AGENT = 3  # on each node
+TEMPLATE_TOKENS = 32  # for the markup that the endpoint puts around the messages
+
+_LETTERS = (string.ascii_letters + " ").encode()
+_LEAD_BYTES = bytes(range(0xC0, 0x100))
+
+
+def estimate_tokens(text: str) -> int:
+    """Estimate high, as for a model that has learned little but English.
+
+    >>> [estimate_tokens(text) for text in ("my parcel", "49.90", "заказ", "订单")]
+    [3, 5, 5, 4]
+    """
+    data = text.encode().translate(None, _LEAD_BYTES)
+    others = len(data.translate(None, _LETTERS))
+    return others + (len(data) - others + 2) // 3
+
+
+@contextlib.contextmanager
+def _recording_health(store: Store) -> Iterator[None]:
+    attempt = store.health.begin(HEALTH_KIND)
+    try:
+        yield
+    except ModelFailure as failure:
+        if not failure.has_left:
+            attempt.unreachable(failure.detail)
+        elif failure.cause is not FailureReason.PROMPT_TOO_LONG:
+            attempt.failed(failure.detail)
+        raise
+    attempt.succeeded()
+
+
+class ModelSession:
+    """The requests of one action, which counts once towards the daily limit."""
+
+    def __init__(self, store: Store, client: CompletionClient, daily_limit: int) -> None:
+        self.context_tokens = client.profile.context_tokens - TEMPLATE_TOKENS
+        self.max_prompt_tokens = self.context_tokens * 2 // 3
+        self._store = store
+        self._client = client
+        self._daily_limit = daily_limit
+        self._is_counted = False
+
+    async def complete(self, system: str, user: str, max_tokens: int) -> str:
+        async with self._requesting(system, user, max_tokens, None) as text:
+            return text
+
+    async def complete_json(
+        self, system: str, user: str, shape: type[Shape], max_tokens: int
+    ) -> Shape:
+        """The prompt must describe the JSON too, since some endpoints accept no schema."""
+        async with self._requesting(system, user, max_tokens, shape) as text:
+            return decode_output(text, shape)
+
+    @contextlib.asynccontextmanager
+    async def _requesting(
+        self, system: str, user: str, max_tokens: int, shape: type[msgspec.Struct] | None
+    ) -> AsyncIterator[str]:
+        """Yield the output. A failure inside the block is recorded as the model's."""
+        profile, size = self._client.profile, estimate_tokens(system) + estimate_tokens(user)
+        if size > self.max_prompt_tokens:
+            raise ModelFailure(FailureReason.PROMPT_TOO_LONG)
+        room = self.context_tokens - size
+        limit = room if profile.reasoning else min(max_tokens, room)  # reasoning counts as output
+        async with self._counting():
+            with _recording_health(self._store):
+                completion = await self._client.request(system, user, limit, shape)
+                # A full context means that the estimate was too low, and the start may be lost.
+                if completion.prompt_tokens >= self.context_tokens:
+                    raise ModelFailure(FailureReason.PROMPT_TOO_LONG)
+                yield completion.checked_text()
+
+    @contextlib.asynccontextmanager
+    async def _counting(self) -> AsyncIterator[None]:
+        """Count the first request, unless it cannot connect. Without the database, none is sent."""
+        is_first = not self._is_counted
+        if is_first and not await self._store.write(queries.add_usage, 1, self._daily_limit):
+            raise ModelFailure(FailureReason.DAILY_LIMIT, f"{self._daily_limit:,} per day")
+        self._is_counted = True
+        try:
+            yield
+        except ModelFailure as failure:
+            if is_first and not failure.has_left:
+                self._is_counted = False
+                await self._store.write(queries.add_usage, -1, self._daily_limit)
+            raise
+
+
+class LanguageModel:
+    """The model in the settings. Its methods raise `ModelFailure`, and can be cancelled."""
+
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._on_node = SlotCounter()
+        self._by_agent = SlotCounter()
+
+    @contextlib.asynccontextmanager
+    async def session(self, agent: str) -> AsyncIterator[ModelSession]:
+        card, store = self._usable_card(), self._services.store
+        async with self._open_client(card, agent) as client:
+            if (profile := await store.read(queries.read_profile, card.config)) is None:
+                raise ModelFailure(FailureReason.UNTESTED)
+            client.profile = profile
+            yield ModelSession(store, client, card.config.daily_limit)
+
+    async def test(self) -> EndpointProfile:
+        """Discover the endpoint's parameters, and store them for all nodes."""
+        card, store = self._usable_card(), self._services.store
+        async with self._open_client(card, "") as client:
+            client.quotes_errors = True
+            with _recording_health(store):
+                await discover(client)
+        current = self._usable_card().config  # a test of newer settings may have finished first
+        if (current.url, current.model) == (client.address, client.model):
+            await store.write(queries.save_profile, card.config, client.profile)
+        return client.profile
+
+    def _usable_card(self) -> Card:
+        merged = self._services.settings.merged
+        if not is_connected(merged):
+            raise ModelFailure(FailureReason.NOT_CONNECTED)
+        if merged.cards[ASSIST].secret_state is SecretState.UNREADABLE:
+            raise ModelFailure(FailureReason.KEY_REFUSED, "it cannot be decrypted")
+        return merged.cards[ASSIST]
+
+    @contextlib.asynccontextmanager
+    async def _open_client(self, card: Card, agent: str) -> AsyncIterator[CompletionClient]:
+        """Each action has its own connection, so a hanging one delays no other service."""
+        config, slot = card.config, Slot()
+        http = CheckedHttpClient(
+            internal=config.internal, proxy=self._services.config.outgoing_proxy
+        )
+        try:
+            if not slot.take(self._by_agent, agent, MAX_ACTIONS_PER_AGENT):
+                raise ModelFailure(FailureReason.BUSY, f"{MAX_ACTIONS_PER_AGENT} per agent")
+            if not slot.take(self._on_node, "", MAX_ACTIONS_PER_NODE):
+                raise ModelFailure(FailureReason.BUSY, f"{MAX_ACTIONS_PER_NODE} per node")
+            if await self._services.store.read(restore_hold.is_held):
+                raise ModelFailure(FailureReason.RESTORE_HOLD)
+            key = (card.secret or b"").decode(errors="replace").strip()
+            yield CompletionClient(http, config.url, config.model, key, config.timeout_s)
+        finally:
+            slot.release()
+            http.close()

@@ -1,0 +1,59 @@
+"""The settings card of the language model, and its entry in the health report."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator
+
+from zmqchat.config.cards import CardId
+from zmqchat.config.sections.assist import AssistConfig
+from zmqchat.settings.merging import MergedSettings
+from zmqchat.settings.sections import Card, Cards, SecretOrigin, SettingsSection, Violation
+from zmqchat.settings.services import Service
+from zmqchat.store.db.health import ServiceId
+
+ASSIST = CardId("assist")
+HEALTH_KIND = "assist"
+
+
+def _check(card: Card, _: Cards) -> Iterator[Violation]:
+    config: AssistConfig = card.config
+    if config.url and not config.model:
+        yield "model", "required", "must be set with the address"
+    if config.url and config.url.startswith("http:") and not config.internal:
+        yield "url", "https_required", "expected https://, or assist.internal: true in nodes.yaml"
+
+
+SECTIONS = [
+    SettingsSection(
+        ASSIST.section, AssistConfig(), check=_check, secret=SecretOrigin.ENTERED, server_key="url"
+    )
+]
+
+
+def is_connected(merged: MergedSettings) -> bool:
+    return bool(merged.cards[ASSIST].config.url) and ASSIST not in merged.violations
+
+
+def list_services(merged: MergedSettings) -> Iterator[Service]:
+    card, violation = merged.cards[ASSIST], merged.violations.get(ASSIST)
+
+    async def probe() -> str | None:
+        from zmqchat.outbound.http import CheckedHttpClient  # noqa: PLC0415 - commands start faster
+
+        http = CheckedHttpClient(internal=card.config.internal, proxy=merged.config.outgoing_proxy)
+        with contextlib.closing(http):
+            result = await http.probe(card.config.url)
+        return None if result.ok else result.summary
+
+    if card.config.url:
+        yield Service(
+            ServiceId(HEALTH_KIND),
+            "language model",
+            settings=(card.config.url, card.config.model),
+            card=card,
+            problem=violation.message if violation else "",
+            advice="check the model's address, name and key with 'Save and test' in the settings",
+            probe=probe,
+            may_be_slow=True,
+        )
