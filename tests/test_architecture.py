@@ -74,6 +74,7 @@ ORDERS = {
         "cases",
         "bell",
         "imports",
+        "connected",
         "messages",
         "revocation",
         "chat",

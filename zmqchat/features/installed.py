@@ -28,6 +28,8 @@ NAMES = (
     "proposals",
     "help_centre",
     "self_service",
+    "assist",
+    "orders",
     "statistics",
     "privacy",
     "export",

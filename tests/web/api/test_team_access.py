@@ -41,6 +41,11 @@ def bodies_for(operation, user):
     bodies = {
         "postArticleHelped": [{"slug": "returns", "seq": 1}],
         "postArticleOffer": [{}],
+        "postAnswerDraft": [{"language": "en"}],
+        "postAnswerTranslation": [{"text": "hi", "agentLanguage": "en"}],
+        "postMessageTranslation": [{"seq": 1, "language": "en"}],
+        "postTopicSummary": [{"language": "en"}],
+        "postOrders": [{}, {"asked": True}],
         "postSuggestions": [{"act": "none"}],
         "postCaseActs": [{"act": act} for act in ("take", "done", "block")],
         "postCaseEntries": [{"msg": "a note"}],

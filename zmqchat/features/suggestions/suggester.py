@@ -45,17 +45,18 @@ class Suggester:
         *,
         background: bool = False,
         near_matches: bool = False,
+        limit: int = MAX_SUGGESTIONS,
     ) -> list[Reply]:
         """Return the replies that fit a customer's last messages, which are given oldest first."""
         scored = await self._score(texts, among, viewer or UNRESTRICTED, background=background)
-        return [reply for reply, score in scored if near_matches or score > 0]
+        return [reply for reply, score in scored[:limit] if near_matches or score > 0]
 
     async def for_desk(
         self, texts: Sequence[str], among: Sequence[Reply], viewer: Viewer
     ) -> list[tuple[Reply, float]]:
         """Return replies with their scores. Near matches appear only after a reply that fits."""
         scored = await self._score(texts, among, viewer, background=False)
-        return scored if any(score > 0 for _, score in scored) else []
+        return scored[:MAX_SUGGESTIONS] if any(score > 0 for _, score in scored) else []
 
     async def _score(
         self, texts: Sequence[str], among: Sequence[Reply], viewer: Viewer, *, background: bool
@@ -68,7 +69,7 @@ class Suggester:
         except ModelUnavailable:
             async with self._one_thread:
                 scored = await asyncio.to_thread(_rank_by_words, texts, among)
-        best = sorted(scored, key=lambda one: -one[1])[:MAX_SUGGESTIONS]
+        best = sorted(scored, key=lambda one: -one[1])
         return [(reply, score) for reply, score in best if score >= best[0][1] - MAX_GAP]
 
     async def learn(

@@ -1,0 +1,178 @@
+"""REST API for translations, drafts and summaries. Closing a request cancels it."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+
+import msgspec
+
+from zmqchat.config.formats import LANGUAGE
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.assist import actions, context, sources
+from zmqchat.features.assist.endpoint import LanguageModel, ModelSession
+from zmqchat.features.assist.translation import check_length
+from zmqchat.i18n.catalogues import normalize_tag
+from zmqchat.protocol.client_events import Seq
+from zmqchat.protocol.names import get_customer_site
+from zmqchat.store.accounts.read_log import ReadKind
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.cancelling import CancellingHandler
+from zmqchat.web.rest.operations import operation
+
+
+class OutputLanguage(msgspec.Struct, forbid_unknown_fields=True):
+    """The tag of the language to write in."""
+
+    language: str
+
+
+class MessageToTranslate(OutputLanguage):
+    """A message, and the language to translate it into."""
+
+    seq: Seq
+
+
+class TextToTranslate(OutputLanguage):
+    """A text, and the language to translate it into."""
+
+    text: str
+
+
+class AnswerToTranslate(msgspec.Struct, forbid_unknown_fields=True, rename="camel"):
+    """An unsent answer. ``language`` is the customer's."""
+
+    text: str
+    agent_language: str
+    language: str | None = None
+
+
+class _ActionHandler(CancellingHandler):
+    async def _read_topic(
+        self, customer: str, *, may_be_empty: bool = False
+    ) -> context.CurrentTopic:
+        topic = await self.services.store.read(context.read_topic, customer)
+        if topic.turns:
+            await self.log_read(ReadKind.OPENED, customer)
+        elif not may_be_empty:
+            raise Refused(ErrorCode.NOT_FOUND, f"there are no current messages with {customer!r}")
+        return topic
+
+    async def _run(self, action: Callable[[ModelSession], Awaitable[object]]) -> None:
+        async def in_session() -> object:
+            async with self.services.component(LanguageModel).session(self.caller.user) as model:
+                return await action(model)
+
+        self.respond(await self.while_connected(in_session()))
+
+
+class MessageTranslationHandler(_ActionHandler):
+    """The translation of a stored message."""
+
+    @operation(
+        "/api/conversations/{user}/assist/translation",
+        Right.AGENT,
+        "Translate a message",
+        request=MessageToTranslate,
+        response=actions.TranslatedMessage,
+    )
+    async def post(self, user: str) -> None:
+        customer, body = await self.checked_conversation(user), self.parse_body(MessageToTranslate)
+        language = _parse_tag(body.language)
+        text = await self.services.store.read(context.read_text, customer, body.seq)
+        check_length(text)
+        await self.log_read(ReadKind.OPENED, customer)
+        await self._run(lambda model: actions.translate_message(model, text, language))
+
+
+class AnswerTranslationHandler(_ActionHandler):
+    """The translation of an unsent answer."""
+
+    @operation(
+        "/api/conversations/{user}/assist/answer",
+        Right.AGENT,
+        "Translate an answer and translate it back, without sending it",
+        request=AnswerToTranslate,
+        response=actions.TranslatedAnswer,
+    )
+    async def post(self, user: str) -> None:
+        """Without `language`, the model names that of the customer's last messages.
+
+        If it names none and the chat has none, `data.reason` is `language_unknown`.
+        """
+        customer, body = await self.checked_conversation(user), self.parse_body(AnswerToTranslate)
+        language = _parse_tag(body.language) if body.language else None
+        own, text = _parse_tag(body.agent_language, "agentLanguage"), await _parse_text(body.text)
+        topic = await self._read_topic(customer, may_be_empty=True)
+        await self._run(lambda model: actions.translate_answer(model, topic, text, language, own))
+
+
+class AnswerDraftHandler(_ActionHandler):
+    """The draft of an answer."""
+
+    @operation(
+        "/api/conversations/{user}/assist/draft",
+        Right.AGENT,
+        "Draft an answer from the current topic, saved replies and articles",
+        request=OutputLanguage,
+        response=actions.GeneratedDraft,
+    )
+    async def post(self, user: str) -> None:
+        """Links and addresses that only the customer has written are `unsupported`."""
+        customer = await self.checked_conversation(user)
+        language = _parse_tag(self.parse_body(OutputLanguage).language)
+        topic, site = await self._read_topic(customer), get_customer_site(customer)
+
+        async def draft(model: ModelSession) -> actions.GeneratedDraft:
+            replies = await sources.find(self.services, model, self.viewer, site, topic.questions)
+            return await actions.draft(model, topic, replies, language)
+
+        await self._run(draft)
+
+
+class TopicSummaryHandler(_ActionHandler):
+    """The summary of the current topic."""
+
+    @operation(
+        "/api/conversations/{user}/assist/summary",
+        Right.AGENT,
+        "Summarise the current topic, without storing the summary",
+        request=OutputLanguage,
+        response=actions.GeneratedSummary,
+    )
+    async def post(self, user: str) -> None:
+        customer = await self.checked_conversation(user)
+        language = _parse_tag(self.parse_body(OutputLanguage).language)
+        topic = await self._read_topic(customer)
+        await self._run(lambda model: actions.summarise(model, topic, language))
+
+
+class TextTranslationHandler(_ActionHandler):
+    """The translation of a text outside a conversation."""
+
+    @operation(
+        "/api/assist/translation",
+        Right.AGENT,
+        "Translate a text, such as an article",
+        request=TextToTranslate,
+        response=actions.GeneratedText,
+    )
+    async def post(self) -> None:
+        """A long text is translated in parts, or refused with `too_long` in `data.reason`."""
+        body = self.parse_body(TextToTranslate)
+        language, text = _parse_tag(body.language), await _parse_text(body.text)
+        await self._run(lambda model: actions.translate_text(model, text, language))
+
+
+def _parse_tag(text: str, field: str = "language") -> str:
+    if not LANGUAGE.is_valid(tag := normalize_tag(text)):
+        detail = f"{field}: expected a language tag such as de or pt-br, got {text[:40]!r}"
+        raise Refused(ErrorCode.BAD_ARGUMENT, detail)
+    return tag
+
+
+async def _parse_text(text: str) -> str:
+    check_length(text)
+    if not text.strip():
+        raise Refused(ErrorCode.BAD_ARGUMENT, "text: expected a text that is not blank")
+    return await asyncio.to_thread(context.redact, text)

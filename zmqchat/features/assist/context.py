@@ -1,0 +1,88 @@
+"""Reads the only customer data that the model may see: messages of one conversation."""
+
+from __future__ import annotations
+
+import re
+from typing import Any, NamedTuple
+
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.email.answers.reply_keys import remove_keys
+from zmqchat.features.email.reading.sign_in_links import remove_links
+from zmqchat.protocol.card_numbers import mask_card_numbers
+from zmqchat.store.cases import topics
+from zmqchat.store.channels import addresses
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.records import PICTURE_PATH
+from zmqchat.store.db.rows import decode_file
+from zmqchat.store.messages import customer_profile
+from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
+
+MAX_MESSAGES = 100
+_MAX_CHARS = 30_000  # more than any prompt holds
+_PICTURE_URL = re.compile(f"({PICTURE_PATH}[0-9a-f]{{32}})")
+
+
+class Turn(NamedTuple):
+    """A redacted message. Of its file, not even the name is included."""
+
+    is_customer: bool
+    text: str
+    has_file: bool = False
+
+
+class CurrentTopic(NamedTuple):
+    """The newest messages of a conversation's current topic, oldest first."""
+
+    turns: list[Turn]
+    is_partial: bool = False
+    subject: str = ""
+    chat_language: str = ""
+
+    @property
+    def questions(self) -> list[str]:
+        return [turn.text for turn in self.turns if turn.is_customer and turn.text]
+
+
+def redact(text: str) -> str:
+    """Remove sign-in links and reply keys, and mask card numbers even if masking is off."""
+    parts = _PICTURE_URL.split(remove_keys(remove_links(text)))
+    parts[::2] = map(mask_card_numbers, parts[::2])
+    return "".join(parts)
+
+
+def read_topic(database: Database, customer: str) -> CurrentTopic:
+    conversation = topics.find_conversation(database, customer)
+    if conversation is None:
+        return CurrentTopic([])
+    start = topics.find_current_start(database, conversation)
+    query = _select(customer).where(MessageTable.seq >= start).order_by(MessageTable.seq.desc())
+    rows = list(fetch_rows(database, query.limit(MAX_MESSAGES + 1)))
+    turns, size = [], 0
+    for author, text, file in rows[:MAX_MESSAGES]:
+        turns.append(Turn(author == customer, redact(_caption(text, file)), bool(file)))
+        if (size := size + len(text)) > _MAX_CHARS:
+            break
+    address = addresses.find_by_customer(database, customer)
+    return CurrentTopic(
+        turns[::-1],
+        is_partial=len(turns) < len(rows),
+        subject=redact(address.subject) if address else "",
+        chat_language=customer_profile.find(database, customer).visit.used_language,
+    )
+
+
+def read_text(database: Database, customer: str, seq: int) -> str:
+    for _, text, file in fetch_rows(database, _select(customer).where(MessageTable.seq == seq)):
+        if _caption(text, file).strip():
+            return redact(text)
+    raise Refused(ErrorCode.NOT_FOUND, f"there is no message {seq} with a text")
+
+
+def _select(customer: str) -> Any:
+    table = MessageTable
+    query = table.select(table.author, table.msg, table.file).join(ConversationTable)
+    return query.where(ConversationTable.customer == customer, ~table.is_withdrawn)
+
+
+def _caption(text: str, file: str | None) -> str:
+    return "" if file and decode_file(file).name == text else text
