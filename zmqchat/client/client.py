@@ -76,6 +76,7 @@ class Options(TypedDict, total=False):
     formatted: bool
     buttons: Sequence[str]
     wants_person: bool
+    generated: bool
 
 
 class Client:
@@ -208,6 +209,7 @@ class Client:
         formatted: bool = False,
         buttons: Sequence[str] = (),
         wants_person: bool = False,
+        generated: bool = False,
         **when: Unpack[DeliveryTime],
     ) -> Message | Receipt:
         """Send a message. Return the stored message, or a receipt if it was scheduled.
@@ -215,8 +217,9 @@ class Client:
         Agents must specify the customer in ``to``. Messages with the same ``client_id`` are stored
         once. ``reply_to`` is the seq of a message to quote. With ``formatted``, an agent's or
         bot's text is read as a subset of Markdown; ``buttons`` are the labels to offer below it.
-        With ``wants_person``, no bot can end the customer's wait. Raise `Refused` with the node's
-        error code, or `Unanswered`.
+        With ``wants_person``, no bot can end the customer's wait. ``generated`` marks an agent's or
+        bot's text as machine-generated. Raise `Refused` with the node's error code, or
+        `Unanswered`.
         """
         return await self._enqueue(
             text,
@@ -227,6 +230,7 @@ class Client:
             formatted=formatted,
             buttons=buttons,
             wants_person=wants_person,
+            generated=generated,
         )
 
     def send_soon(
@@ -240,6 +244,7 @@ class Client:
         formatted: bool = False,
         buttons: Sequence[str] = (),
         wants_person: bool = False,
+        generated: bool = False,
         **when: Unpack[DeliveryTime],
     ) -> None:
         """Send a message in the background; ``on_done`` gets what `send` returns or raises."""
@@ -257,6 +262,7 @@ class Client:
             formatted=formatted,
             buttons=buttons,
             wants_person=wants_person,
+            generated=generated,
         )
         outcome.add_done_callback(report_outcome)
 
@@ -412,6 +418,7 @@ class Client:
         formatted: bool = False,
         buttons: Sequence[str] = (),
         wants_person: bool = False,
+        generated: bool = False,
     ) -> asyncio.Future[Message | Receipt]:
         sender, desk = self._sender, self.welcome.desk
         if sender != desk:
@@ -432,6 +439,7 @@ class Client:
             formatted=formatted,
             buttons=labels,
             wants_person=wants_person,
+            generated=generated,
         )
         return self._send_queue.put(to if sender == desk else sender, request, schedule)
 

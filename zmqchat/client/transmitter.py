@@ -81,4 +81,5 @@ class Transmitter:
             formatted=request.formatted,
             buttons=read_labels(ack.msg or request.msg, len(request.buttons)),
             wants_person=request.wants_person,
+            generated=request.generated,
         )

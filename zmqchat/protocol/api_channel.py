@@ -115,3 +115,4 @@ class BridgeEvent(msgspec.Struct, frozen=True, rename="camel"):
     reply_to: str | None = None
     agent: str = ""
     automatic: bool = False
+    generated: bool | msgspec.UnsetType = msgspec.UNSET  # omitted unless true

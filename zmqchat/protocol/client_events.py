@@ -105,6 +105,7 @@ class Message(msgspec.Struct, frozen=True, rename="camel", gc=False, omit_defaul
     buttons: tuple[str, ...] = ()  # their labels, which ``msg`` also lists; see `buttons`
     wants_person: bool = False  # the customer pressed "Talk to a person"
     interim: bool = False  # a bot wrote it while the customer waited for a person: it is no answer
+    generated: bool = False  # its author says that it began as machine-generated text
 
 
 class EarlierText(msgspec.Struct, frozen=True, rename="camel"):
@@ -146,6 +147,7 @@ class Send(msgspec.Struct, frozen=True, rename="camel", gc=False):
     buttons: tuple[str, ...] = ()  # only for agents and bots
     wants_person: bool = False  # only for customers
     reply_route: Number | None = None  # of the `ChannelThread` that the agent saw; 0 for none
+    generated: bool = False  # only for agents and bots
 
 
 class MarkRead(msgspec.Struct, frozen=True, gc=False):

@@ -35,7 +35,7 @@ async def test_answers_fit_the_declared_capabilities(tmp_path):
 async def test_edits_and_withdrawals_follow(tmp_path):
     async with bridged(tmp_path, {"edits": "true", "formatting": "true"}) as shop:
         ann = await shop.question()
-        await shop.answer(ann, "**A**", formatted=True)
+        await shop.answer(ann, "**A**", formatted=True, generated=True)
         await shop.wait_for_states(ann, "sent")
         path = f"/api/conversations/{ann}/messages/2"
         await shop.call(path, {"act": "edit", "msg": "B", "formatted": False})
@@ -48,6 +48,7 @@ async def test_edits_and_withdrawals_follow(tmp_path):
             ("withdrawn", "", False),
         ]
         assert len({one["id"] for one in events}) == 3
+        assert [one.get("generated") for one in events] == [True, True, None]
         assert len({(one["answerId"], one["userId"]) for one in events}) == 1
 
 

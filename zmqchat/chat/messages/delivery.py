@@ -18,7 +18,7 @@ from zmqchat.chat.sessions.permissions import (
     Identity,
     check_may_read,
     check_may_write,
-    formatting_denied_error,
+    field_denied_error,
 )
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.mesh.bus import Bus
@@ -188,9 +188,11 @@ def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -
     conversation = check_may_write(send, identity)
     is_agent = identity.role.is_agent
     if send.formatted and not is_agent:
-        raise formatting_denied_error(send.client_id)
+        raise field_denied_error("formatted", send.client_id)
     if send.buttons and not is_agent:
-        raise Refused(ErrorCode.FORBIDDEN, "only agents and bots can set `buttons`", send.client_id)
+        raise field_denied_error("buttons", send.client_id)
+    if send.generated and not is_agent:
+        raise field_denied_error("generated", send.client_id)
     if send.wants_person and is_agent:
         raise Refused(ErrorCode.FORBIDDEN, "only customers can set `wantsPerson`", send.client_id)
     return Draft(
@@ -211,6 +213,7 @@ def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -
         button_count=len(send.buttons),
         wants_person=send.wants_person,
         reply_route=send.reply_route,
+        generated=send.generated,
     )
 
 

@@ -70,8 +70,8 @@ def _quote(name: str) -> str:
     return repr(name[:MAX_NAME_CHARS])
 
 
-def formatting_denied_error(client_id: str | None = None) -> Refused:
-    return Refused(ErrorCode.FORBIDDEN, "only agents and bots can set `formatted`", client_id)
+def field_denied_error(field: str, client_id: str | None = None) -> Refused:
+    return Refused(ErrorCode.FORBIDDEN, f"only agents and bots can set `{field}`", client_id)
 
 
 def check_may_read(conversation: str, identity: Identity) -> None:

@@ -89,6 +89,7 @@ class ApiMessenger(Messenger):
             reply_to=part.quoted_id or None,
             agent=part.author,
             automatic=part.is_automatic,
+            generated=part.is_generated or msgspec.UNSET,
         )
 
     async def _post(self, event: BridgeEvent) -> None:

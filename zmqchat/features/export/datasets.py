@@ -33,6 +33,12 @@ def _add_unsubscribed(database: Database, records: Iterable[Record]) -> None:
         ]
 
 
+def _omit_unless_generated(_: Database, records: Iterable[Record]) -> None:
+    for record in records:
+        if not record["generated"]:
+            del record["generated"]
+
+
 FILES = Dataset(
     "files",
     models.FileTable,
@@ -105,7 +111,9 @@ DATASETS = (
             "editTime": ("edit_time", iso_time),
             "withdrawn": ("is_withdrawn", bool),
             "afterSeq": "after_seq",
+            "generated": ("is_generated", bool),
         },
+        complete=_omit_unless_generated,
     ),
     Dataset(
         "scheduled-messages",
@@ -117,7 +125,9 @@ DATASETS = (
             "buttonCount": "button_count",
             "dueAt": ("due_at", iso_time),
             "held": ("is_held", bool),
+            "generated": ("is_generated", bool),
         },
+        complete=_omit_unless_generated,
     ),
     FILES,
     Dataset(

@@ -75,6 +75,8 @@ def _message_record(database: Database, row: MessageRow) -> Record:
         record["buttons"] = list(message.buttons)
     if message.wants_person:
         record["wantsPerson"] = True
+    if message.generated:
+        record["generated"] = True
     if message.version:
         earlier = earlier_texts.read(database, [row.id]).get(row.id, [])
         record |= {"withdrawn": message.withdrawn, "earlierTexts": msgspec.to_builtins(earlier)}

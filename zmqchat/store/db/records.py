@@ -47,6 +47,7 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
     is_interim: bool = False  # neither a question nor an answer
     starts_thread: bool = False  # an agent's new e-mail, which answers nothing
     has_left: bool = False  # an answer that another mail program has already sent
+    generated: bool = False
 
 
 class Stored(msgspec.Struct, frozen=True, gc=False):

@@ -79,6 +79,7 @@ class MessageRow(NamedTuple):
     button_count: int
     wants_person: int
     is_interim: int
+    is_generated: int
 
     def to_message(self) -> client_events.Message:
         """Convert the row to the message that clients receive, without its author."""
@@ -104,6 +105,7 @@ class MessageRow(NamedTuple):
             buttons=read_labels(self.msg, self.button_count) if has_buttons else (),
             wants_person=bool(self.wants_person),
             interim=bool(self.is_interim),
+            generated=bool(self.is_generated),
         )
 
 

@@ -257,6 +257,7 @@ def _draft_from_row(
     after_seq: int | None,
     is_formatted: int | None,
     button_count: int,
+    is_generated: int,
 ) -> Draft:
     by_desk = agent is not None
     conversation = receiver if by_desk else author
@@ -272,6 +273,7 @@ def _draft_from_row(
         after_seq=after_seq,
         formatted=bool(is_formatted),
         button_count=button_count,
+        generated=bool(is_generated),
     )
 
 
@@ -308,6 +310,7 @@ _DRAFT_COLUMNS = (
     ScheduledMessageTable.after_seq,
     ScheduledMessageTable.is_formatted,
     ScheduledMessageTable.button_count,
+    ScheduledMessageTable.is_generated,
 )
 SUMMARY_COLUMNS = (
     _client_id,

@@ -38,23 +38,27 @@ def list_by_author(
     condition = (_author == author) & (_client_id > after)
     table = ScheduledMessageTable
     details = (table.reply_to, table.is_formatted, table.button_count, table.hold_if_answered)
-    query = table.select(*SUMMARY_COLUMNS, *details, table.letter)
+    query = table.select(*SUMMARY_COLUMNS, *details, table.letter, table.is_generated)
     rows = fetch_rows(database, query.where(condition).order_by(_client_id).limit(limit))
-    return [
-        ScheduledMessage(
-            key,
-            to,
-            msg,
-            file,
-            reply_to=quoted,
-            formatted=bool(formatted),
-            buttons=read_labels(msg, buttons),
-            answered_by_colleague=bool(is_held and yields),
-            letter=letter and msgspec.json.decode(letter, type=LetterFields),
-            **time_field(due_at, is_held),
-        )
-        for key, to, msg, file, due_at, is_held, quoted, formatted, buttons, yields, letter in rows
-    ]
+    return [_to_message(row) for row in rows]
+
+
+def _to_message(row: tuple[Any, ...]) -> ScheduledMessage:
+    client_id, receiver, msg, file, due_at, is_held, *details = row
+    reply_to, is_formatted, button_count, hold_if_answered, letter, is_generated = details
+    return ScheduledMessage(
+        client_id,
+        receiver,
+        msg,
+        file,
+        reply_to=reply_to,
+        formatted=bool(is_formatted),
+        buttons=read_labels(msg, button_count),
+        answered_by_colleague=bool(is_held and hold_if_answered),
+        letter=letter and msgspec.json.decode(letter, type=LetterFields),
+        generated=bool(is_generated) or msgspec.UNSET,
+        **time_field(due_at, is_held),
+    )
 
 
 def list_answers(database: Database, customer: str) -> list[ScheduledAnswer]:
@@ -76,11 +80,12 @@ def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]
     """Yield the scheduled messages by and to a person. A forward of their e-mail is neither."""
     table = ScheduledMessageTable
     is_theirs = (_author == name) | table.letter.is_null() | table.after_seq.is_null(False)
-    query = table.select(_author, *SUMMARY_COLUMNS).where(_involves(name), is_theirs)
-    query = query.order_by(table.id)
-    for author, client_id, receiver, msg, file, due_at, is_held in fetch_rows(database, query):
+    query = table.select(_author, *SUMMARY_COLUMNS, table.is_generated)
+    rows = fetch_rows(database, query.where(_involves(name), is_theirs).order_by(table.id))
+    for author, client_id, receiver, msg, file, due_at, is_held, is_generated in rows:
         fields = {"author": author, "receiver": receiver, "msg": msg, "clientId": client_id}
-        yield fields | {"file": file, "dueAt": iso_time(due_at), "held": bool(is_held)}
+        fields |= {"file": file, "dueAt": iso_time(due_at), "held": bool(is_held)}
+        yield fields | ({"generated": True} if is_generated else {})
 
 
 def delete_for_person(database: Database, name: str) -> int:

@@ -68,6 +68,7 @@ class MessageTable(Table):
     button_count = peewee.SmallIntegerField(default=0)  # see `protocol.buttons`
     wants_person = peewee.BooleanField(default=False)
     is_interim = peewee.BooleanField(default=False)
+    is_generated = peewee.BooleanField(default=False)
 
     class Meta:
         indexes = (
@@ -113,6 +114,7 @@ class ScheduledMessageTable(Table):
     button_count = peewee.SmallIntegerField(default=0)
     hold_if_answered = peewee.BooleanField(default=False)  # by a colleague, before it is due
     letter = free_text(peewee.TextField(null=True))  # JSON; the e-mail feature delivers such a row
+    is_generated = peewee.BooleanField(default=False)
 
     class Meta:
         indexes = (

@@ -44,6 +44,7 @@ def build_message(
         read_labels(msg, draft.button_count) if draft.button_count else (),
         draft.wants_person,
         is_interim,
+        draft.generated,
     )
 
 
@@ -68,6 +69,7 @@ def build_row(job: MessageJob, message: Message, conversation: int, now_ms: int)
         draft.button_count,
         1 if draft.wants_person else 0,
         1 if message.interim else 0,
+        1 if draft.generated else 0,
     )
 
 

@@ -6,7 +6,7 @@ from typing import Literal
 
 import msgspec
 
-from zmqchat.chat.sessions.permissions import formatting_denied_error
+from zmqchat.chat.sessions.permissions import field_denied_error
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import MAX_NUMBER, EarlierText, Message
 from zmqchat.store.accounts.read_log import ReadKind
@@ -44,7 +44,7 @@ class MessageChangeHandler(SenderHandler):
         author = self.sender_identity(body.sender)
         text = self._checked_text(body.msg) if body.act == "edit" else None
         if body.formatted and not author.is_agent:
-            raise formatting_denied_error()
+            raise field_denied_error("formatted")
         edits = self.services.chat.edits
         self.respond(
             await edits.change(

@@ -45,6 +45,7 @@ class NewMessage(msgspec.Struct, rename="camel"):
     reply_route: Number | None = None
     formatted: bool = False  # only for agents and bots
     buttons: tuple[str, ...] = ()  # only for agents and bots
+    generated: bool = False  # only for agents and bots
     wants_person: bool = False  # only for customers
     hold_if_answered: bool = False  # hold a scheduled answer if a colleague answers first
     deliver_at: Number | None = None  # milliseconds since 1970, by the database's clock
@@ -122,6 +123,7 @@ class MessagesHandler(SenderHandler):
             body.buttons,
             body.wants_person,
             body.reply_route,
+            body.generated,
         )
         return await self.services.chat.scheduled.send(
             validate_send(event, self.services.limiter.limits.message_bytes),

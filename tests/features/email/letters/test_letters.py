@@ -98,6 +98,19 @@ async def export_and_erase(shop, name):
     return await asyncio.to_thread(run)
 
 
+async def test_only_the_written_text_is_generated(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        name = await receive(shop)
+        await write(shop, **await make_forward(shop, name), generated=True)
+        assert [one["generated"] for one in await shop.call(HELD, who="anna")] == [True]
+        history = await shop.history(await end_hold(shop))
+        assert [one.get("generated") for one in history] == [True, None, None]
+
+        body = NEW | {"clientId": "b", "msg": "Hello", "generated": True}
+        started = await shop.call("/api/mails", body, "anna")
+        assert (await shop.history(started["conversation"]))[-1]["generated"]
+
+
 async def test_undo_restores_an_answer_and_its_deadline(tmp_path, db):
     async with open_shop(tmp_path, database=db.url) as shop:
         name = await receive(shop)

@@ -41,6 +41,7 @@ class NewMail(msgspec.Struct, rename="camel"):
     msg: str
     client_id: str
     formatted: bool = False
+    generated: bool = False
 
 
 class NewMailResult(msgspec.Struct):
@@ -83,7 +84,14 @@ class NewMailHandler(messages.SenderHandler):
             raise Refused(ErrorCode.NOT_FOUND, "unknown mailbox")
         if is_blank(subject := store.mask(one_line(body.subject))):
             raise Refused(ErrorCode.BAD_ARGUMENT, "subject: expected a text")
-        send = Send(body.msg, identity.user, "", body.client_id, formatted=body.formatted)
+        send = Send(
+            body.msg,
+            identity.user,
+            "",
+            body.client_id,
+            formatted=body.formatted,
+            generated=body.generated,
+        )
         send = validate_send(send, services.limiter.limits.message_bytes)
         mail = first_mail.FirstMail(
             mailbox,

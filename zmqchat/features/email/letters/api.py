@@ -57,6 +57,7 @@ class NewLetter(msgspec.Struct, rename="camel"):
     client_id: Annotated[str, msgspec.Meta(max_length=MAX_CLIENT_ID_CHARS)]
     msg: str = ""
     formatted: bool = False
+    generated: bool = False
     files: Annotated[tuple[_FileId, ...], msgspec.Meta(max_length=MAX_MESSAGES)] = ()
     conversation: str | None = None
     mailbox: str = ""  # its id
@@ -112,7 +113,7 @@ class LettersHandler(messages.SenderHandler):
             raise Refused(ErrorCode.FORBIDDEN, "only agents can write e-mails")
         send = Send("", identity.user, routes.NO_CHANNEL, check_name(body.client_id, "clientId"))
         if not is_blank(body.msg):
-            send = replace(send, msg=body.msg, formatted=body.formatted)
+            send = replace(send, msg=body.msg, formatted=body.formatted, generated=body.generated)
             send = validate_send(send, self.services.limiter.limits.message_bytes)
         if body.conversation is not None:
             name = await self.checked_conversation(body.conversation)

@@ -97,7 +97,7 @@ def _make_drafts(draft: Draft, letter: HeldLetter) -> tuple[list[Draft], list[Dr
     drafts = [draft] if draft.msg else []
     for part in (*letter.files, *copies):
         msg, file = (part, None) if isinstance(part, str) else ("", part.id)
-        one = replace(draft, msg=msg, file=file, formatted=False)
+        one = replace(draft, msg=msg, file=file, formatted=False, generated=False)
         if drafts:
             one = replace(one, client_id=f"{draft.client_id}.{len(drafts)}", reply_to=None)
         drafts.append(one)

@@ -89,6 +89,7 @@ class Message(Record, kw_only=True):
     button_count: Count = 0
     wants_person: bool = False
     interim: bool = False  # it does not end a wait, such as an automatic reply
+    generated: bool = False
 
 
 class Entry(Record, kw_only=True):

@@ -100,6 +100,7 @@ class Converter:
             button_count=record.button_count if has_buttons else 0,
             wants_person=record.wants_person,
             is_interim=record.interim,
+            is_generated=record.generated,
             kind=KIND_TEXT,
             audience=Audience.ALL.value,
         )

@@ -58,6 +58,7 @@ class MessageRow(msgspec.Struct, gc=False):
     button_count: int
     wants_person: bool
     is_interim: bool
+    is_generated: bool
     kind: str
     audience: int
     file: str | None = None

@@ -30,6 +30,7 @@ class AnswerPart(NamedTuple):
     version: int = 0  # in an edit: grows with each change of the answer
     is_template: bool = False  # send the approved template; ``text`` is only our copy of it
     handle: str = ""  # the customer's last known phone number or user name
+    is_generated: bool = False
 
 
 class Pace(NamedTuple):

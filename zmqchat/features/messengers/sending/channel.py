@@ -92,6 +92,7 @@ class MessengerChannel:
         part = part._replace(
             quoted_id=plan.quoted_id,
             is_automatic=first.is_automatic,
+            is_generated=any(answer.message.generated for answer in plan.answers),
             is_template=departure.is_template(first),
             handle=plan.address.handle,
         )
@@ -110,7 +111,16 @@ class MessengerChannel:
         text, is_formatted, file, buttons = piece
         attached = PartFile(file.id, file.name, file.type, b"") if file else None
         author = self._public_name(message.agent) or ""
-        return AnswerPart(part_id, address, text, is_formatted, attached, buttons, author=author)
+        return AnswerPart(
+            part_id,
+            address,
+            text,
+            is_formatted,
+            attached,
+            buttons,
+            author=author,
+            is_generated=message.generated,
+        )
 
     def check_edit(self, old: Message, new: Message, age_ms: int) -> str:
         return pieces.check_edit(old, new, age_ms, self.capabilities)

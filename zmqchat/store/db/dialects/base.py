@@ -66,10 +66,11 @@ NewMessageRow = tuple[
     int,
     int,
     int,
+    int,
 ]
 _NEW_MESSAGE_COLUMNS = (
     "id, conversation_id, seq, author, client_id, sender, receiver, agent, msg, create_time, kind,"
-    " file, reply_to, after_seq, is_formatted, button_count, wants_person, is_interim"
+    " file, reply_to, after_seq, is_formatted, button_count, wants_person, is_interim, is_generated"
 )
 
 

@@ -74,7 +74,7 @@ async def chat(store):
     await say(store, "shop:42", " Hello 👋\n\u2028你好 ", file=upload.id)
     await say(store, "shop:42", "Wrong customer", "anna")
     await store.write(edits.change, "shop:42", 2, "anna", None)
-    await say(store, "shop:42", "**Yes**", "anna", reply_to=1, formatted=True)
+    await say(store, "shop:42", "**Yes**", "anna", reply_to=1, formatted=True, generated=True)
     await store.write(cases.add_note, "shop:42", ANNA, "A regular", None)
     await store.write(labels.apply, "shop:42", [(await store.write(labels.create, "Stock", 3)).id])
     await store.write(cases.act, "shop:42", Close(ANNA))

@@ -1,0 +1,13 @@
+"""Whether a message began as generated text."""
+
+from __future__ import annotations
+
+from typing import Any
+
+
+def up(migrator: Any, db: Any) -> None:  # noqa: ARG001 - the runner passes it
+    for table in ("message", "scheduled_message"):
+        if "is_generated" not in {column.name for column in db.get_columns(table)}:
+            db.execute_sql(
+                f"ALTER TABLE {table} ADD COLUMN is_generated BOOLEAN NOT NULL DEFAULT 0"
+            )
