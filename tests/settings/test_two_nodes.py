@@ -104,6 +104,8 @@ TEAM_SETTINGS = {
     "auth/-": {"require_second_factor": ["auditor"]},
     "masking/-": {"card_numbers": True},
     "suggestions/-": {"enabled": True},
+    "assist/-": {"url": "https://model.example", "model": "m", "daily_limit": 5, "timeout_s": 9},
+    "orders/-": {"url": "https://shop.example/orders"},
     "read_log/-": {"enabled": True, "days": 7},
     "channel/chat": {"name": "Support", "enabled": False, "teams": ["sales"]},
     "desk/-": {

@@ -86,6 +86,7 @@ class CompletionClient:
     timeout_s: float
     profile: EndpointProfile = dataclasses.field(default_factory=EndpointProfile)
     quotes_errors: bool = False  # only for test prompts, since an error may repeat the prompt
+    has_responded: bool = False
 
     @property
     def base_path(self) -> str:
@@ -102,6 +103,7 @@ class CompletionClient:
         if shape and self.profile.json_schema:
             body["response_format"] = _response_format(shape)
         response = await self._post(msgspec.json.encode(body))
+        self.has_responded = True
         if response.status != 200:
             raise self._to_failure(response)
         if response.is_truncated:

@@ -28,7 +28,14 @@ from zmqchat.web.rest.services import Services
 MAX_ACTIONS_PER_NODE = 16
 MAX_ACTIONS_PER_AGENT = 3  # on each node
 TEMPLATE_TOKENS = 32  # for the markup that the endpoint puts around the messages
+TOLERATED_OUTPUTS = 2  # unusable ones in a row; one odd text must not alert the admins
 
+_UNUSABLE_OUTPUT = (
+    FailureReason.EMPTY,
+    FailureReason.CUT,
+    FailureReason.TOO_LARGE,
+    FailureReason.BAD_OUTPUT,
+)
 _LETTERS = (string.ascii_letters + " ").encode()
 _LEAD_BYTES = bytes(range(0xC0, 0x100))
 
@@ -44,20 +51,6 @@ def estimate_tokens(text: str) -> int:
     return others + (len(data) - others + 2) // 3
 
 
-@contextlib.contextmanager
-def _recording_health(store: Store) -> Iterator[None]:
-    attempt = store.health.begin(HEALTH_KIND)
-    try:
-        yield
-    except ModelFailure as failure:
-        if not failure.has_left:
-            attempt.unreachable(failure.detail)
-        elif failure.cause is not FailureReason.PROMPT_TOO_LONG:
-            attempt.failed(failure.detail)
-        raise
-    attempt.succeeded()
-
-
 class ModelSession:
     """The requests of one action, which counts once towards the daily limit."""
 
@@ -70,33 +63,29 @@ class ModelSession:
         self._is_counted = False
 
     async def complete(self, system: str, user: str, max_tokens: int) -> str:
-        async with self._requesting(system, user, max_tokens, None) as text:
-            return text
+        return await self._request(system, user, max_tokens, None)
 
     async def complete_json(
         self, system: str, user: str, shape: type[Shape], max_tokens: int
     ) -> Shape:
         """The prompt must describe the JSON too, since some endpoints accept no schema."""
-        async with self._requesting(system, user, max_tokens, shape) as text:
-            return decode_output(text, shape)
+        return decode_output(await self._request(system, user, max_tokens, shape), shape)
 
-    @contextlib.asynccontextmanager
-    async def _requesting(
+    async def _request(
         self, system: str, user: str, max_tokens: int, shape: type[msgspec.Struct] | None
-    ) -> AsyncIterator[str]:
-        """Yield the output. A failure inside the block is recorded as the model's."""
+    ) -> str:
         profile, size = self._client.profile, estimate_tokens(system) + estimate_tokens(user)
         if size > self.max_prompt_tokens:
             raise ModelFailure(FailureReason.PROMPT_TOO_LONG)
         room = self.context_tokens - size
         limit = room if profile.reasoning else min(max_tokens, room)  # reasoning counts as output
         async with self._counting():
-            with _recording_health(self._store):
-                completion = await self._client.request(system, user, limit, shape)
-                # A full context means that the estimate was too low, and the start may be lost.
-                if completion.prompt_tokens >= self.context_tokens:
-                    raise ModelFailure(FailureReason.PROMPT_TOO_LONG)
-                yield completion.checked_text()
+            completion = await self._client.request(system, user, limit, shape)
+        # The prompt was cut if it fills the context, or if it has fewer tokens than words.
+        counted, words = completion.prompt_tokens, len(f"{system} {user}".split())
+        if counted and not words <= counted < self.context_tokens:
+            raise ModelFailure(FailureReason.PROMPT_TOO_LONG)
+        return completion.checked_text()
 
     @contextlib.asynccontextmanager
     async def _counting(self) -> AsyncIterator[None]:
@@ -121,6 +110,7 @@ class LanguageModel:
         self._services = services
         self._on_node = SlotCounter()
         self._by_agent = SlotCounter()
+        self._unusable_outputs = 0  # in a row
 
     @contextlib.asynccontextmanager
     async def session(self, agent: str) -> AsyncIterator[ModelSession]:
@@ -129,19 +119,39 @@ class LanguageModel:
             if (profile := await store.read(queries.read_profile, card.config)) is None:
                 raise ModelFailure(FailureReason.UNTESTED)
             client.profile = profile
-            yield ModelSession(store, client, card.config.daily_limit)
+            with self._recording_health(client):
+                yield ModelSession(store, client, card.config.daily_limit)
 
     async def test(self) -> EndpointProfile:
         """Discover the endpoint's parameters, and store them for all nodes."""
         card, store = self._usable_card(), self._services.store
         async with self._open_client(card, "") as client:
             client.quotes_errors = True
-            with _recording_health(store):
+            with self._recording_health(client):
                 await discover(client)
         current = self._usable_card().config  # a test of newer settings may have finished first
         if (current.url, current.model) == (client.address, client.model):
             await store.write(queries.save_profile, card.config, client.profile)
         return client.profile
+
+    @contextlib.contextmanager
+    def _recording_health(self, client: CompletionClient) -> Iterator[None]:
+        attempt = self._services.store.health.begin(HEALTH_KIND)
+        try:
+            yield
+        except ModelFailure as failure:
+            if not failure.has_left:
+                attempt.unreachable(failure.detail)
+            elif failure.cause in _UNUSABLE_OUTPUT:
+                self._unusable_outputs += 1
+                if self._unusable_outputs > TOLERATED_OUTPUTS:
+                    attempt.failed(failure.detail)
+            elif failure.cause not in (FailureReason.PROMPT_TOO_LONG, FailureReason.DAILY_LIMIT):
+                attempt.failed(failure.detail)
+            raise
+        if client.has_responded:
+            self._unusable_outputs = 0
+            attempt.succeeded()
 
     def _usable_card(self) -> Card:
         merged = self._services.settings.merged

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterator
+from urllib.parse import urlsplit
 
 from zmqchat.config.cards import CardId
 from zmqchat.config.sections.assist import AssistConfig
@@ -18,21 +19,32 @@ HEALTH_KIND = "assist"
 
 def _check(card: Card, _: Cards) -> Iterator[Violation]:
     config: AssistConfig = card.config
-    if config.url and not config.model:
-        yield "model", "required", "must be set with the address"
     if config.url and config.url.startswith("http:") and not config.internal:
         yield "url", "https_required", "expected https://, or assist.internal: true in nodes.yaml"
 
 
+def _is_complete(card: Card) -> bool:
+    return bool(card.config.url and card.config.model)
+
+
+def _staff_facts(card: Card) -> dict[str, str] | None:
+    return {"host": urlsplit(card.config.url).hostname} if _is_complete(card) else None
+
+
 SECTIONS = [
     SettingsSection(
-        ASSIST.section, AssistConfig(), check=_check, secret=SecretOrigin.ENTERED, server_key="url"
+        ASSIST.section,
+        AssistConfig(),
+        check=_check,
+        secret=SecretOrigin.ENTERED,
+        server_key="url",
+        staff_facts=_staff_facts,
     )
 ]
 
 
 def is_connected(merged: MergedSettings) -> bool:
-    return bool(merged.cards[ASSIST].config.url) and ASSIST not in merged.violations
+    return _is_complete(merged.cards[ASSIST]) and ASSIST not in merged.violations
 
 
 def list_services(merged: MergedSettings) -> Iterator[Service]:
@@ -46,14 +58,14 @@ def list_services(merged: MergedSettings) -> Iterator[Service]:
             result = await http.probe(card.config.url)
         return None if result.ok else result.summary
 
-    if card.config.url:
+    if _is_complete(card):
         yield Service(
             ServiceId(HEALTH_KIND),
             "language model",
             settings=(card.config.url, card.config.model),
             card=card,
             problem=violation.message if violation else "",
-            advice="check the model's address, name and key with 'Save and test' in the settings",
+            advice="test the model's address, name and key at /settings/integrations",
             probe=probe,
             may_be_slow=True,
         )
