@@ -1,0 +1,85 @@
+"""The settings card, and the shop as a monitored service."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator
+
+from zmqchat.config.cards import CardId, Values
+from zmqchat.config.secrets import MIN_SECRET_BYTES
+from zmqchat.config.sections.orders import OrdersConfig
+from zmqchat.settings.merging import MergedSettings
+from zmqchat.settings.sections import (
+    Card,
+    Cards,
+    SecretOrigin,
+    SecretState,
+    SettingsSection,
+    Violation,
+    without_url_path,
+)
+from zmqchat.settings.services import Service
+from zmqchat.store.db.health import ServiceId
+
+ORDERS = CardId("orders")
+SERVICE = ServiceId("orders")
+
+
+def _check(card: Card, _: Cards) -> Iterator[Violation]:
+    if card.config.url and not (card.config.url.startswith("https:") or card.config.internal):
+        yield "url", "https_required", "must use https:// unless internal is true"
+    if card.secret is not None and len(card.secret) < MIN_SECRET_BYTES:
+        yield "secret_file", "too_short", f"must contain at least {MIN_SECRET_BYTES} bytes"
+
+
+def _redact(values: Values) -> Values:
+    return values | {"url": without_url_path(values["url"])} if values.get("url") else values
+
+
+SECTIONS = [
+    SettingsSection(
+        ORDERS.section,
+        OrdersConfig(),
+        check=_check,
+        secret=SecretOrigin.GENERATED,
+        server_key="url",
+        redact=_redact,
+        staff_facts=lambda card: {} if card.config.url and card.secret else None,
+    )
+]
+
+
+def find_problem(merged: MergedSettings) -> str:
+    if merged.config.auth.mode == "open":
+        return "not available with auth.mode open, where anyone can act as an agent"
+    violations = _check(merged.cards[ORDERS], merged.cards)
+    return next((f"{path}: {text}" for path, _, text in violations), "")
+
+
+def find_card(merged: MergedSettings) -> Card | None:
+    """Return the card if a shop is connected."""
+    card = merged.cards[ORDERS]
+    return card if card.config.url and card.secret and not find_problem(merged) else None
+
+
+def list_services(merged: MergedSettings) -> Iterator[Service]:
+    card = merged.cards[ORDERS]
+
+    async def probe() -> str | None:
+        from zmqchat.outbound.http import CheckedHttpClient  # noqa: PLC0415 - slow for commands
+
+        http = CheckedHttpClient(internal=card.config.internal, proxy=merged.config.outgoing_proxy)
+        with contextlib.closing(http):
+            result = await http.probe(card.config.url)
+        return None if result.ok else result.summary
+
+    if card.config.url and card.secret_state is not SecretState.NONE:
+        yield Service(
+            SERVICE,
+            "order lookup",
+            settings=(card.config.url,),
+            card=card,
+            problem=find_problem(merged),
+            advice="check the shop's endpoint, then test it on the Orders card in the settings",
+            probe=probe,
+        )
