@@ -6,20 +6,15 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.letters import holding_letters, open_mail
 from tests.support.browser.phones import SMALL_PHONE, fits
 from tests.support.browser.staff import Staff
 from tests.support.cluster_processes import ClusterProcesses
-from tests.support.processes import ZMQCHAT, wait_until
+from tests.support.processes import wait_until
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
 ALIAS = "trade@shop.example"
-HOLD_FOR_AN_HOUR = """
-from zmqchat.cli.main import main
-from zmqchat.features.email.letters import api
-api.UNDO_MS = 3_600_000
-main()
-"""
 
 
 @pytest.fixture(scope="module")
@@ -33,7 +28,7 @@ def staff(tmp_path_factory, mailbox):
         since="2020-01-01", conversation_per="thread", aliases=[ALIAS], signature="4 Mill Lane"
     )
     keys = {"auth": {"mode": "accounts"}, "mailboxes": [settings]}
-    keys["own_argv"] = lambda _, argv: (ZMQCHAT[0], "-c", HOLD_FOR_AN_HOUR, *argv[len(ZMQCHAT) :])
+    keys["own_argv"] = holding_letters
     with ClusterProcesses(tmp_path_factory.mktemp("letters"), nodes=1, **keys) as cluster:
         yield Staff(cluster)
 
@@ -56,16 +51,6 @@ def attach(page, name):
 def read(mail):
     names = [part.get_filename() for part in mail.iter_attachments()]
     return mail.get_body(("plain",)).get_content(), names
-
-
-def open_mail(desk, mailbox, sender, subject):
-    """Return the name of its conversation."""
-    mailbox.put(sender.compose(mailbox.address, "Is it in stock?", subject=subject))
-    desk.page.mouse.move(0, 0)  # under the pointer, a new row is added last, out of sight
-    desk.select(subject)
-    expect(desk.page.locator("#letter-customer")).to_have_text(sender.address)
-    expect(desk.page.locator("#letter-customer")).to_be_enabled()
-    return desk.person(subject).get_attribute("data-name")
 
 
 def test_an_answer_survives_a_reload_and_undo(desk, mailbox, mail_servers):
