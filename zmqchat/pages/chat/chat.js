@@ -126,7 +126,7 @@ export class Chat {
       onChanged: this.#scheduleRender,
       onDraft: (conversation, oldText, newText) => {
         if (conversation === this.name && !this.borrower && this.composer.text === oldText) {
-          this.composer.text = newText;
+          this.#showDraft(conversation, newText);
           this.replyBar.show(this.#outgoing.getDraftReplyTo(conversation));
         }
       },
@@ -208,7 +208,7 @@ export class Chat {
     this.#current = new OpenConversation(name, this.#conversationOptions, startSeq);
     if (startSeq) this.#thread.seek(startSeq);
     this.#attachments.open(name);
-    this.composer.text = this.#outgoing.getDraft(name);
+    this.#showDraft(name);
     if (this.composer.text) this.replyBar.show(this.#outgoing.getDraftReplyTo(name));
     if (kept) this.lendComposer(kept);
     this.#readMarks.open(name);
@@ -357,7 +357,8 @@ export class Chat {
     const replyTo = this.replyBar.seq;
     const formatted = (side === desk && hasFormatting(text)) || undefined;
     const envelope = { conversation: this.name, sender: side, receiver, replyTo, formatted };
-    this.#outgoing.send({ ...envelope, replyRoute: this.hooks?.getReplyRoute() }, text, files);
+    const generated = this.composer.origin?.generated;
+    this.#outgoing.send({ ...envelope, generated, replyRoute: this.hooks?.getReplyRoute() }, text, files);
     this.replyBar.show(undefined);
     this.#renderNow();
     this.#attachments.clear();
@@ -390,15 +391,22 @@ export class Chat {
 
   /** Save the composer's text and its quote. */
   saveDraft() {
-    if (this.borrower) this.borrower.save(this.composer.text);
-    else if (this.name !== null) this.#outgoing.saveDraft(this.name, this.composer.text, this.replyBar.seq);
+    const { text, origin } = this.composer;
+    if (this.borrower) this.borrower.save(text);
+    else if (this.name !== null) this.#outgoing.saveDraft(this.name, text, this.replyBar.seq, origin);
+  }
+
+  /** @param {string} conversation */
+  #showDraft(conversation, text = this.#outgoing.getDraft(conversation)) {
+    this.composer.origin = this.borrower ? undefined : this.#outgoing.getDraftOrigin(conversation);
+    this.composer.text = text;
   }
 
   /** @param {Borrower | null} borrower null returns to the conversation's draft */
   lendComposer(borrower) {
     this.borrower = borrower;
     this.#attachments.open(borrower?.key ?? this.name);
-    this.composer.text = borrower?.text ?? this.#outgoing.getDraft(this.name ?? "");
+    this.#showDraft(this.name ?? "", borrower?.text);
   }
 
   /** @param {string} key a conversation, or a borrower's key */
@@ -415,17 +423,18 @@ export class Chat {
   /**
    * Put a message that was not sent in front of a conversation's draft.
    * @param {string} conversation
-   * @param {string} text
-   * @param {number} [replyTo]
+   * @param {{msg: string, replyTo?: number | null, generated?: boolean}} message
    */
-  restoreDraft(conversation, text, replyTo) {
+  restoreDraft(conversation, { msg: text, replyTo, generated }) {
+    const origin = generated ? { generated } : this.#outgoing.getDraftOrigin(conversation);
     if (conversation === this.name && !this.borrower) {
       if (replyTo) this.replyBar.show(replyTo);
+      this.composer.origin = origin;
       return this.composer.prepend(text);
     }
     const joined = [text, this.#outgoing.getDraft(conversation)].filter(Boolean).join("\n");
     const quoted = replyTo ?? this.#outgoing.getDraftReplyTo(conversation);
-    this.#outgoing.saveDraft(conversation, joined, quoted);
+    this.#outgoing.saveDraft(conversation, joined, quoted, origin);
   }
 
   /**
@@ -434,11 +443,12 @@ export class Chat {
    */
   carryDraft(openOther, moreFiles) {
     if (this.borrower) this.lendComposer(null);
-    const { text, files } = this.composer;
+    const { text, files, origin } = this.composer;
     this.replyBar.show(undefined);
     this.composer.replaceText("");
     this.#attachments.clear();
     openOther();
+    if (origin && !this.composer.origin?.generated) this.composer.origin = origin;
     if (text) this.composer.prepend(text);
     this.#attachments.add([...moreFiles, ...files]);
   }

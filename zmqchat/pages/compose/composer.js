@@ -21,6 +21,8 @@ export class Composer {
   hooks = { maySend: () => true, onChanged: () => {} };
   /** @type {Letter | null} set while the desk writes an e-mail, which sends itself */
   letter = null;
+  /** @type {import("./drafts.js").Origin | undefined} saved with the text, until that is empty */
+  origin;
   #form;
   #field;
   #button;
@@ -150,6 +152,7 @@ export class Composer {
   }
 
   #refresh() {
+    if (this.text.trim() === "") this.origin = undefined;
     this.#updateButton();
     this.#resize();
     const remaining = MAX_MESSAGE_BYTES - byteLength(this.text.trimEnd());

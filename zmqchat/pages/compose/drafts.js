@@ -5,8 +5,13 @@
  * until a node has stored the message, but the composer does not show it. Its `sentAs` field then
  * holds the message's client id, which this page generated.
  *
- * @typedef {{text: string, sentAs: string, replyTo?: number}} Draft `sentAs` is "" until the draft
- *   is sent. `replyTo` is the sequence number of the quoted message, whose text is not stored.
+ * @typedef {{text: string, sentAs: string, replyTo?: number, origin?: Origin}} Draft `sentAs` is ""
+ *   until the draft is sent. `replyTo` is the sequence number of the quoted message, whose text is
+ *   not stored.
+ *
+ * @typedef {object} Origin A language model's part in a draft.
+ * @property {boolean} [generated] whether the text began as the model's draft
+ * @property {object} [change] what the desk needs to describe and undo the model's last change
  */
 
 import { browserStorage, personalStorage } from "../ui/browser/storage.js";
@@ -67,13 +72,19 @@ export class Drafts {
     return Number.isInteger(replyTo) ? replyTo : undefined;
   }
 
+  /** @param {string} conversation */
+  getOrigin(conversation) {
+    return read(this.#prefix + conversation).origin;
+  }
+
   /**
    * @param {string} conversation
    * @param {string} text "" deletes the draft
    * @param {number} [replyTo]
+   * @param {Origin} [origin]
    */
-  save(conversation, text, replyTo) {
-    unsaved.set(this.#prefix + conversation, { text, sentAs: "", replyTo });
+  save(conversation, text, replyTo, origin) {
+    unsaved.set(this.#prefix + conversation, { text, sentAs: "", replyTo, origin });
     clearTimeout(flushTimer);
     if (browserStorage.isDelegated) flush();
     else flushTimer = setTimeout(flush, DEBOUNCE_MS);
@@ -84,9 +95,10 @@ export class Drafts {
    * @param {string} conversation
    * @param {string} text
    * @param {string} clientId
+   * @param {Origin} [origin]
    */
-  markSent(conversation, text, clientId) {
-    unsaved.set(this.#prefix + conversation, { text, sentAs: clientId });
+  markSent(conversation, text, clientId, origin) {
+    unsaved.set(this.#prefix + conversation, { text, sentAs: clientId, origin });
     flush();
   }
 

@@ -10,6 +10,7 @@
  * @property {string} receiver
  * @property {number} [replyTo] seq of the quoted message
  * @property {boolean} [formatted]
+ * @property {boolean} [generated]
  * @property {boolean} [wantsPerson]
  * @property {number} [replyRoute] the recipients that the agent saw
  */
@@ -66,13 +67,14 @@ export class Outgoing {
    * @param {File[]} files
    */
   send(envelope, text, files) {
-    const { conversation } = envelope;
+    const { conversation, generated } = envelope;
+    const noCaption = { msg: "", replyTo: undefined, formatted: undefined, generated: undefined };
     const attachments = files.length > 0 ? files : [null];
     for (const [index, file] of attachments.entries()) {
-      const body = index === 0 ? { msg: text } : { msg: "", replyTo: undefined, formatted: undefined };
+      const body = index === 0 ? { msg: text } : noCaption;
       const metadata = file && getFileMetadata(file);
       const clientId = this.#unsent.add({ ...envelope, ...body, file: metadata });
-      if (index === 0) this.#drafts.markSent(conversation, text, clientId);
+      if (index === 0) this.#drafts.markSent(conversation, text, clientId, generated ? { generated } : undefined);
       if (file) this.#upload(clientId, conversation, file);
     }
   }
@@ -179,13 +181,19 @@ export class Outgoing {
     return this.#drafts.getReplyTo(conversation);
   }
 
+  /** @param {string} conversation */
+  getDraftOrigin(conversation) {
+    return this.getDraft(conversation) ? this.#drafts.getOrigin(conversation) : undefined;
+  }
+
   /**
    * @param {string} conversation
    * @param {string} text
    * @param {number} [replyTo]
+   * @param {import("./drafts.js").Origin} [origin]
    */
-  saveDraft(conversation, text, replyTo) {
-    this.#drafts.save(conversation, text, replyTo);
+  saveDraft(conversation, text, replyTo, origin) {
+    this.#drafts.save(conversation, text, replyTo, origin);
   }
 
   /**

@@ -13,6 +13,7 @@
  * @property {import("../net/protocol.js").FileMetadata | null} file the attachment
  * @property {number} [replyTo] seq of the quoted message
  * @property {boolean} [formatted]
+ * @property {boolean} [generated]
  * @property {boolean} [wantsPerson]
  * @property {number} [replyRoute] the recipients that the agent saw
  * @property {number} writtenAt milliseconds since 1970
@@ -42,9 +43,9 @@ export class UnsentStorage {
 
   /** @param {SavedMessage} message */
   put({ clientId, conversation, sender, receiver, msg, file, writtenAt, after, ...rest }) {
-    const { replyTo, replyRoute, formatted, wantsPerson, refusal, refusalText } = rest;
+    const { replyTo, replyRoute, formatted, generated, wantsPerson, refusal, refusalText } = rest;
     const message = { clientId, conversation, sender, receiver, msg, file, writtenAt, after };
-    const options = { replyTo, replyRoute, formatted, wantsPerson };
+    const options = { replyTo, replyRoute, formatted, generated, wantsPerson };
     const saved = JSON.stringify({ ...message, ...options, refusal, refusalText });
     const isUploading = file !== null && file.id === "";
     const key = this.#prefix + clientId;

@@ -316,8 +316,8 @@ export class UnsentMessages {
 
   /** @param {Unsent} unsent */
   #trySend(unsent) {
-    const { msg, sender, receiver, clientId, replyTo, replyRoute, formatted, wantsPerson } = unsent;
-    const options = { replyTo, replyRoute, formatted, wantsPerson };
+    const { msg, sender, receiver, clientId, replyTo, replyRoute, formatted, generated, wantsPerson } = unsent;
+    const options = { replyTo, replyRoute, formatted, generated, wantsPerson };
     const data = { msg, sender, receiver, clientId, ...options, file: unsent.file?.id };
     const isSent = this.#send({ key: KEY.MESSAGE, data });
     this.#setState(unsent, isSent ? "sending" : "waiting");

@@ -19,6 +19,7 @@
  * @property {FileMetadata} [file] the attachment; without a caption, `msg` is the file name
  * @property {number} [replyTo] seq of the quoted message
  * @property {boolean} [formatted] whether `msg` is formatted text
+ * @property {boolean} [generated] whether `msg` began as a language model's draft
  * @property {string[]} [buttons] their labels; `msg` ends with an empty line and one line for each
  * @property {boolean} [wantsPerson] whether the customer pressed "Talk to a person"
  * @property {boolean} [interim] whether a bot wrote it while the customer waited for a person

@@ -9,7 +9,7 @@
 export function unsentActions(chat, outgoing, attachments) {
   const restoreText = (/** @type {string} */ clientId) => {
     const unsent = outgoing.drop(clientId);
-    if (unsent) chat.restoreDraft(unsent.conversation, unsent.msg, unsent.replyTo);
+    if (unsent) chat.restoreDraft(unsent.conversation, unsent);
   };
   return {
     retry: (clientId) => outgoing.retry(clientId),

@@ -4,7 +4,8 @@
  *
  * @typedef {import("./letter/drafts.js").LetterDraft & {kind: string, later: boolean, replyRoute?: number}} Letter
  * @typedef {{clientId: string, receiver: string, msg: string, dueAt: string,
- *   replyTo?: number | null, formatted?: boolean, answeredByColleague?: boolean, letter?: Letter}} ScheduledMessage
+ *   replyTo?: number | null, formatted?: boolean, generated?: boolean,
+ *   answeredByColleague?: boolean, letter?: Letter}} ScheduledMessage
  */
 
 import { api, desk, observers } from "../../chat/session.js";
@@ -168,7 +169,7 @@ class ScheduledList {
    * @param {string} act "deliver" or "cancel"
    */
   async #runAction(message, act) {
-    const { clientId, receiver, msg, replyTo, letter } = message;
+    const { clientId, receiver, letter } = message;
     try {
       const path = `${PATH}/${encodeURIComponent(clientId)}`;
       await api.request({ path, body: { act, sender: desk } });
@@ -182,7 +183,7 @@ class ScheduledList {
     this.#finished.add(clientId);
     this.#onChanged();
     if (shouldRestore && letter) restoreLetter(message);
-    else if (shouldRestore) chat.restoreDraft(receiver, msg, replyTo ?? undefined);
+    else if (shouldRestore) chat.restoreDraft(receiver, message);
     else if (chat.name === receiver) chat.composer.focus();
     return true;
   }

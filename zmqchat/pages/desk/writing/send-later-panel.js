@@ -70,10 +70,10 @@ function makeScheduler() {
   const { text } = composer;
   const msg = toWellFormed(text).trimEnd();
   const message = { msg, sender: desk, receiver, clientId: newClientId(), replyTo: replyBar.seq };
-  const formatted = hasFormatting(msg);
+  const flags = { formatted: hasFormatting(msg), generated: composer.origin?.generated };
   return async (/** @type {number} */ deliverAt) => {
     if (chat.name === receiver && composer.letter) return void (await postLetter({ deliverAt, holdIfAnswered: !chat.borrower }));
-    const body = { ...message, formatted, deliverAt, holdIfAnswered: true, replyRoute: takeReplyRoute() };
+    const body = { ...message, ...flags, deliverAt, holdIfAnswered: true, replyRoute: takeReplyRoute() };
     await api.request({ path: "/api/messages", body });
     if (chat.name !== receiver || composer.text !== text) return;
     replyBar.set(undefined);

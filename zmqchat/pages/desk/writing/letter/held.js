@@ -108,7 +108,8 @@ export function describeLetter({ letter }) {
 }
 
 /** @param {ScheduledMessage} message a cancelled e-mail, which goes in front of a newer draft */
-export async function restoreLetter({ clientId, receiver, msg, replyTo, letter }) {
+export async function restoreLetter(message) {
+  const { clientId, receiver, msg, letter } = message;
   if (!letter) return;
   const { kind, mailbox, alias, to, cc, subject, quote } = letter;
   const { forwardedText, withoutFiles } = letter;
@@ -128,7 +129,7 @@ export async function restoreLetter({ clientId, receiver, msg, replyTo, letter }
   changeDraft(key, { sentTo: [to, ...cc] });
   returnToAnswer();
   noteForm.mode.show(false);
-  chat.restoreDraft(receiver, msg, replyTo ?? undefined);
+  chat.restoreDraft(receiver, message);
   showLetter();
   expand(true);
 }

@@ -143,6 +143,7 @@ function getFields(key) {
     conversation,
     cc: getDraftChannel()?.copies,
     quote: quote && followDefaults(key).length > 0, // only a quote that the agent could see
+    generated: chat.composer.origin?.generated,
     replyTo: chat.replyBar.seq,
     replyRoute: takeReplyRoute() || undefined,
   };
