@@ -48,7 +48,8 @@ _DESK = "/desk(?:/c/[^/]+)?"
 OPEN_MODE_PAGES = {_DESK: "desk", "/look": "look"}
 _SETTINGS_PAGES = (
     "channels|website|mail|mailbox|messenger|webhooks|appearance|hours|replies|teams|rules|alerts"
-    "|sign-in|data|import|texts|assignment|desk"  # the last three are parts of other pages
+    "|integrations|sign-in|data|import"
+    "|texts|assignment|desk"  # parts of other pages
 )
 ACCOUNTS_MODE_PAGES = {
     _DESK: "desk",

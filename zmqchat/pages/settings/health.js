@@ -32,6 +32,8 @@ const KINDS = {
   group_chat: ["health.group_chat", "/settings/alerts"],
   sso: ["sso.title", "/settings/sign-in"],
   model: ["model.title", "/settings/replies#suggestions"],
+  assist: ["pages.assist", "/settings/integrations#assist"],
+  orders: ["pages.orders", "/settings/integrations#orders"],
   certificate: ["health.certificate", "/ops"],
   job: ["health.job", "/ops"],
   disk: ["health.disk", "/settings/data"],

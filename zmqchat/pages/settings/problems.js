@@ -12,12 +12,16 @@ const SIGN_IN_STATUSES = [530, 534, 535]; // RFC 4954, section 6
 /** @type {Record<string, string>} settings that share the error texts of another */
 const SAME_TEXTS = { address: "sender", imap_server: "server", smtp_server: "server" };
 
-/** @param {unknown} error a REST error; anything else is rethrown */
-export function describeProblem(error) {
+/**
+ * @param {unknown} error a REST error; anything else is rethrown
+ * @param {Record<string, string>} [explanations] by reason
+ */
+export function describeProblem(error, explanations = {}) {
   const problem = error instanceof Refused ? error.data?.problems?.[0] : undefined;
   if (problem === undefined) return describeError(error);
   const key = DAYS.includes(problem.path) ? "shifts" : (SAME_TEXTS[problem.path] ?? problem.path);
   return (
+    explanations[problem.reason] ??
     (problem.reason === "invalid" ? translateIfKnown(`invalid.${problem.path}`) : null) ??
     translateIfKnown(`invalid.${problem.reason}.${key}`) ??
     translateIfKnown(`invalid.${problem.reason === "invalid" ? key : problem.reason}`) ??

@@ -1,4 +1,4 @@
-/** Creates or replaces the secret of a site or webhook, and shows it once. */
+/** Creates or replaces the secret of a site, webhook or shop, and shows it once. */
 
 import { button, codeBlock, hint, liveRegion, panel, row } from "../shell/forms/parts.js";
 import { copyButton } from "../shell/forms/copy-button.js";
@@ -25,6 +25,7 @@ export function makeSecretSection(card) {
     setText(stateHint, t(STATE_KEYS[card.secret]));
     setText(createButton, t(card.secret === "none" ? "secret.create" : "secret.replace"));
     createButton.hidden = card.secret === "file";
+    if (card.secret === "none") output.replaceChildren(); // the key that it shows was deleted
   });
   return {
     element: make("div", "form-stack", output, row(createButton, stateHint), errorLabel),

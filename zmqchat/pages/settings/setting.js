@@ -12,6 +12,7 @@
  * @property {(value: any) => Promise<boolean>} [confirm] runs before a save; false cancels it
  * @property {(value: any) => Values} [relatedChanges] other changes to save with this one
  * @property {(value: any) => any} [suggest] suggests a correction for a rejected value
+ * @property {Record<string, string>} [explanations] replace the usual error texts, by reason
  */
 
 import { allowUnload, guardUnload } from "../compose/unload-guard.js";
@@ -204,7 +205,8 @@ export class Setting {
     } else if (error instanceof Refused && error.code === "setting_conflict") {
       this.#showConflict(error.data.card);
     } else {
-      this.#field.showError(describeProblem(error), ...this.#makeFixButtons());
+      const text = describeProblem(error, this.#options.explanations);
+      this.#field.showError(text, ...this.#makeFixButtons());
     }
   }
 

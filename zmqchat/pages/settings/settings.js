@@ -22,6 +22,7 @@ import { makeDataPage } from "./data.js";
 import { watchHealth } from "./health.js";
 import { makeHoursPage } from "./hours/hours.js";
 import { makeImportPage } from "./import/import.js";
+import { makeIntegrationsPage } from "./integrations/integrations.js";
 import { makeMailboxPage } from "./mailboxes/mailbox.js";
 import { makeMessengerPage } from "./messengers/messenger.js";
 import { makeRepliesPage } from "./replies.js";
@@ -56,6 +57,7 @@ const PAGES = {
   teams: { title: "pages.team", build: makeTeamsPage, under: "/team" },
   rules: { title: "pages.rules", build: makeRulesPage },
   alerts: { title: "pages.alerts", build: makeAlertsPage },
+  integrations: { title: "pages.integrations", build: makeIntegrationsPage },
   "sign-in": { title: "pages.sign_in", build: makeSignInPage },
   data: { title: "pages.data", build: makeDataPage },
   import: { title: "pages.data", build: makeImportPage, under: "/settings/data" },

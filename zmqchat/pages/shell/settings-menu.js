@@ -11,6 +11,8 @@ const PAGE_BY_SERVICE = {
   push: "/settings/alerts",
   group_chat: "/settings/alerts",
   model: "/settings/replies",
+  assist: "/settings/integrations",
+  orders: "/settings/integrations",
   disk: "/settings/data",
   backup: "/settings/data",
   sso: "/settings/sign-in",

@@ -43,11 +43,13 @@ export function getLeavingUrl({ target, defaultPrevented, ctrlKey, metaKey, shif
 /**
  * @param {string} path
  * @param {object} [body] if present, the request is a POST
+ * @param {number} [timeoutMs]
+ * @param {AbortSignal} [signal]
  * @returns {Promise<any>} the response's data
  */
-export async function request(path, body, timeoutMs = TIMEOUT_MS) {
+export async function request(path, body, timeoutMs = TIMEOUT_MS, signal = undefined) {
   const auth = credentials.authFor(location.origin) ?? NO_AUTH;
-  return (await sendRequest(location.origin, { path, body, timeoutMs }, auth)).data;
+  return (await sendRequest(location.origin, { path, body, timeoutMs, signal }, auth)).data;
 }
 
 /**

@@ -1,0 +1,11 @@
+/** The "Integrations" page: outside services that help agents to answer. */
+
+import { getCards } from "../cards.js";
+import { makeAssistCard } from "./assist.js";
+import { makeOrdersCard } from "./orders.js";
+
+export function makeIntegrationsPage() {
+  return {
+    cards: [...getCards("assist").map(makeAssistCard), ...getCards("orders").map(makeOrdersCard)],
+  };
+}
