@@ -22,6 +22,7 @@ import { showProblemOf } from "./problems.js";
 import { Questions } from "./questions.js";
 import { makeTitleField } from "./sections.js";
 import { TextField } from "./text-field.js";
+import { Translator } from "./translator.js";
 
 export class ReplyForm {
   title = makeTitleField(t("replies.title_label"), "");
@@ -41,6 +42,7 @@ export class ReplyForm {
   #library;
   #listeners;
   #text;
+  #translator;
   #questions;
   #placement;
   #language = "";
@@ -54,10 +56,12 @@ export class ReplyForm {
     this.#library = library;
     this.#listeners = listeners;
     this.#text = new TextField(library.mayUpload, this.errorLabel);
+    this.#translator = new Translator(library, this.title, this.#text.field);
     this.#questions = new Questions(library, this.errorLabel);
     this.#placement = new Placement(library);
     this.draft = library.openDraft("");
     const body = make("div", "reply-body", this.title, this.#text.element, this.#questions.element, this.#placement.element);
+    body.prepend(this.#translator.element);
     const state = make("div", "reply-row", this.#status, this.#view);
     const buttons = make("div", "reply-row", ...Object.values(this.#buttons));
     // The second click of a double click could hit "Unpublish", which the first one has revealed.
@@ -110,6 +114,8 @@ export class ReplyForm {
     const needsTranslation = !fields.texts[language] || isOlder(this.#reply, language, languages[0]);
     const original = [...languages, ...written].find((tag) => needsTranslation && tag !== language && fields.texts[tag]);
     this.#text.showOriginal(original, fields.texts);
+    const job = original ? { title: fields.titles[original] ?? "", text: fields.texts[original], language } : null;
+    this.#translator.show(id + language, isReadOnly ? null : job);
     this.#questions.show(this.draft);
     this.#placement.show(this.draft, language);
     this.#showState();

@@ -50,9 +50,10 @@ export class Library {
   /**
    * @param {string} path
    * @param {object} [body]
+   * @param {Partial<import("../../net/rest.js").RestRequest>} [options]
    */
-  async request(path, body) {
-    return (await this.#api.request({ path, body, timeoutMs: TIMEOUT_MS })).data;
+  async request(path, body, options) {
+    return (await this.#api.request({ path, body, timeoutMs: TIMEOUT_MS, ...options })).data;
   }
 
   async load() {
