@@ -86,13 +86,13 @@ unpack() {
     ) &>/dev/null || echo "test: apt-get could not download $package" >&2
 }
 
-# from_conda_forge PACKAGE: install a package into a folder of its own, and print its bin folder.
+# from_conda_forge PACKAGE [BUILD]: install it into a folder of its own, and print its bin folder.
 from_conda_forge() {
     local folder=$CACHE/${1/=/-}
     if [[ ! -e $folder/installed ]]; then
         echo "test: installing $1 from conda-forge" >&2
         rm -rf "$folder"
-        micromamba create --quiet --yes --prefix "$folder" --channel conda-forge "$1" >&2 &&
+        micromamba create --quiet --yes --prefix "$folder" --channel conda-forge "$1${2:+=$2}" >&2 &&
             touch "$folder/installed" || return
     fi
     echo "$folder/bin"
@@ -110,4 +110,9 @@ fetch_programs() {
     for program in actionlint docker-compose garage geckodriver; do
         has "$program" || { folder=$(from_conda_forge "$program") && PATH=$PATH:$folder; }
     done
+}
+
+# fetch_model_server PACKAGE=VERSION: tests/support/language_models/servers.py names the same version.
+fetch_model_server() {
+    has micromamba && from_conda_forge "$1" 'cpu*' >/dev/null
 }

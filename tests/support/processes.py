@@ -32,6 +32,9 @@ CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "zmqc
 ANY_PORT = "tcp://127.0.0.1:0"
 ZMQCHAT = (sys.executable, "-m", "zmqchat")
 NOT_INHERITED = ("ZMQCHAT_", "PYTHONASYNCIODEBUG", "NO_COLOR", "FORCE_COLOR")
+# Precedes a name and a command. A server's children, or a server that changes its user, would
+# outlive the tests. So a shell leads the process group, and kills it when tests or server end.
+GUARD = ("setpriv", "--pdeathsig", "TERM", "bash", "-c", 'trap "kill -KILL 0" EXIT; "$@" & wait')
 
 T = TypeVar("T")
 

@@ -8,11 +8,7 @@ import socket
 from contextlib import suppress
 from pathlib import Path
 
-from tests.support.processes import Process, wait_until
-
-# A process that changes its user no longer dies with its parent. So a shell leads the new process
-# group, and kills it when the tests or the server end.
-_GUARD = ("setpriv", "--pdeathsig", "TERM", "bash", "-c", 'trap "kill -KILL 0" EXIT; "$@" & wait')
+from tests.support.processes import GUARD, Process, wait_until
 
 
 class Daemon:
@@ -33,7 +29,7 @@ class Daemon:
         """Start the server unless it runs, and wait until it greets a client."""
         if self.process is None:
             self._pid_file.unlink(missing_ok=True)
-            self.process = Process(self._log, [*_GUARD, "guard", *self._argv])
+            self.process = Process(self._log, [*GUARD, "guard", *self._argv])
             wait_until(self._greets, f"{self._argv[0]} to start", state=lambda: self.log)
 
     def kill(self) -> None:

@@ -13,7 +13,7 @@ from urllib.request import OpenerDirector, ProxyHandler, Request, build_opener
 
 from zmqchat import __version__
 from zmqchat.config.proxy import with_password
-from zmqchat.features.suggestions.model.files import REPOSITORY, ModelError, PublishedFile
+from zmqchat.features.suggestions.model.files import ModelError, PublishedFile
 
 ATTEMPTS = 5
 DEFAULT_TIMEOUT_S = 60  # without receiving anything
@@ -27,7 +27,7 @@ def download(
     endpoint = (os.environ.get("HF_ENDPOINT") or "https://huggingface.co").rstrip("/")
     if not endpoint.startswith(("https://", "http://")) or "@" in endpoint:
         raise ModelError("HF_ENDPOINT: expected an http or https URL without a user")
-    url, opener = f"{endpoint}/{REPOSITORY}/resolve/main/{file.name}", _make_opener(proxy)
+    url, opener = f"{endpoint}/{file.repository}/resolve/main/{file.name}", _make_opener(proxy)
     with (folder / file.name).open("xb") as target:
         for _ in range(ATTEMPTS):
             try:

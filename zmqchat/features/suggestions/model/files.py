@@ -26,11 +26,12 @@ class ModelError(ZmqchatError):
 
 
 class PublishedFile(NamedTuple):
-    """A file in `REPOSITORY`."""
+    """A file on Hugging Face."""
 
     name: str
     size: int
     sha256: str
+    repository: str = REPOSITORY
 
 
 TOKENIZER = PublishedFile(
