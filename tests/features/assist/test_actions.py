@@ -200,6 +200,10 @@ async def test_a_draft_finds_sources_in_another_language(tmp_path):
         mock.reply = replying(translate="")
         assert (await shop.call(f"{path}/assist/draft", ENGLISH))["sources"] == []
 
+        await ask(shop, "Return order 4821 tomorrow?")  # too weak a match for the desk
+        mock.reply = replying(translate="Nonsense")
+        assert len((await shop.call(f"{path}/assist/draft", ENGLISH))["sources"]) == 1
+
 
 async def test_a_draft_has_more_sources_than_the_desk_but_none_of_other_sites(tmp_path):
     async with assisted(tmp_path) as (shop, mock, _):

@@ -36,15 +36,16 @@ async def find(
     asked = await asyncio.to_thread(lambda: [one for one in texts[-MAX_MESSAGES:] if essence(one)])
     if not among or not asked:
         return []
-    query = essence(asked[-1])
+    queries = [essence(asked[-1])]
     found = await suggester.rank(asked, among, viewer, near_matches=True, limit=MAX_SOURCES)
     if not found:
         ((language, _),) = Counter(tag for one in among for tag in one.texts).most_common(1)
         with ignoring_bad_output():
-            query = await translate(model, query, language)
-            found = await suggester.rank([query], among, viewer, limit=MAX_SOURCES)
-    by_words = await asyncio.to_thread(words.rank, among, keywords(query))
-    found += [one for one, score in by_words if score >= _MIN_WORD_SCORE and one not in found]
+            queries.append(await translate(model, queries[0], language))
+            found = await suggester.rank(queries[1:], among, viewer, limit=MAX_SOURCES)
+    for query in queries:
+        by_words = await asyncio.to_thread(words.rank, among, keywords(query))
+        found += [one for one, score in by_words if score >= _MIN_WORD_SCORE and one not in found]
     return found[:MAX_SOURCES]
 
 
