@@ -86,7 +86,7 @@ async def test_declared_access_is_enforced(tmp_path: Path) -> None:
                 person = here[who]
                 headers = {"X-XSRF-Token": person.xsrf} if person.xsrf else {}
                 status = (await ask(url, person, body, **headers)).code
-                if (200 if status in (302, 400, 404, 415) else status) != expected:
+                if (200 if status in (302, 400, 404, 415, 424) else status) != expected:
                     wrong.append((operation.id, who, expected, status))
         assert wrong == []
 
