@@ -104,6 +104,7 @@ async def test_only_the_current_topic_reaches_the_model_and_nothing_is_stored(tm
         assert "Customer: Where is my tent?\nAgent: I will check\nCustomer: hello [file]" in sent
         assert "ships in 3 days" in sent
         after = await asyncio.to_thread(rows_of, shop.here)
+        del before["service_health"], after["service_health"]  # written in the background
         assert after == before | {"setting": before["setting"] + 1}  # the count for the daily limit
 
 
