@@ -426,7 +426,8 @@ export class Chat {
    * @param {{msg: string, replyTo?: number | null, generated?: boolean}} message
    */
   restoreDraft(conversation, { msg: text, replyTo, generated }) {
-    const origin = generated ? { generated } : this.#outgoing.getDraftOrigin(conversation);
+    const current = this.#outgoing.getDraftOrigin(conversation);
+    const origin = generated ? { ...current, generated, isRestored: true } : current;
     if (conversation === this.name && !this.borrower) {
       if (replyTo) this.replyBar.show(replyTo);
       this.composer.origin = origin;
@@ -448,7 +449,8 @@ export class Chat {
     this.composer.replaceText("");
     this.#attachments.clear();
     openOther();
-    if (origin && !this.composer.origin?.generated) this.composer.origin = origin;
+    const other = this.composer.origin;
+    if (origin) this.composer.origin = other?.generated ? { ...origin, generated: true, isRestored: true } : origin;
     if (text) this.composer.prepend(text);
     this.#attachments.add([...moreFiles, ...files]);
   }

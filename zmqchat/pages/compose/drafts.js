@@ -11,6 +11,7 @@
  *
  * @typedef {object} Origin A language model's part in a draft.
  * @property {boolean} [generated] whether the text began as the model's draft
+ * @property {boolean} [isRestored] whether a generated message was put back after the `change`
  * @property {object} [change] what the desk needs to describe and undo the model's last change
  */
 

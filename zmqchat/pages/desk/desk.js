@@ -33,6 +33,7 @@ import { activateOneHistory } from "./conversation/one-history.js";
 import { activateMailMenu } from "./mail/mail-menu.js";
 import { activateLetterField } from "./writing/letter/field.js";
 import { activateRouteMenu } from "./writing/route-menu.js";
+import { activateAssist } from "./assist/menu.js";
 import { acceptInput } from "../ui/readiness.js";
 
 acceptInput();
@@ -51,6 +52,7 @@ activateLetterField();
 activateFormatBar(byId("text", HTMLTextAreaElement));
 activateEmojiPicker(byId("text", HTMLTextAreaElement));
 if (account) new ColleagueScheduleList(); // without accounts, agents are indistinguishable
+activateAssist();
 activateCommands();
 activateAppHeader(account, { chat, connection, countWaiting: () => lists.myWaiting.length });
 if (account) staySignedIn(account, credentials);

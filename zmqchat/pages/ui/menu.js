@@ -114,7 +114,9 @@ export class Menu {
   /** Align with the end of the button, unless it has `data-align="start"`, on the side that has more room. */
   #position = () => {
     const { style, dataset, offsetWidth } = this.element;
-    const { top, bottom, left, right } = this.#button.getBoundingClientRect();
+    // A button that is not displayed was clicked through another menu.
+    const anchor = (this.#button.offsetWidth === 0 && this.#button.parentElement) || this.#button;
+    const { top, bottom, left, right } = anchor.getBoundingClientRect();
     const { clientWidth } = document.documentElement;
     const isAbove = top > innerHeight - bottom;
     const shift = this.#button.dataset.align === "start" ? offsetWidth - (right - left) : 0;

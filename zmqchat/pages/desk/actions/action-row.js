@@ -38,6 +38,7 @@ import {
   team,
   typingTracker,
 } from "../components.js";
+import { answerChanged } from "../state/signals.js";
 import { showDuplicateItems } from "./duplicates.js";
 import { usesMail } from "../conversation/channels.js";
 import { answerSomebodyElse, canRedirect } from "../mail/other-customer.js";
@@ -145,6 +146,7 @@ function watchComposer() {
       internalText.reset();
       watchRoute();
       enableSending();
+      answerChanged.emit();
       if (chat.borrower) return;
       if (hadContent && !chat.composer.hasContent) answerGuard.reset(chat.name);
       hadContent = chat.composer.hasContent;

@@ -37,6 +37,7 @@ import { runBulkAction } from "../actions/bulk-bar.js";
 import { submitAction } from "../actions/case-actions.js";
 import { DUPLICATE_COMMAND } from "../actions/duplicates.js";
 import { commonTimes, isTooLate } from "../actions/time-picker.js";
+import { ASSIST_COMMANDS } from "../assist/menu.js";
 import {
   account,
   away,
@@ -105,6 +106,7 @@ const CONVERSATION = [
     isCommon: true,
   },
   { text: "suggested.none", icon: "remove", button: "suggested-none" },
+  ...ASSIST_COMMANDS,
   {
     text: "labels.choose",
     icon: "tag",
@@ -199,6 +201,9 @@ const SETTINGS_PAGES = {
   replies: "pages.replies",
   rules: "pages.rules",
   alerts: "pages.alerts",
+  integrations: "pages.integrations",
+  "integrations#assist": "pages.assist",
+  "integrations#orders": "pages.orders",
   "sign-in": "pages.sign_in",
   data: "pages.data",
 };

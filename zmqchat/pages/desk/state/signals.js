@@ -35,6 +35,12 @@ export const conversationErased = new Signal();
 /** @type {Signal<import("../../net/protocol.js").Message>} A message was edited or withdrawn. */
 export const messageEdited = new Signal();
 
+/** @type {Signal<void>} The text or the files in the message field have changed. */
+export const answerChanged = new Signal();
+
+/** @type {Signal<void>} The unsaved note was edited, shown or hidden. */
+export const noteChanged = new Signal();
+
 /** @type {Signal<void>} The e-mail in the message field has changed. */
 export const letterChanged = new Signal();
 

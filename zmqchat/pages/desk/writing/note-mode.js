@@ -5,6 +5,7 @@
 
 import { byId } from "../../ui/dom.js";
 import { t, watchLanguage } from "../../ui/i18n.js";
+import { noteChanged } from "../state/signals.js";
 
 export class NoteMode {
   isOn = false;
@@ -20,6 +21,7 @@ export class NoteMode {
     });
     // A picture pasted into a note must not be attached to the answer.
     this.#field.addEventListener("paste", (event) => event.stopPropagation());
+    this.#field.addEventListener("input", () => noteChanged.emit());
     watchLanguage(() => this.show(this.isOn));
   }
 
@@ -46,5 +48,6 @@ export class NoteMode {
     }
     this.#button.setAttribute("aria-pressed", String(isOn));
     this.#button.setAttribute("aria-label", t(hasDraft ? "note.mode_draft" : "note.mode"));
+    noteChanged.emit();
   }
 }

@@ -49,6 +49,7 @@ export async function sendLetter() {
 /** Return whether the open e-mail is complete, and show what it lacks. */
 export async function checkLetter() {
   const key = letters.openKey;
+  const { origin } = chat.composer;
   if (key === null || !commitAddresses()) return false;
   if (!(await areCopiesSaved()) || waiting.has(key)) return false;
   waiting.add(key);
@@ -56,7 +57,9 @@ export async function checkLetter() {
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   waiting.delete(key);
   const [{ to, subject }, kind] = [readDraft(key), getKind(key)];
-  if (key !== letters.openKey || actionPause.blocksSending || isMailLoading(key))
+  // A model's text that has arrived since "Send" is still unread.
+  const isReplaced = key !== letters.openKey || origin !== chat.composer.origin;
+  if (isReplaced || actionPause.blocksSending || isMailLoading(key))
     showFailure(key, t("route.check"));
   else if (kind !== "answer" && !to) showProblem(t("new_mail.bad_address"), "to");
   else if (kind === "new" && !subject.trim()) showProblem(t("letter.no_subject"), "subject");

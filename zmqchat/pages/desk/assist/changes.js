@@ -1,0 +1,107 @@
+/**
+ * The model's changes to an answer. A change is saved with the answer's draft, so that its warnings
+ * and the agent's own text survive a reload.
+ *
+ * @typedef {{text: string, origin?: import("../../compose/drafts.js").Origin}} Answer
+ * @typedef {{id: string, title: string}} Source
+ *
+ * @typedef {object} ModelOutput
+ * @property {string} text
+ * @property {string[]} unsupported
+ * @property {boolean} [partial] whether earlier messages were left out
+ * @property {Source[]} [sources] of a draft
+ * @property {string} [language] of a translation
+ * @property {string} [back] a translation, translated back
+ *
+ * @typedef {ModelOutput & {kind: "draft" | "translation", before: Answer}} Change
+ */
+
+/** @param {Answer} answer */
+export function getChange({ origin }) {
+  return /** @type {Change | undefined} */ (origin?.change);
+}
+
+/**
+ * Put a draft below the agent's text, and remove an unedited earlier draft.
+ * @param {Answer} answer
+ * @param {ModelOutput} output
+ * @returns {Answer}
+ */
+export function addDraft(answer, output) {
+  const before = without("draft", answer);
+  const text = [before.text.trimEnd(), output.text].filter(Boolean).join("\n\n");
+  return { text, origin: { generated: true, change: makeChange("draft", before, output) } };
+}
+
+/**
+ * @param {Answer} before
+ * @param {ModelOutput} output
+ * @returns {Answer}
+ */
+export function replaceByTranslation(before, output) {
+  const change = makeChange("translation", before, output);
+  return { text: output.text, origin: { generated: before.origin?.generated, change } };
+}
+
+/**
+ * Undo the last change, and keep the text around it.
+ * @param {Answer} answer
+ * @returns {Answer | null} null if the agent has edited the model's text
+ */
+export function undoChange(answer) {
+  const change = getChange(answer);
+  const start = change ? answer.text.indexOf(change.text) : -1;
+  if (!change || start < 0) return null;
+  const [head, tail] = [answer.text.slice(0, start), answer.text.slice(start + change.text.length)];
+  const text = change.kind === "draft" ? (head + tail).trim() : head + change.before.text + tail;
+  const { origin } = change.before;
+  const isRestored = answer.origin?.isRestored;
+  return { text, origin: isRestored ? { ...origin, generated: true, isRestored } : origin };
+}
+
+/**
+ * Undo the last change if it is of this kind and unedited.
+ * @param {Change["kind"]} kind
+ * @param {Answer} answer
+ */
+export function without(kind, answer) {
+  return (getChange(answer)?.kind === kind && undoChange(answer)) || answer;
+}
+
+/**
+ * Return the unsupported numbers and links that the agent has not removed. One that a translation
+ * spells differently stays listed.
+ * @param {ModelOutput | undefined} output
+ * @param {string} text
+ */
+export function listUnsupported(output, text) {
+  return (output?.unsupported ?? []).filter(
+    (one) => findRanges(text, one).length > 0 || findRanges(output?.text ?? "", one).length === 0,
+  );
+}
+
+/**
+ * Return the start and end of each occurrence that is not part of a longer number.
+ * @param {string} text
+ * @param {string} item
+ */
+export function findRanges(text, item) {
+  const pattern = new RegExp(`(^|\\D)${item.replace(/\W/g, "\\$&")}(?!\\d)`, "g");
+  return [...text.matchAll(pattern)].map((match) => [
+    match.index + match[1].length,
+    match.index + match[0].length,
+  ]);
+}
+
+/**
+ * @param {Change["kind"]} kind
+ * @param {Answer} before
+ * @param {ModelOutput} output
+ * @returns {Change}
+ */
+function makeChange(kind, before, output) {
+  const inherited = listUnsupported(getChange(before), before.text);
+  const unsupported = [...new Set([...inherited, ...output.unsupported])];
+  const text = output.text.replace(/\r\n?/g, "\n"); // as the field stores it
+  return { ...output, kind, before, text, unsupported };
+}
