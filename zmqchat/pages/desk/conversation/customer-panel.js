@@ -13,6 +13,7 @@ import { byId, icon, make, setText } from "../../ui/dom.js";
 import { currentLocale, t } from "../../ui/i18n.js";
 import { languageName } from "../../ui/languages.js";
 import { buttons, delivery, details, isReadOnly } from "../components.js";
+import { activateOrders, showOrders } from "../orders/orders-panel.js";
 import { showOthers } from "../persons/others-panel.js";
 import { showPerson } from "../persons/person-panel.js";
 import { joinParts } from "./channels.js";
@@ -37,6 +38,7 @@ let closeField = () => {};
 
 export function activateCustomerPanel() {
   details.editEmail = editEmail;
+  activateOrders();
   activateCustomerMenu(element("menu"), () => customer ?? "");
   element("offer-use").addEventListener("click", () => {
     closeField();
@@ -64,6 +66,7 @@ export function showCustomer(name, isOnline) {
   showAddresses();
   showPerson();
   showOthers();
+  showOrders();
   showFacts(isOnline);
 }
 
