@@ -47,6 +47,7 @@
  *   to show the unsent message last
  * @property {string} [group] messages that differ in this are never grouped
  * @property {(item: HTMLElement, entry: Entry) => void} [draw] renders it as a letter, not as a bubble
+ * @property {(item: HTMLElement) => void} [decorate] runs after each render
  * @property {number[]} [seqs] all messages of a letter
  * @property {boolean} [isFolded]
  * @property {boolean} [isStart] whether the conversation opens here

@@ -20,7 +20,7 @@ const formatTime = dateFormatter({ timeStyle: "short" });
 
 export class Thread {
   #log;
-  #loadOlderButton = makeButton("older");
+  #loadOlderButton = Object.assign(make("button", "older"), { type: "button", hidden: true });
   #list = make("ol", "messages");
   #emptyNotice = make("p", "empty");
   #newestButton;
@@ -309,8 +309,10 @@ function makeRow(row) {
  * @param {Row} row
  */
 function updateRow(item, row) {
-  if (row.kind === "message") (row.entry.draw ?? updateBubble)(item, row.entry, row.isGrouped);
-  else if (row.kind === "extra") showExtraRow(item, row.extra);
+  if (row.kind === "message") {
+    (row.entry.draw ?? updateBubble)(item, row.entry, row.isGrouped);
+    row.entry.decorate?.(item);
+  } else if (row.kind === "extra") showExtraRow(item, row.extra);
   else if (row.kind === "day") showDay(/** @type {HTMLTimeElement} */ (item.firstChild), row.date);
   else setText(item, t("chat.new"));
 }
@@ -336,12 +338,4 @@ function showExtraRow(item, { kind, author, title, text, date, decorate }) {
 function showDay(element, date) {
   element.dateTime = toDateKey(date);
   setText(element, formatDay(date));
-}
-
-/** @param {string} className */
-function makeButton(className) {
-  const element = make("button", className);
-  element.type = "button";
-  element.hidden = true;
-  return element;
 }

@@ -10,6 +10,7 @@ import { names, observers } from "../../chat/session.js";
 import { isSameGroup } from "../../chat/timeline.js";
 import { t } from "../../ui/i18n.js";
 import { chat, currentSubject, delivery, entries as caseEntries, person, renderers, renderWithThread, reportErrors } from "../components.js";
+import { translations } from "../assist/translations.js";
 import { AbsenceNotes } from "../mail/absence-notes.js";
 import { combineLetters, planReading } from "../mail/letters.js";
 import { listMailActions } from "../mail/other-customer.js";
@@ -118,6 +119,7 @@ function arrange(stored, { isLoaded, hasOlder }) {
     heading: currentSubject(),
   });
   markThreads(own);
+  translations.follow(own);
   if (isLoaded && usesMail(conversation)) foldEarlier(own);
   if (!isLoaded || (histories.size === 0 && envelopes.isEmpty)) return own;
   const via = describeVia(getCustomerChannel(conversation));

@@ -1,0 +1,159 @@
+/**
+ * Translates the customer's messages while their conversation is open. Nothing is stored.
+ *
+ * @typedef {import("../../chat/bubble.js").Entry} Entry
+ * @typedef {import("../../net/protocol.js").Message} Message
+ * @typedef {import("./translation-view.js").Translation} Translation
+ */
+
+import { getCaption } from "../../chat/attachment.js";
+import { desk } from "../../chat/session.js";
+import { nullIfNotFound } from "../../net/rest.js";
+import { getConnected, onConnectedChange } from "../../shell/connected.js";
+import { currentLanguage } from "../../ui/i18n.js";
+import { chat, renderWithThread } from "../components.js";
+import { conversationClosed, conversationOpened } from "../state/signals.js";
+import { askModel, Task } from "./request.js";
+import { drawTranslation } from "./translation-view.js";
+
+const MAX_AUTOMATIC = 10; // each earlier message has a button
+
+/** An edit, or another language of the desk, needs a new translation. */
+const getKey = (/** @type {Message} */ { seq, version = 0 }) =>
+  [seq, version, currentLanguage()].join();
+
+/** List the customer's loaded messages that have a text, newest first. */
+function listWritten() {
+  return chat.messages
+    .filter((message) => message.sender !== desk && !message.withdrawn && getCaption(message))
+    .reverse();
+}
+
+class Translations {
+  /** Whether new messages are translated. Cancelling and failures turn this off. */
+  isOn = false;
+  #task = new Task();
+  /** @type {Map<string, Translation | null>} by `getKey`; null if the node found no text */
+  #results = new Map();
+  /** @type {Map<number, boolean>} by seq, whether the agent has chosen to show or to hide it */
+  #choices = new Map();
+  /** @type {Set<number>} seqs that go last, so that one that always fails blocks no other */
+  #unfinished = new Set();
+
+  constructor() {
+    conversationOpened.subscribe(() => this.#reset());
+    conversationClosed.subscribe(() => this.#reset());
+    onConnectedChange(() => this.isOn && !getConnected("assist") && this.toggle());
+  }
+
+  get isAvailable() {
+    return listWritten().length > 0;
+  }
+
+  /** The language of the customer's newest translated message, as the model named it. */
+  get language() {
+    return this.#listResults(listWritten()).find(({ language }) => language)?.language ?? null;
+  }
+
+  toggle() {
+    this.isOn = !this.isOn;
+    this.#task.cancel();
+    renderWithThread();
+  }
+
+  /**
+   * Add the translations to the thread, and request the missing ones.
+   * @param {Entry[]} entries of the open conversation; changed in place
+   */
+  follow(entries) {
+    if (this.isOn && !this.#task.isRunning && this.#findNext()) this.#run();
+    if (this.#results.size === 0) return;
+    const written = new Map(listWritten().map((message) => [message.seq, message]));
+    const pending = new Set(this.isOn ? this.#listPending() : []);
+    for (const entry of entries) {
+      const parts = (entry.seqs ?? [entry.seq]).flatMap((seq) => written.get(seq) ?? []);
+      const isHidden = parts.some(({ seq }) => this.#choices.get(seq) === false);
+      const isMissing = parts.some((one) => !this.#results.has(getKey(one)) && !pending.has(one));
+      const view = {
+        parts: isHidden || isMissing ? [] : this.#listResults(parts),
+        isOffered: isMissing ? this.isOn : isHidden,
+        onChoose: (/** @type {boolean} */ isShown) => this.#choose(parts, isShown),
+      };
+      entry.decorate = (item) => drawTranslation(item, view);
+    }
+  }
+
+  /**
+   * @param {Message[]} messages
+   * @param {boolean} isShown
+   */
+  #choose(messages, isShown) {
+    for (const { seq } of messages) this.#choices.set(seq, isShown);
+    renderWithThread();
+  }
+
+  /** @param {Message[]} messages */
+  #listResults(messages) {
+    return messages.flatMap((message) => this.#results.get(getKey(message)) ?? []);
+  }
+
+  #listPending() {
+    return listWritten()
+      .filter(({ seq }, index) => this.#choices.get(seq) ?? index < MAX_AUTOMATIC)
+      .filter((message) => !this.#results.has(getKey(message)));
+  }
+
+  #findNext() {
+    const pending = this.#listPending();
+    return pending.find(({ seq }) => !this.#unfinished.has(seq)) ?? pending.at(0);
+  }
+
+  #run() {
+    this.#task.run(
+      "assist.translating",
+      (signal) => this.#translatePending(signal),
+      () => this.#stop(),
+    );
+  }
+
+  /** @param {AbortSignal} signal */
+  async #translatePending(signal) {
+    this.isOn = true; // again, after "Try again"
+    try {
+      for (let next = this.#findNext(); next && !signal.aborted; next = this.#findNext()) {
+        await this.#translate(next, signal);
+      }
+    } catch (error) {
+      if (!signal.aborted) this.#stop();
+      throw error;
+    }
+  }
+
+  /**
+   * @param {Message} message
+   * @param {AbortSignal} signal
+   */
+  async #translate(message, signal) {
+    const { conversation, seq } = message;
+    const key = getKey(message);
+    const body = { seq, language: currentLanguage() };
+    this.#unfinished.add(seq);
+    const result = await nullIfNotFound(askModel(conversation, "translation", body, signal));
+    if (signal.aborted) return;
+    this.#unfinished.delete(seq);
+    this.#results.set(key, result);
+    renderWithThread();
+  }
+
+  #stop() {
+    this.isOn = false;
+    renderWithThread();
+  }
+
+  #reset() {
+    this.isOn = false;
+    for (const state of [this.#results, this.#choices, this.#unfinished]) state.clear();
+  }
+}
+
+export const translations = new Translations();
