@@ -29,8 +29,9 @@ export function getChange({ origin }) {
  */
 export function addDraft(answer, output) {
   const before = without("draft", answer);
-  const text = [before.text.trimEnd(), output.text].filter(Boolean).join("\n\n");
-  return { text, origin: { generated: true, change: makeChange("draft", before, output) } };
+  const change = makeChange("draft", before, output);
+  const text = [before.text.trimEnd(), change.text].filter(Boolean).join("\n\n");
+  return { text, origin: { generated: true, change } };
 }
 
 /**
@@ -40,7 +41,7 @@ export function addDraft(answer, output) {
  */
 export function replaceByTranslation(before, output) {
   const change = makeChange("translation", before, output);
-  return { text: output.text, origin: { generated: before.origin?.generated, change } };
+  return { text: change.text, origin: { generated: before.origin?.generated, change } };
 }
 
 /**
