@@ -20,6 +20,7 @@ def add_german(page):
 
 
 def write_original(page):
+    click(page, "New")
     page.get_by_label("Title").fill("Refunds")
     page.get_by_label("Reply in English").fill(ORIGINAL)
     add_german(page)

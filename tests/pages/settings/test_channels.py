@@ -35,7 +35,7 @@ def test_a_website_works_only_once_its_chat_was_seen(windows, start):
     expect(states).to_have_text(["Working", "Not set up", "Not set up"])
 
     page.set_viewport_size(PHONE)
-    expect(page.locator("#settings-nav").get_by_role("link")).to_have_count(9)
+    expect(page.locator("#settings-nav").get_by_role("link")).to_have_count(10)
     go_to(page, "Channels")
     page.get_by_role("link", name="Website").click()
     expect(page.get_by_text("The chat was seen there")).to_be_visible()

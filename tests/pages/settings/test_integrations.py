@@ -75,6 +75,7 @@ def test_a_shop_gets_a_key_and_is_tested_with_an_address(windows, start, tmp_pat
         fits_a_phone(page)
 
         card.get_by_label("Address", exact=True).fill(shop.url + "/new")
+        page.keyboard.press("Enter")
+        expect(card).not_to_contain_text(key)
         click(card, "Save and test")
         expect(card).to_contain_text("complete the settings first")
-        expect(card).not_to_contain_text(key)

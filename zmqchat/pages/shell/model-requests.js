@@ -15,7 +15,6 @@ const FAILURES = {
   busy: "assist.busy",
   rate_limited: "assist.busy",
   daily_limit: "assist.daily_limit",
-  too_long: "assist.too_long",
   prompt_too_long: "assist.too_long",
   bad_response: "assist.unusable",
   bad_output: "assist.unusable",
@@ -26,6 +25,7 @@ const FAILURES = {
 
 /** @param {unknown} error a REST error; anything else is rethrown */
 export function describeModelError(error) {
+  if (error instanceof Refused && error.data?.reason === "too_long") return t("assist.too_long");
   if (!(error instanceof Refused && error.code === "service_failed")) return describeError(error);
   return t(FAILURES[error.data?.reason ?? "timeout"] ?? "assist.needs_admin");
 }

@@ -44,6 +44,7 @@ export function makeServiceCard(
   const disconnectButton = button(t("ops.kick"), () => attempt(errorLabel, disconnect), "quiet");
   const form = make("div", "form-stack", address.element, disclosure, ...fields);
   form.append(row(...buttons, disconnectButton), errorLabel, result);
+  form.append(makeHealthLine(card.section, card)); // above the buttons, it would move them mid-click
   const setUp = button(t("form.set_up"), () => {
     showForm(true);
     control.element.focus();
@@ -56,7 +57,7 @@ export function makeServiceCard(
     disconnectButton.hidden = !host || address.isLocked;
     setText(disclosure, host ? t(disclosureKey, { host }) : "");
   });
-  const element = formCard(title, hint(intro), makeHealthLine(card.section, card), offer, form);
+  const element = formCard(title, hint(intro), offer, form);
   return Object.assign(element, { id: card.section });
 
   /** @param {boolean} isShown */

@@ -81,10 +81,8 @@ export class Translator {
       const newText = await this.#translate(removeMarks(text), language, signal);
       this.#fill(newTitle.text, newText.text);
       const items = [...new Set([...newTitle.doubts, ...newText.doubts])].join(" · ");
-      setText(
-        this.#status,
-        `${t("replies.translated")} ${items && t("replies.translation_differs", { items })}`,
-      );
+      setText(this.#status, t("replies.translated"));
+      setText(this.#errorLabel, items && t("replies.translation_differs", { items }));
     } catch (error) {
       setText(this.#status, "");
       if (!signal.aborted) setText(this.#errorLabel, describeModelError(error));
