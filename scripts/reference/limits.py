@@ -8,6 +8,7 @@ from zmqchat.config import Limits, days_off, formats, open_time, text_file, yaml
 from zmqchat.config.sections import mailboxes, messengers
 from zmqchat.config.sections.limits import DEFAULT_CONVERSATION_BYTES, DEFAULT_MAIL_FILE_BYTES
 from zmqchat.features.announcements import queries as announcements
+from zmqchat.features.assist import completions, context, discovery, endpoint, sources, translation
 from zmqchat.features.email.answers import channel as replies_by_mail
 from zmqchat.features.email.answers import sent_mails
 from zmqchat.features.email.intake import content, storing
@@ -25,6 +26,8 @@ from zmqchat.features.importing.sources.tutorial import table as tutorial
 from zmqchat.features.labels import queries as labels
 from zmqchat.features.messengers.receiving import cleaning, hook_api
 from zmqchat.features.messengers.sending import pieces
+from zmqchat.features.orders import items as orders
+from zmqchat.features.orders import shop
 from zmqchat.features.persons import graph
 from zmqchat.features.replies import csv_file, sections, transfer
 from zmqchat.features.replies import queries as replies
@@ -239,6 +242,26 @@ SECTIONS = {
         " shortens it",
         "URL of the customer's page": f"{_chars(customer_profile.MAX_ADDRESS_CHARS)}; the chat"
         " shortens it",
+    },
+    "Assist and orders": {
+        "text to translate": f"{_chars(translation.MAX_TEXT_CHARS)}, in up to"
+        f" {translation.MAX_PARTS} requests to the model",
+        "prompt and output together": f"about {discovery.PROMPT_WORDS[-1]:,} tokens, or less if"
+        " **Save and test** finds a lower limit",
+        "messages for a draft or summary": f"the last {context.MAX_MESSAGES}, or as many as fit",
+        "replies for a draft": f"the best {sources.MAX_SOURCES}, or as many as fit",
+        "response of the model": f"{_size(completions.MAX_RESPONSE_BYTES)}, with a text of"
+        f" {_chars(completions.MAX_OUTPUT_CHARS)}, within `assist.timeout_s`",
+        "concurrent Assist actions per node": f"{endpoint.MAX_ACTIONS_PER_NODE}, and"
+        f" {endpoint.MAX_ACTIONS_PER_AGENT} per agent",
+        "Assist actions per day": "`assist.daily_limit`",
+        "response of the shop": _size(shop.MAX_RESPONSE_BYTES),
+        "orders in it": f"{orders.MAX_ITEMS} with {orders.MAX_FIELDS} fields each; further ones are"
+        " left out",
+        "title or label of an order": f"{_chars(orders.MAX_LABEL_CHARS)}; the node shortens it",
+        "value in an order": f"{_chars(orders.MAX_VALUE_CHARS)}; the node shortens it",
+        "link in an order": f"{_chars(orders.MAX_URL_CHARS)}; a longer one is left out",
+        "concurrent order lookups per node": f"{shop.MAX_CONCURRENT}",
     },
     "Imports": {
         "uploads in the browser": f"{import_request.MAX_UPLOADS} files, and"
