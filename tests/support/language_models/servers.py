@@ -1,4 +1,4 @@
-"""Ollama and llama.cpp with a tiny model: on loopback, offline, with one thread and greedy sampling."""
+"""Ollama and llama.cpp with a tiny model: loopback only, one thread, greedy sampling."""
 
 from __future__ import annotations
 
@@ -96,6 +96,8 @@ class Ollama(ModelServer):
 
 
 class LlamaCpp(ModelServer):
+    """Reads the file that Ollama has converted."""
+
     name = "llama.cpp"
     program = CACHE / "llama.cpp-9222/bin/llama-server"
     health_path = "/health"
