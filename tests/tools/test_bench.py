@@ -88,6 +88,14 @@ def test_windowed_load_is_compared_with_a_release(tmp_path: Path) -> None:
     assert ours[f"messages_per_cpu_s_to_{LAST}_windowed"]["median"] == pytest.approx(ratio)
 
 
+@pytest.mark.cluster
+def test_latency_is_measured_while_agents_ask_hanging_endpoints(tmp_path: Path) -> None:
+    figures = _measured(tmp_path, "--only", "assist")
+    assert figures["assist"]["messages"] == figures["assist_without"]["messages"]
+    assert figures["assist"]["messages"]["median"] == 400
+    assert {"p99_ms", "model_hung", "shop_refused"} < figures["assist"].keys()
+
+
 def test_threads_of_one_sender_are_measured(tmp_path: Path) -> None:
     start = threads(Settings(threads=75), tmp_path)["thread_start_verified"]
     assert start["statements_50"] > 0

@@ -99,6 +99,22 @@ class Sessions:
         }
 
 
+class Latencies:
+    """The time that each message takes from its customer to the desk."""
+
+    def __init__(self) -> None:
+        self.seconds: list[float] = []
+        self._sent_at: dict[tuple[int, int], float] = {}  # by customer and counter
+
+    def send(self, customer: Customer) -> None:
+        self._sent_at[customer.number, customer.sent + 1] = time.perf_counter()
+        customer.send_next()
+
+    def arrived(self, customer: int, counter: int) -> None:
+        if began := self._sent_at.pop((customer, counter), None):
+            self.seconds.append(time.perf_counter() - began)
+
+
 def users(size: int, stored: int) -> list[str]:
     """New customers, or a sample spread over the stored conversations."""
     if not stored:
@@ -126,23 +142,17 @@ async def keep_in_flight(servers: Servers, load: tuple[int, int], settings: Sett
 
 async def keep_pace(servers: Servers, size: int, rate: int, settings: Settings) -> Figures:
     """Measure the latency to the desk at a total of ``rate`` messages per second."""
-    sent_at: dict[tuple[int, int], float] = {}  # by customer and counter
-    latencies: list[float] = []
-
-    def send(customer: Customer) -> None:
-        sent_at[customer.number, customer.sent + 1] = time.perf_counter()
-        customer.send_next()
-
-    def arrived(customer: int, counter: int) -> None:
-        if began := sent_at.pop((customer, counter), None):
-            latencies.append(time.perf_counter() - began)
+    latencies = Latencies()
 
     async def run(bound: Bound) -> None:
-        latencies.clear()
-        await pace(sessions.customers, rate, min(int(rate * bound.seconds), bound.messages), send)
+        latencies.seconds.clear()
+        count = min(int(rate * bound.seconds), bound.messages)
+        await pace(sessions.customers, rate, count, latencies.send)
 
     flow = Flow(1)
-    sessions = await Sessions.open(servers, size, settings, echoed=flow.echoed, arrived=arrived)
+    sessions = await Sessions.open(
+        servers, size, settings, echoed=flow.echoed, arrived=latencies.arrived
+    )
     if settings.build in PEERS and settings.warm_up:  # a paced warm-up is too short for a JIT
         flow.senders.update({customer.number: customer for customer in sessions.customers})
         await flow.run(warm_up_bound(settings))
@@ -153,7 +163,7 @@ async def keep_pace(servers: Servers, size: int, rate: int, settings: Settings) 
         missing=sessions.missing,
         arrived=lambda: sessions.desk.received,
     )
-    return await sessions.finish(figures | percentiles(latencies), settings)
+    return await sessions.finish(figures | percentiles(latencies.seconds), settings)
 
 
 async def echo(

@@ -67,8 +67,8 @@ class Servers(NamedTuple):
 
 
 @contextlib.contextmanager
-def cluster(folder: Path, settings: Settings) -> Iterator[Servers]:
-    """Run the nodes n1 and n2, and a receiver if they have a webhook."""
+def cluster(folder: Path, settings: Settings, **keys: object) -> Iterator[Servers]:
+    """Run the nodes n1 and n2, and a receiver if they have a webhook. ``keys`` go to nodes.yaml."""
     build, is_open = settings.build, settings.auth == "open" and not settings.shop
     if build.is_release and (settings.stored or not is_open):
         raise BenchError(f"release {build.name} cannot run with accounts, --shop or --stored")
@@ -76,7 +76,7 @@ def cluster(folder: Path, settings: Settings) -> Iterator[Servers]:
         receiver = None
         if settings.shop or settings.webhook:
             receiver = stack.enter_context(run_receiver(folder, https=settings.webhook == "https"))
-        running = stack.enter_context(_prepare_cluster(folder, settings, receiver))
+        running = stack.enter_context(_prepare_cluster(folder, settings, receiver, keys))
         if is_open:
             entrances = {name: Entrance(url) for name, url in running.url_of.items()}
         else:
@@ -90,9 +90,9 @@ def cluster(folder: Path, settings: Settings) -> Iterator[Servers]:
 
 
 def _prepare_cluster(
-    folder: Path, settings: Settings, receiver: RunningReceiver | None
+    folder: Path, settings: Settings, receiver: RunningReceiver | None, keys: Mapping[str, object]
 ) -> ClusterProcesses:
-    config: dict[str, Any] = {"auth": {"mode": settings.auth}}
+    config: dict[str, Any] = {"auth": {"mode": settings.auth}, **keys}
     if receiver and settings.shop:
         config |= shop_config(receiver, settings.shop)
     if receiver and settings.webhook:
