@@ -47,6 +47,7 @@ nav:
       - docs/owners/teams.md
       - docs/owners/replies.md
       - docs/owners/suggestions.md
+      - docs/owners/assist.md
       - docs/owners/help-centre.md
       - docs/owners/articles-in-chat.md
       - docs/owners/queue.md
@@ -81,6 +82,7 @@ nav:
   - Developers:
       - docs/developers/embed.md
       - docs/developers/webhooks.md
+      - docs/developers/orders.md
       - docs/developers/client.md
       - docs/developers/formatted-text.md
       - docs/developers/buttons.md
