@@ -13,7 +13,7 @@ import { commandText, isAvailable, makeKeycaps, runCommand } from "../shortcuts.
 import { excerpt } from "./highlight.js";
 import { makeHit } from "./search-groups.js";
 
-const MAX_ROWS = 10;
+const MAX_ROWS = 12; // enough for all that "settings" finds
 // Scripts in which a word need not follow a space.
 const UNSPACED = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Arabic}]/u;
 
