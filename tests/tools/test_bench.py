@@ -90,7 +90,7 @@ def test_windowed_load_is_compared_with_a_release(tmp_path: Path) -> None:
 
 @pytest.mark.cluster
 def test_latency_is_measured_while_agents_ask_hanging_endpoints(tmp_path: Path) -> None:
-    figures = _measured(tmp_path, "--only", "assist")
+    figures = _measured(tmp_path, "--only", "assist", "--agents", "2")
     assert figures["assist"]["messages"] == figures["assist_without"]["messages"]
     assert figures["assist"]["messages"]["median"] == 400
     assert {"p99_ms", "model_hung", "shop_refused"} < figures["assist"].keys()

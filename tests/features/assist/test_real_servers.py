@@ -6,7 +6,7 @@ import json
 import msgspec
 import pytest
 
-from tests.features.assist.connected_model import CARD, complete, reason_of
+from tests.features.assist.connected_model import CARD, reason_of, session
 from tests.settings.admin import admin_node
 from tests.support.accounts import ask, bearer
 from tests.support.language_models.mock import MockModel
@@ -75,7 +75,8 @@ async def test_save_and_test_detects_what_happens_to_a_long_prompt(real, tmp_pat
         assert 0.8 * CONTEXT < profile.context_tokens <= CONTEXT
         assert (profile.token_parameter, profile.json_schema) == ("max_tokens", True)
         # Rare letter pairs have more tokens than the node estimates, so this reaches the server.
-        assert await reason_of(complete(admin, "qj" * 350)) == "prompt_too_long"
+        async with session(admin) as model:
+            assert await reason_of(model.complete("Translate.", "qj" * 350, 1)) == "prompt_too_long"
         assert (await admin.call("/api/assist/status"))["usedToday"] == 1
     with MockModel(CONTEXT, cuts=isinstance(real, Ollama)) as mock, client_of(mock) as client:
         await discover(client)

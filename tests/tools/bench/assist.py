@@ -33,7 +33,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db.transactions import open_database
 
-AGENTS = 50
+MAX_AGENTS = 50  # --agents can lower it
 REPLIES = 50
 ROUNDS = 2
 PHASE_FACTOR = 3  # times --seconds, so that a phase outlasts the shop's timeout
@@ -111,7 +111,7 @@ async def _sign_in(servers: Servers, name: str, role: Role) -> Person:
     return Person(name, {"Cookie": cookie_of(response), "X-XSRF-Token": data_of(response)["xsrf"]})
 
 
-async def _set_up(servers: Servers, counts: Counter[str]) -> list[AskingAgent]:
+async def _set_up(servers: Servers, agents: int, counts: Counter[str]) -> list[AskingAgent]:
     urls = [entrance.url for entrance in servers.entrances.values()]
     admin = await _sign_in(servers, "greta", Role.ADMIN)
     data_of(await ask(f"{urls[0]}/api/assist/test", admin, {}))
@@ -119,7 +119,7 @@ async def _set_up(servers: Servers, counts: Counter[str]) -> list[AskingAgent]:
         data_of(await ask(f"{urls[0]}/api/replies", admin, {"name": f"r{number}", "en": text}))
     for user in users(PACED_CUSTOMERS, 0):
         data_of(await ask(f"{urls[0]}/api/customers/{user}", admin, ADDRESS))
-    people = [await _sign_in(servers, f"agent{number}", Role.AGENT) for number in range(AGENTS)]
+    people = [await _sign_in(servers, f"agent{number}", Role.AGENT) for number in range(agents)]
     return [AskingAgent(urls[i % len(urls)], person, counts) for i, person in enumerate(people)]
 
 
@@ -142,7 +142,8 @@ async def _measure(
         await settle(sessions.missing)
 
     await chat(STEADY_RATE)  # warms up, and gives every conversation messages
-    phases = {"assist_without": [], "assist": await _set_up(servers, counts)}
+    agents = await _set_up(servers, min(settings.agents, MAX_AGENTS), counts)
+    phases = {"assist_without": [], "assist": agents}
     model.hang()
     samples, cpu_s = {name: [] for name in phases}, Counter()
     for name in list(phases) * ROUNDS:
