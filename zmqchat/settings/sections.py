@@ -193,7 +193,7 @@ _WEBHOOK_ID = ValueFormat(
 )
 
 
-def _redact_webhook(values: Values) -> Values:
+def redact_url(values: Values) -> Values:
     return values | {"url": without_url_path(values["url"])} if values.get("url") else values
 
 
@@ -218,7 +218,7 @@ _CORE_SECTIONS = (
         id_key="",
         id_format=_WEBHOOK_ID,
         secret=SecretOrigin.GENERATED,
-        redact=_redact_webhook,
+        redact=redact_url,
     ),
     SettingsSection("team", TeamConfig(id="", name=""), list_key="teams"),
     SettingsSection(
