@@ -119,8 +119,10 @@ function offerLanguages(error) {
  * @param {() => void} insert
  */
 function insertOrOffer(task, fields, insert) {
-  const elsewhere = "dialog[open], :is(input, select, textarea):not(#text, #note-text):focus";
-  if (fields !== describeFields() || document.querySelector(elsewhere))
+  const elsewhere = document.querySelector(
+    "dialog[open],:is(input,select,textarea):not(#text,#note-text):focus",
+  );
+  if (fields !== describeFields() || elsewhere)
     return makeOffer(task, t("assist.ready"), ["assist.insert", insert]);
   if (chat.composer.hasContent) actionPause.start(true); // Enter may be meant for the previous text
   return insert();

@@ -9,7 +9,7 @@
 import { getConnected } from "../../shell/connected.js";
 import { button } from "../../shell/forms/parts.js";
 import { byId, icon, make, setText, truncate } from "../../ui/dom.js";
-import { currentLanguage, formatList, isolate, t } from "../../ui/i18n.js";
+import { currentLanguage, formatList, t } from "../../ui/i18n.js";
 import { languageName } from "../../ui/languages.js";
 import { chat, noteForm } from "../components.js";
 import { chooseAnswerLanguage, summaries, undo } from "./actions.js";
@@ -73,9 +73,11 @@ function describeResult() {
  * @returns {string} the warning
  */
 function showUnsupported(items) {
-  const listed = items
-    .slice(0, MAX_LISTED)
-    .map((one) => isolate(`“${truncate(one, MAX_ITEM_CHARS)}”`));
+  const listed = items.slice(0, MAX_LISTED).map((one) =>
+    t("bell.quote", {
+      text: truncate(one, MAX_ITEM_CHARS),
+    }),
+  );
   if (items.length > MAX_LISTED) listed.push("…");
   const warning = items.length > 0 ? t("assist.check", { items: formatList(listed) }) : "";
   const element = byId("assist-check", HTMLElement);
