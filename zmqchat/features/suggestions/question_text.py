@@ -99,7 +99,7 @@ def asking_clause(passage: str) -> str:
 def _body(text: str) -> str:
     lines: list[str] = []
     for line in map(str.strip, _ADDRESS.sub("", text[:MAX_READ_CHARS]).splitlines()):
-        if any(lines) and SIGN_OFF.fullmatch(line):
+        if SIGN_OFF.fullmatch(line) and any(lines):
             break
         if not (line.startswith(">") or _SALUTATION.fullmatch(line)):
             lines.append(line[greeting.end() :] if (greeting := GREETING.match(line)) else line)
