@@ -19,7 +19,7 @@ from zmqchat.outbound.mail import mailer
 from zmqchat.outbound.mail.mailer import Mailer
 from zmqchat.outbound.mail.oauth import AccessTokens
 from zmqchat.outbound.mail.staff_mail import StaffMailer
-from zmqchat.outbound.probes import probe
+from zmqchat.outbound.probes import probe, probe_url
 from zmqchat.outbound.results import NotSent, SendResult
 from zmqchat.outbound.sender import Sender, SenderContext
 from zmqchat.outbound.webhooks import WebhookClient
@@ -41,6 +41,7 @@ __all__ = [
     "code_grant",
     "code_request",
     "probe",
+    "probe_url",
 ]
 
 # Other nodes may still queue events for a deleted webhook, so the cleanup runs periodically.

@@ -28,12 +28,16 @@ async def probe(
         deadline = asyncio.get_running_loop().time() + MAIL_TIMEOUT_S
         tokens = tokens or AccessTokens(merged.config)
         result = await MailServer.from_settings(merged, tokens, service.item).probe(deadline)
-    elif (target := _find_url(merged, service, origin)) is None:
+        return None if result.ok else result.summary
+    if (target := _find_url(merged, service, origin)) is None:
         return "the settings are incomplete"
-    else:
-        client = CheckedHttpClient(internal=target[1], proxy=merged.config.outgoing_proxy)
-        with contextlib.closing(client):
-            result = await client.probe(target[0])
+    return await probe_url(merged, target[0], internal=target[1])
+
+
+async def probe_url(merged: MergedSettings, url: str, *, internal: bool) -> str | None:
+    client = CheckedHttpClient(internal=internal, proxy=merged.config.outgoing_proxy)
+    with contextlib.closing(client):
+        result = await client.probe(url)
     return None if result.ok else result.summary
 
 

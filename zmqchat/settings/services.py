@@ -60,12 +60,14 @@ class Service(NamedTuple):
     advice: str = ""  # what ``zmqchat doctor`` suggests if it fails
     # Connects without sending anything, and returns the cause of a failure, or None.
     probe: Callable[[], Awaitable[str | None]] | None = None
+    probes_url: bool = False  # the core probes its card's ``url``, as ``internal`` allows
     needs_node: bool = False  # its probe is registered with `HealthMonitor.add_probe` instead
     may_be_slow: bool = False  # slow responses are normal, and are not reported
 
     @property
     def can_be_probed(self) -> bool:
-        has_probe = self.probe is not None or self.needs_node or self.id.kind in _PROBED_KINDS
+        core_probes = self.probes_url or self.id.kind in _PROBED_KINDS
+        has_probe = core_probes or self.probe is not None or self.needs_node
         return has_probe and not (self.is_paused or self.has_unreadable_secret or self.problem)
 
     @property

@@ -50,6 +50,8 @@ async def probe(
     """Connect to a service without sending anything; return the cause of a failure, or None."""
     if service.probe is not None:
         return await service.probe()
+    if service.probes_url and (card := service.card):
+        return await outbound.probe_url(merged, card.config.url, internal=card.config.internal)
     if service.id.kind == ServiceKind.SSO:
         return await sso_probe.probe(merged)
     return await outbound.probe(merged, service.id, service.origin, tokens)
