@@ -13,8 +13,9 @@ import pytest
 from tests.features.email.intake.shop import ANN, open_shop
 from tests.features.orders.lookups import path, sign_in_zoe
 from tests.settings.admin import admin_node
+from tests.support.aborting import aborted_post
 from tests.support.accounts import ask, error_of
-from tests.support.client import until
+from tests.support.client import eventually, until
 from tests.support.order_server import ORDER
 from tests.support.ports import free_ports
 from tests.web.one_node import one_node
@@ -26,6 +27,7 @@ from zmqchat.features.orders.settings import list_services
 from zmqchat.store.accounts import read_log
 from zmqchat.store.db import health
 from zmqchat.store.jobs import restore_hold
+from zmqchat.web.monitoring.health_monitor import probe
 
 TEST = "/api/orders/test"
 MANUAL = Path(__file__).parents[3] / "docs/developers/orders.md"
@@ -58,7 +60,7 @@ async def test_the_manuals_example(tmp_path):
         secret = (await shop.call("/api/settings/orders/-/secret", {}))["secret"]
         assert "orders" in (await shop.call("/api/setup"))["connected"]
         (service,) = list_services(shop.settings.merged)
-        assert await service.probe()
+        assert await probe(shop.settings.merged, service)
         assert (await shop.call(path(zoe)))["state"] == "failed"
 
         command = [sys.executable, "-c", from_manual("python")]
@@ -66,7 +68,7 @@ async def test_the_manuals_example(tmp_path):
         with await asyncio.to_thread(subprocess.Popen, command, env=variables) as example:
             try:
                 await until("the example listens", lambda: is_listening(port), example.poll)
-                assert await service.probe() is None
+                assert await probe(shop.settings.merged, service) is None
                 (order,) = (await shop.call(path(zoe)))["items"]
                 assert (order["title"], order["fields"][0]["value"]) == ("Order 10482", "Shipped")
                 assert (await shop.call(TEST, {"email": "zoe@example.com"}))["items"] == [order]
@@ -164,3 +166,18 @@ async def test_a_short_secret_is_not_used(tmp_path, endpoint):
         assert "at least 32 bytes" in (await admin.call(TEST, {}))["response"]
         assert "at least 32 bytes" in str(await admin.call("/api/services"))
         assert not endpoint.requests
+
+
+@pytest.mark.long
+async def test_an_aborted_lookup_frees_its_slot(tmp_path, endpoint, monkeypatch):
+    async def count_active():
+        return shop.services.component(shop_client.ShopClient)._active
+
+    monkeypatch.setattr(shop_client, "TIMEOUT_S", 3600)
+    async with open_shop(tmp_path, orders=endpoint.config) as shop:
+        endpoint.responding.clear()
+        ann = await shop.chat(is_verified=True, team="sales")
+        async with aborted_post(shop.url + path(ann), shop.here["lea"], {}):
+            await eventually(count_active, 1)
+        await eventually(count_active, 0)
+        assert not await read_failures(shop)

@@ -18,7 +18,7 @@ from zmqchat.protocol.customer_profile import MAX_EMAIL_CHARS, check_email
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.rest.handler import ApiHandler
+from zmqchat.web.rest.cancelling import CancellingHandler
 from zmqchat.web.rest.operations import operation
 
 OrdersState = Literal["off", "unknown", "unproved", "ok", "failed", "busy", "held"]
@@ -50,7 +50,7 @@ class OrdersTestResult(SendResult, frozen=True):
     items: Sequence[OrderItem] = ()
 
 
-class OrdersHandler(ApiHandler):
+class OrdersHandler(CancellingHandler):
     """Looks up a customer in the shop."""
 
     @operation(
@@ -82,6 +82,8 @@ class OrdersHandler(ApiHandler):
         services = self.services
         if (card := find_card(services.settings.merged)) is None:
             return CustomerOrders("off")
+        if (shop := services.component(ShopClient)).is_busy:
+            return CustomerOrders("busy", cause=BUSY_RESULT.summary)
         facts = await services.store.read(queries.read_facts, name, services.config)
         lookup = choose_lookup(facts, asked_email)
         if lookup == OrderLookup():
@@ -89,14 +91,14 @@ class OrdersHandler(ApiHandler):
         await self.log_read(ReadKind.OPENED, name)
         if not (lookup.user_id or lookup.email):
             return CustomerOrders("unproved", unproved_email=lookup.unproved_email)
-        shop = services.component(ShopClient)
-        result, items, omitted = await shop.look_up(card, get_customer_site(name), lookup)
+        request = shop.look_up(card, get_customer_site(name), lookup)
+        result, items, omitted = await self.while_connected(request)
         state: OrdersState = "ok" if result.ok else _NOT_SENT.get(result, "failed")
         cause = "" if result.ok else result.summary
         return CustomerOrders(state, items, omitted, lookup.email, lookup.unproved_email, cause)
 
 
-class OrdersTestHandler(ApiHandler):
+class OrdersTestHandler(CancellingHandler):
     """Tests the shop's endpoint."""
 
     @operation(
@@ -117,5 +119,6 @@ class OrdersTestHandler(ApiHandler):
             if email:
                 await self.log_read(ReadKind.SEARCHED, detail=email)
             lookup = OrderLookup(email=email or "test@example.com", proof=EmailProof.NONE)
-            answer = await services.component(ShopClient).look_up(card, "", lookup, is_test=True)
+            request = services.component(ShopClient).look_up(card, "", lookup, is_test=True)
+            answer = await self.while_connected(request)
         self.respond(OrdersTestResult(**msgspec.structs.asdict(answer.result), items=answer.items))

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Iterator
 
-from zmqchat.config.cards import CardId, Values
+from zmqchat.config.cards import CardId
 from zmqchat.config.secrets import MIN_SECRET_BYTES
 from zmqchat.config.sections.orders import OrdersConfig
 from zmqchat.settings.merging import MergedSettings
@@ -16,7 +15,7 @@ from zmqchat.settings.sections import (
     SecretState,
     SettingsSection,
     Violation,
-    without_url_path,
+    redact_url,
 )
 from zmqchat.settings.services import Service
 from zmqchat.store.db.health import ServiceId
@@ -32,10 +31,6 @@ def _check(card: Card, _: Cards) -> Iterator[Violation]:
         yield "secret_file", "too_short", f"must contain at least {MIN_SECRET_BYTES} bytes"
 
 
-def _redact(values: Values) -> Values:
-    return values | {"url": without_url_path(values["url"])} if values.get("url") else values
-
-
 SECTIONS = [
     SettingsSection(
         ORDERS.section,
@@ -43,7 +38,7 @@ SECTIONS = [
         check=_check,
         secret=SecretOrigin.GENERATED,
         server_key="url",
-        redact=_redact,
+        redact=redact_url,
         staff_facts=lambda card: {} if card.config.url and card.secret else None,
     )
 ]
@@ -64,15 +59,6 @@ def find_card(merged: MergedSettings) -> Card | None:
 
 def list_services(merged: MergedSettings) -> Iterator[Service]:
     card = merged.cards[ORDERS]
-
-    async def probe() -> str | None:
-        from zmqchat.outbound.http import CheckedHttpClient  # noqa: PLC0415 - slow for commands
-
-        http = CheckedHttpClient(internal=card.config.internal, proxy=merged.config.outgoing_proxy)
-        with contextlib.closing(http):
-            result = await http.probe(card.config.url)
-        return None if result.ok else result.summary
-
     if card.config.url and card.secret_state is not SecretState.NONE:
         yield Service(
             SERVICE,
@@ -81,5 +67,5 @@ def list_services(merged: MergedSettings) -> Iterator[Service]:
             card=card,
             problem=find_problem(merged),
             advice="check the shop's endpoint, then test it on the Orders card in the settings",
-            probe=probe,
+            probes_url=True,
         )

@@ -50,12 +50,16 @@ class ShopClient:
         self._reporter = Reporter()
         self._active = 0
 
+    @property
+    def is_busy(self) -> bool:
+        return self._active >= MAX_CONCURRENT
+
     async def look_up(
         self, card: Card, site: str, lookup: OrderLookup, *, is_test: bool = False
     ) -> ShopAnswer:
         if await self._store.read(restore_hold.is_held):
             return ShopAnswer(RESTORE_HOLD_RESULT)
-        if self._active >= MAX_CONCURRENT:
+        if self.is_busy:
             return ShopAnswer(BUSY_RESULT)
         request = {
             "kind": "orders",
