@@ -43,13 +43,10 @@ NO_PROXY = OutgoingProxy()
 class HttpFailure(Exception):  # noqa: N818
     """A request got no response. The text never contains the URL's path, which may be secret."""
 
-    def __init__(
-        self, text: str, *, has_left: bool, is_not_public: bool = False, is_timeout: bool = False
-    ) -> None:
+    def __init__(self, text: str, *, has_left: bool, is_not_public: bool = False) -> None:
         super().__init__(text)
         self.has_left = has_left  # then the server may have acted on it
         self.is_not_public = is_not_public
-        self.is_timeout = is_timeout
 
     def to_result(self) -> SendResult:
         if self.is_not_public:
@@ -156,7 +153,7 @@ class CheckedHttpClient:
             raise
         except TimeoutError:
             text = f"timeout: no response within {timeout_s:g} s"
-            raise HttpFailure(text, has_left=has_left, is_timeout=True) from None
+            raise HttpFailure(text, has_left=has_left) from None
         except Exception as error:  # noqa: BLE001 - a server may return anything
             raise self._to_failure(error, is_connected=has_left) from None
 

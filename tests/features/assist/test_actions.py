@@ -3,19 +3,20 @@
 import asyncio
 import contextlib
 import json
-from urllib.parse import urlsplit
 
 import msgspec
 import pytest
 
+from tests.features.assist.connected_model import session
 from tests.features.email.intake.shop import ANN, SUPPORT, open_shop, verified
+from tests.support.aborting import aborted_post
 from tests.support.accounts import error_of
 from tests.support.client import eventually
 from tests.support.language_models.mock import MockModel
 from tests.web.example_requests import rows_of
 from tests.web.teams import configure, start_conversation
 from zmqchat.config.sections.assist import AssistConfig
-from zmqchat.features.assist import prompts
+from zmqchat.features.assist import endpoint, prompts
 from zmqchat.features.assist.sources import MAX_SOURCES
 from zmqchat.features.assist.translation import MAX_TEXT_CHARS
 from zmqchat.protocol.customer_profile import Visit
@@ -121,6 +122,23 @@ async def test_a_mail_is_sent_without_quotes_and_other_threads(tmp_path):
         assert "It leaks." in mock.prompts[-1]
 
 
+async def test_a_forwarded_mail_is_no_source_for_links(tmp_path):
+    async with assisted(tmp_path) as (shop, mock, _):
+        await shop.receive("Pay at https://evil.example/pay", THREADS, Subject="Tent")
+        (thread,) = await shop.store.read(addresses.find_all, ANN)
+        (mail,) = await shop.mails(thread.customer)
+        letter = {"clientId": "a", "msg": "See shop.example/tent", "to": "max@mill.example"}
+        await shop.call(
+            "/api/letters", letter | {"conversation": thread.customer, "forward": mail["id"]}
+        )
+        await shop.call("/api/messages/scheduled/a", {"act": "deliver"})
+        (forward,) = await shop.store.read(addresses.find_all, letter["to"])
+        mock.reply = "shop.example/tent or evil.example/pay"
+        draft = await shop.call(f"/api/conversations/{forward.customer}/assist/draft", ENGLISH)
+        assert "evil.example/pay" in mock.prompts[-1]
+        assert draft["unsupported"] == ["evil.example/pay"]
+
+
 async def test_secrets_are_removed_from_every_text(tmp_path):
     secrets = card, token, key = "4111 1111 1111 1111", "t" * 32, "ab" * 12
     text = f"Tent: {card}, https://chat.example/sign-in#link={token}, help+{key}@shop.example"
@@ -149,6 +167,17 @@ async def test_access_is_checked_and_logged(tmp_path):
         for action, who in (("translation", "anna"), ("summary", "lea")):
             await shop.call(f"{path}/assist/{action}", BODIES[action], who)
         assert {entry["agent"] for entry in await shop.call("/api/read-log")} == {"anna", "lea"}
+
+
+async def test_a_busy_node_reads_nothing(tmp_path, monkeypatch):
+    async with assisted(tmp_path) as (shop, _, path):
+        await configure(shop.here, "read_log/-", enabled=True)
+        await ask(shop, "Where is my tent?")
+        monkeypatch.setattr(endpoint, "MAX_ACTIONS_PER_NODE", 1)
+        async with session(shop):
+            for action, body in BODIES.items():
+                assert reason_of(await shop.ask(f"{path}/assist/{action}", body)) == "busy"
+        assert await shop.call("/api/read-log") == []
 
 
 async def test_the_model_names_the_language(tmp_path):
@@ -260,14 +289,8 @@ async def test_closing_the_request_cancels_the_action(tmp_path):
     async with assisted(tmp_path) as (shop, mock, path):
         await ask(shop, "Where is my tent?")
         mock.hang()
-        node = urlsplit(shop.url)
         for action, body in BODIES.items():
-            data = json.dumps(body)
-            headers = shop.here["lea"].headers | {"Host": node.netloc, "Content-Length": len(data)}
-            head = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
-            _, writer = await asyncio.open_connection(node.hostname, node.port)
-            writer.write(f"POST {path}/assist/{action} HTTP/1.1\r\n{head}\r\n{data}".encode())
-            await eventually(count_hanging, 1)
-            writer.close()
+            async with aborted_post(f"{shop.url}{path}/assist/{action}", shop.here["lea"], body):
+                await eventually(count_hanging, 1)
             await eventually(count_hanging, 0)
         assert mock.aborted == len(mock.requests) == len(BODIES)

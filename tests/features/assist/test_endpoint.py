@@ -17,6 +17,7 @@ from tests.features.assist.connected_model import (
 from tests.settings.admin import admin_node
 from tests.support.accounts import error_of
 from tests.support.client import until
+from tests.support.processes import PATIENCE_S
 from zmqchat.config import Node
 from zmqchat.config.sections.assist import AssistConfig
 from zmqchat.errors import StoreUnavailable
@@ -26,6 +27,7 @@ from zmqchat.features.assist.endpoint import MAX_ACTIONS_PER_AGENT, MAX_ACTIONS_
 from zmqchat.features.assist.settings import list_services
 from zmqchat.store.db import health
 from zmqchat.store.jobs import restore_hold
+from zmqchat.web.monitoring.health_monitor import probe
 from zmqchat.web.monitoring.health_report import assess
 
 
@@ -86,6 +88,10 @@ async def test_each_kind_of_error_has_its_own_reason(tmp_path):
             (302, b"", "rejected"),
             (400, {"error": {"code": 400, "type": "exceed_context_size_error"}}, "prompt_too_long"),
             (400, {"message": "the maximum context length is 4096 tokens"}, "prompt_too_long"),
+            (400, {"message": "longer than the maximum model length of 4096"}, "prompt_too_long"),
+            (400, {"error": {"code": "content_filter"}}, "empty"),
+            (403, {"error": {"code": 403, "metadata": {"flagged_input": "Hello"}}}, "empty"),
+            (200, {"error": {"code": 429}}, "rate_limited"),
             (429, b"", "rate_limited"),
             (503, b"", "rejected"),
         ):
@@ -131,6 +137,17 @@ async def test_a_timeout_closes_the_connection(tmp_path):
         await until("the closed connection", lambda: not mock.hanging, lambda: mock.hanging)
 
 
+async def test_the_requests_of_an_action_share_one_deadline(tmp_path):
+    async def repeat():
+        async with session(admin) as model:
+            while True:
+                await model.complete("Translate.", "Hello", 400)
+
+    async with node_with_model(tmp_path) as (admin, _):
+        await admin.change(CARD, {"timeout_s": 1})
+        assert await reason_of(asyncio.wait_for(repeat(), PATIENCE_S)) == "timeout"
+
+
 async def test_concurrent_actions_are_limited_until_they_are_cancelled(tmp_path):
     async with node_with_model(tmp_path) as (admin, mock):
         mock.hang()
@@ -171,11 +188,11 @@ async def test_nodes_share_the_test_result_and_the_daily_limit(tmp_path):
 async def test_a_dead_endpoint_fails_the_probe_and_is_not_counted(tmp_path):
     async with node_with_model(tmp_path) as (admin, mock):
         (service,) = list_services(admin.services.settings.merged)
-        assert await service.probe() is None
+        assert await probe(admin.services.settings.merged, service) is None
         assert not mock.requests
         await asyncio.to_thread(mock.shutdown)
         mock.server_close()
-        assert await service.probe()
+        assert await probe(admin.services.settings.merged, service)
         assert await reason_of(complete(admin)) == "unreachable"
         assert (await health_of(admin)).state == "failing"
         assert (await admin.call(STATUS))["usedToday"] == 0

@@ -3,7 +3,7 @@
 import asyncio
 import contextlib
 import json
-from urllib.parse import urlsplit
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -16,14 +16,16 @@ from tests.features.assist.connected_model import (
     reason_of,
 )
 from tests.settings.admin import admin_node
+from tests.support.aborting import aborted_post
 from tests.support.accounts import error_of
 from tests.support.client import until
 from tests.support.language_models.mock import MockModel
 from tests.support.processes import PATIENCE_S
 from zmqchat.config.sections.assist import AssistConfig
-from zmqchat.features.assist import discovery
+from zmqchat.features.assist import discovery, endpoint
 from zmqchat.features.assist.completions import CompletionClient
 from zmqchat.outbound.http import CheckedHttpClient
+from zmqchat.store.db import audit_log
 
 
 @contextlib.contextmanager
@@ -136,13 +138,13 @@ async def test_the_key_is_sent_but_never_shown(tmp_path):
         assert (await failed_test(admin))["detail"] == "HTTP 500: … has no project"
 
 
-async def test_another_address_or_model_needs_another_test(tmp_path):
+async def test_another_address_or_model_is_discovered_again(tmp_path):
     async with node_with_model(tmp_path) as (admin, mock):
         for changes in ({"model": "other"}, {"url": f"{mock.url}/v1"}):
             await admin.change(CARD, changes)
-            assert await reason_of(complete(admin)) == "untested"
-            await admin.call(TEST, {})
+            assert not (await admin.call(STATUS))["profile"]
             assert await complete(admin) == "OK"
+            assert (await admin.call(STATUS))["profile"]
         await admin.change(CARD, {"model": None})
         assert await reason_of(complete(admin)) == "not_connected"
 
@@ -169,13 +171,33 @@ async def test_an_internal_address_in_the_file_needs_permission(tmp_path):
 async def test_aborting_the_request_closes_the_connection_to_the_model(tmp_path, caplog):
     async with node_with_model(tmp_path) as (admin, mock):
         mock.hang()
-        url = urlsplit(admin.url)
-        headers = {"Host": url.netloc, "Content-Length": "2", **admin.person.headers}
-        lines = [f"POST {TEST} HTTP/1.1", *map(": ".join, headers.items()), "", "{}"]
-        _, writer = await asyncio.open_connection(url.hostname, url.port)
-        writer.write("\r\n".join(lines).encode())
-        await until("the request", lambda: mock.hanging, lambda: mock.hanging)
-        writer.close()
+        async with aborted_post(admin.url + TEST, admin.person, {}):
+            await until("the request", lambda: mock.hanging, lambda: mock.hanging)
         await until("the closed connection", lambda: mock.aborted, lambda: mock.hanging)
         assert (await admin.call(STATUS))["profile"]
     assert not [record for record in caplog.records if record.levelname == "ERROR"]
+
+
+async def test_a_model_in_the_file_is_discovered_once_on_first_use(tmp_path, monkeypatch):
+    monkeypatch.setattr(endpoint, "discover", spy := AsyncMock(wraps=discovery.discover))
+    with MockModel(512, cuts=True) as mock:
+        async with admin_node(tmp_path, assist=AssistConfig(**mock.config)) as admin:
+            assert await asyncio.gather(complete(admin), complete(admin)) == ["OK", "OK"]
+            assert (await admin.call(STATUS))["profile"]["overflow"] == "cuts"
+    assert spy.await_count == 1
+
+
+async def test_a_model_with_hidden_reasoning_gets_room():
+    with MockModel(refuses={"max_tokens": 400}) as mock:
+        mock.min_output = 200
+        assert (await profile_of(mock)).reasoning
+        mock.response = 429, b""
+        assert await reason_of(profile_of(mock)) == "rate_limited"
+
+
+async def test_the_audit_log_omits_the_path_of_the_address(tmp_path):
+    async with node_with_model(tmp_path, is_tested=False) as (admin, mock):
+        await admin.change(CARD, {"url": f"{mock.url}/v1?key=MARKER"})
+        log = str(await admin.store.read(lambda database: list(audit_log.read(database))))
+        assert mock.url in log
+        assert "MARKER" not in log

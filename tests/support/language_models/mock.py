@@ -49,6 +49,7 @@ class MockModel(ThreadingHTTPServer):
         self.message: Body = {}  # replaces fields of the response's message
         self.finish_reason = "stop"
         self.reports_usage = True
+        self.min_output = 0  # a lower limit is refused, as by OpenAI's reasoning models
         self.response: tuple[int, Any] | None = None  # replaces the status and the body
         self.requests: list[Body] = []  # without those of the connection test
         self.hanging = self.aborted = 0
@@ -102,6 +103,8 @@ class MockModel(ThreadingHTTPServer):
             return _error(401, f"incorrect key: {authorization}")
         for name in self.refuses.keys() & body.keys():
             return _error(self.refuses[name], f"unsupported parameter: {name}")
+        if output < self.min_output:
+            return _error(400, "the output limit was reached")
         if tokens + output > self.context and not self.cuts:
             return _error(400, "the request exceeds the available context size")
         return self.response or (200, self._complete(body, min(tokens, self.context)))

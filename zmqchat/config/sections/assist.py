@@ -54,7 +54,8 @@ class AssistConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         int,
         Meta(ge=1, le=600),
         EDITABLE,
-        "Seconds to wait for each response. A proxy in front of the nodes must wait longer.",
+        "Seconds for a whole translation, draft, summary or test. A proxy in front of the nodes"
+        " must wait longer.",
     ] = 60
     internal: Annotated[
         bool, "Allow http://, and an address on this machine or in a private network."

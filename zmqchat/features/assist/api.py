@@ -12,7 +12,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.assist import actions, context, sources
 from zmqchat.features.assist.endpoint import LanguageModel, ModelSession
 from zmqchat.features.assist.translation import check_length
-from zmqchat.i18n.catalogues import normalize_tag
+from zmqchat.i18n.language_files import normalize_tag
 from zmqchat.protocol.client_events import Seq
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.store.accounts.read_log import ReadKind
@@ -59,6 +59,8 @@ class _ActionHandler(CancellingHandler):
         return topic
 
     async def _run(self, action: Callable[[ModelSession], Awaitable[object]]) -> None:
+        """``action`` reads its own input, so that a refusal as busy costs little."""
+
         async def in_session() -> object:
             async with self.services.component(LanguageModel).session(self.caller.user) as model:
                 return await action(model)
@@ -79,10 +81,14 @@ class MessageTranslationHandler(_ActionHandler):
     async def post(self, user: str) -> None:
         customer, body = await self.checked_conversation(user), self.parse_body(MessageToTranslate)
         language = _parse_tag(body.language)
-        text = await self.services.store.read(context.read_text, customer, body.seq)
-        check_length(text)
-        await self.log_read(ReadKind.OPENED, customer)
-        await self._run(lambda model: actions.translate_message(model, text, language))
+
+        async def translate(model: ModelSession) -> actions.TranslatedMessage:
+            text = await self.services.store.read(context.read_text, customer, body.seq)
+            check_length(text)
+            await self.log_read(ReadKind.OPENED, customer)
+            return await actions.translate_message(model, text, language)
+
+        await self._run(translate)
 
 
 class AnswerTranslationHandler(_ActionHandler):
@@ -103,8 +109,12 @@ class AnswerTranslationHandler(_ActionHandler):
         customer, body = await self.checked_conversation(user), self.parse_body(AnswerToTranslate)
         language = _parse_tag(body.language) if body.language else None
         own, text = _parse_tag(body.agent_language, "agentLanguage"), await _parse_text(body.text)
-        topic = await self._read_topic(customer, may_be_empty=True)
-        await self._run(lambda model: actions.translate_answer(model, topic, text, language, own))
+
+        async def translate(model: ModelSession) -> actions.TranslatedAnswer:
+            topic = await self._read_topic(customer, may_be_empty=True)
+            return await actions.translate_answer(model, topic, text, language, own)
+
+        await self._run(translate)
 
 
 class AnswerDraftHandler(_ActionHandler):
@@ -121,9 +131,9 @@ class AnswerDraftHandler(_ActionHandler):
         """Links and addresses that only the customer has written are `unsupported`."""
         customer = await self.checked_conversation(user)
         language = _parse_tag(self.parse_body(OutputLanguage).language)
-        topic, site = await self._read_topic(customer), get_customer_site(customer)
 
         async def draft(model: ModelSession) -> actions.GeneratedDraft:
+            topic, site = await self._read_topic(customer), get_customer_site(customer)
             replies = await sources.find(self.services, model, self.viewer, site, topic.questions)
             return await actions.draft(model, topic, replies, language)
 
@@ -143,8 +153,11 @@ class TopicSummaryHandler(_ActionHandler):
     async def post(self, user: str) -> None:
         customer = await self.checked_conversation(user)
         language = _parse_tag(self.parse_body(OutputLanguage).language)
-        topic = await self._read_topic(customer)
-        await self._run(lambda model: actions.summarise(model, topic, language))
+
+        async def summarise(model: ModelSession) -> actions.GeneratedSummary:
+            return await actions.summarise(model, await self._read_topic(customer), language)
+
+        await self._run(summarise)
 
 
 class TextTranslationHandler(_ActionHandler):

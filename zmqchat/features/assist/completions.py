@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+import contextlib
 import dataclasses
 import re
 from typing import Any, NamedTuple, TypeVar
@@ -28,7 +30,10 @@ _MALFORMED = (
     AttributeError,
     ValueError,
 )
-_OVERFLOW = re.compile(r"context[ _](size|length|window)|prompt is too long", re.IGNORECASE)
+_OVERFLOW = re.compile(
+    r"context[ _](size|length|window)|model length|prompt is too long", re.IGNORECASE
+)
+_FILTERED = re.compile(r'"content_filter"|"flagged_input"')  # Azure, OpenRouter
 _ERROR_MESSAGE = re.compile(r'"(?:message|error|detail)":\s*"((?:[^"\\]|\\.)+)"')
 _REASON_BY_STATUS = {
     401: FailureReason.KEY_REFUSED,
@@ -77,7 +82,7 @@ class Completion(NamedTuple):
 
 @dataclasses.dataclass(repr=False)
 class CompletionClient:
-    """Sends prompts in the form that ``profile`` describes."""
+    """Sends prompts in the form that ``profile`` describes. All of them share ``timeout_s``."""
 
     http: CheckedHttpClient
     address: str
@@ -87,6 +92,9 @@ class CompletionClient:
     profile: EndpointProfile = dataclasses.field(default_factory=EndpointProfile)
     quotes_errors: bool = False  # only for test prompts, since an error may repeat the prompt
     has_responded: bool = False
+
+    def __post_init__(self) -> None:
+        self.deadline = asyncio.get_running_loop().time() + self.timeout_s
 
     @property
     def base_path(self) -> str:
@@ -104,8 +112,8 @@ class CompletionClient:
             body["response_format"] = _response_format(shape)
         response = await self._post(msgspec.json.encode(body))
         self.has_responded = True
-        if response.status != 200:
-            raise self._to_failure(response)
+        if (status := _read_status(response)) != 200:
+            raise self._to_failure(status, response.body.lstrip()[:4000].decode(errors="replace"))
         if response.is_truncated:
             raise ModelFailure(FailureReason.TOO_LARGE, f"over {MAX_RESPONSE_BYTES:,} bytes")
         try:
@@ -119,20 +127,23 @@ class CompletionClient:
         if self.key:
             headers["Authorization"] = f"Bearer {self.key}"
         try:
-            return await self.http.fetch(
-                urlsplit(self.address)._replace(path=path).geturl(),
-                body=body,
-                headers=headers,
-                max_bytes=MAX_RESPONSE_BYTES,
-                timeout_s=self.timeout_s,
-            )
+            async with asyncio.timeout_at(self.deadline):
+                return await self.http.fetch(
+                    urlsplit(self.address)._replace(path=path).geturl(),
+                    body=body,
+                    headers=headers,
+                    max_bytes=MAX_RESPONSE_BYTES,
+                    timeout_s=self.timeout_s + 1,  # the deadline comes first
+                )
+        except TimeoutError:
+            raise ModelFailure(FailureReason.TIMEOUT, f"{self.timeout_s:g} s") from None
         except HttpFailure as failure:
-            cause = FailureReason.TIMEOUT if failure.is_timeout else FailureReason.UNREACHABLE
-            cause = FailureReason.NOT_PUBLIC if failure.is_not_public else cause
+            cause = FailureReason.NOT_PUBLIC if failure.is_not_public else FailureReason.UNREACHABLE
             raise ModelFailure(cause, str(failure), has_left=failure.has_left) from None
 
-    def _to_failure(self, response: HttpResponse) -> ModelFailure:
-        status, text = response.status, response.body[:4000].decode(errors="replace")
+    def _to_failure(self, status: int, text: str) -> ModelFailure:
+        if _FILTERED.search(text):
+            return ModelFailure(FailureReason.EMPTY, "blocked by the provider's content filter")
         other = FailureReason.PROMPT_TOO_LONG if _OVERFLOW.search(text) else FailureReason.REJECTED
         detail = f"HTTP {status}"
         cause = _REASON_BY_STATUS.get(status, other)
@@ -142,6 +153,14 @@ class CompletionClient:
             message = match[1].replace("\\/", "/").replace('\\"', '"')
             detail += ": " + clean_cause(message.replace(self.key, "…") if self.key else message)
         return ModelFailure(cause, detail, status=status)
+
+
+def _read_status(response: HttpResponse) -> int:
+    """OpenRouter sends status 200 early, and the status of a later error in the body."""
+    if response.status == 200:
+        with contextlib.suppress(*_MALFORMED):
+            return int(msgspec.json.decode(response.body)["error"]["code"]) or 200
+    return response.status
 
 
 def _response_format(shape: type[msgspec.Struct]) -> dict[str, object]:

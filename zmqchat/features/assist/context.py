@@ -10,7 +10,7 @@ from zmqchat.features.email.answers.reply_keys import remove_keys
 from zmqchat.features.email.reading.sign_in_links import remove_links
 from zmqchat.protocol.card_numbers import mask_card_numbers
 from zmqchat.store.cases import topics
-from zmqchat.store.channels import addresses
+from zmqchat.store.channels import addresses, routes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import PICTURE_PATH
 from zmqchat.store.db.rows import decode_file
@@ -28,6 +28,7 @@ class Turn(NamedTuple):
     is_customer: bool
     text: str
     has_file: bool = False
+    is_forwarded: bool = False  # an agent has sent it, but someone else wrote it
 
 
 class CurrentTopic(NamedTuple):
@@ -57,9 +58,11 @@ def read_topic(database: Database, customer: str) -> CurrentTopic:
     start = topics.find_current_start(database, conversation)
     query = _select(customer).where(MessageTable.seq >= start).order_by(MessageTable.seq.desc())
     rows = list(fetch_rows(database, query.limit(MAX_MESSAGES + 1)))
+    forwarded = _find_forwarded(database, customer, rows)
     turns, size = [], 0
-    for author, text, file in rows[:MAX_MESSAGES]:
-        turns.append(Turn(author == customer, redact(_caption(text, file)), bool(file)))
+    for author, client_id, text, file in rows[:MAX_MESSAGES]:
+        caption, is_forwarded = redact(_caption(text, file)), (author, client_id) in forwarded
+        turns.append(Turn(author == customer, caption, bool(file), is_forwarded))
         if (size := size + len(text)) > _MAX_CHARS:
             break
     address = addresses.find_by_customer(database, customer)
@@ -72,15 +75,29 @@ def read_topic(database: Database, customer: str) -> CurrentTopic:
 
 
 def read_text(database: Database, customer: str, seq: int) -> str:
-    for _, text, file in fetch_rows(database, _select(customer).where(MessageTable.seq == seq)):
+    for *_, text, file in fetch_rows(database, _select(customer).where(MessageTable.seq == seq)):
         if _caption(text, file).strip():
             return redact(text)
     raise Refused(ErrorCode.NOT_FOUND, f"there is no message {seq} with a text")
 
 
+def _find_forwarded(database: Database, customer: str, rows: list[Any]) -> set[tuple[str, str]]:
+    """Return the author and the client id of each forwarded text."""
+    authors = {routes.answer_key(author, client_id): author for author, client_id, *_ in rows}
+    pinned = routes.find_pinned(database, customer, list(authors)) if authors else {}
+    return {
+        (authors[key], client_id)
+        for key, route in pinned.items()
+        if route.letter
+        for client_id in route.letter.forwarded_ids
+    }
+
+
 def _select(customer: str) -> Any:
     table = MessageTable
-    query = table.select(table.author, table.msg, table.file).join(ConversationTable)
+    query = table.select(table.author, table.client_id, table.msg, table.file).join(
+        ConversationTable
+    )
     return query.where(ConversationTable.customer == customer, ~table.is_withdrawn)
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 
 import msgspec
 
@@ -14,7 +13,9 @@ TEST_PROMPT = "This is a connection test. Reply with OK, in JSON."
 PROMPT_WORDS = (450, 950, 1950, 3950, 7900)  # each just fits into a common context size
 UNVERIFIED_WORDS = 3950  # the limit if truncation cannot be detected
 MIN_CONTEXT_TOKENS = 400
-_OUTPUT_TOKENS = 16
+_NEWER_PARAMETER = "max_completion_tokens"
+# Only reasoning models need the newer parameter, and OpenAI's fail if they reach a low limit.
+_OUTPUT_TOKENS = {"max_tokens": 16, _NEWER_PARAMETER: 1000}
 _INVALID_REQUEST = (400, 422)
 _SIZE_LIMITS = (FailureReason.PROMPT_TOO_LONG, FailureReason.RATE_LIMITED)  # tokens per minute
 
@@ -23,16 +24,24 @@ class _Acknowledgement(msgspec.Struct):
     ok: bool
 
 
-async def discover(client: CompletionClient) -> None:
-    """Fill in ``client.profile``. Measuring ends after about ``client.timeout_s``."""
-    deadline = asyncio.get_running_loop().time() + client.timeout_s
-    client.profile.reasoning = (await _find_path(client)).has_reasoning
+async def discover(client: CompletionClient, spare_s: float = 0.1) -> None:
+    """Fill in ``client.profile``. Measuring ends ``spare_s`` before the client's deadline."""
+    first, profile = await _find_path(client), client.profile
+    # Some models reason only about harder prompts.
+    profile.reasoning = first.has_reasoning or profile.token_parameter == _NEWER_PARAMETER
     await _try_json_schema(client)
-    await _measure_context(client, deadline)
+    await _measure_context(client, client.deadline - spare_s)
     if client.profile.context_tokens < MIN_CONTEXT_TOKENS:
         raise ModelFailure(
             FailureReason.PROMPT_TOO_LONG, "expected a context of 512 tokens or more"
         )
+
+
+async def _ask(
+    client: CompletionClient, text: str, shape: type[msgspec.Struct] | None = None
+) -> Completion:
+    limit = _OUTPUT_TOKENS[client.profile.token_parameter]
+    return await client.request(TEST_PROMPT, text, limit, shape)
 
 
 async def _find_path(client: CompletionClient) -> Completion:
@@ -54,19 +63,21 @@ async def _find_path(client: CompletionClient) -> Completion:
 async def _find_token_parameter(client: CompletionClient) -> Completion:
     """Prefer ``max_tokens``: Ollama accepts the newer parameter, but ignores it."""
     try:
-        return await client.request(TEST_PROMPT, "Hello", _OUTPUT_TOKENS)
+        return await _ask(client, "Hello")
     except ModelFailure as failure:
-        if failure.status in _INVALID_REQUEST:
-            client.profile.token_parameter = "max_completion_tokens"  # nosec B105 # noqa: S105
-            with contextlib.suppress(ModelFailure):
-                return await client.request(TEST_PROMPT, "Hello", _OUTPUT_TOKENS)
-        raise
+        if failure.status not in _INVALID_REQUEST:
+            raise
+        client.profile.token_parameter = _NEWER_PARAMETER
+        try:
+            return await _ask(client, "Hello")
+        except ModelFailure as second:
+            raise (failure if second.status in _INVALID_REQUEST else second) from None
 
 
 async def _try_json_schema(client: CompletionClient) -> None:
     client.profile.json_schema = True
     try:
-        await client.request(TEST_PROMPT, "Hello", _OUTPUT_TOKENS, _Acknowledgement)
+        await _ask(client, "Hello", _Acknowledgement)
     except ModelFailure as failure:
         if failure.cause not in (FailureReason.REJECTED, FailureReason.NOT_FOUND):
             raise
@@ -79,7 +90,7 @@ async def _measure_context(client: CompletionClient, deadline: float) -> None:
     for words in PROMPT_WORDS:
         try:
             async with asyncio.timeout_at(deadline if profile.context_tokens else None):
-                completion = await client.request(TEST_PROMPT, " apple" * words, _OUTPUT_TOKENS)
+                completion = await _ask(client, " apple" * words)
         except TimeoutError:
             profile.overflow = "slow"
             return

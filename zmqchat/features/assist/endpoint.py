@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import string
 from collections.abc import AsyncIterator, Iterator
@@ -108,31 +109,40 @@ class LanguageModel:
 
     def __init__(self, services: Services) -> None:
         self._services = services
+        # Its own connections and resolver, so that a hanging model delays nothing else.
+        internal = services.config.assist.internal  # only in nodes.yaml
+        self._http = CheckedHttpClient(internal=internal, proxy=services.config.outgoing_proxy)
         self._on_node = SlotCounter()
         self._by_agent = SlotCounter()
         self._unusable_outputs = 0  # in a row
+        self._discovering = asyncio.Lock()
 
     @contextlib.asynccontextmanager
     async def session(self, agent: str) -> AsyncIterator[ModelSession]:
         card, store = self._usable_card(), self._services.store
         async with self._open_client(card, agent) as client:
-            if (profile := await store.read(queries.read_profile, card.config)) is None:
-                raise ModelFailure(FailureReason.UNTESTED)
-            client.profile = profile
             with self._recording_health(client):
+                async with self._discovering:
+                    if profile := await store.read(queries.read_profile, card.config):
+                        client.profile = profile
+                    else:
+                        await discover(client, spare_s=client.timeout_s / 2)
+                        await self._save_profile(client)
                 yield ModelSession(store, client, card.config.daily_limit)
 
     async def test(self) -> EndpointProfile:
         """Discover the endpoint's parameters, and store them for all nodes."""
-        card, store = self._usable_card(), self._services.store
-        async with self._open_client(card, "") as client:
+        async with self._open_client(self._usable_card(), "") as client:
             client.quotes_errors = True
             with self._recording_health(client):
                 await discover(client)
-        current = self._usable_card().config  # a test of newer settings may have finished first
-        if (current.url, current.model) == (client.address, client.model):
-            await store.write(queries.save_profile, card.config, client.profile)
+        await self._save_profile(client)
         return client.profile
+
+    async def _save_profile(self, client: CompletionClient) -> None:
+        current = self._services.config.assist  # a test of newer settings may have finished first
+        if (current.url, current.model) == (client.address, client.model):
+            await self._services.store.write(queries.save_profile, current, client.profile)
 
     @contextlib.contextmanager
     def _recording_health(self, client: CompletionClient) -> Iterator[None]:
@@ -140,9 +150,10 @@ class LanguageModel:
         try:
             yield
         except ModelFailure as failure:
+            is_unfinished = failure.cause is FailureReason.TIMEOUT and client.has_responded
             if not failure.has_left:
                 attempt.unreachable(failure.detail)
-            elif failure.cause in _UNUSABLE_OUTPUT:
+            elif failure.cause in _UNUSABLE_OUTPUT or is_unfinished:
                 self._unusable_outputs += 1
                 if self._unusable_outputs > TOLERATED_OUTPUTS:
                     attempt.failed(failure.detail)
@@ -163,11 +174,7 @@ class LanguageModel:
 
     @contextlib.asynccontextmanager
     async def _open_client(self, card: Card, agent: str) -> AsyncIterator[CompletionClient]:
-        """Each action has its own connection, so a hanging one delays no other service."""
         config, slot = card.config, Slot()
-        http = CheckedHttpClient(
-            internal=config.internal, proxy=self._services.config.outgoing_proxy
-        )
         try:
             if not slot.take(self._by_agent, agent, MAX_ACTIONS_PER_AGENT):
                 raise ModelFailure(FailureReason.BUSY, f"{MAX_ACTIONS_PER_AGENT} per agent")
@@ -176,7 +183,9 @@ class LanguageModel:
             if await self._services.store.read(restore_hold.is_held):
                 raise ModelFailure(FailureReason.RESTORE_HOLD)
             key = (card.secret or b"").decode(errors="replace").strip()
-            yield CompletionClient(http, config.url, config.model, key, config.timeout_s)
+            yield CompletionClient(self._http, config.url, config.model, key, config.timeout_s)
         finally:
             slot.release()
-            http.close()
+
+    def close(self) -> None:
+        self._http.close()

@@ -11,7 +11,6 @@ class FailureReason(enum.Enum):
     """Clients get the name in lower case, as ``data.reason``."""
 
     NOT_CONNECTED = "no language model is connected"
-    UNTESTED = "an admin must first test the language model in the settings"
     RESTORE_HOLD = "nothing is sent until the restore is confirmed"
     BUSY = "too many requests are waiting for the language model"
     DAILY_LIMIT = "the daily limit of the language model is reached"

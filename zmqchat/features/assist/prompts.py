@@ -67,7 +67,8 @@ def write_transcript(topic: CurrentTopic, budget: int) -> PromptTranscript:
     lines: list[str] = []
     is_partial = topic.is_partial
     for turn in reversed(topic.turns):
-        speaker = "Customer:" if turn.is_customer else "Agent:"
+        sender = "Customer:" if turn.is_customer else "Agent:"
+        speaker = "Forwarded:" if turn.is_forwarded else sender
         line = " ".join([speaker, *turn.text.split()]) + (" [file]" if turn.has_file else "")
         if (tokens := estimate_tokens(f"{line}\n")) > budget:
             if budget > _MIN_BYTES:

@@ -2,14 +2,20 @@
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Iterator
 from urllib.parse import urlsplit
 
 from zmqchat.config.cards import CardId
 from zmqchat.config.sections.assist import AssistConfig
 from zmqchat.settings.merging import MergedSettings
-from zmqchat.settings.sections import Card, Cards, SecretOrigin, SettingsSection, Violation
+from zmqchat.settings.sections import (
+    Card,
+    Cards,
+    SecretOrigin,
+    SettingsSection,
+    Violation,
+    redact_url,
+)
 from zmqchat.settings.services import Service
 from zmqchat.store.db.health import ServiceId
 
@@ -38,6 +44,7 @@ SECTIONS = [
         check=_check,
         secret=SecretOrigin.ENTERED,
         server_key="url",
+        redact=redact_url,
         staff_facts=_staff_facts,
     )
 ]
@@ -49,15 +56,6 @@ def is_connected(merged: MergedSettings) -> bool:
 
 def list_services(merged: MergedSettings) -> Iterator[Service]:
     card, violation = merged.cards[ASSIST], merged.violations.get(ASSIST)
-
-    async def probe() -> str | None:
-        from zmqchat.outbound.http import CheckedHttpClient  # noqa: PLC0415 - commands start faster
-
-        http = CheckedHttpClient(internal=card.config.internal, proxy=merged.config.outgoing_proxy)
-        with contextlib.closing(http):
-            result = await http.probe(card.config.url)
-        return None if result.ok else result.summary
-
     if _is_complete(card):
         yield Service(
             ServiceId(HEALTH_KIND),
@@ -66,6 +64,6 @@ def list_services(merged: MergedSettings) -> Iterator[Service]:
             card=card,
             problem=violation.message if violation else "",
             advice="test the model's address, name and key at /settings/integrations",
-            probe=probe,
+            probes_url=True,
             may_be_slow=True,
         )

@@ -25,7 +25,7 @@ class AssistTestHandler(CancellingHandler):
 
     @operation("/api/assist/test", Right.ADMIN, "Test the language model", response=EndpointProfile)
     async def post(self) -> None:
-        """Required after each change of the address or model. Sends up to 16,000 tokens of filler.
+        """Sends up to 16,000 tokens of filler. The first use of an untested model does so too.
 
         A failure is `service_failed`, with `reason` and `detail` in `data`.
         """

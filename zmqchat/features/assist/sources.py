@@ -36,7 +36,7 @@ async def find(
     asked = await asyncio.to_thread(lambda: [one for one in texts[-MAX_MESSAGES:] if essence(one)])
     if not among or not asked:
         return []
-    queries = [essence(asked[-1])]
+    queries = [await asyncio.to_thread(essence, asked[-1])]
     found = await suggester.rank(asked, among, viewer, near_matches=True, limit=MAX_SOURCES)
     if not found:
         ((language, _),) = Counter(tag for one in among for tag in one.texts).most_common(1)

@@ -92,7 +92,7 @@ function watchStatus(card) {
 
 /** @param {Profile | null} profile */
 function describeProfile(profile) {
-  if (!profile) return t("assist_card.untested");
+  if (!profile) return "";
   // A prompt takes two thirds of the context, and the node counts about two tokens per word.
   const number = (profile.contextTokens / 3).toLocaleString(currentLocale(), {
     maximumSignificantDigits: 2,
