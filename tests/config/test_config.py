@@ -261,6 +261,14 @@ def test_all_errors_are_reported_together(tmp_path: Path) -> None:
     ]
 
 
+def test_a_dotted_key_gets_its_nested_form(tmp_path: Path) -> None:
+    text = "nodes: [{name: n1, http: '127.0.0.1:1'}]\nassist.internal: true\nlimits.a.b: sesame"
+    assert load_errors(tmp_path, text) == [
+        "assist.internal: unknown key; write it as assist: {internal: true}",
+        "limits.a.b: unknown key; write it as limits: {a: {b: ...}}",
+    ]
+
+
 def test_node_count_is_limited(tmp_path: Path) -> None:
     """Message ids can distinguish 1,023 nodes."""
     nodes = [{"name": f"n{i}", "http": "127.0.0.1:0"} for i in range(1024)]

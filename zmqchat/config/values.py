@@ -76,6 +76,12 @@ def _quoting_hint(value: object, key: KeySpec) -> str:
     return "; put it in quotes" if is_placeholder and key.value_format is not None else ""
 
 
+def _nest(path: str, value: object) -> str:
+    """Write a dotted key as YAML. Any value but a boolean may be a secret."""
+    shown = format_value(value) if isinstance(value, bool) else "..."
+    return path.replace(".", ": {") + f": {shown}" + "}" * path.count(".")
+
+
 def _section_errors(
     values: dict[Any, Any], specs: dict[str, KeySpec], prefix: str
 ) -> Iterator[str]:
@@ -87,6 +93,8 @@ def _section_errors(
         matches = difflib.get_close_matches(str(name), specs, n=1, cutoff=0.7)
         suggested.update(matches)
         advice = f"did you mean {matches[0]}?" if matches else f"expected one of {', '.join(specs)}"
+        if "." in str(name) and str(name).partition(".")[0] in specs:
+            advice = f"write it as {_nest(format_value(name), value)}"
         yield f"{prefix}{format_value(name)}: unknown key; {advice}"
     for name, key in specs.items():
         if key.required and name not in values and name not in suggested:
