@@ -2,7 +2,6 @@
 
 import asyncio
 
-import msgspec
 import pytest
 
 from tests.features.assist.connected_model import (
@@ -25,16 +24,11 @@ from zmqchat.features.assist import queries
 from zmqchat.features.assist.completions import MAX_OUTPUT_CHARS, MAX_RESPONSE_BYTES
 from zmqchat.features.assist.endpoint import MAX_ACTIONS_PER_AGENT, MAX_ACTIONS_PER_NODE
 from zmqchat.features.assist.settings import list_services
+from zmqchat.features.assist.translation import name_language, translate
 from zmqchat.store.db import health
 from zmqchat.store.jobs import restore_hold
 from zmqchat.web.monitoring.health_monitor import probe
 from zmqchat.web.monitoring.health_report import assess
-
-
-class Named(msgspec.Struct):
-    """The JSON that the tests ask for."""
-
-    language: str
 
 
 async def health_of(admin):
@@ -59,6 +53,12 @@ async def test_reasoning_is_discarded_and_gets_room(tmp_path):
             assert (await admin.call(TEST, {}))["reasoning"]
             assert await complete(admin) == "OK"
             assert mock.requests[-1]["max_tokens"] > 7000
+
+
+async def test_reasoning_tags_in_a_text_are_kept(tmp_path):
+    async with node_with_model(tmp_path) as (admin, mock), session(admin) as model:
+        mock.reply = lambda body: "<think>Hm</think>" + body["messages"][1]["content"]
+        assert await translate(model, "a </think> b <think> c", "de") == "a </think> b <think> c"
 
 
 async def test_unusable_output_has_its_own_reason(tmp_path):
@@ -99,13 +99,15 @@ async def test_each_kind_of_error_has_its_own_reason(tmp_path):
 
 
 @pytest.mark.parametrize("refuses", [{}, {"response_format": 400}])
-async def test_json_is_validated_with_and_without_a_schema(tmp_path, refuses):
+async def test_a_language_is_named_with_and_without_a_schema(tmp_path, refuses):
     async with node_with_model(tmp_path, refuses=refuses) as (admin, mock), session(admin) as model:
         mock.reply = 'Sure:\n```json\n{"language": "de"}\n```'
-        assert await model.complete_json("Name it.", "Hallo", Named, 50) == Named("de")
+        assert await name_language(model, "Hallo") == "de"
         assert ("response_format" in mock.requests[0]) is not bool(refuses)
-        for mock.reply in ("German", {"language": 1}, {}):
-            assert await reason_of(model.complete_json("", "Hallo", Named, 50)) == "bad_output"
+        for mock.reply in ("German", "de", "**Deutsch**."):
+            assert await name_language(model, "Hallo") == "de"
+        for mock.reply in ("OK", "It is odd", {"language": 1}, {}):
+            assert await name_language(model, "Hallo") is None
         assert (await admin.call(STATUS))["usedToday"] == 1
 
 

@@ -19,7 +19,8 @@ _LINK = re.compile(
     rf"|(?:https?://|mailto:)(?:[{_UNSPACED}]*){_URL_CHAR}+"
     rf"|(?<!{_LETTER})(?={_LETTER})(?:(?:{_LETTER}|[._%+-]){{1,64}}+@)?"
     rf"{_HOST}(?:[/?#]{_URL_CHAR}*)?"
-    r"|\{[^{}\n]{1,80}\}",
+    r"|\{[^{}\n]{1,80}\}"
+    r"|(?P<gap>[\W_])",  # returns to Python after each word, since a search holds the GIL
     re.IGNORECASE,
 )
 _AFTER_LINK = f".,;:!?)'*_`~|»«“”…،؟।{MARK}"
@@ -46,7 +47,8 @@ def find_unsupported(text: str, source: str, untrusted: str = "") -> list[str]:
 
 
 def _find_links(text: str) -> list[str]:
-    return [link for match in _LINK.findall(text) if (link := match.rstrip(_AFTER_LINK))]
+    matches = (match[0] for match in _LINK.finditer(text) if not match["gap"])
+    return [link for match in matches if (link := match.rstrip(_AFTER_LINK))]
 
 
 def _split_link(link: str) -> tuple[str, str]:
@@ -55,7 +57,7 @@ def _split_link(link: str) -> tuple[str, str]:
 
 
 def _find_numbers(text: str) -> list[str]:
-    return _NUMBER.findall(_LINK.sub("\n", text))
+    return _NUMBER.findall(_LINK.sub(lambda match: match["gap"] or "\n", text))
 
 
 def _values(number: str) -> set[str]:

@@ -21,6 +21,8 @@ MAX_OUTPUT_CHARS = 20_000
 Shape = TypeVar("Shape", bound=msgspec.Struct)
 
 _PATH = "/chat/completions"
+# A tag that the model copies from a text would pass for the start or end of its reasoning.
+_TAG_ESCAPES = {"<think>": "{think}", "</think>": "{/think}"}
 _UNFINISHED = ("length", "model_length", "content_filter", "error", "abort")
 _MALFORMED = (
     msgspec.DecodeError,
@@ -103,6 +105,9 @@ class CompletionClient:
     async def request(
         self, system: str, user: str, max_tokens: int, shape: type[msgspec.Struct] | None = None
     ) -> Completion:
+        escapes = {tag: escape for tag, escape in _TAG_ESCAPES.items() if tag in user}
+        for tag, escape in escapes.items():
+            user = user.replace(tag, escape)
         body: dict[str, object] = {
             "model": self.model,
             "messages": [{"role": "system", "content": system}, {"role": "user", "content": user}],
@@ -117,7 +122,7 @@ class CompletionClient:
         if response.is_truncated:
             raise ModelFailure(FailureReason.TOO_LARGE, f"over {MAX_RESPONSE_BYTES:,} bytes")
         try:
-            return _read_completion(msgspec.json.decode(response.body))
+            return _read_completion(msgspec.json.decode(response.body), escapes)
         except _MALFORMED:
             raise ModelFailure(FailureReason.BAD_RESPONSE) from None
 
@@ -179,7 +184,7 @@ def _response_format(shape: type[msgspec.Struct]) -> dict[str, object]:
     }
 
 
-def _read_completion(body: Any) -> Completion:
+def _read_completion(body: Any, escapes: dict[str, str]) -> Completion:
     choice, usage = body["choices"][0], body.get("usage") or {}
     message = choice["message"]
     content = text = message.get("content") or ""
@@ -192,10 +197,13 @@ def _read_completion(body: Any) -> Completion:
         or message.get("reasoning_content")
         or (usage.get("completion_tokens_details") or {}).get("reasoning_tokens")
     )
+    has_reasoning = bool(reasoning) or text != content
+    for tag, escape in escapes.items():
+        text = text.replace(escape, tag)
     return Completion(
         text=text.strip(),
         is_cut=bool(unfinished) or choice.get("finish_reason") in _UNFINISHED,
-        has_reasoning=bool(reasoning) or text != content,
+        has_reasoning=has_reasoning,
         prompt_tokens=max(0, int(usage.get("prompt_tokens") or 0)),
     )
 

@@ -10,12 +10,7 @@ from collections.abc import AsyncIterator, Iterator
 import msgspec
 
 from zmqchat.features.assist import queries
-from zmqchat.features.assist.completions import (
-    CompletionClient,
-    EndpointProfile,
-    Shape,
-    decode_output,
-)
+from zmqchat.features.assist.completions import CompletionClient, EndpointProfile
 from zmqchat.features.assist.discovery import discover
 from zmqchat.features.assist.failures import FailureReason, ModelFailure
 from zmqchat.features.assist.settings import ASSIST, HEALTH_KIND, is_connected
@@ -63,18 +58,10 @@ class ModelSession:
         self._daily_limit = daily_limit
         self._is_counted = False
 
-    async def complete(self, system: str, user: str, max_tokens: int) -> str:
-        return await self._request(system, user, max_tokens, None)
-
-    async def complete_json(
-        self, system: str, user: str, shape: type[Shape], max_tokens: int
-    ) -> Shape:
-        """The prompt must describe the JSON too, since some endpoints accept no schema."""
-        return decode_output(await self._request(system, user, max_tokens, shape), shape)
-
-    async def _request(
-        self, system: str, user: str, max_tokens: int, shape: type[msgspec.Struct] | None
+    async def complete(
+        self, system: str, user: str, max_tokens: int, shape: type[msgspec.Struct] | None = None
     ) -> str:
+        """The prompt must describe a JSON ``shape`` too, since some endpoints accept no schema."""
         profile, size = self._client.profile, estimate_tokens(system) + estimate_tokens(user)
         if size > self.max_prompt_tokens:
             raise ModelFailure(FailureReason.PROMPT_TOO_LONG)

@@ -10,6 +10,7 @@ import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.assist import prompts
+from zmqchat.features.assist.completions import decode_output
 from zmqchat.features.assist.endpoint import ModelSession, estimate_tokens
 from zmqchat.features.assist.failures import FailureReason, ModelFailure
 from zmqchat.features.replies.language_names import parse_language
@@ -60,9 +61,12 @@ async def name_language(model: ModelSession, text: str) -> str | None:
     sample, tag = prompts.shorten(text.strip()[:1000], _SAMPLE_TOKENS), None
     if sample:
         with ignoring_bad_output():
-            system = prompts.NAME_LANGUAGE
-            named = await model.complete_json(system, sample, _NamedLanguage, max_tokens=50)
-            tag = parse_language(named.language)
+            output = await model.complete(
+                prompts.NAME_LANGUAGE, sample, max_tokens=50, shape=_NamedLanguage
+            )
+            if (plain := parse_language(output.strip(".\"'`*"))) in languages():
+                return plain
+            tag = parse_language(decode_output(output, _NamedLanguage).language)
     # Words such as "und" and "ISO" have the form of a tag too.
     return tag if tag and (tag in languages() or len(tag.partition("-")[0]) == 2) else None
 
