@@ -74,7 +74,8 @@ async def test_the_manuals_example(tmp_path):
                 assert (await shop.call(TEST, {"email": "zoe@example.com"}))["items"] == [order]
                 assert (await shop.call(TEST, {}))["ok"]
                 await shop.call("/api/settings/orders/-/secret", {})
-                assert (await shop.call(path(zoe)))["cause"] == "401 Unauthorized"
+                cause = (await shop.call(path(zoe)))["cause"]
+                assert cause == "401 Unauthorized; check that the shop has the current key"
             finally:
                 example.kill()
 

@@ -1,7 +1,5 @@
 """The cards of the language model and the shop."""
 
-import re
-
 import pytest
 from playwright.sync_api import expect
 
@@ -52,7 +50,7 @@ def test_a_local_address_is_refused_with_the_key_that_allows_it(windows, start):
             card = page.locator(f"#{section}")
             click(card, "Set up")
             page.keyboard.type(server.config["url"] + "\n")
-            expect(card).to_contain_text(re.compile(rf"internal: true under \W?{section}"))
+            expect(card).to_contain_text(f"{section}: {{internal: true}}")
             assert stored(page, section)["url"] is None
 
 
@@ -66,7 +64,9 @@ def test_a_shop_gets_a_key_and_is_tested_with_an_address(windows, start, tmp_pat
         key = card.locator(".form-code").inner_text()
         enter(page, "A customer's e-mail address, for the test", "ana@example.com")
         click(card, "Save and test")
-        expect(card.locator(".delivery")).to_contain_text("401")
+        expect(card.locator(".delivery")).to_contain_text("401 Unauthorized; check that the shop")
+        expect(card.locator(".health")).to_contain_text("401")
+        expect(card.locator(".health")).to_be_hidden()
         shop.secret = key
         click(card, "Save and test")
         expect(card).to_contain_text("Status: Shipped")
@@ -78,4 +78,4 @@ def test_a_shop_gets_a_key_and_is_tested_with_an_address(windows, start, tmp_pat
         page.keyboard.press("Enter")
         expect(card).not_to_contain_text(key)
         click(card, "Save and test")
-        expect(card).to_contain_text("complete the settings first")
+        expect(card).to_contain_text("Create the key first")

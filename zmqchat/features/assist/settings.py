@@ -26,7 +26,11 @@ HEALTH_KIND = "assist"
 def _check(card: Card, _: Cards) -> Iterator[Violation]:
     config: AssistConfig = card.config
     if config.url and config.url.startswith("http:") and not config.internal:
-        yield "url", "https_required", "expected https://, or assist.internal: true in nodes.yaml"
+        yield (
+            "url",
+            "https_required",
+            "expected https://, or assist: {internal: true} in nodes.yaml",
+        )
 
 
 def _is_complete(card: Card) -> bool:

@@ -42,6 +42,7 @@ class CustomerOrders(msgspec.Struct, rename="camel"):
     email: str = ""
     unproved_email: str = ""
     cause: str = ""
+    email_proof: EmailProof | None = None
 
 
 class OrdersTestResult(SendResult, frozen=True):
@@ -95,7 +96,9 @@ class OrdersHandler(CancellingHandler):
         result, items, omitted = await self.while_connected(request)
         state: OrdersState = "ok" if result.ok else _NOT_SENT.get(result, "failed")
         cause = "" if result.ok else result.summary
-        return CustomerOrders(state, items, omitted, lookup.email, lookup.unproved_email, cause)
+        return CustomerOrders(
+            state, items, omitted, lookup.email, lookup.unproved_email, cause, lookup.proof
+        )
 
 
 class OrdersTestHandler(CancellingHandler):

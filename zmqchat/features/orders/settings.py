@@ -26,7 +26,11 @@ SERVICE = ServiceId("orders")
 
 def _check(card: Card, _: Cards) -> Iterator[Violation]:
     if card.config.url and not (card.config.url.startswith("https:") or card.config.internal):
-        yield "url", "https_required", "must use https:// unless internal is true"
+        yield (
+            "url",
+            "https_required",
+            "expected https://, or orders: {internal: true} in nodes.yaml",
+        )
     if card.secret is not None and len(card.secret) < MIN_SECRET_BYTES:
         yield "secret_file", "too_short", f"must contain at least {MIN_SECRET_BYTES} bytes"
 

@@ -107,6 +107,8 @@ def _to_answer(response: HttpResponse) -> ShopAnswer:
 def _read_items(response: HttpResponse) -> tuple[list[OrderItem], int]:
     if not is_accepted(response.status):
         hint = "; redirects are not followed" if "location" in response.headers else ""
+        if response.status in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
+            hint = "; check that the shop has the current key"
         raise ShopResponseError(responses.get(response.status, "unknown status") + hint)
     if response.is_truncated:
         raise ShopResponseError(f"the response is larger than {MAX_RESPONSE_BYTES // 1024} KiB")

@@ -12,7 +12,7 @@ import { byId, icon, make, setText, truncate } from "../../ui/dom.js";
 import { currentLanguage, formatList, t } from "../../ui/i18n.js";
 import { languageName } from "../../ui/languages.js";
 import { chat, noteForm } from "../components.js";
-import { chooseAnswerLanguage, summaries, undo } from "./actions.js";
+import { chooseAnswerLanguage, summaries, translateAnswer, undo } from "./actions.js";
 import { findRanges, getChange, listUnsupported } from "./changes.js";
 import { openSource } from "./panels.js";
 import { getProgress } from "./request.js";
@@ -60,11 +60,16 @@ function findNotice() {
 function describeResult() {
   if (noteForm.mode.isOn) return { text: t("assist.summarised"), actions: [] };
   const { kind, language } = getChange(chat.composer) ?? {};
-  if (kind === "draft")
-    return { text: t("assist.drafted"), actions: [["assist.undo_draft", undo]] };
+  const isDraft = kind === "draft";
   /** @type {AssistNotice["actions"]} */
-  const actions = [["assist.my_text", undo]];
-  if (getConnected("assist")) actions.push(["assist.other_language", chooseAnswerLanguage]);
+  const actions = [[isDraft ? "assist.undo_draft" : "assist.my_text", undo]];
+  if (getConnected("assist"))
+    actions.push(
+      isDraft
+        ? ["assist.translate", translateAnswer]
+        : ["assist.other_language", chooseAnswerLanguage],
+    );
+  if (isDraft) return { text: t("assist.drafted"), actions };
   return { text: t("assist.translated", { language: languageName(language ?? "") }), actions };
 }
 
@@ -79,7 +84,9 @@ function showUnsupported(items) {
     }),
   );
   if (items.length > MAX_LISTED) listed.push("…");
-  const warning = items.length > 0 ? t("assist.check", { items: formatList(listed) }) : "";
+  const hasSources = noteForm.mode.isOn || chat.composer.origin?.generated;
+  const key = hasSources ? "assist.check" : "assist.check_translation";
+  const warning = items.length > 0 ? t(key, { items: formatList(listed) }) : "";
   const element = byId("assist-check", HTMLElement);
   element.hidden = warning === "";
   element.onclick = () => selectNext(getField(), items);

@@ -11,6 +11,7 @@
  * @property {Order[]} [items]
  * @property {number} [omitted]
  * @property {string} [email] the address that the shop received
+ * @property {"verified" | "recipient" | "none" | null} [emailProof]
  * @property {string} [unprovedEmail]
  * @property {string} [cause]
  */

@@ -41,12 +41,14 @@ function ask(email) {
 }
 
 function draw() {
-  const { state, items = [], omitted, email, unprovedEmail = "", cause = "" } = lookup.current;
+  const { state, items = [], omitted, email = "", unprovedEmail = "", cause = "" } = lookup.current;
   const status = items.length === 0 && STATUS_TEXTS[state];
   const isOffered = unprovedEmail !== "" && unprovedEmail !== email;
   const warning = unprovedEmail && t("order_list.unverified", { email: unprovedEmail });
   element("panel").hidden = state === "off";
   setText(element("warning"), isOffered ? "" : warning);
+  const isForRecipient = lookup.current.emailProof === "recipient" && items.length > 0;
+  setText(element("reason"), isForRecipient ? t("order_list.recipient", { email }) : "");
   setText(element("status"), status ? t(status) : "");
   setText(element("cause"), cause);
   element("retry").hidden = !["failed", "busy", "held"].includes(state);

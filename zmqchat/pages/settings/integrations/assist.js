@@ -42,7 +42,9 @@ export function makeAssistCard(card) {
     exampleUrl: "https://ai.example/v1",
     disclosureKey: "assist_card.disclosure",
     fields: [
-      settingField(card, "model", t("assist_card.model"), textControl(NO_AUTOCORRECT)),
+      settingField(card, "model", t("assist_card.model"), textControl(NO_AUTOCORRECT), {
+        help: t("assist_card.model_hint"),
+      }),
       makePasswordField(card, "url", t("assist_card.key"), t("assist_card.key_hint")),
       settingField(card, "daily_limit", t("assist_card.limit"), number(), { help: usage }),
       advanced(settingField(card, "timeout_s", t("assist_card.timeout"), number())),

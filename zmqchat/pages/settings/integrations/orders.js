@@ -35,6 +35,8 @@ export function makeOrdersCard(card) {
 
   /** @param {AbortSignal} signal */
   async function test(signal) {
+    if (card.values.url && card.secret === "none")
+      return [makeDeliveryResult({ ok: false, response: "" }, t("orders_card.no_key"))];
     const body = { email: email.value.trim() || undefined };
     const result = await request("/api/orders/test", body, TEST_TIMEOUT_MS, signal);
     const { ok, reason, items } = result;

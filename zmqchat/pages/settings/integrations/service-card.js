@@ -83,7 +83,7 @@ export function makeServiceCard(
 
 /** @param {Card} card */
 export function explainLocalAddress({ section }) {
-  return t("integrations.local", { section });
+  return t("integrations.local", { line: `${section}: {internal: true}` });
 }
 
 /**
@@ -94,7 +94,7 @@ export function explainLocalAddress({ section }) {
  */
 function makeTester(card, test, errorLabel, status) {
   let controller = new AbortController();
-  const result = liveRegion("form-stack");
+  const result = liveRegion("form-stack test-result");
   const start = button(t("channels.test"), () => attempt(errorLabel, run), "");
   const cancel = button(t("form.cancel"), () => controller.abort(), "quiet");
   cancel.hidden = true;
