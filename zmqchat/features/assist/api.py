@@ -51,7 +51,7 @@ class _ActionHandler(CancellingHandler):
     async def _read_topic(
         self, customer: str, *, may_be_empty: bool = False
     ) -> context.CurrentTopic:
-        topic = await self.services.store.read(context.read_topic, customer)
+        topic = await self.services.component(context.TopicReader).read(customer)
         if topic.turns:
             await self.log_read(ReadKind.OPENED, customer)
         elif not may_be_empty:
