@@ -15,7 +15,7 @@ from typing import Any
 import click
 
 from tests.tools.bench import report
-from tests.tools.bench.assist import assist
+from tests.tools.bench.assist import assist, assist_light
 from tests.tools.bench.backups import backups, backups_mariadb
 from tests.tools.bench.builds import CHECKOUT, PEERS, Build
 from tests.tools.bench.channels import channels
@@ -31,7 +31,8 @@ from tests.tools.bench.waiting import waiting
 # Those that are added here run only if they are named.
 _KNOWN = {**SCENARIOS, "mail": mail, "channels": channels, "import": importing}
 _KNOWN |= {"waiting": waiting, "threads": threads, **MESH_SCENARIOS}
-_KNOWN |= {"backups": backups, "backups-mariadb": backups_mariadb, "assist": assist}
+_KNOWN |= {"backups": backups, "backups-mariadb": backups_mariadb}
+_KNOWN |= {"assist": assist, "assist-light": assist_light}
 _QUICK = Settings(seconds=1.0, warm_up=1000, rates=(2000,), connects=500, agents=50)
 _QUICK = _QUICK._replace(old_mails=100, mail_mb=1, mail_rounds=1, channel_messages=500)
 _QUICK = _QUICK._replace(import_sizes=(1000, 10_000), waiting=2000, threads=200)

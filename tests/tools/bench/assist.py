@@ -88,7 +88,13 @@ class AskingAgent:
             return json.loads((await reader.read()).partition(b"\r\n\r\n")[2])
 
 
-def assist(settings: Settings, folder: Path) -> dict[str, Figures]:
+def assist_light(settings: Settings, folder: Path) -> dict[str, Figures]:
+    """The same with one message per agent and second."""
+    figures = assist(settings, folder, rate=MAX_AGENTS)
+    return {"assist_light_without": figures["assist_without"], "assist_light": figures["assist"]}
+
+
+def assist(settings: Settings, folder: Path, rate: int = STEADY_RATE) -> dict[str, Figures]:
     if settings.build != CHECKOUT or settings.shop or settings.stored:
         raise BenchError("assist cannot run with --build, --shop or --stored")
     settings = settings._replace(auth="accounts", seconds=settings.seconds * PHASE_FACTOR)
@@ -100,7 +106,7 @@ def assist(settings: Settings, folder: Path) -> dict[str, Figures]:
     ):
         if settings.pin:
             pin(servers.processes)
-        return uvloop.run(_measure(servers, settings, model, shop))
+        return uvloop.run(_measure(servers, settings, model, shop, rate))
 
 
 async def _sign_in(servers: Servers, name: str, role: Role) -> Person:
@@ -130,15 +136,15 @@ async def _keep_asking(agents: list[AskingAgent], seconds: float) -> None:
 
 
 async def _measure(
-    servers: Servers, settings: Settings, model: MockModel, shop: OrderServer
+    servers: Servers, settings: Settings, model: MockModel, shop: OrderServer, rate: int
 ) -> dict[str, Figures]:
     counts = Counter({f"{one}_{count}": 0 for one in ("model", "shop") for count in COUNTS})
-    latencies, size = Latencies(), min(int(STEADY_RATE * settings.seconds), settings.messages)
+    latencies, size = Latencies(), min(int(rate * settings.seconds), settings.messages)
     sessions = await Sessions.open(servers, PACED_CUSTOMERS, settings, arrived=latencies.arrived)
 
     async def chat(count: int) -> None:
         latencies.seconds.clear()
-        await pace(sessions.customers, STEADY_RATE, count, latencies.send)
+        await pace(sessions.customers, rate, count, latencies.send)
         await settle(sessions.missing)
 
     await chat(STEADY_RATE)  # warms up, and gives every conversation messages
@@ -150,7 +156,7 @@ async def _measure(
         await catch_up(servers)
         shop.responding.clear()
         meter = Meter(servers.processes)
-        await asyncio.gather(chat(size), _keep_asking(phases[name], size / STEADY_RATE))
+        await asyncio.gather(chat(size), _keep_asking(phases[name], size / rate))
         samples[name] += latencies.seconds
         cpu_s[name] += sum(meter.cpu_s().values())
         shop.responding.set()  # so that no lookup lasts into the next phase

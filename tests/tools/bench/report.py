@@ -55,6 +55,8 @@ class Ratio(NamedTuple):
 RATIOS = (
     Ratio("assist", "p50_ms", "assist_without"),
     Ratio("assist", "p99_ms", "assist_without"),
+    Ratio("assist_light", "p50_ms", "assist_light_without"),
+    Ratio("assist_light", "p99_ms", "assist_light_without"),
     Ratio("mesh_teams", "cpu_ms_each", "mesh_nodes"),
     Ratio("visits_accounts", "cpu_ms_per_connect", "visits_open"),
     Ratio("connects", "cpu_ms_per_connect", "bare_connects"),
