@@ -34,7 +34,7 @@ from zmqchat.features.replies import queries as replies
 from zmqchat.features.replies import rules as reply
 from zmqchat.features.self_service import matcher
 from zmqchat.features.statistics import api as statistics
-from zmqchat.features.suggestions import examples
+from zmqchat.features.suggestions import examples, learner
 from zmqchat.features.suggestions.model import files as model
 from zmqchat.features.wechat import notices
 from zmqchat.i18n import language_files
@@ -213,10 +213,14 @@ SECTIONS = {
         "typed questions of a reply": f"{reply.MAX_QUESTIONS} of"
         f" {_chars(reply.MAX_QUESTION_CHARS)}",
         "learned questions": f"{examples.MAX_EXAMPLES:,}; the oldest are deleted",
+        "past messages that the model learns from": f"the newest {learner.HISTORY_MESSAGES:,}",
         "text that the model reads": f"{model.MAX_TOKENS} word pieces; the rest is ignored",
         "CSV file": f"{_size(csv_file.MAX_CSV_BYTES)}, {csv_file.MAX_CSV_ROWS:,} rows and"
         f" {csv_file.MAX_CSV_COLUMNS} columns",
-        "search in the help centre": _chars(help_search.MAX_QUERY_CHARS),
+        "search in the help centre": f"{_chars(help_search.MAX_QUERY_CHARS)} and"
+        f" {help_search.MAX_RESULTS} results; it counts as {1 + help_search.SEARCH_COST} requests",
+        "such searches by meaning": f"{help_search.MODEL_SEARCHES_PER_S} per second on a node;"
+        " further ones compare only words",
         "a customer's requests for offered articles": f"{matcher.REQUESTS_PER_MIN} per minute",
         "message that *It helped* closes": f"one clause of {matcher.MAX_CLAUSE_BYTES} bytes;"
         " with more, the customer keeps waiting",
