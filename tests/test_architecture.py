@@ -54,6 +54,7 @@ LAYERS = (
     ("features",),
     ("running_node",),
     ("node",),
+    ("demo",),
     ("cli",),
     ("__main__",),
 )
@@ -265,6 +266,20 @@ def test_features_do_not_assign_to_core_objects() -> None:
         for module, file in modules("zmqchat/features").items()
         for target in read_source(file).assigned
         if core & {name.lstrip("_") for name in target.split(".")[:-1]}
+    )
+
+
+def test_the_demo_uses_only_public_interfaces() -> None:
+    """The product has no demo mode: only the demo's command knows about it."""
+    forbid(
+        (module, other)
+        for module, other in imports(modules("zmqchat/demo"), "zmqchat")
+        if package_of(other) not in ("client", "demo", "errors", "protocol")
+    )
+    forbid(
+        (module, other)
+        for module, other in imports(MODULES, "zmqchat.demo")
+        if not module.startswith(("zmqchat.demo", "zmqchat.cli.demo"))
     )
 
 
