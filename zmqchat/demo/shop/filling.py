@@ -1,0 +1,139 @@
+"""Fills a new cluster with the shop, through nodes.yaml, commands and the REST API."""
+
+from __future__ import annotations
+
+import base64
+import email.policy
+import secrets
+import time
+from collections.abc import Awaitable, Callable, Sequence
+from datetime import UTC, datetime, timedelta
+from email.message import EmailMessage
+from email.utils import formatdate, make_msgid
+from pathlib import Path
+from typing import Any
+
+import jwt
+from aiohttp import ClientSession, CookieJar, web
+
+from zmqchat.client import Bridge, BridgeUser
+from zmqchat.demo.shop import content
+from zmqchat.demo.shop.api import ShopApi
+from zmqchat.demo.shop.archive import write_archive
+from zmqchat.demo.shop.content import ADMIN, DOMAIN, FILES, MAILBOX, SHOP_ADDRESS, SITE, load
+from zmqchat.demo.shop.website import MESSENGER_PATH, ORDERS_PATH, make_routes
+
+_MESSENGER = "app"
+_TOKEN_LIFETIME_S = 240
+
+
+class Shop:
+    """Call `configure` before the nodes start, then `prepare`, and `fill` once they are ready."""
+
+    def __init__(self, *, nodes: Sequence[str], website: str, smtp: str) -> None:
+        self.password = secrets.token_urlsafe(16)  # the admin's
+        self._nodes = nodes
+        self._website = website
+        self._smtp = smtp
+        self._messenger_token = f"zc_{secrets.token_hex(24)}"
+        self._site_secret = ""
+
+    def routes(self) -> list[web.RouteDef]:
+        return make_routes(self._nodes)
+
+    def site_token(self, claims: dict[str, Any]) -> str:
+        expiry = int(time.time()) + _TOKEN_LIFETIME_S
+        return jwt.encode({**claims, "iss": SITE, "exp": expiry}, self._site_secret)
+
+    def configure(self, folder: Path) -> dict[str, Any]:
+        """Write the messenger's secrets beside nodes.yaml, and return the keys for that file."""
+        secret = base64.b64encode(secrets.token_bytes(32)).decode()
+        file = folder / "messenger.secrets"
+        file.touch(0o600)
+        file.write_text(f"token: {self._messenger_token}\nsecret: whsec_{secret}\n")
+        messenger = {
+            "id": _MESSENGER,
+            "kind": "api",
+            "name": "Alder app",
+            "secrets_file": file.name,
+            "options": {"url": self._website + MESSENGER_PATH, "edits": "true"},
+        }
+        return {"mail": {"internal": True}, "orders": {"internal": True}, "messengers": [messenger]}
+
+    async def prepare(self, folder: Path, command: Callable[..., Awaitable[object]]) -> None:
+        """Create the admin, and import the past. ``command`` runs zmqchat with its arguments."""
+        name = load("setup")["agents"][ADMIN]["name"]
+        options = ("--role", "admin", "--display-name", name, "--password-stdin")
+        await command("user", "add", ADMIN, *options, stdin=self.password)
+        write_archive(folder / "archive", datetime.now().astimezone())
+        await command("import", "archive", str(folder / "archive"))
+
+    async def fill(self) -> None:
+        async with ClientSession(cookie_jar=CookieJar(unsafe=True)) as session:
+            api = ShopApi(session, self._nodes[0])
+            await api.sign_in(ADMIN, self.password)
+            await self._save_settings(api)
+            await self._add_team(api)
+            await _add_replies(api)
+            await _post_mails(api)
+        await self._post_to_messenger()
+
+    async def _save_settings(self, api: ShopApi) -> None:
+        logo = await api.upload("pictures", (FILES / "logo.png").read_bytes())
+        addresses = {
+            f"site/{SITE}": {"origins": [self._website], "look.logo": logo["url"]},
+            f"mailbox/{MAILBOX}": {"smtp_server": self._smtp},
+        }
+        for card, changes in load("setup")["settings"].items():
+            await api.post(f"settings/{card}", changes=changes | addresses.get(card, {}))
+        self._site_secret = (await api.post(f"settings/site/{SITE}/secret"))["secret"]
+        await api.post("settings/orders/-", changes={"url": self._website + ORDERS_PATH})
+        await api.post("settings/orders/-/secret")
+        await api.post("setup/finish")
+
+    async def _add_team(self, api: ShopApi) -> None:
+        address = f"{ADMIN}@{DOMAIN}"
+        await api.post("profile", isPublic=True, email=address, currentPassword=self.password)
+        for user, agent in load("setup")["agents"].items():
+            if user != ADMIN:
+                await api.post(f"team/accounts/{user}", disabled=False)
+            for team in agent["teams"]:
+                await api.post(f"teams/{team}/members", user=user, member=True)
+
+    async def _post_to_messenger(self) -> None:
+        async with Bridge.connect(self._nodes[:1], _MESSENGER, self._messenger_token) as bridge:
+            for number, message in enumerate(load("inbox")["messenger"]):
+                name, handle = message["name"], message["handle"]
+                user = BridgeUser(handle, name=name, handle=handle, email=content.address_of(name))
+                sent = datetime.now(UTC) - timedelta(minutes=message["minutes_ago"])
+                await bridge.send(user, str(number), message["text"], time=sent)
+
+
+async def _add_replies(api: ShopApi) -> None:
+    for reply in load("replies")["replies"]:
+        await api.post("replies", **reply)
+    for title, articles in load("replies")["articles"].items():
+        *_, section = await api.post("replies/sections", titles={"en": title})
+        for article in articles:
+            titles = {"en": article["name"]}
+            await api.post("replies", public=True, section=section["key"], titles=titles, **article)
+
+
+async def _post_mails(api: ShopApi) -> None:
+    token = (await api.post(f"mailboxes/{MAILBOX}/token"))["token"]
+    headers = {"Authorization": f"Bearer {token}", "Content-Type": "message/rfc822"}
+    for mail in load("inbox")["mails"]:
+        await api.upload(f"mailboxes/{MAILBOX}/mail", _compose_mail(**mail), headers)
+
+
+def _compose_mail(headers: dict[str, str], text: str) -> bytes:
+    mail = EmailMessage(email.policy.SMTP)
+    common = {
+        "To": SHOP_ADDRESS,
+        "Date": formatdate(),
+        "Message-ID": make_msgid(domain="post.example"),
+    }
+    for name, value in (headers | common).items():
+        mail[name] = value
+    mail.set_content(text)
+    return bytes(mail)

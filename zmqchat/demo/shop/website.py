@@ -1,0 +1,52 @@
+"""The shop's own server: its page, its orders, and the receiver of its messenger."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from string import Template
+
+from aiohttp import web
+
+from zmqchat.demo.shop.content import DATA, FILES, address_of, load
+
+ORDERS_PATH = "/shop/orders"
+MESSENGER_PATH = "/shop/messenger"
+
+
+def make_routes(nodes: Sequence[str]) -> list[web.RouteDef]:
+    """The page loads the widget from whichever node is first at the time of the request."""
+    page = Template((DATA / "page.html").read_text(encoding="utf-8"))
+
+    async def show_page(_request: web.Request) -> web.Response:
+        return web.Response(text=page.substitute(chat=nodes[0]), content_type="text/html")
+
+    return [
+        web.get("/shop", show_page),
+        web.get(r"/shop/{name:logo\.png|tent\.svg}", _show_picture),
+        web.post(ORDERS_PATH, _list_orders),
+        web.post(MESSENGER_PATH, _discard_answer),
+    ]
+
+
+async def _show_picture(request: web.Request) -> web.FileResponse:
+    return web.FileResponse(FILES / request.match_info["name"])
+
+
+async def _list_orders(request: web.Request) -> web.Response:
+    """The orders are made up, so unlike a real shop, this does not verify the signature."""
+    try:
+        email = (await request.json())["email"]
+    except (ValueError, LookupError, TypeError):
+        raise web.HTTPBadRequest(text="expected a JSON object with the key email") from None
+    items = [
+        {"title": f"Order {number}", "fields": {"Item": item, "Status": status, "Total": total}}
+        for name, orders in load("orders").items()
+        if address_of(name) == email
+        for number, item, status, total in orders
+    ]
+    return web.json_response({"items": items})
+
+
+async def _discard_answer(request: web.Request) -> web.Response:
+    await request.release()
+    return web.Response()
