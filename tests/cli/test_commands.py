@@ -46,7 +46,8 @@ def test_help(run: Run, command: tuple[str, ...]) -> None:
 
 def test_help_lists_every_command_once_starting_with_up(run: Run) -> None:
     names = re.findall(r"^  ([a-z][a-z-]+)  ", run("--help").out, re.MULTILINE)
-    assert (names[0], sorted(names)) == ("up", sorted(main.commands.commands))
+    assert names[:4] == ["up", "node", "forwarder", "demo"]
+    assert sorted(names) == sorted(main.commands.commands)
 
 
 def test_every_option_and_command_has_help() -> None:

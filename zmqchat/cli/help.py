@@ -5,7 +5,7 @@ from __future__ import annotations
 import click
 
 SECTIONS = {
-    "Run": ("up", "server", "node", "forwarder"),
+    "Run": ("up", "node", "forwarder", "demo", "server"),
     "Configure": ("init", "config", "settings", "certificate", "keygen", "model"),
     "Accounts": ("user", "token", "audit"),
     "Operate": ("status", "conns", "kick", "drain", "forget", "announce"),

@@ -36,6 +36,7 @@ from zmqchat.cli.common import (
 )
 from zmqchat.cli.config import config_commands
 from zmqchat.cli.db import db_commands
+from zmqchat.cli.demo import demo
 from zmqchat.cli.diagnosis.bundle import bundle
 from zmqchat.cli.diagnosis.doctor import doctor
 from zmqchat.cli.diagnosis.ops import ops_commands
@@ -128,6 +129,7 @@ def commands() -> None:
 
 
 for command in (
+    demo,
     server_commands,
     config_commands,
     settings_commands,
