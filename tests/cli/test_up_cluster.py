@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import os
+import re
 import signal
+import subprocess
 from collections.abc import Iterator
+from itertools import takewhile
 from pathlib import Path
 
 import pytest
@@ -59,6 +62,25 @@ def test_real_cluster_starts_restarts_and_stops(real_up: Process) -> None:
     os.killpg(real_up.pid, signal.SIGINT)
     assert real_up.wait() == 0
     assert "Traceback" not in real_up.output
+
+
+@pytest.mark.cluster
+def test_start_in_a_terminal_is_brief_and_later_events_are_shown(tmp_path: Path) -> None:
+    (tmp_path / "nodes.yaml").write_text(NODES)
+    near, far = os.openpty()
+    with (
+        os.fdopen(near) as terminal,
+        subprocess.Popen((*ZMQCHAT, "up"), stdout=far, cwd=tmp_path) as up,
+    ):
+        os.close(far)
+        try:
+            start = "".join(takewhile(lambda line: "/sign-in#link=" not in line, terminal))
+            assert sorted(re.findall(r"(n\d) ready: ", start)) == ["n1", "n2"]
+            assert start.count("/desk") == 1
+            assert "joined" not in start
+        finally:
+            up.terminate()
+        assert any("is stopping" in line for line in terminal)
 
 
 @pytest.mark.cluster

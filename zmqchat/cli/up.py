@@ -4,6 +4,8 @@
   order: nodes need their forwarders until they have stopped.
 - Children run in their own sessions, so Ctrl-C in a terminal reaches only this process, which
   stops them in order. If this process is killed, its children are too (see `exit_with_parent`).
+- In a terminal the start is brief, so that the link stands out: it lists the pages of one node, and
+  omits that the nodes find each other. A pipe or a file gets every line.
 """
 
 from __future__ import annotations
@@ -140,6 +142,7 @@ class _ClusterRunner:
     ) -> None:
         self._welcome = welcome
         self._as_json = as_json
+        self._is_brief = not as_json and os.isatty(1)  # until the start is complete
         self._programs = programs
         self._timeouts = timeouts
         self._stages: list[dict[Child, asyncio.Task[int]]] = []
@@ -160,6 +163,7 @@ class _ClusterRunner:
                 self._stages.append(dict(map(self._launch, stage)))
                 await self._wait_until(self._are_all_ready)
             await self._print_welcome()
+            self._is_brief = False
             await self._wait_until(lambda: False)  # returns once an exit code is set
         finally:
             await self._stop_all()
@@ -194,6 +198,8 @@ class _ClusterRunner:
         for url in dict.fromkeys(urls.values()):
             names = ", ".join(name for name in urls if urls[name] == url)
             self._write_line("up", f"customer {url}/  desk {url}/desk  ({names})")
+            if self._is_brief:
+                break
         if urls:
             for line in await asyncio.to_thread(self._welcome, next(iter(urls.values()))):
                 if line or not self._as_json:
@@ -257,6 +263,8 @@ class _ClusterRunner:
         self._write_line("up", event if self._as_json else f"{timestamp()} {event}")
 
     def _write_line(self, name: str, line: str) -> None:
+        if self._is_brief and line.endswith(" joined the cluster"):
+            return
         if not self._as_json:
             width = max(map(len, self._colours), default=0)
             label = click.style(f"{name:{width}} |", fg=self._colours.get(name), bold=name == "up")
