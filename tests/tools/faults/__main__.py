@@ -125,7 +125,16 @@ def main(
 ) -> None:
     """Inject random faults into a local cluster, and verify message delivery.
 
-    Exits with 1 if a guarantee was violated, such as by a lost, duplicated or reordered message.
+    The desk and the customers chat during the faults. Then everything is repaired, and every
+    message must be acknowledged, stored, and delivered to each recipient once and in order.
+    Otherwise the run exits with 1. Faults that the machine or the database does not support are
+    skipped; pull-wire, full-disk and --mails need root.
+
+    With --mails, customers write through a local Dovecot and Postfix. Some mails have files, lack
+    or share a Message-ID, or arrive twice; visitors switch between chat and e-mail; some answers
+    bounce or are undone. Every text and file must be in the right conversation, once and in the
+    mailbox's order, and no old mail may appear. Every answer must arrive, or show as unknown or
+    failed. It may arrive twice only with the same Message-ID.
     """
     console = Console()
     if database in MYSQL:

@@ -71,6 +71,7 @@ def make_faults(servers: MailServers, mailbox: Account, sent: Account) -> dict[s
 
 
 async def kill_holder(direction: Direction, scene: Scene) -> str:
+    """Kill the node that reads mail, sends it, or files it in the Sent folder."""
     with await _claim_holder(direction, scene) as name:
         await _await_activity(direction, scene)
         scene.site.cluster.kill(name)
@@ -98,6 +99,7 @@ async def kill_server(direction: Direction, scene: Scene) -> str:
 
 
 async def freeze_server(direction: Direction, scene: Scene) -> str:
+    """Freeze Dovecot or Postfix, too briefly for a timeout."""
     with scene.claim(direction.protocol) as name:
         await _await_activity(direction, scene)
         direction.server.freeze()
@@ -109,6 +111,7 @@ async def freeze_server(direction: Direction, scene: Scene) -> str:
 
 
 async def kick(mailbox: Account, scene: Scene) -> str:
+    """Make Dovecot end the mailbox's sessions."""
     with scene.claim("imap") as name:
         await asyncio.to_thread(mailbox.kick)
         return name
