@@ -132,5 +132,6 @@ nav:
       - docs/reference/rest.md
       - docs/reference/protocol.md
   - Project:
+      - docs/untested.md
       - CHANGELOG.md
       - Report a vulnerability: SECURITY.md
