@@ -4,6 +4,7 @@
 """
 
 import re
+import xml.etree.ElementTree as ET
 from functools import cache
 
 from scripts.github_markdown import Document, resolve
@@ -56,6 +57,22 @@ def test_index_lists_every_page():
     listed = {target[0] for link in read(INDEX).links if (target := resolve(INDEX, link))}
     missing = [str(page.relative_to(ROOT)) for page in set(MANUAL) - listed - {INDEX}]
     assert not missing, "list these in docs/README.md and mkdocs.yml"
+
+
+def test_no_page_has_a_mermaid_diagram():
+    """The site would show its source: drawing it needs a script from another host."""
+    pages = [page.name for page in PAGES if "```mermaid" in page.read_text(encoding="utf-8")]
+    assert not pages, "draw an SVG file in docs/diagrams"
+
+
+def test_diagrams_are_used_and_self_contained():
+    used = {target[0] for page in PAGES for to in read(page).links if (target := resolve(page, to))}
+    for diagram in (ROOT / "docs/diagrams").iterdir():
+        source = diagram.read_text(encoding="utf-8")
+        assert ET.fromstring(source).findtext("{*}title"), diagram
+        assert "prefers-color-scheme: dark" in source, diagram
+        assert not re.search(r"href=|@import|url\((?!#)", source), diagram
+        assert diagram in used
 
 
 def test_anchors_are_those_of_github():
