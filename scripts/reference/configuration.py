@@ -122,7 +122,7 @@ VALUES: dict[ValueFormat, tuple[str, dict[str, str]]] = {
 
 # URLs and e-mail addresses, options, variables, paths of a URL, commands and paths of keys.
 _CODE = re.compile(
-    r"\S+://\S*[\w\]]|https?://|\S+@[\w.]+\w|--[a-z]+|ZMQCHAT_\w+|(?<!\S)/[a-z]+|\[::\]|(?<= )\*"
+    r"\S+://\S*[\w\]]|https?://|\S+@[\w.]+\w|--[a-z]+|ZMQCHAT_\w+|(?<!\S)/[a-z/]+|\[::\]|(?<= )\*"
     r"|\bzmqchat [a-z]+|(?<![\w./-])[a-z]+\.(?:(?:mode|topology) [a-z]+|[a-z_]+)(?![\w/-]|\.\w)"
 )
 _PAGE = re.compile(r"docs/(\w+/([\w-]+\.md))")
