@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from zmqchat.config import Limits, days_off, formats, open_time, text_file, yaml_file
+from zmqchat.config import Limits, days_off, formats, open_time, opening_hours, text_file, yaml_file
 from zmqchat.config.sections import mailboxes, messengers
 from zmqchat.config.sections.limits import DEFAULT_CONVERSATION_BYTES, DEFAULT_MAIL_FILE_BYTES
 from zmqchat.features.announcements import queries as announcements
@@ -185,7 +185,8 @@ SECTIONS = {
         "its body": f"`limits.file_bytes` in Base64, plus {_size(http.MAX_MESSAGE_BODY_BYTES)}",
     },
     "The desk": {
-        "linked conversations of one person": f"{graph.MAX_CONVERSATIONS}",
+        "linked conversations of one person": f"{graph.MAX_CONVERSATIONS}; all threads of an"
+        " address count as one",
         "note, also with a handover": _chars(desk.MAX_TEXT_CHARS),
         "mentions in a note": f"{mentions.MAX_MENTIONS}; further ones notify no one",
         "labels": f"{labels.MAX_LABELS}",
@@ -304,6 +305,8 @@ SECTIONS = {
         "stored address of a site or mail server": _chars(parsing.MAX_ADDRESS_CHARS),
         "other stored URL, or page rule": _chars(formats.MAX_TEXT_CHARS),
         "range of days off": f"{days_off.MAX_RANGE_DAYS} days; if stored, each is a list entry",
+        "next opening that customers see": f"{opening_hours.MAX_LOOKAHEAD_DAYS} days ahead;"
+        " a later one is not shown",
     },
     "Requests": {
         "request headers": f"{_size(http.MAX_HEADER_BYTES)} in {http.MAX_HEADER_LINES} lines",
