@@ -1,0 +1,58 @@
+"""`zmqchat demo` without a terminal."""
+
+from __future__ import annotations
+
+import asyncio
+import signal
+import sys
+
+import aiosmtplib
+import pytest
+import requests
+
+from tests.support.demo import LINK, demo_process, processes_in
+from tests.support.processes import PATIENCE_S, wait_until
+from zmqchat.demo.mail_sink import serve_mail
+
+PROGRAM = (sys.executable, "-P", "-m", "zmqchat")
+
+
+@pytest.mark.cluster
+def test_the_link_signs_in_repeatedly_and_real_data_is_ignored(tmp_path):
+    database = tmp_path / "real.db"
+    with demo_process(tmp_path, *PROGRAM, ZMQCHAT_DATABASE=f"sqlite:///{database}") as demo:
+        link = demo.expect(LINK)[1] + "/desk"
+        assert demo.output.endswith(f"{link}\n")
+        assert "Enter" not in demo.output
+        for _ in range(2):
+            with requests.Session() as browser:
+                browser.trust_env = False
+                refused = browser.get(link, headers={"Host": "other.example"}, timeout=PATIENCE_S)
+                assert (refused.status_code, len(refused.cookies)) == (421, 0)
+                node = browser.get(link, timeout=PATIENCE_S).url.removesuffix("/desk")
+                account = browser.get(f"{node}/api/me", timeout=PATIENCE_S).json()["data"]
+                assert account["role"] == "admin"
+        assert demo.stop() == 0
+    assert not database.exists()
+
+
+@pytest.mark.cluster
+@pytest.mark.parametrize("name", ["SIGINT", "SIGTERM", "SIGHUP"])
+def test_two_signals_during_the_start_leave_nothing(tmp_path, name):
+    # The tests may run with ignored signals, which the demo would respect.
+    with demo_process(tmp_path, "env", "--default-signal", *PROGRAM) as demo:
+        wait_until(
+            lambda: len(processes_in(tmp_path / "home")) > 2, "nodes", state=lambda: demo.output
+        )
+        demo.send(signal.Signals[name])
+        demo.expect("Stopping .*")
+        demo.send(signal.Signals[name])
+        demo.wait()
+
+
+async def test_the_mail_sink_accepts_mail_whose_text_looks_like_commands():
+    async with await asyncio.start_server(serve_mail, "127.0.0.1", 0) as server:
+        host, port = server.sockets[0].getsockname()
+        async with aiosmtplib.SMTP(hostname=host, port=port, local_hostname="test") as client:
+            for text in ("QUIT\n.\nDATA\n", "Hello"):
+                assert await client.sendmail("a@example.com", "b@example.com", text) == ({}, "OK")
