@@ -7,7 +7,7 @@ from typing import Any
 
 from aiohttp import ClientError, ClientSession
 
-from zmqchat.errors import Unreachable
+from zmqchat.errors import StartError
 
 
 class ShopApi:
@@ -25,12 +25,20 @@ class ShopApi:
         return await self.upload(path, json.dumps(fields).encode())
 
     async def upload(self, path: str, body: bytes, headers: dict[str, str] | None = None) -> Any:
-        url = f"{self._node}/api/{path}"
+        answer = await self._request("POST", f"api/{path}", data=body, headers=headers)
+        return json.loads(answer)["data"]
+
+    async def load_widget(self, site: str, origin: str) -> None:
+        """Send the request of a page view, which completes that step of the desk's checklist."""
+        await self._request("GET", "widget-look.js", params={"site": site, "host": origin})
+
+    async def _request(self, method: str, path: str, **options: Any) -> str:
+        failure = f"cannot fill the demo's shop: {method} /{path}"
         try:
-            async with self._session.post(url, data=body, headers=headers) as response:
-                if response.ok:
-                    return (await response.json())["data"]
-                cause = await response.text()
+            async with self._session.request(method, f"{self._node}/{path}", **options) as response:
+                text = await response.text()
         except ClientError as error:
-            cause = str(error)
-        raise Unreachable(f"cannot fill the demo's shop: {url}: {cause}")
+            raise StartError(f"{failure}: {error}") from None
+        if not response.ok:
+            raise StartError(f"{failure}: {text}")
+        return text

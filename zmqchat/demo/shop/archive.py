@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from pathlib import Path
 
 from zmqchat.demo.shop import content
-from zmqchat.demo.shop.content import DOMAIN, FILES, MAILBOX, SHOP_ADDRESS, SITE
+from zmqchat.demo.shop.content import DOMAIN, FILES, MAILBOX, SITE
 from zmqchat.demo.shop.stories import Step, Story, closed_stories, open_stories
 
 _CHANNEL = f"mailbox-{MAILBOX}"
@@ -61,16 +61,9 @@ class _StoryRecords:
         self._add("accounts", name=customer, displayName=story.name)
         if story.subject:
             thread = {"channel": _CHANNEL, "thread": self._key, "subject": story.subject}
-            self._add(
-                "channel-addresses",
-                customer=customer,
-                address=self._address,
-                verified=True,
-                **thread,
-            )
+            self._add("channel-addresses", customer=customer, address=self._address, **thread)
         else:
-            proven = {"email": self._address, "emailVerified": True}
-            self._add("customer-details", customer=customer, details={"proven": proven})
+            self._add("customer-details", customer=customer, details={"email": self._address})
 
     def _add_case(self) -> None:
         story = self._story
@@ -99,8 +92,8 @@ class _StoryRecords:
     def _add_mail(self, step: Step, seq: int) -> None:
         envelope = {
             "sender": {"address": self._address, "name": self._story.name},
-            "to": [SHOP_ADDRESS],
-            "cc": self._story.copies,
+            "to": [],  # besides the mailbox
+            "cc": [],
             "subject": self._story.subject,
             "kind": "message",
             "verified": True,
@@ -108,14 +101,13 @@ class _StoryRecords:
             "problem": None,
             "originalBytes": 0,
         }
-        mail = {"mailbox": MAILBOX, "envelope": envelope, "text": step.text, "folded": step.quoted}
+        mail = {"mailbox": MAILBOX, "envelope": envelope, "text": step.text}
         self._add_step("received-mails", step, message=seq, lastSeq=self._seq, **mail)
 
     def _add_route(self, step: Step, seq: int) -> None:
         route = {
             "channel": _CHANNEL,
             "to": self._address,
-            "copies": self._story.copies,
             "subject": self._story.subject,
             "first_seq": 1,
             "question_seqs": list(range(seq, self._seq + 1)),

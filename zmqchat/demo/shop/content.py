@@ -14,7 +14,6 @@ ADMIN = "anna"
 SITE = "alder"
 DOMAIN = "alder.example"
 MAILBOX = "hello"
-SHOP_ADDRESS = f"{MAILBOX}@{DOMAIN}"
 
 
 @functools.cache

@@ -7,7 +7,7 @@ import email.policy
 import secrets
 import time
 from collections.abc import Awaitable, Callable, Sequence
-from datetime import UTC, datetime, timedelta
+from datetime import datetime
 from email.message import EmailMessage
 from email.utils import formatdate, make_msgid
 from pathlib import Path
@@ -20,7 +20,8 @@ from zmqchat.client import Bridge, BridgeUser
 from zmqchat.demo.shop import content
 from zmqchat.demo.shop.api import ShopApi
 from zmqchat.demo.shop.archive import write_archive
-from zmqchat.demo.shop.content import ADMIN, DOMAIN, FILES, MAILBOX, SHOP_ADDRESS, SITE, load
+from zmqchat.demo.shop.content import ADMIN, DOMAIN, FILES, MAILBOX, SITE, load
+from zmqchat.demo.shop.stories import open_stories
 from zmqchat.demo.shop.website import MESSENGER_PATH, ORDERS_PATH, make_routes
 
 _MESSENGER = "app"
@@ -74,6 +75,7 @@ class Shop:
             await api.sign_in(ADMIN, self.password)
             await self._save_settings(api)
             await self._add_team(api)
+            await self._verify_chat_addresses(api)
             await _add_replies(api)
             await _post_mails(api)
         await self._post_to_messenger()
@@ -89,24 +91,32 @@ class Shop:
         self._site_secret = (await api.post(f"settings/site/{SITE}/secret"))["secret"]
         await api.post("settings/orders/-", changes={"url": self._website + ORDERS_PATH})
         await api.post("settings/orders/-/secret")
+        await api.load_widget(SITE, self._website)
         await api.post("setup/finish")
 
     async def _add_team(self, api: ShopApi) -> None:
         address = f"{ADMIN}@{DOMAIN}"
         await api.post("profile", isPublic=True, email=address, currentPassword=self.password)
+        await api.post("team/accounts/super_admin", displayName=load("setup")["owner"])
         for user, agent in load("setup")["agents"].items():
             if user != ADMIN:
                 await api.post(f"team/accounts/{user}", disabled=False)
             for team in agent["teams"]:
                 await api.post(f"teams/{team}/members", user=user, member=True)
 
+    async def _verify_chat_addresses(self, api: ShopApi) -> None:
+        """An imported address is unverified until a site token confirms it."""
+        for story in open_stories():
+            if not story.subject:
+                claims = content.claims_of(story.name)
+                await api.post(f"customers/{SITE}:{claims['sub']}", token=self.site_token(claims))
+
     async def _post_to_messenger(self) -> None:
         async with Bridge.connect(self._nodes[:1], _MESSENGER, self._messenger_token) as bridge:
             for number, message in enumerate(load("inbox")["messenger"]):
                 name, handle = message["name"], message["handle"]
                 user = BridgeUser(handle, name=name, handle=handle, email=content.address_of(name))
-                sent = datetime.now(UTC) - timedelta(minutes=message["minutes_ago"])
-                await bridge.send(user, str(number), message["text"], time=sent)
+                await bridge.send(user, str(number), message["text"])
 
 
 async def _add_replies(api: ShopApi) -> None:
@@ -126,14 +136,16 @@ async def _post_mails(api: ShopApi) -> None:
         await api.upload(f"mailboxes/{MAILBOX}/mail", _compose_mail(**mail), headers)
 
 
-def _compose_mail(headers: dict[str, str], text: str) -> bytes:
+def _compose_mail(headers: dict[str, str], text: str, file: str = "") -> bytes:
     mail = EmailMessage(email.policy.SMTP)
     common = {
-        "To": SHOP_ADDRESS,
+        "To": f"{MAILBOX}@{DOMAIN}",
         "Date": formatdate(),
         "Message-ID": make_msgid(domain="post.example"),
     }
     for name, value in (headers | common).items():
         mail[name] = value
     mail.set_content(text)
+    if file:
+        mail.add_attachment((FILES / file).read_text(encoding="utf-8"), filename=file)
     return bytes(mail)

@@ -24,7 +24,6 @@ class Step:
     agent: str = ""  # the author, unless that is the customer
     kind: str = "message"  # or the kind of an entry
     file: str = ""
-    quoted: str = ""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -37,7 +36,6 @@ class Story:
     assignee: str | None = None
     labels: Sequence[str] = ()
     subject: str = ""
-    copies: Sequence[str] = ()
     done: bool = False
 
 
@@ -47,7 +45,7 @@ def open_stories() -> Iterator[Story]:
 
 
 def closed_stories(now: datetime) -> Iterator[Story]:
-    chance = random.Random(1)  # noqa: S311 # nosec B311
+    chance = random.Random(1)  # nosec B311 # noqa: S311 - made-up content
     parts = load("history")
     names = [f"{first} {last}" for first in parts["first_names"] for last in parts["last_names"]]
     chance.shuffle(names)

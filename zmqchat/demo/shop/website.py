@@ -7,7 +7,7 @@ from string import Template
 
 from aiohttp import web
 
-from zmqchat.demo.shop.content import DATA, FILES, address_of, load
+from zmqchat.demo.shop.content import DATA, FILES, address_of, load, user_id_of
 
 ORDERS_PATH = "/shop/orders"
 MESSENGER_PATH = "/shop/messenger"
@@ -35,13 +35,14 @@ async def _show_picture(request: web.Request) -> web.FileResponse:
 async def _list_orders(request: web.Request) -> web.Response:
     """The orders are made up, so unlike a real shop, this does not verify the signature."""
     try:
-        email = (await request.json())["email"]
+        asked = await request.json()
+        user_id, email = asked["userId"], asked["email"]
     except (ValueError, LookupError, TypeError):
-        raise web.HTTPBadRequest(text="expected a JSON object with the key email") from None
+        raise web.HTTPBadRequest(text="expected a JSON object with userId and email") from None
     items = [
         {"title": f"Order {number}", "fields": {"Item": item, "Status": status, "Total": total}}
         for name, orders in load("orders").items()
-        if address_of(name) == email
+        if user_id_of(name) == user_id or address_of(name) == email
         for number, item, status, total in orders
     ]
     return web.json_response({"items": items})

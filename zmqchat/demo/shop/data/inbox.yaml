@@ -35,25 +35,13 @@ stories:
       - {minutes_ago: 12, agent: priya, kind: note, text: "The depot will call back. If it is lost, we send a new one."}
   - name: Ruth Calder
     subject: Six tents for our scout group
-    copies: [sam.ellis@scouts.example]
     assignee: anna
-    labels: [Payment]
     steps:
       - minutes_ago: 1560
         text: "Hello,\n\nWe need six Ridge 2 tents for next month. Is there a discount for groups?\n\nRuth"
       - {minutes_ago: 1510, agent: anna, text: "Hello Ruth, groups get 15% off. Shall I reserve six for you?"}
-      - minutes_ago: 290
-        text: |-
-          Hello Anna,
-
-          Yes, please. I have attached the rest of our kit list.
-          Can we pay by invoice? Sam, our treasurer, is in copy.
-
-          Ruth
-        quoted: "> Hello Ruth, groups get 15% off. Shall I reserve six for you?"
-        file: kit-list.txt
   - name: Daniel Mensah
-    subject: Charged twice for A-20538
+    subject: Charged twice
     labels: [Payment]
     steps:
       - minutes_ago: 350
@@ -75,13 +63,34 @@ stories:
 
 # Posted to the API channel.
 messenger:
-  - {name: Marta Kowalska, handle: "@marta.k", minutes_ago: 19, text: "Is order A-20540 ready to collect?"}
-  - {name: Ravi Menon, handle: "@ravi.hikes", minutes_ago: 6, text: "Which tent would you take to Iceland?"}
+  - {name: Marta Kowalska, handle: "@marta.k", text: "Is order A-20540 ready to collect?"}
+  - {name: Ravi Menon, handle: "@ravi.hikes", text: "Which tent would you take to Iceland?"}
 
-# Posted as raw mail. The newsletter is set aside.
+# Posted as raw mail. The replies continue stories above, and the newsletter is set aside.
 mails:
   - headers:
-      Authentication-Results: mx.alder.example; dmarc=pass header.from=post.example
+      Authentication-Results: &passed mx.alder.example; dmarc=pass header.from=post.example
+      From: Ruth Calder <ruth.calder@post.example>
+      Cc: sam.ellis@post.example
+      Subject: "Re: Six tents for our scout group"
+    text: |
+      Hello Anna,
+
+      Yes, please. I have attached the rest of our kit list.
+      Can we pay by invoice? Sam, our treasurer, is in copy.
+
+      Ruth
+
+      Alder Outdoor <hello@alder.example> wrote:
+      > Hello Ruth, groups get 15% off. Shall I reserve six for you?
+    file: kit-list.txt
+  - headers:
+      Authentication-Results: *passed
+      From: Daniel Mensah <daniel.mensah@post.example>
+      Subject: "Re: Charged twice"
+    text: "One of the two is marked as pending, if that helps.\n\nDaniel"
+  - headers:
+      Authentication-Results: *passed
       From: Chloe Barnes <chloe.barnes@post.example>
       Subject: VAT receipt for A-20526
     text: "Hello,\n\nCould you send me a VAT receipt for the two packs?\n\nKind regards,\nChloe"

@@ -15,15 +15,18 @@ settings:
   team/advice: {name: Gear advice, pages: [/tents, /boots, /packs]}
   team/repairs: {name: Repairs, pages: [/repairs]}
   routing/-: {default_team: orders}
-  desk/-: {targets.chat_s: 900, targets.messenger_s: 3600}
+  desk/-: {targets.chat_s: 900}
   alerts/-: {team.email: team@alder.example}
   mailbox/hello:
     address: hello@alder.example
     provider: forwarding
     site: alder
     conversation_per: thread
+    signature: "{agent}, Alder Outdoor"
     smtp_security: none
     trusted_server: mx.alder.example
+
+owner: Maggie Alder  # the name of the built-in admin account
 
 agents:
   anna: {name: Anna Reid, teams: [orders, advice, repairs]}
