@@ -29,7 +29,7 @@ def test_the_link_signs_in_repeatedly_and_real_data_is_ignored(tmp_path):
                 browser.trust_env = False
                 refused = browser.get(link, headers={"Host": "other.example"}, timeout=PATIENCE_S)
                 assert (refused.status_code, len(refused.cookies)) == (421, 0)
-                node = browser.get(link, timeout=PATIENCE_S).url.removesuffix("/desk")
+                node = browser.get(link, timeout=PATIENCE_S).url.partition("/desk")[0]
                 account = browser.get(f"{node}/api/me", timeout=PATIENCE_S).json()["data"]
                 assert account["role"] == "admin"
         assert demo.stop() == 0

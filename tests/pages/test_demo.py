@@ -6,6 +6,7 @@ import os
 import signal
 
 import pytest
+from playwright.sync_api import expect
 
 from tests.support.browser.pages import DeskPage
 from tests.support.browser.sites import Widget
@@ -33,6 +34,7 @@ def test_killing_the_node_of_the_desk_loses_no_message(tmp_path, terminal, windo
     with demo_process(tmp_path, *in_terminal, program, PYTHONPATH="") as demo:
         website = demo.expect(LINK)[1]
         desk = DeskPage(windows.page(f"{website}/desk"))
+        expect(desk.selected).to_have_text("Emma Lindqvist")
         widget = Widget(windows.page(f"{website}/shop"))
         widget.launcher.click()
         widget.say("Is anybody there?")

@@ -10,9 +10,12 @@ import aiohttp
 from aiohttp import web
 from aiohttp.typedefs import Handler
 
+from zmqchat.demo.shop.content import SITE
+
 # Cookies are shared by all ports of a host. `zmqchat up` prints links to 127.0.0.1, so under this
 # name the demo does not replace the sign-in of a real installation.
 HOST = "localhost"
+_FIRST_VIEW = f"/desk/c/{SITE}:emma.lindqvist"  # has a photo, a note and orders
 
 
 @contextlib.asynccontextmanager
@@ -50,7 +53,7 @@ def desk_routes(nodes: Sequence[str], name: str, password: str) -> list[web.Rout
             with contextlib.suppress(aiohttp.ClientError):
                 sign_in = aiohttp.request("POST", f"{node}/api/sign-in", json=body, headers=headers)
                 async with sign_in as answer:
-                    redirect = web.Response(status=303, headers={"Location": f"{node}/desk"})
+                    redirect = web.Response(status=303, headers={"Location": node + _FIRST_VIEW})
                     for cookie in answer.headers.getall("Set-Cookie", ()):
                         redirect.headers.add("Set-Cookie", cookie)
                     return redirect
