@@ -99,7 +99,7 @@ class DemoCluster:
 
     async def run_command(self, *arguments: str, stdin: str = "") -> str:
         """Run a ``zmqchat`` command on this cluster, and return its output."""
-        argv = (sys.executable, "-P", "-m", "zmqchat", *arguments, "--config", self._file)
+        argv = (sys.executable, "-P", "-m", "zmqchat", *arguments, "--config", str(self._file))
         process = await asyncio.create_subprocess_exec(
             *argv, stdin=PIPE, stdout=PIPE, stderr=PIPE, start_new_session=True
         )
