@@ -78,6 +78,7 @@ class Shop:
             await self._verify_chat_addresses(api)
             await _add_replies(api)
             await _post_mails(api)
+            await api.post("sign-out")
         await self._post_to_messenger()
 
     async def _save_settings(self, api: ShopApi) -> None:

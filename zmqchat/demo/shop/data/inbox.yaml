@@ -8,8 +8,8 @@ stories:
       - {minutes_ago: 8, text: "Hi! A pole of my Ridge 2 has snapped, and we go camping in three days.", file: pole.jpg}
       - {minutes_ago: 7, agent: anna, text: "Oh no! Let me check our stock."}
       - {minutes_ago: 5, agent: ben, kind: note, text: "Six of these poles are on shelf C4."}
-      - {minutes_ago: 3, agent: anna, text: "A new pole leaves with the next courier, free of charge."}
-      - {minutes_ago: 2, text: "Great! Can you send it to my office?"}
+      - {minutes_ago: 1, agent: anna, text: "A new pole leaves with the next courier, free of charge."}
+      - {minutes_ago: 0, text: "Great! Can you send it to my office?"}
   - name: Oliver Brandt
     team: advice
     steps:
