@@ -9,11 +9,11 @@ import tempfile
 from pathlib import Path
 
 import click
-from playwright.sync_api import Browser, sync_playwright
+from playwright.sync_api import sync_playwright
 
 from tests.support.browser import PROGRAMS
-from tests.tools.screenshots.demo import SHOP, running_demo
-from tests.tools.screenshots.pictures import PICTURES, SCALE, Studio, capture
+from tests.tools.screenshots.pictures import PICTURES, capture
+from tests.tools.screenshots.studio import SCALE, open_studio
 
 FOLDER = Path(__file__).parents[3] / "docs/screenshots"
 TOOLS = {"pngquant": "pngquant", "fc-list": "fontconfig"}  # with their Debian packages
@@ -32,7 +32,7 @@ RENDERING = """<match target="font">
 @click.argument("names", nargs=-1, type=click.Choice(list(PICTURES)))
 @click.option("--folder", default=FOLDER, type=click.Path(path_type=Path), help="Output folder.")
 def main(names: tuple[str, ...], folder: Path) -> None:
-    """Take the named pictures, or all of them, of a demo shop on a real cluster.
+    """Take the named pictures, or all of them, of the shop of `zmqchat demo`.
 
     On Debian, it needs: apt-get install chromium pngquant fontconfig fonts-inter fonts-dejavu-core
     """
@@ -46,15 +46,14 @@ def main(names: tuple[str, ...], folder: Path) -> None:
     with tempfile.TemporaryDirectory() as scratch, sync_playwright() as playwright:
         env = {**os.environ, "FONTCONFIG_FILE": str(write_font_config(Path(scratch)))}
         args = [f"--force-device-scale-factor={SCALE}"]  # also for the widget's frame
-        with playwright.chromium.launch(executable_path=chromium, args=args, env=env) as browser:
-            files = {name: draw(browser, name) for name in ("logo.png", "pole.jpg")}
-            with running_demo(Path(scratch), files) as demo:
-                for name in (name for name in PICTURES if name in names or not names):
-                    path = folder / f"{name}.png"
-                    path.write_bytes(compress(capture(PICTURES[name](Studio(browser, demo)))))
-                    click.echo(f"{path}: {path.stat().st_size // 1000} kB")
-                    for context in browser.contexts:
-                        context.close()
+        browser = playwright.chromium.launch(executable_path=chromium, args=args, env=env)
+        with browser, open_studio(browser, Path(scratch)) as studio:
+            for name in (name for name in PICTURES if name in names or not names):
+                path = folder / f"{name}.png"
+                path.write_bytes(compress(capture(PICTURES[name](studio))))
+                click.echo(f"{path}: {path.stat().st_size // 1000} kB")
+                for context in browser.contexts:
+                    context.close()
 
 
 def missing(what: str, package: str) -> click.ClickException:
@@ -79,13 +78,6 @@ def write_font_config(folder: Path) -> Path:
     config = folder / "fonts.conf"
     config.write_text(f"<fontconfig>{rules}</fontconfig>")
     return config
-
-
-def draw(browser: Browser, name: str) -> bytes:
-    """Convert the shop's SVG drawing of this name into a file that can be uploaded."""
-    with browser.new_page() as page:
-        page.set_content((SHOP / name).with_suffix(".svg").read_text())
-        return page.locator("svg").screenshot(type="png" if name.endswith(".png") else "jpeg")
 
 
 def compress(png: bytes) -> bytes:

@@ -3,20 +3,20 @@
 from __future__ import annotations
 
 import base64
-import json
 import random
-from email.utils import parseaddr
-from string import Template
-from typing import Any
-from urllib.parse import urlsplit
+import time
 
-from playwright.sync_api import Browser, Page, Route, expect
+from playwright.sync_api import Page, expect
 
 from tests.support.processes import PATIENCE_S
-from tests.tools.screenshots.demo import ADMIN, ORIGIN, SHOP, STORY, USER_AGENT, ZONE, Demo
+from tests.tools.screenshots.studio import CUSTOMER, Studio
 
-SCALE = 1.5
-LAPTOP = {"viewport": {"width": 1440, "height": 900}, "user_agent": USER_AGENT}
+HOURS = {
+    "hours.weekdays": "9:00-18:00",
+    "hours.sat": "10:00-16:00",
+    "hours.sun": "11:00-15:00",
+    "hours.closed": ["01-01", "12-25..12-26"],
+}
 PHONE = {"viewport": {"width": 390, "height": 780}, "has_touch": True, "is_mobile": True}
 # A headless browser blocks notifications; an ordinary one has not been asked yet.
 NOT_ASKED = 'Object.defineProperty(Notification, "permission", { value: "default" })'
@@ -25,63 +25,6 @@ PHONE_FRAMES = """<body style="margin: 0; background: #eef1f0"><style>
   img { width: 390px; border: solid #30353b; border-width: 22px 10px; border-radius: 32px;
         background: #30353b }
 </style>"""
-
-
-class Studio:
-    """Opens the pages of the demo, each in a separate browser profile."""
-
-    def __init__(self, browser: Browser, demo: Demo) -> None:
-        self.customer = demo.today[0].claims
-        self._browser = browser
-        self.demo = demo
-
-    def blank(self, **device: Any) -> Page:
-        page = self._browser.new_page(
-            **{**LAPTOP, **device},
-            device_scale_factor=SCALE,
-            locale="en-GB",
-            timezone_id=ZONE.key,
-            reduced_motion="reduce",
-            permissions=["local-network-access"],  # the nodes are on loopback
-        )
-        page.set_default_timeout(PATIENCE_S * 1000)
-        page.clock.set_system_time(self.demo.clock.time())
-        return page
-
-    def staff(self, path: str, **device: Any) -> Page:
-        """Open a page as the admin."""
-        page = self.blank(**device)
-        for cookie in self.demo.agents[ADMIN].headers["Cookie"].split("; "):
-            name, value = cookie.split("=", 1)
-            page.context.add_cookies([{"name": name, "value": value, "url": self.demo.url}])
-        page.goto(self.demo.url + path)
-        return page
-
-    def shop(self, **device: Any) -> Page:
-        """Open the shop's page and its chat as the customer."""
-        token = self.demo.site_token(self.customer)
-        customer = json.dumps({"id": self.customer["sub"], "token": token})
-        html = Template((SHOP / "page.html").read_text(encoding="utf-8"))
-
-        def serve(route: Route) -> None:
-            if route.request.is_navigation_request():
-                body = html.substitute(chat=self.demo.url, customer=customer)
-                route.fulfill(body=body, content_type="text/html")
-            else:
-                route.fulfill(path=SHOP / urlsplit(route.request.url).path[1:])
-
-        page = self.blank(**device)
-        page.route(f"{ORIGIN}/**", serve)
-        page.goto(f"{ORIGIN}/tents/ridge-2")
-        page.locator("zmqchat-widget button[aria-expanded]").click()
-        page.frame_locator("zmqchat-widget iframe").locator(".message img").first.wait_for()
-        return page
-
-    def open_conversation(self, desk: Page) -> Page:
-        desk.locator("#waiting-panel .person", has_text=self.customer["name"]).click()
-        desk.locator("#log .message img").first.wait_for()
-        desk.locator("#suggested").wait_for()
-        return desk
 
 
 def capture(page: Page) -> bytes:
@@ -98,29 +41,29 @@ def capture(page: Page) -> bytes:
 
 
 def widget(studio: Studio) -> Page:
+    studio.staff("/desk")  # the chat shows who is online
     return studio.shop()
 
 
 def desk(studio: Studio) -> Page:
     studio.shop()  # the desk shows which page the customer is on
-    page = studio.open_conversation(studio.staff("/desk"))
+    page = _open_chat(studio.staff("/desk"))
     page.locator("#suggested-replies button").first.click()
-    return page
+    return _showing(page, "text=Order A-20418")
 
 
 def mail(studio: Studio) -> Page:
-    name, _ = parseaddr(STORY["thread"]["headers"]["From"])
     page = studio.staff("/desk")
-    page.locator("#waiting-panel .person", has_text=name).click()
+    page.locator("#waiting-panel .person", has_text="Ruth Calder").click()
     page.get_by_text("Quoted text").wait_for()
     page.locator("#text").fill("Yes, within 30 days. The tents are reserved.")
-    return page
+    return _showing(page, "text=Order A-20544")
 
 
 def phones(studio: Studio) -> Page:
     queue = studio.staff("/desk", **PHONE)
     queue.locator("#waiting-panel .person").first.wait_for()
-    chat = studio.open_conversation(studio.staff("/desk", **PHONE, color_scheme="dark"))
+    chat = _open_chat(studio.staff("/desk", **PHONE, color_scheme="dark"))
     screens = [base64.b64encode(capture(page)) for page in (studio.shop(**PHONE), queue, chat)]
     images = "".join(f'<img src="data:image/png;base64,{screen.decode()}">' for screen in screens)
     page = studio.blank()
@@ -135,7 +78,9 @@ def settings(studio: Studio) -> Page:
 
 
 def hours(studio: Studio) -> Page:
-    return _showing(studio.staff("/settings/hours"), ".form-card")
+    """The shop may be closed afterwards, so this follows the pictures that would show it."""
+    studio.change_settings("support/-", HOURS)
+    return _showing(studio.staff("/settings/hours", timezone_id="Europe/London"), ".form-card")
 
 
 def teams(studio: Studio) -> Page:
@@ -156,13 +101,19 @@ def statistics(studio: Studio) -> Page:
 def cluster(studio: Studio) -> Page:
     """Fill the charts, which show the last two minutes. This adds messages, so it comes last."""
     page = _showing(studio.staff("/ops"), "#well")
-    chat, chance = studio.demo.today[1], random.Random(1)
-    full_at = studio.demo.clock.time() + 125
-    while studio.demo.clock.time() < full_at:
-        chat.say(chat.customer, "Hello")
+    chance = random.Random(1)
+    full_at = time.monotonic() + 125
+    while time.monotonic() < full_at:
+        studio.send_message()
         page.wait_for_timeout(chance.uniform(0, 400))
     page.route("**/api/cluster**", lambda _: None)  # no more answers: the charts stand still
     return page
+
+
+def _open_chat(page: Page) -> Page:
+    page.locator("#waiting-panel .person", has_text=CUSTOMER).click()
+    page.locator("#log .message img").first.wait_for()
+    return _showing(page, "#suggested")
 
 
 def _showing(page: Page, selector: str) -> Page:
@@ -172,5 +123,5 @@ def _showing(page: Page, selector: str) -> Page:
 
 PICTURES = {
     take.__name__: take
-    for take in (widget, desk, phones, mail, settings, hours, teams, alerts, statistics, cluster)
+    for take in (widget, desk, phones, mail, settings, teams, alerts, statistics, hours, cluster)
 }
