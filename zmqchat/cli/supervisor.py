@@ -173,9 +173,11 @@ class Child:
                 code = await self._run_once(watchdog)
             if code == EXIT_REPLACED or (code > 0 and not self.was_ready):
                 return code
-            delay_s = backoff.next_delay(time.monotonic() - started)
-            self._log(f"{self.name} {describe_exit(code)}; restarting in {delay_s:g} s")
-            await asyncio.sleep(delay_s)
+            await self.wait_for_restart(code, backoff.next_delay(time.monotonic() - started))
+
+    async def wait_for_restart(self, code: int, delay_s: float) -> None:
+        self._log(f"{self.name} {describe_exit(code)}; restarting in {delay_s:g} s")
+        await asyncio.sleep(delay_s)
 
     def kill(self) -> None:
         if self._process is not None:
