@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import shlex
 import signal
+import subprocess
 import sys
 
 import aiosmtplib
@@ -20,7 +22,8 @@ PROGRAM = (sys.executable, "-P", "-m", "zmqchat")
 @pytest.mark.cluster
 def test_the_link_signs_in_repeatedly_and_real_data_is_ignored(tmp_path):
     database = tmp_path / "real.db"
-    with demo_process(tmp_path, *PROGRAM, ZMQCHAT_DATABASE=f"sqlite:///{database}") as demo:
+    env = {"ZMQCHAT_DATABASE": f"sqlite:///{database}", "PATH": str(tmp_path)}
+    with demo_process(tmp_path, *PROGRAM, **env) as demo:
         link = demo.expect(LINK)[1] + "/desk"
         assert demo.output.endswith(f"{link}\n")
         assert "Enter" not in demo.output
@@ -34,6 +37,8 @@ def test_the_link_signs_in_repeatedly_and_real_data_is_ignored(tmp_path):
                 assert account["role"] == "admin"
         assert demo.stop() == 0
     assert not database.exists()
+    command = shlex.split(demo.output.partition("To start your own chat: ")[2])
+    assert b" up " in subprocess.check_output([*command, "--help"], env=env, timeout=PATIENCE_S)
 
 
 @pytest.mark.cluster
@@ -47,7 +52,7 @@ def test_two_signals_during_the_start_leave_nothing(tmp_path, name):
         demo.send(signal.Signals[name])
         demo.expect("Stopping .*")
         demo.send(signal.Signals[name])
-        demo.wait()
+        assert demo.wait() == 0
 
 
 async def test_the_mail_sink_accepts_mail_whose_text_looks_like_commands():

@@ -33,9 +33,11 @@ async def test_the_desk_is_filled_and_needs_no_setup(tmp_path):
     async with running_demo(tmp_path, print) as demo, ClientSession() as browser:
 
         async def get(path):
-            async with browser.get(f"{demo.cluster.urls[0]}/api/{path}") as response:
+            async with browser.get(f"{demo.chat}/api/{path}") as response:
                 return (await response.json())["data"]
 
+        async with browser.get(demo.website) as home:  # the help centre links to it
+            assert (home.status, home.url.path) == (200, "/shop")
         (await browser.get(f"{demo.website}/desk")).close()
         assert all((await get("setup"))["steps"].values())
         assert await get("notifications") == []

@@ -34,7 +34,7 @@ def test_killing_the_node_of_the_desk_loses_no_message(tmp_path, terminal, windo
     with demo_process(tmp_path, *in_terminal, program, PYTHONPATH="") as demo:
         website = demo.expect(LINK)[1]
         desk = DeskPage(windows.page(f"{website}/desk"))
-        expect(desk.selected).to_have_text("Emma Lindqvist")
+        expect(desk.selected).to_have_text(f"{SCRIPTS[0].name} (scripted)")
         widget = Widget(windows.page(f"{website}/shop"))
         widget.launcher.click()
         widget.say("Is anybody there?")
@@ -49,6 +49,7 @@ def test_killing_the_node_of_the_desk_loses_no_message(tmp_path, terminal, windo
                 os.write(keyboard, b"\n")
             elif number == 4:
                 demo.expect(f"{node} was killed by SIGKILL.*")
+                demo.expect("Press Enter to restart .*")
             texts += [f"Question {number}", f"Answer {number}"]
             widget.box.fill(texts[-2])
             widget.box.press("Enter")
@@ -57,10 +58,20 @@ def test_killing_the_node_of_the_desk_loses_no_message(tmp_path, terminal, windo
             desk.sees(text)
             widget.sees(text)
 
+        desk.page.reload()
+        desk.sees(texts[-1])
+        other = {"n1": "n2", "n2": "n1"}[node]
+        expect(desk.status).to_have_attribute("data-node", other)
         desk = DeskPage(windows.page(f"{website}/desk"))
-        desk.select(f"{SCRIPTS[0].name} (scripted)")
+        expect(desk.selected).to_have_text(f"{SCRIPTS[0].name} (scripted)")
         desk.say("Yes, it is.")
         desk.sees(SCRIPTS[0].lines[1])
-        demo.expect(f"{node} is back.")
+        assert "restarting" not in demo.output.lower()
+
+        os.write(keyboard, b"\n")
+        demo.expect(f"{node} is back.\nPress Enter to kill .*")
+        os.write(keyboard, b"\n")
+        demo.expect(f"{other} was killed by SIGKILL.*")
+        expect(desk.status).to_have_attribute("data-node", node)
         demo.send(signal.SIGINT)
         assert demo.wait() == 0

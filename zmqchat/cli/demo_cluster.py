@@ -5,56 +5,96 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import random
-import re
 import socket
 import sys
+import time
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping
 from pathlib import Path
 from subprocess import PIPE  # nosec B404
 from typing import NamedTuple
 
-import aiohttp
 import yaml
 
 from zmqchat import config
-from zmqchat.cli.supervisor import Child, Timeouts, describe_exit
+from zmqchat.cli.supervisor import Child, Program, Timeouts, describe_exit
 from zmqchat.cli.up import build_stages
 from zmqchat.demo.mail_sink import serve_mail
-from zmqchat.demo.server import HOST, desk_routes, serving
+from zmqchat.demo.relay import relay
+from zmqchat.demo.server import HOST, desk_route, serving
 from zmqchat.demo.shop.content import ADMIN
 from zmqchat.demo.shop.filling import Shop
 from zmqchat.errors import StartError
 
 LOOPBACK = "127.0.0.1"
-RESTART_AFTER_S = 5.0  # long enough to write a message without the node
 _PORTS = range(20_000, 32_768)  # outgoing connections could take a higher port from a killed node
-_TIMEOUTS = Timeouts(first_delay_s=RESTART_AFTER_S, max_delay_s=RESTART_AFTER_S, stop_s=3)
+_TIMEOUTS = Timeouts(stop_s=3)
 
 
 class Demo(NamedTuple):
-    """A running demo. ``website`` is the origin of its own web server."""
+    """A running demo. ``chat`` is the origin of both nodes, ``website`` that of its own server."""
 
     shop: Shop
     cluster: DemoCluster
+    chat: str
     website: str
 
 
 @contextlib.asynccontextmanager
 async def running_demo(folder: Path, report: Callable[[str], None]) -> AsyncIterator[Demo]:
     """Start the servers and the nodes, and fill the shop. ``report`` gets lines for the user."""
-    mail = await asyncio.start_server(serve_mail, LOOPBACK, 0)
-    with contextlib.closing(mail), socket.create_server((LOOPBACK, 0)) as listener:
+    cluster = DemoCluster(folder, report)
+    with (
+        contextlib.closing(await asyncio.start_server(serve_mail, LOOPBACK, 0)) as mail,
+        contextlib.closing(await asyncio.start_server(cluster.serve, LOOPBACK, 0)) as balancer,
+        socket.create_server((LOOPBACK, 0)) as listener,
+    ):
+        chat = f"http://{HOST}:{balancer.sockets[0].getsockname()[1]}"
         website = f"http://{HOST}:{listener.getsockname()[1]}"
         smtp = f"{LOOPBACK}:{mail.sockets[0].getsockname()[1]}"
-        cluster = DemoCluster(folder, report)
-        shop = Shop(nodes=cluster.urls, website=website, smtp=smtp)
-        cluster.configure(shop.configure(folder))
-        routes = [*desk_routes(cluster.urls, ADMIN, shop.password), *shop.routes()]
+        shop = Shop(chat=chat, website=website, smtp=smtp)
+        cluster.configure({**shop.configure(folder), "url": chat})
+        routes = [desk_route(chat, ADMIN, shop.password), *shop.routes()]
         async with serving(listener, routes), cluster.running():
             await shop.prepare(folder, cluster.run_command)
             await cluster.wait_until_ready()
             await shop.fill()
-            yield Demo(shop, cluster, website)
+            yield Demo(shop, cluster, chat, website)
+
+
+class _Node(Child):
+    """A supervised node that can be kept dead."""
+
+    def __init__(self, program: Program, report: Callable[[str], None]) -> None:
+        def write_line(name: str, line: str) -> None:
+            if not line.startswith(f"{name} ready: "):
+                report(f"{name} | {line}")
+
+        self.ready = asyncio.Event()
+        self.last_exit = 0.0
+        self._exit_codes: asyncio.Queue[int] = asyncio.Queue()
+        self._may_restart = asyncio.Event()
+        self._may_restart.set()
+        super().__init__(program, _TIMEOUTS, write_line, report, self.ready.set)
+
+    async def keep_dead(self) -> int:
+        """Kill the node, and return its exit code."""
+        await self.ready.wait()
+        self._may_restart.clear()
+        self.kill()
+        return await self._exit_codes.get()
+
+    async def restart(self) -> None:
+        self._may_restart.set()
+        await self.ready.wait()
+
+    async def wait_for_restart(self, code: int, delay_s: float) -> None:
+        self.ready.clear()
+        self.last_exit = time.monotonic()
+        if self._may_restart.is_set():
+            await super().wait_for_restart(code, delay_s)
+        else:
+            self._exit_codes.put_nowait(code)
+            await self._may_restart.wait()
 
 
 class DemoCluster:
@@ -63,10 +103,13 @@ class DemoCluster:
     def __init__(self, folder: Path, report: Callable[[str], None]) -> None:
         self._file = folder / "nodes.yaml"
         self._report = report
-        self._nodes = _choose_addresses()
-        self.urls = [node["url"] for node in self._nodes]  # a killed node moves to the end
-        self._ready = {url: asyncio.Event() for url in self.urls}
-        self._children: dict[str, Child] = {}
+        ports = _free_ports()
+        self._http_ports = {name: next(ports) for name in ("n1", "n2")}
+        self._addresses = [
+            {"name": name, "http": f"{LOOPBACK}:{port}", "mesh": f"tcp://{LOOPBACK}:{next(ports)}"}
+            for name, port in self._http_ports.items()
+        ]
+        self._nodes: list[_Node] = []
 
     def configure(self, extra_keys: Mapping[str, object]) -> None:
         keys = {
@@ -75,7 +118,7 @@ class DemoCluster:
             "auth": {"mode": "accounts"},
             "mesh": {"topology": "direct"},
             "log": {"level": "error"},
-            "nodes": self._nodes,
+            "nodes": self._addresses,
         }
         self._file.write_text(yaml.safe_dump({**extra_keys, **keys}))
 
@@ -83,19 +126,21 @@ class DemoCluster:
     async def running(self) -> AsyncIterator[None]:
         """Start the nodes without waiting for them. A failed start cancels the block."""
         _, programs = build_stages(config.load(self._file), self._file, insecure=False)
-        self._children = {
-            url: Child(program, _TIMEOUTS, self._on_line, self._report, self._ready[url].set)
-            for url, program in zip(self.urls, programs, strict=True)
-        }
+        self._nodes = [_Node(program, self._report) for program in programs]
         async with asyncio.TaskGroup() as group:
-            tasks = [group.create_task(_supervise(child)) for child in self._children.values()]
+            tasks = [group.create_task(_supervise(node)) for node in self._nodes]
             yield
             for task in tasks:
                 task.cancel()
 
     async def wait_until_ready(self) -> None:
-        for ready in self._ready.values():
-            await ready.wait()
+        for node in self._nodes:
+            await node.ready.wait()
+
+    async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        """Serve one connection to the nodes' shared address."""
+        nodes = [(LOOPBACK, self._http_ports[node.name]) for node in self._oldest_first()]
+        await relay(nodes, reader, writer)
 
     async def run_command(self, *arguments: str, stdin: str = "") -> str:
         """Run a ``zmqchat`` command on this cluster, and return its output."""
@@ -113,23 +158,20 @@ class DemoCluster:
             raise StartError(f"zmqchat {arguments[0]} failed: {errors.decode(errors='replace')}")
         return output.decode()
 
-    async def kill_desk_node(self) -> None:
-        """Kill the node with the most open desks, and wait until it has restarted."""
-        desks = {url: await _count_desks(url) for url in self.urls}
-        url = max(desks, key=desks.__getitem__)
-        self.urls.remove(url)
-        self.urls.append(url)
-        other, killed = (self._children[one] for one in self.urls)
-        where = f"The desk uses {killed.name}" if desks[url] else "No desk is open"
-        self._report(f"{where}. Keep writing: the chats continue on {other.name}.")
-        self._ready[url].clear()
-        killed.kill()
-        await self._ready[url].wait()
-        self._report(f"{killed.name} is back.")
+    @contextlib.asynccontextmanager
+    async def outage(self) -> AsyncIterator[None]:
+        """Kill the node that has the clients, and restart it after the block."""
+        node, other = self._oldest_first()
+        code = await node.keep_dead()
+        self._report(f"{node.name} {describe_exit(code)}. Keep writing: {other.name} takes over.")
+        yield
+        self._report(f"Restarting {node.name} ...")
+        await node.restart()
+        self._report(f"{node.name} is back.")
 
-    def _on_line(self, name: str, line: str) -> None:
-        if not line.startswith(f"{name} ready: "):
-            self._report(f"{name} | {line}")
+    def _oldest_first(self) -> list[_Node]:
+        """All clients use the first of these nodes, also after the other has restarted."""
+        return sorted(self._nodes, key=lambda node: node.last_exit)
 
 
 def _free_ports() -> Iterator[int]:
@@ -141,30 +183,6 @@ def _free_ports() -> Iterator[int]:
     raise StartError(f"found no free port between {_PORTS[0]} and {_PORTS[-1]}")
 
 
-def _choose_addresses() -> list[dict[str, str]]:
-    """Return the ``nodes`` of the configuration."""
-    ports = _free_ports()
-    return [
-        {
-            "name": name,
-            "http": f"{LOOPBACK}:{http}",
-            "url": f"http://{HOST}:{http}",
-            "mesh": f"tcp://{LOOPBACK}:{mesh}",
-        }
-        for name, http, mesh in zip(("n1", "n2"), ports, ports, strict=False)
-    ]
-
-
 async def _supervise(child: Child) -> None:
     code = await child.supervise()
     raise StartError(f"{child.name} {describe_exit(code)}")
-
-
-async def _count_desks(url: str) -> int:
-    try:
-        async with aiohttp.request("GET", f"{url}/metrics") as response:
-            metrics = await response.text()
-    except aiohttp.ClientError:
-        return 0
-    found = re.search(r'zmqchat_sessions\{role="agent"\} (\d+)', metrics)
-    return int(found[1]) if found else 0

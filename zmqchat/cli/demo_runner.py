@@ -6,8 +6,12 @@ import asyncio
 import contextlib
 import os
 import select
+import shlex
+import shutil
 import signal
+import sys
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 
 import click
@@ -25,20 +29,33 @@ def run() -> None:
         asyncio.run(_run_until_signal())
     except ExceptionGroup as group:
         raise _first_error(group) from None
-    _print("The demo's data is deleted. To start your own chat: zmqchat up")
+    program = "zmqchat" if shutil.which("zmqchat") else f"{shlex.quote(sys.executable)} -m zmqchat"
+    _print(f"The demo's data is deleted. To start your own chat: {program} up")
 
 
 def _first_error(error: Exception) -> Exception:
     return _first_error(error.exceptions[0]) if isinstance(error, ExceptionGroup) else error
 
 
-async def _run_until_signal() -> None:
-    stop = asyncio.Event()
-    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+@contextlib.contextmanager
+def _stop_signal() -> Iterator[asyncio.Event]:
+    """Yield an event that signals set. After the block, they cannot change the exit status."""
+    loop, stop = asyncio.get_running_loop(), asyncio.Event()
+    numbers = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+    for number in numbers:
         if signal.getsignal(number) is not signal.SIG_IGN:
-            asyncio.get_running_loop().add_signal_handler(number, stop.set)
-    _print("Starting two nodes and filling a made-up shop ...")
-    with tempfile.TemporaryDirectory(prefix="zmqchat-demo-") as folder:
+            # Not add_signal_handler: closing the loop would restore the default action.
+            signal.signal(number, lambda *_: loop.call_soon_threadsafe(stop.set))
+    try:
+        yield stop
+    finally:
+        for number in numbers:
+            signal.signal(number, signal.SIG_IGN)
+
+
+async def _run_until_signal() -> None:
+    with _stop_signal() as stop, tempfile.TemporaryDirectory(prefix="zmqchat-demo-") as folder:
+        _print("Starting two nodes and filling a made-up shop ...")
         _isolate_environment(folder)
         async with asyncio.TaskGroup() as tasks:
             demo = tasks.create_task(_run_demo(Path(folder)))
@@ -57,23 +74,26 @@ def _isolate_environment(folder: str) -> None:
 
 async def _run_demo(folder: Path) -> None:
     async with running_demo(folder, _print) as demo, asyncio.TaskGroup() as tasks:
+        has_written = asyncio.Event()
         for script in customers.SCRIPTS:
-            tasks.create_task(_play(script, demo))
+            tasks.create_task(_play(script, demo, has_written))
+        await has_written.wait()  # the desk opens on the first customer's chat
         await _run_terminal(demo.cluster, demo.website)
         await asyncio.Future()  # until cancelled
 
 
-async def _play(script: customers.Script, demo: Demo) -> None:
+async def _play(script: customers.Script, demo: Demo, has_written: asyncio.Event) -> None:
+    shop = f"{demo.website}/shop"
     try:
-        await customers.play(
-            script, demo.cluster.urls, demo.shop.site_token, f"{demo.website}/shop"
-        )
+        await customers.play(script, demo.chat, demo.shop.site_token, shop, has_written)
     except ZmqchatError as error:  # blocked or erased at the desk, for example
+        if not has_written.is_set():
+            raise
         _print(f"The scripted customer {script.name} has left: {error}")
 
 
 async def _run_terminal(cluster: DemoCluster, website: str) -> None:
-    """Print the links, and kill a node at each Enter. Return if there is no terminal to read."""
+    """Print the links, and kill or restart a node at each Enter. Return without a terminal."""
     _print("Ready. No e-mail leaves this machine. Ctrl-C stops the demo and deletes its data.")
     links = f"\nThe shop and its chat: {website}/shop\nOpen the desk:         {website}/desk"
     if not os.isatty(_STDIN):
@@ -81,7 +101,8 @@ async def _run_terminal(cluster: DemoCluster, website: str) -> None:
         return
     signal.signal(signal.SIGTTIN, signal.SIG_IGN)  # reading must not suspend a background job
     while await _prompt(f"{_OFFER}\n{links}"):
-        await cluster.kill_desk_node()
+        async with cluster.outage():
+            await _prompt("Press Enter to restart the killed node.")
 
 
 async def _prompt(text: str) -> bool:

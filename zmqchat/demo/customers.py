@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from zmqchat.client import Client, MarkRead, Message, SiteUser, Typing
@@ -54,14 +54,19 @@ SCRIPTS = (
 
 
 async def play(
-    script: Script, nodes: Sequence[str], site_token: Callable[[dict[str, Any]], str], shop: str
+    script: Script,
+    chat: str,
+    site_token: Callable[[dict[str, Any]], str],
+    shop: str,
+    has_written: asyncio.Event,
 ) -> None:
     """Play a script, and then stay online. ``shop`` is the URL of the shop's page."""
     claims = claims_of(script.name) | {"name": f"{script.name} (scripted)"}
     first, *replies = (line.format(shop=shop) for line in (*script.lines, LAST_LINE))
     await asyncio.sleep(script.delay_s)
-    async with Client.connect(nodes, SiteUser(lambda: site_token(claims)), retries=10) as client:
+    async with Client.connect([chat], SiteUser(lambda: site_token(claims)), retries=10) as client:
         await client.send(first)
+        has_written.set()
         async for event in client:
             if replies and isinstance(event, Message) and event.sender != client.welcome.user:
                 await client.tell(MarkRead(event.conversation, event.seq))

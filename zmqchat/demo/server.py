@@ -10,12 +10,13 @@ import aiohttp
 from aiohttp import web
 from aiohttp.typedefs import Handler
 
-from zmqchat.demo.shop.content import SITE
+from zmqchat.demo.customers import SCRIPTS
+from zmqchat.demo.shop.content import SITE, user_id_of
 
 # Cookies are shared by all ports of a host. `zmqchat up` prints links to 127.0.0.1, so under this
 # name the demo does not replace the sign-in of a real installation.
 HOST = "localhost"
-_FIRST_VIEW = f"/desk/c/{SITE}:emma.lindqvist"  # has a photo, a note and orders
+_FIRST_VIEW = f"/desk/c/{SITE}:{user_id_of(SCRIPTS[0].name)}"
 
 
 @contextlib.asynccontextmanager
@@ -40,8 +41,8 @@ async def serving(listener: socket.socket, routes: Sequence[web.RouteDef]) -> As
         await runner.cleanup()
 
 
-def desk_routes(nodes: Sequence[str], name: str, password: str) -> list[web.RouteDef]:
-    """Return the routes that sign in, and redirect to the desk of the first node that responds.
+def desk_route(chat: str, name: str, password: str) -> web.RouteDef:
+    """Return the route that signs in, and redirects to the desk at ``chat``.
 
     If the password was changed, the desk asks for the new one.
     """
@@ -49,14 +50,13 @@ def desk_routes(nodes: Sequence[str], name: str, password: str) -> list[web.Rout
     async def open_desk(request: web.Request) -> web.Response:
         body = {"name": name, "password": password}
         headers = {"User-Agent": request.headers.get("User-Agent", "")}
-        for node in tuple(nodes):
-            with contextlib.suppress(aiohttp.ClientError):
-                sign_in = aiohttp.request("POST", f"{node}/api/sign-in", json=body, headers=headers)
-                async with sign_in as answer:
-                    redirect = web.Response(status=303, headers={"Location": node + _FIRST_VIEW})
-                    for cookie in answer.headers.getall("Set-Cookie", ()):
-                        redirect.headers.add("Set-Cookie", cookie)
-                    return redirect
+        with contextlib.suppress(aiohttp.ClientError):
+            sign_in = aiohttp.request("POST", f"{chat}/api/sign-in", json=body, headers=headers)
+            async with sign_in as answer:
+                redirect = web.Response(status=303, headers={"Location": chat + _FIRST_VIEW})
+                for cookie in answer.headers.getall("Set-Cookie", ()):
+                    redirect.headers.add("Set-Cookie", cookie)
+                return redirect
         raise web.HTTPServiceUnavailable(text="No node is running. Try again in a few seconds.")
 
-    return [web.get("/", open_desk), web.get("/desk", open_desk)]
+    return web.get("/desk", open_desk)

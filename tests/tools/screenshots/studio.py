@@ -37,7 +37,6 @@ class Studio:
         self._thread = thread
         self._demo = demo
         self._other_customer = other_customer
-        self._node = demo.cluster.urls[0]
         with self.blank() as page:
             page.request.get(f"{demo.website}/desk")  # signs in
             self._cookies = page.context.cookies()
@@ -57,7 +56,7 @@ class Studio:
         """Open a page as the admin."""
         page = self.blank(**device)
         page.context.add_cookies(self._cookies)
-        page.goto(self._node + path)
+        page.goto(self._demo.chat + path)
         return page
 
     def shop(self, **device: Any) -> Page:
@@ -83,7 +82,7 @@ class Studio:
     def change_settings(self, card: str, changes: dict[str, object]) -> None:
         async def change() -> None:
             async with ClientSession(cookie_jar=CookieJar(unsafe=True)) as session:
-                api = ShopApi(session, self._node)
+                api = ShopApi(session, self._demo.chat)
                 await api.sign_in(ADMIN, self._demo.shop.password)
                 await api.post(f"settings/{card}", changes=changes)
                 await api.post("sign-out")
@@ -99,7 +98,7 @@ def open_studio(browser: Browser, folder: Path) -> Iterator[Studio]:
     async def start() -> tuple[Demo, Client]:
         demo = await stack.enter_async_context(running_demo(folder, click.echo))
         login = SiteUser(demo.shop.site_token(claims_of("Oliver Brandt")))
-        return demo, await stack.enter_async_context(Client.connect(demo.cluster.urls, login))
+        return demo, await stack.enter_async_context(Client.connect([demo.chat], login))
 
     with LoopThread("demo", PATIENCE_S) as thread:
         try:

@@ -6,7 +6,7 @@ import base64
 import email.policy
 import secrets
 import time
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable
 from datetime import datetime
 from email.message import EmailMessage
 from email.utils import formatdate, make_msgid
@@ -31,16 +31,16 @@ _TOKEN_LIFETIME_S = 240
 class Shop:
     """Call `configure` before the nodes start, then `prepare`, and `fill` once they are ready."""
 
-    def __init__(self, *, nodes: Sequence[str], website: str, smtp: str) -> None:
+    def __init__(self, *, chat: str, website: str, smtp: str) -> None:
         self.password = secrets.token_urlsafe(16)  # the admin's
-        self._nodes = nodes
+        self._chat = chat
         self._website = website
         self._smtp = smtp
         self._messenger_token = f"zc_{secrets.token_hex(24)}"
         self._site_secret = ""
 
     def routes(self) -> list[web.RouteDef]:
-        return make_routes(self._nodes)
+        return make_routes(self._chat)
 
     def site_token(self, claims: dict[str, Any]) -> str:
         expiry = int(time.time()) + _TOKEN_LIFETIME_S
@@ -71,7 +71,7 @@ class Shop:
 
     async def fill(self) -> None:
         async with ClientSession(cookie_jar=CookieJar(unsafe=True)) as session:
-            api = ShopApi(session, self._nodes[0])
+            api = ShopApi(session, self._chat)
             await api.sign_in(ADMIN, self.password)
             await self._save_settings(api)
             await self._add_team(api)
@@ -113,7 +113,7 @@ class Shop:
                 await api.post(f"customers/{SITE}:{claims['sub']}", token=self.site_token(claims))
 
     async def _post_to_messenger(self) -> None:
-        async with Bridge.connect(self._nodes[:1], _MESSENGER, self._messenger_token) as bridge:
+        async with Bridge.connect([self._chat], _MESSENGER, self._messenger_token) as bridge:
             for number, message in enumerate(load("inbox")["messenger"]):
                 name, handle = message["name"], message["handle"]
                 user = BridgeUser(handle, name=name, handle=handle, email=content.address_of(name))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from string import Template
 
 from aiohttp import web
@@ -13,19 +12,24 @@ ORDERS_PATH = "/shop/orders"
 MESSENGER_PATH = "/shop/messenger"
 
 
-def make_routes(nodes: Sequence[str]) -> list[web.RouteDef]:
-    """The page loads the widget from whichever node is first at the time of the request."""
+def make_routes(chat: str) -> list[web.RouteDef]:
+    """The page loads the widget from the origin ``chat``."""
     page = Template((DATA / "page.html").read_text(encoding="utf-8"))
 
     async def show_page(_request: web.Request) -> web.Response:
-        return web.Response(text=page.substitute(chat=nodes[0]), content_type="text/html")
+        return web.Response(text=page.substitute(chat=chat), content_type="text/html")
 
     return [
+        web.get("/", _open_shop),
         web.get("/shop", show_page),
         web.get(r"/shop/{name:logo\.png|tent\.svg}", _show_picture),
         web.post(ORDERS_PATH, _list_orders),
         web.post(MESSENGER_PATH, _discard_answer),
     ]
+
+
+async def _open_shop(_request: web.Request) -> web.Response:
+    raise web.HTTPSeeOther("/shop")
 
 
 async def _show_picture(request: web.Request) -> web.FileResponse:
