@@ -27,7 +27,7 @@ from zmqchat.errors import StartError
 
 LOOPBACK = "127.0.0.1"
 _PORTS = range(20_000, 32_768)  # outgoing connections could take a higher port from a killed node
-_TIMEOUTS = Timeouts(stop_s=3)
+_TIMEOUTS = Timeouts(stop_s=10)  # a stopping node first waits 3 s for its load balancer
 
 
 class Demo(NamedTuple):
