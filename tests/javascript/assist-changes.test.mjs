@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   addDraft,
+  addSummary,
   findRanges,
   getChange,
   listUnsupported,
@@ -32,6 +33,18 @@ test("a restored message keeps its flag when a newer change is undone", () => {
   const { origin } = replaceByTranslation({ text: "Yes" }, output("Ja"));
   const undone = undoChange({ text: "Old\nJa", origin: { ...origin, isRestored: true } });
   assert.deepEqual([undone.text, undone.origin.generated], ["Old\nYes", true]);
+});
+
+test("undoing a draft leaves the same words in the agent's text", () => {
+  const draft = addDraft({ text: "Thanks. I will check." }, output("Thanks."));
+  assert.equal(undoChange(draft).text, "Thanks. I will check.");
+  assert.equal(undoChange({ ...draft, text: "Thanks. I will check.\n\nThanks!" }), null);
+});
+
+test("a second summary keeps the warnings of the first while its text stays", () => {
+  const both = addSummary(addSummary(undefined, output("7 balls", "7")), output("8 days", "8"));
+  assert.deepEqual(listUnsupported(both, "7 balls\n8 days"), ["7", "8"]);
+  assert.deepEqual(listUnsupported(both, "8 days"), ["8"]);
 });
 
 test("numbers and links are found literally", () => {

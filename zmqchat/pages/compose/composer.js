@@ -23,6 +23,12 @@ export class Composer {
   letter = null;
   /** @type {import("./drafts.js").Origin | undefined} saved with the text, until that is empty */
   origin;
+  /**
+   * A model's text that the user has deleted. Kept until a send or a change of conversation.
+   * @type {{text: string, origin: import("./drafts.js").Origin} | undefined}
+   */
+  dropped;
+  #previousText = "";
   #form;
   #field;
   #button;
@@ -54,7 +60,7 @@ export class Composer {
     this.#onSend = onSend;
     this.#onDraft = onDraft;
     this.#resize = autoGrow(field);
-    field.addEventListener("input", () => this.#onInput());
+    field.addEventListener("input", (event) => this.#onInput(/** @type {InputEvent} */ (event)));
     const isComposing = watchComposition(field);
     field.addEventListener("keydown", (event) => {
       if (!isSendKey(event) || isComposing(event)) return;
@@ -79,6 +85,7 @@ export class Composer {
   }
 
   set text(text) {
+    this.dropped = undefined;
     this.#field.value = text;
     this.#refresh();
   }
@@ -88,9 +95,7 @@ export class Composer {
    * @param {string} text
    */
   prepend(text) {
-    this.text = [text, this.text].filter(Boolean).join("\n");
-    this.#onDraft(this.text);
-    this.#field.focus();
+    this.replaceText([text, this.text].filter(Boolean).join("\n"));
   }
 
   /**
@@ -98,8 +103,10 @@ export class Composer {
    * @param {string} text
    */
   replaceText(text) {
-    this.text = text;
-    this.#onDraft(text);
+    if (text === "") this.dropped = undefined;
+    this.#field.value = text;
+    this.#refresh();
+    this.#onDraft(this.text);
     this.#field.focus();
   }
 
@@ -146,12 +153,21 @@ export class Composer {
     this.hooks.onChanged();
   }
 
-  #onInput() {
+  /** @param {InputEvent} event */
+  #onInput({ inputType }) {
+    const { text, origin, dropped } = this;
+    if (origin && text.trim() === "") this.dropped = { text: this.#previousText.trim(), origin };
+    else if (dropped && text.includes(dropped.text)) {
+      // Backspace drops a single character last, which any pasted text may contain.
+      const isPasted = inputType === "insertFromPaste" && dropped.text.length > 1;
+      if (isPasted || inputType === "historyUndo") this.origin ??= dropped.origin;
+    }
     this.#refresh();
     this.#onDraft(this.text);
   }
 
   #refresh() {
+    this.#previousText = this.text;
     if (this.text.trim() === "") this.origin = undefined;
     this.#updateButton();
     this.#resize();

@@ -204,6 +204,34 @@ def test_a_translation_keeps_the_agents_text(desk, assist, admin, meet, model):
     expect(assist.notice).to_be_hidden()
 
 
+def test_emptying_the_field_loses_no_original_or_warning(desk, assist, admin, meet, model):
+    def delete_with(key):
+        desk.box.press("Control+a")
+        desk.box.press(key)
+        expect(desk.box).to_have_value("")
+
+    meet("Jan")
+    model.reply = "It takes 9 days."
+    assist.choose("draft")
+    expect(desk.box).to_have_value(model.reply)
+    for delete, restore in (("Delete", "Control+z"), ("Control+x", "Control+v")):
+        delete_with(delete)
+        expect(assist.notice).to_be_hidden()
+        desk.box.press(restore)
+        expect(assist.notice).to_contain_text("Check “9”")
+    assert send(desk, admin)
+
+    desk.box.fill("Yes")
+    translate_with(model, "Ja ja", "Yes yes")
+    assist.choose("answer")
+    expect(desk.box).to_have_value("Ja ja")
+    delete_with("Delete")
+    assist.press("Back to my text")
+    expect(desk.box).to_have_value("Yes")
+    meet("Kim")
+    expect(assist.notice).to_be_hidden()
+
+
 def test_a_late_result_interrupts_nothing(desk, assist, meet, model):
     meet("Emil")
     start_slowly(assist, model, "draft")

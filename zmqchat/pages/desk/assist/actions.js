@@ -13,7 +13,14 @@ import { currentLanguage, t } from "../../ui/i18n.js";
 import { actionPause, chat, noteForm } from "../components.js";
 import { answerChanged, conversationErased } from "../state/signals.js";
 import { expand, letters } from "../writing/letter/open-letter.js";
-import { addDraft, getChange, replaceByTranslation, undoChange, without } from "./changes.js";
+import {
+  addDraft,
+  addSummary,
+  getChange,
+  replaceByTranslation,
+  undoChange,
+  without,
+} from "./changes.js";
 import { openLanguagePanel } from "./panels.js";
 import { askModel, Task } from "./request.js";
 import { translations } from "./translations.js";
@@ -42,7 +49,7 @@ export function draftAnswer() {
 
 export function summarise() {
   write("summary", "assist.summarising", (output) => {
-    summaries.set(chat.name, output);
+    summaries.set(chat.name, addSummary(summaries.get(chat.name), output));
     noteForm.append(output.text);
   });
 }
@@ -161,7 +168,7 @@ function readAnswer() {
 }
 
 /** @param {Answer} answer */
-function showAnswer({ text, origin }) {
+export function showAnswer({ text, origin }) {
   noteForm.mode.show(false);
   expand(letters.openKey !== null);
   chat.composer.origin = origin;

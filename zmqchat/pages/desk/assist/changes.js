@@ -51,13 +51,48 @@ export function replaceByTranslation(before, output) {
  */
 export function undoChange(answer) {
   const change = getChange(answer);
-  const start = change ? answer.text.indexOf(change.text) : -1;
+  const start = change ? findChange(answer.text, change) : -1;
   if (!change || start < 0) return null;
   const [head, tail] = [answer.text.slice(0, start), answer.text.slice(start + change.text.length)];
   const text = change.kind === "draft" ? (head + tail).trim() : head + change.before.text + tail;
   const { origin } = change.before;
   const isRestored = answer.origin?.isRestored;
   return { text, origin: isRestored ? { ...origin, generated: true, isRestored } : origin };
+}
+
+/**
+ * Return the start of the model's text, or -1. The agent's text above a draft may contain it too.
+ * @param {string} text
+ * @param {Change} change
+ */
+function findChange(text, change) {
+  const partsAbove = change.kind === "draft" ? change.before.text.split(change.text).length : 1;
+  const parts = text.split(change.text);
+  return parts.length > partsAbove ? parts.slice(0, partsAbove).join(change.text).length : -1;
+}
+
+/**
+ * Return the translation that was deleted from a field that is now empty.
+ * @param {{text: string, dropped?: Answer}} composer
+ */
+export function getDeletedTranslation({ text, dropped }) {
+  const change = dropped && getChange(dropped);
+  return change?.kind === "translation" && text.trim() === "" ? change : undefined;
+}
+
+/**
+ * Combine the summaries in a note, so that the earlier one keeps its warnings.
+ * @param {ModelOutput | undefined} earlier
+ * @param {ModelOutput} output
+ * @returns {ModelOutput}
+ */
+export function addSummary(earlier, output) {
+  if (!earlier) return output;
+  return {
+    text: `${earlier.text}\n${output.text}`,
+    unsupported: [...new Set([...earlier.unsupported, ...output.unsupported])],
+    partial: earlier.partial || output.partial,
+  };
 }
 
 /**

@@ -12,8 +12,8 @@ import { byId, icon, make, setText, truncate } from "../../ui/dom.js";
 import { currentLanguage, formatList, t } from "../../ui/i18n.js";
 import { languageName } from "../../ui/languages.js";
 import { chat, noteForm } from "../components.js";
-import { chooseAnswerLanguage, summaries, translateAnswer, undo } from "./actions.js";
-import { findRanges, getChange, listUnsupported } from "./changes.js";
+import { chooseAnswerLanguage, showAnswer, summaries, translateAnswer, undo } from "./actions.js";
+import { findRanges, getChange, getDeletedTranslation, listUnsupported } from "./changes.js";
 import { openSource } from "./panels.js";
 import { getProgress } from "./request.js";
 
@@ -48,12 +48,20 @@ function findNotice() {
   if (chat.name === null || chat.borrower || field.readOnly) return null;
   const progress = getProgress();
   const output = noteForm.mode.isOn ? summaries.get(chat.name) : getChange(chat.composer);
-  if (!output) return progress ?? null;
+  if (!output) return progress ?? offerOriginal();
   const unsupported = listUnsupported(output, getField().value);
   if (progress) return { ...progress, unsupported };
   const { text, actions } = describeResult();
   const omission = output.partial ? ` ${t("assist.partial")}` : "";
   return { state: "done", text: text + omission, actions, unsupported };
+}
+
+/** @returns {AssistNotice | null} */
+function offerOriginal() {
+  const change = getDeletedTranslation(chat.composer);
+  if (!change || noteForm.mode.isOn) return null;
+  const text = t("assist.translated", { language: languageName(change.language ?? "") });
+  return { state: "done", text, actions: [["assist.my_text", () => showAnswer(change.before)]] };
 }
 
 /** @returns {Pick<AssistNotice, "text" | "actions">} */
