@@ -62,7 +62,12 @@ def test_a_translation_can_fail_or_be_cancelled_and_keeps_what_was_typed(windows
         expect(page.get_by_text("Differs from the original")).to_contain_text("60 · {first name}")
         page.keyboard.type(" Tag")
         fits_a_phone(page)
+        expect(german).to_have_value(f"Guten Tag\n\n{TRANSLATION}")
+
+        model.reply = "Hallo, es bleiben 30 Tage."
+        click(page, TRANSLATE)
+        expect(german).to_have_value(f"Guten Tag\n\n{model.reply}")
         click(page, "English")
         click(page, "German")
-        expect(german).to_have_value(f"Guten Tag\n\n{TRANSLATION}")
+        expect(german).to_have_value(f"Guten Tag\n\n{model.reply}")
         expect(page.get_by_label("Title")).to_have_value("Erstattung")

@@ -1,5 +1,5 @@
 /**
- * Has the language model translate a reply into its fields. It only adds to what they hold.
+ * Has the language model translate a reply into its fields. It keeps what the user has typed.
  *
  * @typedef {{title: string, text: string, language: string}} Job the original, and the target language
  */
@@ -26,6 +26,8 @@ export class Translator {
   /** @type {Job | null} */
   #job = null;
   #subject = "";
+  /** @type {Map<string, string>} the latest translation, by subject */
+  #inserted = new Map();
   #library;
   #title;
   #text;
@@ -119,8 +121,17 @@ export class Translator {
    */
   #fill(title, text) {
     this.#title.value ||= truncate(title.replace(/\s+/g, " "), this.#title.maxLength);
-    const end = this.#text.value.length;
-    this.#text.setRangeText(end ? `\n\n${text}` : text, end, end);
+    this.#insert(text.replace(/\r\n?/g, "\n")); // as the field stores it
     this.#text.dispatchEvent(new Event("input", { bubbles: true })); // stores the draft
+  }
+
+  /** @param {string} text replaces an unedited earlier translation, or else is added once */
+  #insert(text) {
+    const { value } = this.#text;
+    const earlier = this.#inserted.get(this.#subject) ?? text;
+    const [start, end] = [`\n${value}\n`.lastIndexOf(`\n${earlier}\n`), value.length];
+    if (start >= 0) this.#text.setRangeText(text, start, start + earlier.length);
+    else if (!value.includes(text)) this.#text.setRangeText(end ? `\n\n${text}` : text, end, end);
+    this.#inserted.set(this.#subject, text);
   }
 }
