@@ -41,7 +41,8 @@ TECHNICAL = {
     "label, input, button",
     "strong, button",
     "not all",
-    "state-line health",
+    "${section}: {internal: true}",  # a line of nodes.yaml
+    *("state-line health", "form-stack test-result"),
     "quiet more",
     *("quiet letter-menu", "message letter", "doubt in-panel", "file-chip refused-file"),
     "allow-same-origin allow-popups allow-popups-to-escape-sandbox allow-modals",
