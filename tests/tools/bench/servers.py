@@ -127,7 +127,7 @@ def socket_io(folder: Path, options: tuple[str, ...]) -> Iterator[Servers]:
         argv = [redis, "--port", "0", "--unixsocket", channel, "--save", "", "--dir", str(folder)]
         processes = {"redis": Process(folder / "redis.log", argv)}
         stack.enter_context(processes["redis"])
-        processes["redis"].expect(".*ready to accept connections at .*")
+        processes["redis"].expect(".*[Rr]eady to accept connections (at .*|unix)")
         entrances = {}
         for name in ("n1", "n2"):
             own = (name, channel, str(folder / "chat.db"), str(os.getpid()), *options)
