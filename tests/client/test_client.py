@@ -166,9 +166,13 @@ async def test_retried_message_is_not_overtaken(tmp_path: Path) -> None:
         Client.connect(node.record.url, Name("u1"), retries=1000) as customer,
     ):
         sent = [f"{number}" for number in range(12)]
-        await asyncio.gather(*map(customer.send, sent))
-        assert await texts(desk, len(sent)) == sent
-        assert node.services.limiter.rejection_counts["messages_per_s"]
+        rejections = node.services.limiter.rejection_counts
+        for _ in range(50):  # a busy machine may stay below the limit for a while
+            await asyncio.gather(*map(customer.send, sent))
+            assert await texts(desk, len(sent)) == sent
+            if rejections["messages_per_s"]:
+                break
+        assert rejections["messages_per_s"]
 
 
 @pytest.mark.long
