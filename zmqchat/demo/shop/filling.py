@@ -37,7 +37,7 @@ class Shop:
         self._website = website
         self._smtp = smtp
         self._messenger_token = f"zc_{secrets.token_hex(24)}"
-        self._site_secret = ""
+        self._site_secret = ""  # nosec B105
 
     def routes(self) -> list[web.RouteDef]:
         return make_routes(self._chat)
