@@ -16,7 +16,8 @@ import pytest
 from tests.support.cluster_processes import OwnArgv
 from tests.support.processes import ROOT
 
-V0_1, V0_2, V0_3, V0_4 = RELEASES = ("819469a", "5e04755", "ab92aa19", "b8508815")
+RELEASES = ("819469a", "5e04755", "ab92aa19", "b8508815", "b7955d5e")
+V0_1, V0_2, V0_3, V0_4, V0_5 = RELEASES
 LAST = RELEASES[-1]
 NO_HISTORY = "earlier releases are missing from a shallow clone or an sdist"
 
