@@ -1,3 +1,3 @@
 """zmqchat: a customer-service web chat, clustered over ZeroMQ without a broker."""
 
-__version__ = "0.5.0.dev0"
+__version__ = "0.6.0.dev0"
