@@ -7,9 +7,6 @@ Mesh frames that raise `BadFrame` are dropped and counted by reason.
 from __future__ import annotations
 
 import enum
-import re
-
-_INVALID_FIELD = re.compile(r"(\w+): expected")
 
 
 class ErrorCode(enum.StrEnum):
@@ -144,35 +141,49 @@ class QueryTimeout(StoreUnavailable):
 class Refused(ZmqchatError):  # noqa: N818 - a response to the client, not a bug
     """A rejected client request, with the error code's text and optional details.
 
-    ``client_id`` is the client's own id for the rejected message, if it sent one.
+    ``client_id`` is the client's own id for the rejected message, if it sent one. ``field`` names
+    the invalid argument, and ``reason`` is a stable code by which pages choose their text.
     """
 
     data: object = None  # machine-readable details for the REST response
-    reason: str | None = None  # see `NotApplicable`
 
-    def __init__(self, code: ErrorCode, detail: str = "", client_id: str | None = None) -> None:
+    def __init__(
+        self,
+        code: ErrorCode,
+        detail: str = "",
+        client_id: str | None = None,
+        *,
+        field: str | None = None,
+        reason: str | None = None,
+    ) -> None:
         super().__init__(f"{code.text}: {detail}" if detail else code.text)
         self.code = code
         self.detail = detail
         self.client_id = client_id
+        self.field = field
+        self.reason = reason
 
     @property
     def text(self) -> str:
         return str(self)
 
-    @property
-    def field(self) -> str | None:
-        """The invalid argument, if the detail has the usual form ``NAME: expected …``."""
-        match = _INVALID_FIELD.search(self.detail)
-        return match[1] if match else None
+    def with_detail(self, detail: str) -> Refused:
+        """Return the same error with another text, such as one that adds its place in a file."""
+        return Refused(self.code, detail, self.client_id, field=self.field, reason=self.reason)
+
+
+class InvalidField(Refused):
+    """An argument with an invalid value. The text starts with its name."""
+
+    def __init__(self, field: str, problem: str, *, reason: str | None = None) -> None:
+        super().__init__(ErrorCode.BAD_ARGUMENT, f"{field}: {problem}", field=field, reason=reason)
 
 
 class NotApplicable(Refused):
     """A well-formed argument that does not fit the current state; ``reason`` is a stable code."""
 
-    def __init__(self, reason: str, detail: str) -> None:
-        super().__init__(ErrorCode.BAD_ARGUMENT, detail)
-        self.reason = reason
+    def __init__(self, reason: str, detail: str, *, field: str | None = None) -> None:
+        super().__init__(ErrorCode.BAD_ARGUMENT, detail, field=field, reason=reason)
 
 
 class Limited(Refused):

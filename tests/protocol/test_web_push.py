@@ -7,6 +7,7 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 from jwt.utils import base64url_decode, base64url_encode
 
+from zmqchat.errors import Refused
 from zmqchat.protocol import web_push
 
 # From RFC 8291, section 5.
@@ -61,5 +62,6 @@ def test_a_token_names_the_origin_and_is_reused_for_an_hour():
 def test_an_invalid_subscription_is_rejected_by_field(field, value):
     valid = {"endpoint": "https://push.example/w/?token=a%2b:1", "p256dh": P256DH, "auth": AUTH}
     web_push.check_subscription(**valid, allow_http=False)
-    with pytest.raises(ValueError, match=f"{field}: expected"):
+    with pytest.raises(Refused, match=f"{field}: expected") as refusal:
         web_push.check_subscription(**valid | {field: value}, allow_http=False)
+    assert refusal.value.field == field

@@ -39,6 +39,8 @@ class RestResponse(msgspec.Struct, Generic[T], frozen=True, rename="camel"):
 class _ErrorBody(msgspec.Struct):
     msg: str = ""
     error: str = ""
+    field: str | None = None
+    reason: str | None = None
 
 
 _ADDRESS_DECODER = Decoder(RestResponse[str])
@@ -209,4 +211,6 @@ class Rest:
         rejection = to_exception(error_body.error, error_body.msg, retryable=False)
         if response.status == HTTPStatus.TOO_MANY_REQUESTS:
             raise Limited(rejection.code, rejection.detail, retry_after_s(response.headers))
+        rejection.field = error_body.field
+        rejection.reason = error_body.reason
         raise rejection

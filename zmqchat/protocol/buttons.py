@@ -27,7 +27,7 @@ def check_labels(labels: Sequence[str], client_id: str | None = None) -> tuple[s
         expected = "different labels"
     else:
         return cleaned
-    raise Refused(ErrorCode.BAD_EVENT, f"buttons: expected {expected}", client_id)
+    raise Refused(ErrorCode.BAD_EVENT, f"buttons: expected {expected}", client_id, field="buttons")
 
 
 def with_labels(text: str, labels: Sequence[str]) -> str:

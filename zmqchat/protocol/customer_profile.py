@@ -15,7 +15,7 @@ import idna
 import msgspec
 from msgspec import Meta
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import InvalidField, Refused
 from zmqchat.protocol.names import name_problem, one_line, without_controls
 
 MAX_FIELDS = 20
@@ -143,7 +143,7 @@ def check_email(text: str) -> str:
     try:
         return clean_email(text) if text.strip() else ""
     except ValueError as error:
-        raise _bad_argument("email", str(error), text) from None
+        raise _bad_argument("email", str(error), text, reason="invalid_email") from None
 
 
 def is_email(text: str) -> bool:
@@ -261,5 +261,5 @@ def _to_text(field: str, value: object) -> str:
     return str(value).encode(errors="replace").decode().strip()
 
 
-def _bad_argument(field: str, expected: str, actual: str) -> Refused:
-    return Refused(ErrorCode.BAD_ARGUMENT, f"{field}: expected {expected}, got {actual[:80]!r}")
+def _bad_argument(field: str, expected: str, actual: str, reason: str | None = None) -> Refused:
+    return InvalidField(field, f"expected {expected}, got {actual[:80]!r}", reason=reason)

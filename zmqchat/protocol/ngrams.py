@@ -20,7 +20,7 @@ import unicodedata
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.protocol.search_text import fold, fold_letters
 
 MAX_CHARS = 100  # maximum query length
@@ -124,9 +124,9 @@ class SearchQuery(NamedTuple):
             return cls(runs, tuple(map(re.compile, map(re.escape, _SHORT_TERM.findall(folded)))))
         parts = folded.split()
         if not runs and "Sc" not in map(unicodedata.category, folded):  # a currency sign
-            raise _query_error("expected letters, digits or symbols")
+            raise InvalidField("q", "expected letters, digits or symbols")
         if all(map(str.isalnum, parts)):
-            raise _query_error("expected more than single letters or digits")
+            raise InvalidField("q", "expected more than single letters or digits")
         return cls((), (re.compile(r"\s?".join(map(re.escape, parts))),))
 
     @property

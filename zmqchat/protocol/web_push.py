@@ -13,6 +13,8 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from jwt.utils import base64url_decode, base64url_encode
 
+from zmqchat.errors import ErrorCode, InvalidField, Refused
+
 MAX_ENDPOINT_CHARS = 2048
 _AUTH_BYTES = 16
 _PUBLIC_KEY_BYTES = 65  # an uncompressed point
@@ -32,17 +34,17 @@ class PushMessage(msgspec.Struct, frozen=True):
 
 
 def check_subscription(endpoint: str, p256dh: str, auth: str, *, allow_http: bool) -> None:
-    """Validate a subscription; raise `ValueError` with the name of the invalid field."""
+    """Validate a subscription; raise `Refused` with the name of the invalid field."""
     if not _is_url(endpoint, {"https", "http"} if allow_http else {"https"}):
-        raise ValueError("endpoint: expected an https:// URL")
+        raise InvalidField("endpoint", "expected an https:// URL")
     if len(endpoint) > MAX_ENDPOINT_CHARS:
-        raise ValueError(f"endpoint: expected at most {MAX_ENDPOINT_CHARS} characters")
+        raise InvalidField("endpoint", f"expected at most {MAX_ENDPOINT_CHARS} characters")
     _decode_key("auth", auth, _AUTH_BYTES)
     point = _decode_key("p256dh", p256dh, _PUBLIC_KEY_BYTES)
     try:
         ec.EllipticCurvePublicKey.from_encoded_point(_CURVE, point)
     except ValueError:
-        raise ValueError("keys.p256dh: expected a P-256 public key") from None
+        raise _invalid_key("p256dh", "a P-256 public key") from None
 
 
 def _is_url(text: str, schemes: set[str]) -> bool:
@@ -54,10 +56,14 @@ def _is_url(text: str, schemes: set[str]) -> bool:
     return has_server and url.scheme in schemes and bool(re.fullmatch("[!-~]+", text))
 
 
+def _invalid_key(name: str, expected: str) -> Refused:
+    return Refused(ErrorCode.BAD_ARGUMENT, f"keys.{name}: expected {expected}", field=name)
+
+
 def _decode_key(name: str, value: str, size: int) -> bytes:
     chars = len(base64url_encode(bytes(size)))
     if not re.fullmatch(rf"[\w-]{{{chars}}}={{0,2}}", value, re.ASCII):
-        raise ValueError(f"keys.{name}: expected {size} bytes in base64url")
+        raise _invalid_key(name, f"{size} bytes in base64url")
     return base64url_decode(value)
 
 

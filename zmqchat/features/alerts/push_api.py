@@ -68,10 +68,7 @@ class PushSubscribeHandler(AuthHandler):
         """Replaces the subscription of the current sign-in; safe to repeat."""
         body = self.parse_body(NewSubscription)
         subscription = PushSubscription(body.endpoint, body.keys.p256dh, body.keys.auth)
-        try:
-            check_subscription(*subscription, allow_http=self.services.config.alerts.internal_push)
-        except ValueError as error:
-            raise Refused(ErrorCode.BAD_ARGUMENT, str(error)) from None
+        check_subscription(*subscription, allow_http=self.services.config.alerts.internal_push)
         update = DeviceUpdate(subscription=subscription, language=body.language)
         await self.record_device_use(self.caller, update)
         self.respond(None)

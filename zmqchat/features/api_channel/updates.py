@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.features.messengers.interface.updates import (
     BlockUpdate,
     ChangedMessage,
@@ -48,13 +48,13 @@ def from_message(message: BridgeMessage) -> NewMessage:
 
 def from_batch(messages: BridgeBatch) -> list[NewMessage]:
     if sum(len(message.files or ()) for message in messages) > MAX_FILES:
-        raise Refused(ErrorCode.BAD_ARGUMENT, f"files: expected at most {MAX_FILES} per request")
+        raise InvalidField("files", f"expected at most {MAX_FILES} per request")
     checked = []
     for index, message in enumerate(messages):
         try:
             checked.append(from_message(message))
         except Refused as error:
-            raise Refused(error.code, f"{error.detail} - at `$[{index}]`") from None
+            raise error.with_detail(f"{error.detail} - at `$[{index}]`") from None
     return checked
 
 
@@ -67,7 +67,7 @@ def from_edit(edit: BridgeEdit) -> ChangedMessage:
 def from_delivery(delivery: BridgeDelivery) -> StatusUpdate:
     state = DeliveryState(delivery.state)
     if delivery.reason and state is not DeliveryState.FAILED:
-        raise Refused(ErrorCode.BAD_ARGUMENT, "reason: expected only with the state failed")
+        raise InvalidField("reason", "expected only with the state failed")
     return StatusUpdate(state, delivery.reason, delivery.answer_id, delivery.answer_id)
 
 
@@ -84,18 +84,17 @@ def _to_user(user: BridgeUser) -> OutsideUser:
 
 def _checked_id(field: str, value: str) -> str:
     if not is_valid_id(value):
-        detail = f"{field}: expected printable characters, without a space at either end"
-        raise Refused(ErrorCode.BAD_ARGUMENT, detail)
+        raise InvalidField(field, "expected printable characters, without a space at either end")
     return value
 
 
 def _check_size(text: str) -> None:
     if len(text.encode()) > MAX_MESSAGE_BYTES:
         detail = f"text: expected at most {MAX_MESSAGE_BYTES:,} bytes"
-        raise Refused(ErrorCode.MESSAGE_TOO_LARGE, detail)
+        raise Refused(ErrorCode.MESSAGE_TOO_LARGE, detail, field="text")
 
 
 def _to_ms(time: datetime) -> int:
     if (ms := round(time.timestamp() * 1000)) <= 0:
-        raise Refused(ErrorCode.BAD_ARGUMENT, "time: expected a time after 1970-01-01")
+        raise InvalidField("time", "expected a time after 1970-01-01")
     return ms

@@ -78,8 +78,8 @@ async def translate_answer(
         or parse_language(topic.chat_language)
     )
     if language is None:
-        detail = "language: expected a language tag, since the customer's language is unknown"
-        raise Untranslatable("language_unknown", detail)
+        detail = "expected a language tag, since the customer's language is unknown"
+        raise Untranslatable("language", detail, reason="language_unknown")
     result = await translate_text(model, answer, language)
     back = await translate(model, result.text, agent_language)
     return TranslatedAnswer(result.text, result.unsupported, language, back)

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 import msgspec
 
 from zmqchat.config.formats import LANGUAGE
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.features.assist import actions, context, sources
 from zmqchat.features.assist.endpoint import LanguageModel, ModelSession
 from zmqchat.features.assist.translation import check_length
@@ -179,13 +179,12 @@ class TextTranslationHandler(_ActionHandler):
 
 def _parse_tag(text: str, field: str = "language") -> str:
     if not LANGUAGE.is_valid(tag := normalize_tag(text)):
-        detail = f"{field}: expected a language tag such as de or pt-br, got {text[:40]!r}"
-        raise Refused(ErrorCode.BAD_ARGUMENT, detail)
+        raise InvalidField(field, f"expected a language tag such as de or pt-br, got {text[:40]!r}")
     return tag
 
 
 async def _parse_text(text: str) -> str:
     check_length(text)
     if not text.strip():
-        raise Refused(ErrorCode.BAD_ARGUMENT, "text: expected a text that is not blank")
+        raise InvalidField("text", "expected a text that is not blank")
     return await asyncio.to_thread(context.redact, text)

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import msgspec
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import InvalidField
 from zmqchat.features.assist import prompts
 from zmqchat.features.assist.completions import decode_output
 from zmqchat.features.assist.endpoint import ModelSession, estimate_tokens
@@ -22,11 +22,11 @@ _MAX_PART_TOKENS = 1200
 _SAMPLE_TOKENS = 150  # enough to name a language
 
 
-class Untranslatable(Refused):
+class Untranslatable(InvalidField):
     """A refusal with a ``reason`` that pages can explain."""
 
-    def __init__(self, reason: str, detail: str) -> None:
-        super().__init__(ErrorCode.BAD_ARGUMENT, detail)
+    def __init__(self, field: str, problem: str, *, reason: str) -> None:
+        super().__init__(field, problem, reason=reason)
         self.data = {"reason": reason}
 
 
@@ -36,8 +36,8 @@ class _NamedLanguage(msgspec.Struct):
 
 def check_length(text: str) -> None:
     if len(text) > MAX_TEXT_CHARS:
-        detail = f"text: expected at most {MAX_TEXT_CHARS} characters, got {len(text)}"
-        raise Untranslatable("too_long", detail)
+        detail = f"expected at most {MAX_TEXT_CHARS} characters, got {len(text)}"
+        raise Untranslatable("text", detail, reason="too_long")
 
 
 async def translate(model: ModelSession, text: str, language: str) -> str:
@@ -46,8 +46,8 @@ async def translate(model: ModelSession, text: str, language: str) -> str:
     budget = min((model.context_tokens - estimate_tokens(system)) // 3, _MAX_PART_TOKENS)
     parts = await asyncio.to_thread(lambda: list(prompts.split(text.strip(), budget)))
     if len(parts) > MAX_PARTS:
-        detail = f"text: expected at most {MAX_PARTS} parts that fit the model, got {len(parts)}"
-        raise Untranslatable("too_long", detail)
+        detail = f"expected at most {MAX_PARTS} parts that fit the model, got {len(parts)}"
+        raise Untranslatable("text", detail, reason="too_long")
     translated = ""
     for part in parts:
         gap, _, rest = rest.partition(part)

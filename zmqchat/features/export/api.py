@@ -7,7 +7,7 @@ from typing import Literal
 from zoneinfo import ZoneInfo
 
 from zmqchat.config.opening_hours import is_zone
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import InvalidField
 from zmqchat.features.export import transcripts
 from zmqchat.features.export.archive import AUDIT_ACTION, ArchiveWriter
 from zmqchat.features.export.document import TranscriptDocument
@@ -65,15 +65,14 @@ class TranscriptHandler(AttachmentHandler):
         """Return a query argument; the first choice is the default."""
         value = self.get_query_argument(name, next(iter(choices)))
         if value not in choices:
-            text = f"{name}: expected {' or '.join(choices)}, got {value[:20]!r}"
-            raise Refused(ErrorCode.BAD_ARGUMENT, text)
+            raise InvalidField(name, f"expected {' or '.join(choices)}, got {value[:20]!r}")
         return value
 
     def _zone_argument(self) -> ZoneInfo:
         name = self.get_query_argument("zone", "UTC")
         if not is_zone(name):
-            text = f"zone: expected a time zone such as Europe/Zurich, got {name[:64]!r}"
-            raise Refused(ErrorCode.BAD_ARGUMENT, text)
+            text = f"expected a time zone such as Europe/Zurich, got {name[:64]!r}"
+            raise InvalidField("zone", text)
         return ZoneInfo(name)
 
 

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 
 from tornado.httputil import HTTPServerRequest
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import InvalidField
 from zmqchat.features.replies import words
 from zmqchat.features.replies.records import Reply
 from zmqchat.features.suggestions.model.embedder import Embedder
@@ -42,8 +42,8 @@ class ArticleSearch:
     ) -> list[Reply]:
         """Return matches in titles, then matches by meaning, then other matches by words."""
         if len(query) > MAX_QUERY_CHARS:
-            detail = f"q: expected at most {MAX_QUERY_CHARS} characters, got {len(query)}"
-            raise Refused(ErrorCode.BAD_ARGUMENT, detail)
+            detail = f"expected at most {MAX_QUERY_CHARS} characters, got {len(query)}"
+            raise InvalidField("q", detail)
         self._limiter.requests.charge(request, SEARCH_COST)
         async with self._one_thread:
             scored = await asyncio.to_thread(_by_words, articles, query)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import InvalidField
 from zmqchat.features.persons import decisions, graph, links, overview
 from zmqchat.features.persons.decisions import LinkDecision
 from zmqchat.features.persons.overview import PersonOverview, RelatedConversation
@@ -90,7 +90,6 @@ class LinkCandidatesHandler(ApiHandler):
     async def get(self, user: str) -> None:
         name, query = await self.checked_conversation(user), self.get_query_argument("q", "")
         if len(query) > MAX_QUERY_CHARS:
-            text = f"q: expected at most {MAX_QUERY_CHARS} characters"
-            raise Refused(ErrorCode.BAD_ARGUMENT, text)
+            raise InvalidField("q", f"expected at most {MAX_QUERY_CHARS} characters")
         await self.log_read(ReadKind.SEARCHED, detail=query)
         self.respond(await self.services.store.read(overview.search, name, query, self.viewer))

@@ -65,7 +65,9 @@ class DuplicateHandler(ApiHandler):
         target = await self.checked_conversation(body.of)
         store, chat = self.services.store, self.services.chat
         if not await store.read(graph.is_same_person, name, target):
-            raise NotApplicable("other_person", "of: expected a conversation of the same person")
+            raise NotApplicable(
+                "other_person", "of: expected a conversation of the same person", field="of"
+            )
         by, restricted = (
             (self.caller.user, self.caller.display_name),
             self.services.teams.restricted,

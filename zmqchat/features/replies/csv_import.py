@@ -10,7 +10,7 @@ from typing import NamedTuple
 import msgspec
 
 from zmqchat.config.formats import LANGUAGE
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.features.replies import queries, rules, sections
 from zmqchat.features.replies.csv_file import TRANSLATED, CsvColumn, CsvRow, read_rows
 from zmqchat.features.replies.csv_grouping import RowGroups, apply_headings
@@ -133,7 +133,7 @@ def _reporting(report: CsvReport, row: CsvRow) -> Iterator[None]:
 
 
 def _invalid(field: str, expected: str, value: str) -> Refused:
-    return Refused(ErrorCode.BAD_ARGUMENT, f"{field}: expected {expected}, got {value[:40]!r}")
+    return InvalidField(field, f"expected {expected}, got {value[:40]!r}")
 
 
 def _parse_language(text: str) -> str:

@@ -11,7 +11,7 @@ from typing import Any
 import msgspec
 
 from zmqchat.config.formats import LANGUAGE
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.features.replies.article_text import BLANK, PLACEHOLDER
 from zmqchat.features.replies.records import DETAILS, Reply, ReplyFields, Texts
 from zmqchat.protocol.names import is_blank, one_line, parse_name
@@ -86,7 +86,7 @@ def check_count(label: str, items: Sized, limit: int) -> None:
 def parse_languages(label: str, texts: Texts) -> Texts:
     parsed = {LANGUAGE.normalize(tag): text for tag, text in texts.items()}
     if not all(map(LANGUAGE.is_valid, parsed)):
-        raise Refused(ErrorCode.BAD_ARGUMENT, f"{label}: expected {LANGUAGE.expected}")
+        raise InvalidField(label, f"expected {LANGUAGE.expected}")
     check_count("languages", parsed.keys() - {"en", "zh"}, MAX_LANGUAGES)
     return parsed
 

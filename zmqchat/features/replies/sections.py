@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.features.replies import rules
 from zmqchat.features.replies.queries import LibraryEdit, editing
 from zmqchat.features.replies.records import (
@@ -57,7 +57,7 @@ def put(edit: LibraryEdit, key: str | None, titles: Texts, position: int | None 
     rules.check_count("sections", ordered, MAX_SECTIONS)
     if position is not None:
         if not 0 <= position < MAX_SECTIONS:
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"position: expected 0 to {MAX_SECTIONS - 1}")
+            raise InvalidField("position", f"expected 0 to {MAX_SECTIONS - 1}")
         ordered.remove(section)
         ordered.insert(position, section)
     if ordered != list(edit.sections.values()):

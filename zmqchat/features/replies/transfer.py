@@ -9,7 +9,7 @@ from typing import Any
 
 import msgspec
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.features.replies import queries, rules, sections
 from zmqchat.features.replies.article_text import picture_keys
 from zmqchat.features.replies.records import COMMAND_LINE, Reply, ReplyFields, Section
@@ -73,7 +73,7 @@ def store(transactions: Transactions, content: LibraryFile, now_ms: int) -> None
     for index, section in enumerate(content.reply_sections):
         with _located(f"reply_sections[{index}]"):
             if not section.key or section.key != rules.to_slug(section.key):
-                raise Refused(ErrorCode.BAD_ARGUMENT, "key: expected a form such as my-orders")
+                raise InvalidField("key", "expected a form such as my-orders")
             sections.put(edit, section.key, section.titles, index)
     names = [fields.name for fields in content.replies]
     for index, fields in enumerate(content.replies):
@@ -103,4 +103,4 @@ def _located(path: str) -> Iterator[None]:
     try:
         yield
     except Refused as error:
-        raise Refused(error.code, f"{path}: {error.detail or error.text}") from None
+        raise error.with_detail(f"{path}: {error.detail or error.text}") from None

@@ -10,7 +10,7 @@ from typing import Any, Literal, TypeVar, get_args
 from zmqchat.config.open_time import SiteOpenTimes
 from zmqchat.config.opening_hours import is_date, is_zone
 from zmqchat.config.site_hours import site_hours
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.features.statistics import current, listing, overview, ratings, report
 from zmqchat.features.statistics.csv_format import CSV_FORMATS, to_csv
 from zmqchat.features.statistics.facts import Grouping, Period
@@ -48,19 +48,18 @@ class _ReportHandler(ApiHandler):
     def _parse_zone(self) -> zoneinfo.ZoneInfo:
         zone = self.get_query_argument("zone", "") or "UTC"
         if not is_zone(zone):
-            raise Refused(
-                ErrorCode.BAD_ARGUMENT, f"zone: expected a name like Asia/Shanghai: {zone[:40]!r}"
-            )
+            raise InvalidField("zone", f"expected a name like Asia/Shanghai: {zone[:40]!r}")
         return zoneinfo.ZoneInfo(zone)
 
     def _parse_days(self) -> DayRange:
         time_zone, now_ms = self._parse_zone(), self.services.clock.now_ms()
         today = datetime.datetime.fromtimestamp(now_ms / 1000, time_zone).date()
-        last = self._parse_date("to", today)
-        first = self._parse_date("from", max(last, MIN_DATE) - datetime.timedelta(DEFAULT_DAYS - 1))
+        last = self._parse_date("to", today, "invalid_last_date")
+        default_first = max(last, MIN_DATE) - datetime.timedelta(DEFAULT_DAYS - 1)
+        first = self._parse_date("from", default_first, "invalid_first_date")
         if not 0 <= (last - first).days < MAX_DAYS:
             text = f"from {first} to {last}: expected 1 to {MAX_DAYS} days"
-            raise Refused(ErrorCode.BAD_ARGUMENT, text)
+            raise Refused(ErrorCode.BAD_ARGUMENT, text, field="from")
         return days_between(first, last, time_zone)
 
     def _parse_scope(self) -> ReportScope:
@@ -95,7 +94,7 @@ class _ReportHandler(ApiHandler):
             if choice == text:
                 return choice
         expected = ", ".join(choices)
-        raise Refused(ErrorCode.BAD_ARGUMENT, f"{name}: expected one of {expected}: {text[:20]!r}")
+        raise InvalidField(name, f"expected one of {expected}: {text[:20]!r}")
 
     def _parse_grouping(self) -> Grouping:
         by: Grouping = self._parse_choice("by", get_args(Grouping))
@@ -115,7 +114,7 @@ class _ReportHandler(ApiHandler):
             raise Refused(ErrorCode.FORBIDDEN, f"you are not a lead of team {team!r}")
         return frozenset({team})
 
-    def _parse_date(self, name: str, default: datetime.date) -> datetime.date:
+    def _parse_date(self, name: str, default: datetime.date, reason: str) -> datetime.date:
         text = self.get_query_argument(name, "")
         if text == "":
             return default
@@ -124,9 +123,7 @@ class _ReportHandler(ApiHandler):
             or not MIN_DATE <= (date := datetime.date.fromisoformat(text)) <= MAX_DATE
         ):
             excerpt = text[:20]
-            raise Refused(
-                ErrorCode.BAD_ARGUMENT, f"{name}: expected a date like {default}: {excerpt!r}"
-            )
+            raise InvalidField(name, f"expected a date like {default}: {excerpt!r}", reason=reason)
         return date
 
 
@@ -155,13 +152,11 @@ class NumbersHandler(_ReportHandler):
         """
         output_format = self.get_query_argument("format", "json")
         if output_format not in ("json", "csv"):
-            raise Refused(
-                ErrorCode.BAD_ARGUMENT, f"format: expected json or csv: {output_format[:20]!r}"
-            )
+            raise InvalidField("format", f"expected json or csv: {output_format[:20]!r}")
         separator = self.get_query_argument("separator", "") or ","
         if separator not in CSV_FORMATS:
-            text = f"separator: expected a comma, a semicolon or 'tab': {separator[:20]!r}"
-            raise Refused(ErrorCode.BAD_ARGUMENT, text)
+            text = f"expected a comma, a semicolon or 'tab': {separator[:20]!r}"
+            raise InvalidField("separator", text)
         days, now_ms = self._parse_days(), self.services.clock.now_ms()
         result = await self.services.store.read(report.read, days, now_ms, self._parse_scope())
         if output_format == "json":
@@ -276,12 +271,14 @@ class ListingHandler(_ReportHandler):
         by = self._parse_grouping() if self.get_query_argument("by", "") else None
         key = self.get_query_argument("key", "")
         if key and by is None:
-            raise Refused(ErrorCode.BAD_ARGUMENT, "key: expected together with by")
+            raise InvalidField("key", "expected together with by")
         weekday, hour = self.int_argument("weekday", 0, 6), self.int_argument("hour", 0, 23)
         if weekday is not None and hour is not None:
             return listing.Selection(figure, by, key, (weekday, hour))
         if weekday is not None or hour is not None:
-            raise Refused(ErrorCode.BAD_ARGUMENT, "weekday and hour: expected both or neither")
+            raise Refused(
+                ErrorCode.BAD_ARGUMENT, "weekday and hour: expected both or neither", field="hour"
+            )
         return listing.Selection(figure, by, key)
 
 

@@ -24,7 +24,7 @@ _hasher = PasswordHasher(time_cost=2, memory_cost=19_456, parallelism=1)
 def validate_new_password(password: str, name: str) -> str:
     """Raise `Refused` if a new password breaks a rule; otherwise return it."""
     if (problem := _find_problem(password, name)) is not None:
-        raise Refused(ErrorCode.BAD_ARGUMENT, problem)
+        raise Refused(ErrorCode.BAD_ARGUMENT, problem, reason="weak_password")
     return password
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import DESK, name_problem
 from zmqchat.store.accounts import accounts, pictures
@@ -42,7 +42,7 @@ def update(
         if picture_url not in (None, account.picture_url or ""):
             values["picture"] = key = pictures.key_from_url(picture_url)
             if picture_url and key not in pictures.uploaded_by(database, name):
-                raise Refused(ErrorCode.BAD_ARGUMENT, "picture: expected one of your own uploads")
+                raise InvalidField("picture", "expected one of your own uploads")
             if account.picture is not None:
                 pictures.delete_except_logos(database, [account.picture])
         if not values:

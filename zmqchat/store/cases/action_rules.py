@@ -6,7 +6,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from zmqchat.errors import ErrorCode, NotApplicable, Refused
+from zmqchat.errors import ErrorCode, InvalidField, NotApplicable, Refused
 from zmqchat.protocol.cases import (
     NOTE,
     CaseAction,
@@ -97,7 +97,9 @@ def _unblock(case: CaseState, event: events.Unblock, now_ms: int) -> Change:
 def _snooze(case: CaseState, event: events.Snooze, now_ms: int) -> Change:
     until = event.until
     if until is not None and not now_ms < until <= now_ms + MAX_SNOOZE_MS:
-        raise Refused(ErrorCode.BAD_ARGUMENT, "until: expected a time within the next year")
+        raise InvalidField(
+            "until", "expected a time within the next year", reason="time_out_of_range"
+        )
     if case.is_done:
         raise NotApplicable("case_done", "act: cannot snooze a case that is done")
     steps.check_seen(case, event)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 from peewee import fn
 
-from zmqchat.errors import ErrorCode, NotApplicable, Refused
+from zmqchat.errors import InvalidField, NotApplicable
 from zmqchat.protocol.cases import ClosingReason, ReferenceReason
 from zmqchat.store.cases import case_history, case_rules, cases, references, topics, wait_rules
 from zmqchat.store.cases.case_entries import lock_case
@@ -30,7 +30,7 @@ def close(
 ) -> cases.Updates:
     """Return the duplicate's change first. The caller checks that both are one person's."""
     if duplicate == target:
-        raise Refused(ErrorCode.BAD_ARGUMENT, "of: expected another conversation")
+        raise InvalidField("of", "expected another conversation")
     database = transactions.database
     with transactions.write() as now_ms:
         rows = {name: cases.lock(database, name, viewer) for name in sorted((duplicate, target))}

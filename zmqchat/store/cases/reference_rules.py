@@ -18,7 +18,7 @@ from zmqchat.store.notifications.notifications import NotificationKind
 def _duplicate_added(case: CaseState, event: events.DuplicateAdded, _now_ms: int) -> Change:
     """Only an open case takes a duplicate, so two cases can never close each other."""
     if case.is_done or case.is_blocked:
-        raise NotApplicable("target_done", "of: expected a conversation that is open")
+        raise NotApplicable("target_done", "of: expected a conversation that is open", field="of")
     entry = NewEntry(NOTE, event.by, reason=ReferenceReason.HAS_DUPLICATE)
     if event.since is None:
         return Change(case, entry)

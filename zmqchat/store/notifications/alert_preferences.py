@@ -10,7 +10,7 @@ from typing import Any
 import msgspec
 
 from zmqchat.config.opening_hours import is_zone, open_periods
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models import AlertPreferenceTable, UserTable, fetch_rows
@@ -28,11 +28,11 @@ class QuietHours(msgspec.Struct, frozen=True, rename="camel"):
     def check(self) -> None:
         """Raise `Refused` unless the period is valid."""
         if not (_TIME.fullmatch(self.start) and _TIME.fullmatch(self.end)):
-            raise Refused(ErrorCode.BAD_ARGUMENT, "quietHours: expected times such as 07:30")
+            raise InvalidField("quietHours", "expected times such as 07:30")
         if self.start == self.end:
             raise Refused(ErrorCode.BAD_ARGUMENT, "quietHours: start and end must differ")
         if not is_zone(self.time_zone):
-            raise Refused(ErrorCode.BAD_ARGUMENT, "timeZone: expected a name such as Europe/Berlin")
+            raise InvalidField("timeZone", "expected a name such as Europe/Berlin")
 
     def next_allowed_ms(self, at_ms: int) -> int:
         """Return the earliest time at or after ``at_ms`` that is outside the quiet hours."""

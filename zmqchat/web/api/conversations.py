@@ -8,7 +8,7 @@ from typing import Any, Literal
 import msgspec
 
 from zmqchat.cluster.online import OnlineStatus
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.protocol.customer_profile import MAX_EMAIL_CHARS
 from zmqchat.protocol.names import MAX_NAME_CHARS
@@ -160,9 +160,7 @@ class ConversationsHandler(ApiHandler):
             )
         else:
             excerpt = list_name[:MAX_NAME_CHARS]
-            raise Refused(
-                ErrorCode.BAD_ARGUMENT, f"list: expected all, waiting, mine or snoozed: {excerpt!r}"
-            )
+            raise InvalidField("list", f"expected all, waiting, mine or snoozed: {excerpt!r}")
         cases = await with_deadlines(store, {row.conversation: row.case for row in results})
         results = [msgspec.structs.replace(row, case=cases[row.conversation]) for row in results]
         rows, has_more = first_page(results, limit)
@@ -179,7 +177,7 @@ class ConversationsHandler(ApiHandler):
         order = self.get_query_argument("order", "")
         if order not in ("", "queue"):
             excerpt = order[:MAX_NAME_CHARS]
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"order: expected queue: {excerpt!r}")
+            raise InvalidField("order", f"expected queue: {excerpt!r}")
         if order and self.get_query_argument("list", "waiting") != "waiting":
             raise Refused(ErrorCode.BAD_ARGUMENT, "order: queue requires list=waiting")
         return bool(order)
@@ -188,8 +186,7 @@ class ConversationsHandler(ApiHandler):
         if (contact := self.get_query_argument("contact", None)) is None:
             return self._names_argument("only") or None
         if not 0 < len(contact) <= MAX_EMAIL_CHARS:
-            problem = f"contact: expected 1 to {MAX_EMAIL_CHARS} characters"
-            raise Refused(ErrorCode.BAD_ARGUMENT, problem)
+            raise InvalidField("contact", f"expected 1 to {MAX_EMAIL_CHARS} characters")
         return contacts.select_customers(contact.lower())
 
     def _names_argument(self, key: str) -> list[str]:

@@ -10,7 +10,7 @@ import msgspec
 from msgspec import UNSET, UnsetType
 
 from zmqchat.config.formats import LANGUAGE, ORIGIN
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.protocol.client_events import Number
 from zmqchat.store.accounts import accounts, devices, profiles
 from zmqchat.store.accounts.devices import Device, DeviceUpdate
@@ -100,7 +100,7 @@ class CurrentDeviceHandler(AuthHandler):
         body, store, user = self.parse_body(DeviceReport), self.services.store, self.caller.user
         language = body.language.lower()
         if language and not LANGUAGE.is_valid(language):
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"language: expected {LANGUAGE.expected}")
+            raise InvalidField("language", f"expected {LANGUAGE.expected}")
         update = DeviceUpdate(installed=body.installed, language=language)
         device = await self.record_device_use(self.caller, update)
         if language and language != (await store.read(alert_preferences.get, user)).language:
@@ -144,8 +144,8 @@ class PhoneLinkHandler(AuthHandler):
         """
         origin = self.get_query_argument("origin", "")
         if len(origin) > MAX_ORIGIN_CHARS or not ORIGIN.is_valid(origin):
-            text = f"origin: expected {ORIGIN.expected}, of at most {MAX_ORIGIN_CHARS} characters"
-            raise Refused(ErrorCode.BAD_ARGUMENT, text)
+            text = f"expected {ORIGIN.expected}, of at most {MAX_ORIGIN_CHARS} characters"
+            raise InvalidField("origin", text)
         account = await self.services.store.read(accounts.get, self.caller.user)
         name = profiles.sign_in_name(account, self.services.config.support.account)
         url = f"{origin}/sign-in#name={quote(name, safe='@')}"
@@ -209,8 +209,8 @@ class OwnAlertsHandler(AuthHandler):
             body.quiet_hours.check()
         until_ms = body.paused_until
         if isinstance(until_ms, int) and not now_ms < until_ms <= now_ms + MAX_PAUSE_MS:
-            text = "pausedUntil: expected a time within the next year, in milliseconds since 1970"
-            raise Refused(ErrorCode.BAD_ARGUMENT, text)
+            text = "expected a time within the next year, in milliseconds since 1970"
+            raise InvalidField("pausedUntil", text)
         fields = msgspec.structs.asdict(body)
         return {name: value for name, value in fields.items() if value is not UNSET}
 

@@ -7,7 +7,7 @@ from typing import Literal
 import msgspec
 
 from zmqchat.chat.sessions.permissions import field_denied_error
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.protocol.client_events import MAX_NUMBER, EarlierText, Message
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.messages import earlier_texts
@@ -81,5 +81,5 @@ class EarlierTextsHandler(ApiHandler):
 
 def _parse_seq(digits: str) -> int:
     if len(digits) > MAX_DIGITS or int(digits) > MAX_NUMBER:
-        raise Refused(ErrorCode.BAD_ARGUMENT, f"seq: expected at most {MAX_NUMBER}")
+        raise InvalidField("seq", f"expected at most {MAX_NUMBER}")
     return int(digits)

@@ -11,7 +11,7 @@ from typing import Annotated
 
 import msgspec
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.customer_profile import check_email
 from zmqchat.protocol.names import parse_name
@@ -244,5 +244,5 @@ class FactorResetHandler(StaffHandler):
 
 def _check_staff_role(role: Role) -> Role:
     if role not in (Role.AGENT, Role.ADMIN):
-        raise Refused(ErrorCode.BAD_ARGUMENT, f"role: expected agent or admin, got {role}")
+        raise InvalidField("role", f"expected agent or admin, got {role}")
     return role

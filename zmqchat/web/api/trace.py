@@ -9,7 +9,7 @@ import msgspec
 
 from zmqchat.chat.messages.trace import Step, StepRecord
 from zmqchat.chat.sessions.hub import Session
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import InvalidField
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import MAX_DIGITS, ApiHandler, check_user_name
@@ -54,7 +54,7 @@ class TraceHandler(ApiHandler):
     async def get(self, user: str, digits: str) -> None:
         conversation = check_user_name(user)
         if len(digits) > MAX_DIGITS or not 1 <= int(digits) <= MAX_NUMBER:
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"seq: expected a number from 1 to {MAX_NUMBER}")
+            raise InvalidField("seq", f"expected a number from 1 to {MAX_NUMBER}")
         services = self.services
         trace = services.chat.trace
         # Use database time so that steps from different nodes can be sorted.

@@ -22,7 +22,7 @@ import msgspec
 from tornado.web import HTTPError, RequestHandler
 
 from zmqchat.chat.sessions.permissions import Identity, check_may_read
-from zmqchat.errors import ErrorCode, Limited, QueryTimeout, Refused, StoreUnavailable
+from zmqchat.errors import ErrorCode, InvalidField, Limited, QueryTimeout, Refused, StoreUnavailable
 from zmqchat.log import RateLimitedLog
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import check_name
@@ -355,10 +355,7 @@ class ApiHandler(ReadHandler):
         is_numeric = text.isascii() and text.isdigit() and len(text) <= MAX_DIGITS
         if not is_numeric or not low <= int(text) <= high:
             excerpt = text[:MAX_DIGITS]
-            raise Refused(
-                ErrorCode.BAD_ARGUMENT,
-                f"{name}: expected a number from {low} to {high}, got {excerpt!r}",
-            )
+            raise InvalidField(name, f"expected a number from {low} to {high}, got {excerpt!r}")
         return int(text)
 
     def limit_argument(self, default: int, maximum: int) -> int:

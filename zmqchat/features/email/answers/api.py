@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from zmqchat.chat.messages.delivery import make_draft
 from zmqchat.config import MailboxConfig
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.features.email.answers import first_mail
 from zmqchat.features.email.answers.channel import MailboxChannel
 from zmqchat.features.email.reading.limits import MAX_SUBJECT_CHARS
@@ -83,7 +83,7 @@ class NewMailHandler(messages.SenderHandler):
         if (mailbox := _list_visible(services, self.viewer).get(body.mailbox)) is None:
             raise Refused(ErrorCode.NOT_FOUND, "unknown mailbox")
         if is_blank(subject := store.mask(one_line(body.subject))):
-            raise Refused(ErrorCode.BAD_ARGUMENT, "subject: expected a text")
+            raise InvalidField("subject", "expected a text")
         send = Send(
             body.msg,
             identity.user,

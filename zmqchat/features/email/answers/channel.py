@@ -8,7 +8,7 @@ import weakref
 from collections.abc import Sequence
 
 from zmqchat.config import MailboxConfig
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import InvalidField, NotApplicable
 from zmqchat.features.email.answers import contents, quotes, sent_mails, threads
 from zmqchat.features.email.answers.origin import MailboxOrigin
 from zmqchat.features.email.answers.own_addresses import can_send_to, is_own_address, to_stored
@@ -69,9 +69,9 @@ class MailboxChannel:
 
     def check_address(self, text: str) -> str:
         if not (address := to_stored(check_email(text))):
-            raise Refused(ErrorCode.BAD_ARGUMENT, "email: expected an address, got none")
+            raise InvalidField("email", "expected an address, got none", reason="invalid_email")
         if is_own_address(self._services, address):
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"email: {address!r} is one of the mailboxes")
+            raise NotApplicable("own_address", f"email: {address!r} is one of the mailboxes")
         return address
 
     def count_together(self, answers: Sequence[QueuedAnswer]) -> int:

@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.features.email.accounts.accounts import MailAccounts
 from zmqchat.features.email.answers.own_addresses import get_own_addresses
 from zmqchat.features.email.intake import api, sender_rules, set_aside, set_aside_counter
@@ -82,8 +82,7 @@ class SetAsideHandler(_SetAsideHandler):
         request searches 2,000 mails, so a page can be short although `next` is set.
         """
         if len(words := self.get_query_argument("q", "")) > set_aside.MAX_QUERY_CHARS:
-            detail = f"q: expected at most {set_aside.MAX_QUERY_CHARS} characters"
-            raise Refused(ErrorCode.BAD_ARGUMENT, detail)
+            raise InvalidField("q", f"expected at most {set_aside.MAX_QUERY_CHARS} characters")
         mails, next_id, mark = await self.services.store.read(
             set_aside.list_page,
             self.visible,

@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.features.email.reading.relays import is_no_reply
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.customer_profile import clean_email
@@ -48,8 +48,8 @@ def parse_sender(text: str) -> str:
             return clean_email(f"a@{domain}")[1:]
         return clean_email(f"{local}@{domain}")
     except ValueError:
-        expected = "sender: expected an address or a domain, such as @example.com"
-        raise Refused(ErrorCode.BAD_ARGUMENT, expected) from None
+        expected = "expected an address or a domain, such as @example.com"
+        raise InvalidField("sender", expected) from None
 
 
 def find_action(database: Database, mailbox_id: str, address: str) -> SenderAction | None:

@@ -18,7 +18,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.features.importing.sources.request import MAX_UPLOADS
 from zmqchat.file_access import describe_os_error
 
@@ -84,7 +84,7 @@ class ImportUploads:
         async with self._lock:
             upload, end = self.find(upload_id), offset + len(piece)
             if offset > upload.received:
-                raise Refused(ErrorCode.BAD_ARGUMENT, f"offset: expected {upload.received}")
+                raise InvalidField("offset", f"expected {upload.received}")
             if end > upload.size:
                 raise Refused(ErrorCode.FILE_TOO_LARGE, f"expected {upload.size:,} bytes")
             if new_bytes := piece[upload.received - offset :]:

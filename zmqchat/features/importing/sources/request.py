@@ -8,7 +8,7 @@ from typing import Annotated, Literal
 import msgspec
 from msgspec import Meta
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 
 MAX_UPLOADS = 20
 MAX_ADDRESSES = 50
@@ -47,19 +47,18 @@ class SourceAccess(msgspec.Struct, frozen=True):
 
 def check_request(request: ImportRequest, access: SourceAccess) -> None:
     """Raise `Refused` unless the request is complete. The readers check the values."""
-    if problem := _find_problem(request, access):
-        raise Refused(ErrorCode.BAD_ARGUMENT, problem)
-
-
-def _find_problem(request: ImportRequest, access: SourceAccess) -> str | None:
     source = request.source
     if source != "chatwoot" and request.url:
-        return f"url: only the command accepts it for the source {source}"
+        detail = f"url: only the command accepts it for the source {source}"
+        raise Refused(ErrorCode.BAD_ARGUMENT, detail)
     if source == "chatwoot" and not re.match(r"https?://[^\s@/]+(/|$)", request.url):
-        return "url: expected an address such as https://chat.example.com, without a password"
+        problem = "expected an address such as https://chat.example.com, without a password"
+        raise InvalidField("url", problem)
     if source in ("chatwoot", "intercom"):
-        is_token = re.fullmatch("[!-~]+", request.token)
-        return None if is_token else "token: expected an access token, without spaces"
-    if source == "mbox":
-        return None if access.paths else "uploads: expected at least one file"
-    return None if access.url or len(access.paths) == 1 else "uploads: expected one file"
+        if not re.fullmatch("[!-~]+", request.token):
+            raise InvalidField("token", "expected an access token, without spaces")
+    elif source == "mbox":
+        if not access.paths:
+            raise InvalidField("uploads", "expected at least one file")
+    elif not access.url and len(access.paths) != 1:
+        raise InvalidField("uploads", "expected one file")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import InvalidField
 from zmqchat.outbound.outbound import SendResult
 from zmqchat.protocol.customer_profile import clean_email, smtp_address
 from zmqchat.store.outbound.deliveries import WebhookDelivery
@@ -42,7 +42,7 @@ class MailTestHandler(ApiHandler):
         except ValueError:
             to = ""
         if not to:
-            raise Refused(ErrorCode.BAD_ARGUMENT, "to: expected an e-mail address")
+            raise InvalidField("to", "expected an e-mail address", reason="invalid_email")
         await self.services.settings.reload()  # another node may just have saved it
         self.respond(await self.services.outbound.send_test_mail(smtp_address(to), body.language))
 
