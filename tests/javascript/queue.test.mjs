@@ -63,10 +63,3 @@ test("an unknown delivery is known from the list and from events, until it is co
   roster.onDelivery({ ...answer, state: "unknown" });
   assert.equal(roster.getFailure("ann"), UNCONFIRMED);
 });
-
-test("a case without a deadline is sorted by its channel's default target", () => {
-  const undated = (channel) => ({ channel, since: 0, deadline: 0, lacksDeadline: true });
-  const dated = (minutes) => ({ channel: "email", since: 0, deadline: minutes * 60_000 });
-  const waits = [dated(1), undated(""), dated(9), undated("telegram"), dated(60), undated("email")];
-  assert.deepEqual(sortWaits([...waits].reverse(), 0), waits);
-});

@@ -11,14 +11,12 @@ from tests.support.browser.accessibility import is_accessible
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-def test_retention_is_confirmed_and_old_nodes_are_named(windows, start):
+def test_retention_is_confirmed(windows, start):
     staff = start()
     page = open_as(windows, staff, "Greta", "/settings/hours")
     expect(page.locator("h1")).to_have_text("Opening hours")
     staff.execute("UPDATE audit SET at = 1")
-    staff.execute("DELETE FROM setting WHERE key LIKE 'feature_level%'")
     go_to(page, "Data")
-    expect(page.locator("#upgrade")).to_contain_text("n1")
     unfold(page, "Audit log (who changed what)")
     page.get_by_label("Audit log (").select_option(label="1 year")
     click(page, "Cancel")

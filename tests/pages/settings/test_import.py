@@ -236,17 +236,15 @@ def test_a_run_shows_its_progress_and_continues_without_a_stored_token(windows, 
     assert runs.requests[3:] == [ImportRequest("intercom", dry_run=True, token=TOKEN, region="eu")]
 
 
-def test_a_dead_command_old_nodes_and_a_missing_feature_are_explained(windows, start):
+def test_a_dead_command_and_a_missing_feature_are_explained(windows, start):
     staff = start()
     page = open_as(windows, staff, "Greta", PATH)
     runs = PlayedRuns(staff, page)
     runs.begin(ImportRequest("archive"), node="")
     runs.advance(-7200)
-    staff.execute("DELETE FROM setting WHERE key LIKE 'feature_level%'")
     shows(page, "This run was interrupted")
     expect(page.get_by_text("This run was started on the server")).to_be_visible()
     expect(page.get_by_role("main").get_by_role("button")).to_have_text(["New import"])
-    expect(page.get_by_text("once these servers are upgraded: n1")).to_be_visible()
     missing = {"code": 0, "error": "not_found"}
     page.route("**/api/import", lambda route: route.fulfill(status=404, json=missing))
     page.reload()

@@ -192,9 +192,7 @@ def test_a_mail_service_beside_a_mailbox_from_the_file(windows, mail_servers, st
     mail = ann.compose("orders@shop.example", "Back on Monday", auto_submitted="auto-replied")
     assert page.request.post(staff.urls[0] + url.path, data=bytes(mail), headers=headers).ok
 
-    staff.execute("UPDATE setting SET value = '9999999999999 4' WHERE key LIKE 'feature_level%'")
     page.reload()
-    expect(page.locator("#upgrade")).to_contain_text("Mailboxes can be turned on once")
     page.get_by_role("link", name="Set-aside e-mails: 1").click()
     page.locator("#set-aside").get_by_role("option").click()
     expect(page.locator("#set-aside-mail")).to_contain_text("Back on Monday")

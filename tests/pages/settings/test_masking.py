@@ -26,8 +26,4 @@ def test_the_sender_sees_the_masked_text_and_keeps_no_copy(windows, start):
     expect(customer.log).not_to_contain_text("0566 5566")
     customer.page.wait_for_function(f"() => !{STORED}.includes('0566 5566')")
 
-    staff.execute("UPDATE setting SET value = '9999999999999 3' WHERE key LIKE 'feature_level%'")
-    page.reload()
-    expect(page.locator("#upgrade")).to_contain_text("can't mask card numbers: n1")
-    expect(page.get_by_text("ignore the settings here")).to_be_hidden()
     is_accessible(page)

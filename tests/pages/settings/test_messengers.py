@@ -207,7 +207,3 @@ def test_an_account_from_the_file_gets_a_public_address(windows, start, tmp_path
         assert stored(page, "messenger", "whatsapp")["automatic"] is True
         page.evaluate("document.dir = 'rtl'")
         fits_a_phone(page)
-
-        staff.execute("DELETE FROM setting WHERE key LIKE 'feature_level%'")
-        page.goto(f"{staff.urls[0]}/settings/messenger?kind=whatsapp")
-        expect(page.get_by_text("Messengers can be added once")).to_be_visible()

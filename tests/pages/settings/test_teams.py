@@ -128,7 +128,7 @@ def hook(tmp_path):
         thread.wait(serving.aclose())
 
 
-def test_webhooks_filter_by_team_and_old_nodes_block_visibility(windows, hook, start):
+def test_webhooks_filter_by_team(windows, hook, start):
     shop = start(webhooks=[hook.settings()])
     page = open_as(windows, shop, "Greta", "/settings/teams")
     create_team(page, "Sales")
@@ -136,10 +136,3 @@ def test_webhooks_filter_by_team_and_old_nodes_block_visibility(windows, hook, s
     page.get_by_role("link", name="Webhooks").click()
     page.get_by_label("Sales").check()
     is_saved(page, "Only for these teams")
-
-    shop.execute("DELETE FROM setting WHERE key LIKE 'feature_level%'")
-    go_to(page, "Team")
-    page.get_by_role("link", name="Teams", exact=True).click()
-    expect(page.locator("#upgrade")).to_contain_text("They ignore teams")
-    page.get_by_label("Their teams' and their own").check()
-    expect(field(page, "Agents see")).to_contain_text("once all servers are upgraded")

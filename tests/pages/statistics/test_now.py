@@ -29,12 +29,3 @@ def test_overdue_by_channel(windows, start_cluster):
     page.locator("#today a.overdue").click()
     expect(page.locator("#waiting-panel .person")).to_have_count(2)
     expect(page.locator("#waiting-panel .overdue")).to_have_count(1)
-
-    # A node of 0.4 has no queue figures.
-    windows.expect_outage()
-    missing = {"error": "not_found"}
-    page.route("**/api/numbers/now", lambda route: route.fulfill(status=404, json=missing))
-    page.goto(f"{staff.urls[0]}/numbers")
-    expect(page.locator("#workload")).to_contain_text("Greta")
-    expect(page.locator("#today a").first).to_contain_text("2")
-    expect(page.locator("#problem")).to_be_empty()

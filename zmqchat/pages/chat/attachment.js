@@ -111,7 +111,6 @@ function showPlayer(element, attachment, getUrl) {
     const card = makeCard(attachment);
     player = new Player(attachment.file, card, {
       getUrl,
-      load: /** @type {() => Promise<Blob>} */ (attachment.load),
       onExpired: () => showExpired(card),
     });
     players.set(element, player);

@@ -196,7 +196,6 @@ export class FollowUp {
   async #load(mayShow = true) {
     const { api, user, contactForm } = this.#options;
     const request = ++this.#requestCount;
-    // Upgrade from 0.3: its nodes lack the route, so they get the same guess as an outage.
     const status = await api.getContactStatus(user).catch(rethrowUnexpected);
     if (request !== this.#requestCount) return;
     if (status) {

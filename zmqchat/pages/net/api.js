@@ -196,7 +196,7 @@ export class Api {
       unknown.push(...result.unknown);
       Object.assign(displayNames, result.displayNames);
       listVersion = Math.min(listVersion, result.listVersion);
-      if (result.node) sources.push(result.node); // Upgrade from 0.3: its nodes send no name
+      sources.push(result.node);
       if (!result.hasMore) return { names, unknown, displayNames, listVersion, sources };
     }
   }
@@ -264,7 +264,7 @@ export class Api {
 
   /** @returns {Promise<Reply[]>} the saved replies, sorted by name */
   async replies() {
-    return (await this.#request({ path: "/api/replies", timeoutMs: REPLIES_TIMEOUT_MS })).data.map(withDetails);
+    return (await this.#request({ path: "/api/replies", timeoutMs: REPLIES_TIMEOUT_MS })).data;
   }
 
   /**
@@ -273,7 +273,7 @@ export class Api {
    *   name in `insteadOf`
    */
   async saveReply(reply) {
-    return withDetails((await this.#request({ path: "/api/replies", body: reply, timeoutMs: REPLIES_TIMEOUT_MS })).data);
+    return (await this.#request({ path: "/api/replies", body: reply, timeoutMs: REPLIES_TIMEOUT_MS })).data;
   }
 
   /** @returns {Promise<Colleague[]>} all team members */
@@ -428,16 +428,6 @@ export class Api {
     const isRejected = error instanceof Refused && error.code === "unauthenticated";
     return isRejected && this.#credentials.fallBackToCookie(node);
   }
-}
-
-/**
- * Upgrade from 0.3: its nodes send only the name and the texts.
- * @param {import("./protocol.js").Reply} reply
- * @returns {Reply}
- */
-function withDetails(reply) {
-  const article = { public: false, slug: "", section: "", sites: [] };
-  return { key: reply.name, titles: {}, questions: [], uses: 0, updated: {}, version: 0, ...article, ...reply };
 }
 
 /** @param {string} conversation */

@@ -19,8 +19,6 @@ export function describeError(error) {
   if (error instanceof QueryTimeout) return describeErrorCode("query_timeout", error.message);
   if (error instanceof Unreachable) return t("failed.unreachable");
   if (!(error instanceof Refused)) throw error;
-  // Upgrade from 0.4: only the text of its nodes says which argument is invalid.
-  if (error.code === BAD_ARGUMENT && error.field === undefined) return error.message;
   return describeErrorCode(error.code, error.message, error.field);
 }
 

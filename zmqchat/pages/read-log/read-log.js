@@ -9,7 +9,7 @@ import { formatFullTime } from "../shell/relative-time.js";
 import { menuControl, switchControl } from "../shell/forms/controls.js";
 import { button, formCard, hint, liveRegion, row, setAriaLabel } from "../shell/forms/parts.js";
 import { StaffApi } from "../net/staff.js";
-import { account, attempt, credentials, request } from "../shell/forms/api.js";
+import { account, attempt, credentials } from "../shell/forms/api.js";
 import { getCard, loadCards } from "../settings/cards.js";
 import { formatDuration } from "../shell/forms/formats.js";
 import { reloadPage, settingField } from "../settings/setting.js";
@@ -61,18 +61,15 @@ async function start() {
     moreButton.hidden = true;
     load();
   });
-  if (await load()) await attempt(errorLabel, loadAgentsAndNodes);
+  if (await load()) await attempt(errorLabel, fillAgentMenu);
 }
 
-/** Fill the filter menu, and warn about older nodes that do not write to the read log. */
-async function loadAgentsAndNodes() {
-  const [colleagues, { oldNodes }] = await Promise.all([staff.list(), request("/api/setup")]);
+async function fillAgentMenu() {
+  const colleagues = await staff.list();
   for (const { user, displayName, role } of colleagues) {
     const name = user === BUILT_IN_ACCOUNT ? displayName : `${displayName} (${user})`;
     if (role !== "bot") agentMenu.add(new Option(name, user));
   }
-  const nodes = oldNodes.join(", ");
-  if (nodes) content.prepend(make("p", "form-panel", t("read_log.old_nodes", { nodes })));
 }
 
 function makeSettingsCard() {

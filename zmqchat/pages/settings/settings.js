@@ -11,7 +11,7 @@
  * @typedef {(errorLabel: HTMLElement) => Page | Promise<Page>} Builder
  */
 
-import { panel, setAriaLabel } from "../shell/forms/parts.js";
+import { setAriaLabel } from "../shell/forms/parts.js";
 import { makeAlertsPage } from "./alerts/alerts.js";
 import { account, credentials, getLeavingUrl } from "../shell/forms/api.js";
 import { loadCards } from "./cards.js";
@@ -82,7 +82,7 @@ if (account.role === "admin") showFrame();
 if (await loadCards(errorLabel)) {
   showContent(await PAGES[pageName].build(errorLabel));
   watchHealth(markProblems);
-  new SetupStatus(credentials, makeUpgradeNotice(pageName)).refresh();
+  new SetupStatus(credentials).refresh();
   document.addEventListener("click", saveBeforeLeaving);
 }
 
@@ -110,33 +110,6 @@ function showContent({ title, cards, aside, actions = [] }) {
   byId("actions", HTMLElement).append(...actions);
   content.append(make("div", "form-stack", ...cards), aside ?? "");
   if (location.hash) document.getElementById(location.hash.slice(1))?.scrollIntoView();
-}
-
-/**
- * Explain what is unavailable while nodes of the previous release are running.
- * @param {string} page
- */
-function makeUpgradeNotice(page) {
-  const key = ["teams", "rules"].includes(page) ? "access.old_nodes" : "pages.old_nodes";
-  const text = make("p");
-  const feature = make("p");
-  const featureKey = page === "data" ? "data.masking_old_nodes" : "mailbox.old_nodes";
-  const notice = panel(t("pages.upgrading"), text, feature);
-  notice.hidden = true;
-  byId("upgrade", HTMLElement).append(notice);
-  return {
-    isVisible: false,
-    /** @param {import("../shell/setup-status.js").Setup} setup */
-    show({ oldNodes, nodesWithoutMasking, nodesWithoutChannels }) {
-      const lacking = { data: nodesWithoutMasking, mailbox: nodesWithoutChannels }[page] ?? [];
-      text.hidden = oldNodes.length === 0;
-      feature.hidden = lacking.length === 0;
-      this.isVisible = !text.hidden || !feature.hidden;
-      notice.hidden = !this.isVisible;
-      setText(text, t(key, { nodes: oldNodes.join(", ") }));
-      setText(feature, t(featureKey, { nodes: lacking.join(", ") }));
-    },
-  };
 }
 
 /** @param {MouseEvent} event */

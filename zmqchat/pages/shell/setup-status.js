@@ -3,9 +3,6 @@
  *
  * @typedef {object} Setup
  * @property {boolean} restoreHold whether a database restore is awaiting confirmation
- * @property {string[]} oldNodes names of nodes that run an older release
- * @property {string[]} [nodesWithoutMasking] names of nodes whose release cannot mask card numbers
- * @property {string[]} [nodesWithoutChannels] names of nodes whose release has no mailboxes
  * @property {boolean} isNew
  * @property {Record<string, boolean>} steps whether each setup step is complete
  */
@@ -64,7 +61,7 @@ export class SetupStatus {
     const auth = this.#credentials.authFor(location.origin) ?? NO_AUTH;
     const { data } = await sendRequest(location.origin, request, auth);
     this.#banner.hidden = !data.restoreHold;
-    setConnected(data.connected ?? {}); // older nodes omit it
+    setConnected(data.connected);
     this.#view?.show(data);
   }
 }

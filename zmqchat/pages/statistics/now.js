@@ -13,7 +13,6 @@
  * @property {Record<string, number>} overdueByAssignee
  */
 
-import { nullIfNotFound } from "../net/rest.js";
 import { serverDate, serverNow } from "../ui/browser/clock.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { byId, make, pathIcon, setText } from "../ui/dom.js";
@@ -53,8 +52,7 @@ const tiles = [WITHIN_TARGET, SATISFACTION].map(({ figure }) =>
   openOnClick(make("button"), () => ({ figure, filters: lastDays(1) })),
 );
 const table = new KeyedList(body, { getKey: ({ user }) => user, make: makeRow, update: updateRow });
-// Upgrade from 0.4: such a node has no queue figures.
-const load = () => Promise.all([fetchData("/api/workload"), nullIfNotFound(fetchData("/api/numbers/now"))]);
+const load = () => Promise.all([fetchData("/api/workload"), fetchData("/api/numbers/now")]);
 const view = new ReportView(load, showWorkload, clearWorkload);
 
 /** @type {Row[]} */
@@ -99,21 +97,20 @@ function clearWorkload() {
   for (const element of [waitingTile, overdueTile, updatedLabel]) element.replaceChildren();
 }
 
-/** @param {[Workload, QueueFigures | null]} figures */
+/** @param {[Workload, QueueFigures]} figures */
 function showWorkload([{ agents, others, unassigned }, queue]) {
-  overdueCounts = new Map(Object.entries(queue?.overdueByAssignee ?? {}));
+  overdueCounts = new Map(Object.entries(queue.overdueByAssignee));
   rows = [
     { ...unassigned, user: "", name: t("table.no_agent") },
     ...sortRows([...agents, ...others]),
   ];
   table.show(rows);
-  showChannels(queue?.channels ?? []);
-  const here = queue?.here ? t("now.here", { count: queue.here }) : "";
-  const dueSoon = queue?.dueSoon ? t("now.due_soon", { count: queue.dueSoon }) : "";
-  const waiting = queue?.waiting ?? rows.reduce((sum, row) => sum + row.waiting, 0);
-  fillTile(waitingTile, { name: "now.waiting", value: formatCount(waiting), detail: here });
-  fillTile(overdueTile, { name: "now.overdue", value: queue ? formatCount(queue.overdue) : "–", detail: dueSoon });
-  overdueTile.classList.toggle("overdue", Boolean(queue?.overdue));
+  showChannels(queue.channels);
+  const here = queue.here ? t("now.here", { count: queue.here }) : "";
+  const dueSoon = queue.dueSoon ? t("now.due_soon", { count: queue.dueSoon }) : "";
+  fillTile(waitingTile, { name: "now.waiting", value: formatCount(queue.waiting), detail: here });
+  fillTile(overdueTile, { name: "now.overdue", value: formatCount(queue.overdue), detail: dueSoon });
+  overdueTile.classList.toggle("overdue", Boolean(queue.overdue));
   setText(updatedLabel, t("now.updated", { time: formatTime(serverDate()) }));
 }
 

@@ -6,7 +6,6 @@
  *
  * @typedef {object} PlayerSource
  * @property {() => Promise<string>} getUrl returns a short-lived URL of the file
- * @property {() => Promise<Blob>} load downloads the whole file
  * @property {() => void} onExpired called if the file has been deleted
  */
 
@@ -119,7 +118,7 @@ export class Player {
     this.#error = null;
     this.render();
     try {
-      const url = await this.#findUrl();
+      const url = await this.#source.getUrl();
       this.#release();
       // Other nodes let only CORS requests read their files.
       this.#media.crossOrigin = new URL(url).origin === location.origin ? null : "anonymous";
@@ -136,23 +135,12 @@ export class Player {
     if (shouldPlay && this.element.isConnected) this.#play();
   }
 
-  async #findUrl() {
-    try {
-      return await this.#source.getUrl();
-    } catch (error) {
-      if (!isExpired(error)) throw error;
-      // Upgrade from 0.3: its nodes respond as if the file were deleted, but can send all of it.
-      return URL.createObjectURL(await this.#source.load());
-    }
-  }
-
   #play() {
     // A failure to load also fires "error". If playing is not allowed, the user presses again.
     this.#media.play().catch(() => this.render());
   }
 
   #release() {
-    if (this.#media.src.startsWith("blob:")) URL.revokeObjectURL(this.#media.src);
     this.#media.removeAttribute("src");
     this.#media.load();
   }

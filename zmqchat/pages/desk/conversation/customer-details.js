@@ -59,11 +59,7 @@ export class CustomerDetails {
 
   /** @returns {Address[]} e-mails go to the first */
   get addresses() {
-    // Upgrade from 0.3: its nodes don't list the addresses.
-    const { addresses, email, proven, said } = this.current ?? {};
-    const address = email || proven?.email || said?.email;
-    const source = email ? "customer" : proven?.email ? "site" : "page";
-    return addresses ?? (address ? [{ address, source, verified: false }] : []);
+    return this.current?.addresses ?? [];
   }
 
   /** Where e-mails go, "" if there is no address. */

@@ -72,7 +72,7 @@ const formatDateTime = dateFormatter({ dateStyle: "medium", timeStyle: "short" }
  * @returns {Promise<DeliveryOverview | undefined>}
  */
 export async function loadOverview(api, conversation) {
-  // Upgrade from 0.3: its nodes lack this route.
+  // The conversation may just have moved to another team.
   return (await nullIfNotFound(api.request({ path: deliveryPath(conversation) })))?.data;
 }
 

@@ -62,7 +62,7 @@ export class OwnMessages {
   async #load(conversation) {
     if (this.#api === null || conversation === null) return;
     const path = `${conversationPath(conversation)}/own-messages`;
-    // Upgrade from 0.3: its nodes lack this route.
+    // The conversation may just have moved to another team.
     const seqs = (await nullIfNotFound(this.#api.request({ path })))?.data ?? [];
     if (conversation === this.#conversation) this.#seqs = seqs;
     this.#onLoaded(conversation, seqs);

@@ -352,7 +352,6 @@ export class Lists {
       conversation: name,
       since: Date.parse(since),
       deadline: Date.parse(state?.deadline ?? since),
-      lacksDeadline: Boolean(state?.waitingSince) && !state?.deadline,
       here: presence.isHere(name),
       urgent: state?.urgent,
       woken: isWoken(state),

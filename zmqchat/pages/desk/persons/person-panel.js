@@ -15,7 +15,7 @@ import { personPath } from "./person.js";
 import { closeOutdatedDialogs, confirmLink, confirmUnlink, describeRelated, findCustomer } from "./person-dialogs.js";
 
 /** @type {Partial<Record<string, import("../../ui/i18n.js").Key>>} */
-const REFUSALS = { bad_argument: "person.too_many", old_nodes: "person.old_nodes" };
+const REFUSALS = { bad_argument: "person.too_many" };
 
 let shown = "";
 

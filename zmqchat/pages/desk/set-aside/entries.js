@@ -33,8 +33,7 @@ const REASONS = {
 export async function fetchEntries(api, words, before) {
   const query = { q: words || undefined, before };
   const { data } = await api.request({ path: SET_ASIDE_PATH, query });
-  // Upgrade from 0.4: its nodes ignore `q`.
-  return words && data.mark === undefined ? { ...data, mails: [], hasMore: false } : data;
+  return data;
 }
 
 /**

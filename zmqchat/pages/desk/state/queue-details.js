@@ -64,15 +64,15 @@ export class QueueDetails {
         stale.length || REFRESH_ROWS,
         stale,
       );
-      // A page of long messages ends early. Older nodes, without `rulesVersion`, ignore the names.
-      const answered = hasMore && rulesVersion ? [] : stale;
+      // A page of long messages ends early.
+      const answered = hasMore ? [] : stale;
       for (const [index, name] of answered.entries()) this.windows.set(name, { seq: seqs[index] });
       for (const head of heads.filter(({ conversation }) => this.#roster.has(conversation))) {
         this.#roster.merge(head);
         this.#setWindow(head);
       }
       this.#onChanged();
-      if (rulesVersion && rulesVersion !== this.#rulesVersion) await reload();
+      if (rulesVersion !== this.#rulesVersion) await reload();
     } finally {
       setTimeout(() => {
         this.#isPaused = false;

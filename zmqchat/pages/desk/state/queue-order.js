@@ -7,7 +7,6 @@
  * @property {string} channel "" for the chat
  * @property {number} since
  * @property {number} deadline
- * @property {boolean} [lacksDeadline] the node sent none, so `deadline` equals `since`
  * @property {boolean} [here] whether the customer is in the chat now
  * @property {boolean} [urgent]
  * @property {boolean} [woken]
@@ -41,15 +40,6 @@ export function getRank(wait, now) {
 }
 
 /**
- * Upgrade from 0.4: a case without a deadline is sorted by the default target of its channel.
- * @param {Wait} wait
- */
-function getAssumedTargetMs({ lacksDeadline, channel }) {
-  if (!lacksDeadline) return 0;
-  return 60_000 * (channel === "email" ? 8 * 60 : channel ? 30 : 2);
-}
-
-/**
  * @param {Wait[]} waits
  * @param {number} now
  */
@@ -58,7 +48,7 @@ export function sortWaits(waits, now) {
     .map((wait) => ({
       wait,
       rank: getRank(wait, now),
-      time: wait.here ? wait.since : wait.deadline + getAssumedTargetMs(wait),
+      time: wait.here ? wait.since : wait.deadline,
     }))
     .sort(
       (a, b) =>

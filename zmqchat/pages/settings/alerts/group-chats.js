@@ -174,8 +174,7 @@ class GroupChatDialog {
   async #test() {
     const progressHint = hint(t("test.sending"));
     this.#result.replaceChildren(progressHint);
-    // Upgrade from 0.3: its nodes lack /api/group-chats.
-    const response = request(`/api/channels/${this.#card.item}/test`, {}, TEST_TIMEOUT_MS);
+    const response = request(`/api/group-chats/${this.#card.item}/test`, {}, TEST_TIMEOUT_MS);
     this.#result.append(makeDeliveryResult(await response.finally(() => progressHint.remove())));
   }
 

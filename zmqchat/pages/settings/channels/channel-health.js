@@ -78,8 +78,7 @@ export function assessMailbox({ item, values }, services, kinds = ["mailbox", "m
  * @param {ServiceHealth} service
  * @param {boolean} usesOauth
  */
-function explainFailure({ kind, cause, causeCode }, usesOauth) {
-  if (causeCode === undefined) return cause; // Upgrade from 0.4: its nodes send no code.
+function explainFailure({ kind, causeCode }, usesOauth) {
   if (causeCode === "sign_in_refused") {
     return t(usesOauth ? "mail_test.oauth" : "email.sign_in_refused");
   }

@@ -9,7 +9,7 @@
 
 import { nullIfNotFound, Refused } from "../../net/rest.js";
 import { attempt, enqueue, request, RETRY_MS } from "../../shell/forms/api.js";
-import { formCard, hint, panel } from "../../shell/forms/parts.js";
+import { formCard, hint } from "../../shell/forms/parts.js";
 import { byId, icon, make, replaceElement } from "../../ui/dom.js";
 import { formatCount, t } from "../../ui/i18n.js";
 import { FindingCards } from "./findings.js";
@@ -157,10 +157,8 @@ class ImportPage {
   #render() {
     if (isActive(this.#status.run)) this.#isEditing = false;
     const run = this.#isEditing ? null : this.#status.run;
-    const nodes = this.#status.oldNodes.join(", ");
     const source = run ? (this.#form.sources[run.request.source]?.name ?? run.request.source) : t("import.source");
-    const notice = nodes && panel(t("import.old_nodes", { nodes }));
-    replaceElement(this.#steps.children[0], make("div", "form-stack", notice, makeSteps(source, run)));
+    replaceElement(this.#steps.children[0], make("div", "form-stack", makeSteps(source, run)));
     this.#form.element.hidden = this.#about.hidden = run !== null;
     this.#runCard.element.hidden = run === null;
     this.#findings.show(run?.report ?? null);

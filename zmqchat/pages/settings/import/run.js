@@ -39,7 +39,6 @@
  *
  * @typedef {object} ImportStatus
  * @property {Run | null} run
- * @property {string[]} oldNodes
  * @property {number} maxUploadBytes
  * @property {number} pieceBytes
  * @property {Upload[]} uploads

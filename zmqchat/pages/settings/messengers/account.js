@@ -37,7 +37,7 @@
  * @property {number | null} lastMessageAt
  * @property {number} queued
  *
- * @typedef {{accounts: Status[], publicUrl: string, isPublic: boolean, oldNodes: string[]}} Overview
+ * @typedef {{accounts: Status[], publicUrl: string, isPublic: boolean}} Overview
  * @typedef {{ok: boolean, problem: string, detail: string, name: string, link: string}} TestResult
  */
 

@@ -51,20 +51,19 @@ async function loadAccount(errorLabel) {
 /** @param {Account} account */
 function makeSummary(account) {
   const { kind, card } = account;
-  const [health, address, upgrade] = [makeHealthCell(""), makeAddressWarning(account), make("p", "form-panel")];
-  health.element.hidden = upgrade.hidden = true;
+  const health = makeHealthCell("");
+  const address = makeAddressWarning(account);
+  health.element.hidden = true;
   account.onChanged = poll(MESSENGERS_API, (/** @type {Overview} */ overview) => {
     const status = overview.accounts.find(({ id }) => id === card.item);
     account.update(overview);
     health.element.hidden = !status;
     if (status) health.show(assessMessenger(kind, status));
     if (kind.hasHook) address.show(overview.isPublic);
-    upgrade.hidden = overview.oldNodes.length === 0;
-    setText(upgrade, t("messenger.old_nodes", { nodes: overview.oldNodes.join(", ") }));
   });
   const untried = kind.isUntried ? hint(t("messenger.untried", { name: kind.title })) : "";
   const cells = make("div", "channel-summary", makeIdentity(account), health.element);
-  return make("div", "form-card", cells, untried, upgrade, address.element);
+  return make("div", "form-card", cells, untried, address.element);
 }
 
 /** @param {Account} account */
