@@ -25,7 +25,7 @@ from zmqchat.store.cases import cases, closing, duplicates, references, topics
 from zmqchat.store.channels import addresses, handovers, routes, threads
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.db.transactions import open_database
-from zmqchat.store.db.visibility import UNRESTRICTED
+from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 from zmqchat.store.messages import delivery_states
 from zmqchat.store.outbound.channel_answers import ChannelRouter
 
@@ -83,8 +83,8 @@ class Desk:
         await self.act(name, events.Reopen(ANNA))
         await self.store.write(duplicates.undo, name, ANNA)
 
-    async def pointers(self, name):
-        found = await self.store.read(references.list_visible, name, UNRESTRICTED)
+    async def pointers(self, name, viewer=UNRESTRICTED):
+        found = await self.store.read(references.list_visible, name, viewer)
         return [(one.reason, one.other) for one in found]
 
 
@@ -209,6 +209,19 @@ async def test_duplicates_pass_their_questions_on_and_form_no_cycle(db):
         assert await desk.pointers(c) == [("has_duplicate", b), ("has_duplicate", a)]
         await desk.undo(b)
         assert (await desk.since(b), await desk.since(c), await desk.pointers(c)) == (1, 3, [])
+
+
+async def test_a_hidden_duplicate_of_a_duplicate_is_not_listed(db):
+    async with open_desk(db) as desk:
+        hidden = await desk.mail("a", team="billing")
+        duplicate = await desk.mail("b", team="sales")
+        target = await desk.mail("c", team="sales")
+        await desk.duplicate(hidden, duplicate)
+        await desk.duplicate(duplicate, target)
+        in_sales = Viewer("ben", visible_teams=frozenset({"sales"}))
+        assert ("has_duplicate", hidden) in await desk.pointers(target)
+        assert await desk.pointers(target, in_sales) == [("has_duplicate", duplicate)]
+        assert await desk.pointers(duplicate, in_sales) == [("duplicate", target)]
 
 
 @pytest.mark.parametrize("news", [None, "mail", "bounce"])
