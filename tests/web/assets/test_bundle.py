@@ -104,26 +104,39 @@ def test_other_imports_and_exports_are_refused(text: str) -> None:
         bundle("main.js", lambda _: text)
 
 
-@pytest.mark.long
-def test_a_real_parser_reads_the_minified_files_like_their_source(tmp_path: Path) -> None:
-    """The minifier and the bundler use regular expressions, which valid code can mislead."""
+def list_misread(folder: Path, tmp_path: Path) -> list[str]:
+    """Compare each script's syntax tree, imports and exports before and after minifying."""
     typescript = Path(__file__).parents[3] / ".venv/javascript/node_modules/typescript"
     if not typescript.is_dir():
         pytest.skip("TypeScript is missing")
     files = {
-        str(path.relative_to(PAGES_DIR)): {
+        str(path.relative_to(folder)): {
             "source": path.read_text(encoding="utf-8"),
             "minified": (minified := read_minified(path).decode()),
             "exports": [match["name"] for match in bundler._EXPORT.finditer(minified)],
             "imports": [match["module"] for match in bundler._IMPORT.finditer(minified)],
         }
-        for path in PAGES_DIR.rglob("*.js")
+        for path in folder.rglob("*.js")
     }
-    assert len(files) > 100
     (tmp_path / "files.json").write_text(json.dumps(files))
     script = Path(__file__).with_name("compare.cjs")
     argv = [node(), script, typescript, tmp_path / "files.json"]
-    assert subprocess.run(argv, capture_output=True, text=True, check=True).stdout == ""
+    return subprocess.check_output(argv, text=True).splitlines()
+
+
+@pytest.mark.long
+def test_minifying_keeps_the_syntax_tree_of_each_script(tmp_path: Path) -> None:
+    """The minifier and the bundler use regular expressions, which valid code can mislead."""
+    assert len(list(PAGES_DIR.rglob("*.js"))) > 100
+    assert list_misread(PAGES_DIR, tmp_path) == []
+
+
+@pytest.mark.long
+def test_the_comparison_notices_an_altered_nested_template(tmp_path: Path) -> None:
+    """The minifier takes the inner template for code, and removes its spaces."""
+    (tmp_path / "flat.js").write_text("const label = `${count} waiting`;")
+    (tmp_path / "nested.js").write_text("const label = `Queue ${count && `${count} waiting`}`;")
+    assert list_misread(tmp_path, tmp_path) == ["nested.js: code"]
 
 
 def test_modules_that_import_each_other_are_refused() -> None:
