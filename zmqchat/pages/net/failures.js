@@ -8,6 +8,19 @@ import { currentLanguage, DEFAULT_LANGUAGE, t, translateIfKnown } from "../ui/i1
 const BAD_ARGUMENT = "bad_argument";
 
 /**
+ * The text for each `reason`. A field's name cannot choose one: `to` is a date or an address.
+ * @type {Record<string, string>}
+ */
+const REASON_TEXTS = {
+  invalid_email: "refused.bad_argument.email",
+  invalid_first_date: "refused.bad_argument.from",
+  invalid_last_date: "refused.bad_argument.to",
+  own_address: "letter.own_address",
+  time_out_of_range: "refused.bad_argument.until",
+  weak_password: "first_password.bad",
+};
+
+/**
  * @param {unknown} error a REST error; anything else is rethrown
  * @returns {string}
  */
@@ -19,7 +32,8 @@ export function describeError(error) {
   if (error instanceof QueryTimeout) return describeErrorCode("query_timeout", error.message);
   if (error instanceof Unreachable) return t("failed.unreachable");
   if (!(error instanceof Refused)) throw error;
-  return describeErrorCode(error.code, error.message, error.field);
+  const key = error.reason && REASON_TEXTS[error.reason];
+  return (key && translateIfKnown(key)) || describeErrorCode(error.code, error.message, error.field);
 }
 
 /**
@@ -31,7 +45,7 @@ export function describeErrorCode(code, text, field) {
   const message = translateIfKnown(`refused.${code}`);
   if (code !== BAD_ARGUMENT || message === null) return message ?? text;
   const detail = currentLanguage() === DEFAULT_LANGUAGE ? text : field; // the server writes English
-  return translateIfKnown(`refused.${code}.${field}`) ?? (detail ? `${message}: ${detail}` : message);
+  return detail ? `${message}: ${detail}` : message;
 }
 
 /**

@@ -201,7 +201,7 @@ function askForFirstPassword(account, destination) {
     browserStorage.set(GREETED_KEY, "");
     await redirect(destination);
   };
-  onSubmit(firstPasswordForm, save, describePasswordError);
+  onSubmit(firstPasswordForm, save);
 }
 
 /**
@@ -322,13 +322,7 @@ function describeLinkError(error) {
 
 /** @param {unknown} error */
 function describeResetError(error) {
-  return hasCode(error, "sign_in_failed") ? t("reset.expired") : describePasswordError(error);
-}
-
-/** @param {unknown} error */
-function describePasswordError(error) {
-  const isWeak = error instanceof Refused && error.field === null; // an invalid address names its field
-  return isWeak ? t("first_password.bad") : describeError(error);
+  return hasCode(error, "sign_in_failed") ? t("reset.expired") : describeError(error);
 }
 
 /**

@@ -21,7 +21,6 @@ import { NEW_MAILBOX_PATH } from "../mailboxes/links.js";
 import { makePasswordField } from "../password-field.js";
 import { describeProblem, explainMailStatus, makeDeliveryResult } from "../problems.js";
 import { advanced, saveAll, Setting, settingField } from "../setting.js";
-import { Refused } from "../../net/rest.js";
 
 const DEFAULT_PORT = 587;
 const DELAYS_S = [60, 300, 600, 1800, 3600];
@@ -192,9 +191,7 @@ function makeTestCard(card, securityField) {
       const outcome = await request("/api/mail/test", body, TEST_TIMEOUT_MS);
       result.replaceChildren(makeTestResult(outcome, body.to, securityField));
     } catch (error) {
-      const isBadAddress = error instanceof Refused && error.field === "to"; // elsewhere, a date
-      const text = isBadAddress ? t("refused.bad_argument.email") : describeProblem(error);
-      result.replaceChildren(make("p", "problem", text));
+      result.replaceChildren(make("p", "problem", describeProblem(error)));
     }
     await reloadHealth();
   }
