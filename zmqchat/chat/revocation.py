@@ -160,7 +160,12 @@ class Revocation:
         try:
             await self._store.write(audit_log.record, entry)
         except StoreUnavailable as error:
-            log.warning("cannot write %s to the audit log: %s", entry.action, error)
+            log.warning(
+                "cannot write %s to the audit log: %s",
+                entry.action,
+                error,
+                extra={"audit_action": entry.action},
+            )
 
     # Erased users.
 

@@ -66,8 +66,8 @@ async def test_busy_database_moves_nobody(node, failed_at, commits, is_cut_off):
 async def test_each_outage_is_one_warning(node, caplog):
     caplog.set_level(logging.INFO, database_watch.log.name)
 
-    def is_logged(error, msg=""):
-        record = logging.makeLogRecord({"levelno": logging.WARNING, "msg": msg})
+    def is_logged(error, **extra):
+        record = logging.makeLogRecord({"levelno": logging.WARNING, **extra})
         try:
             raise error
         except type(error):
@@ -78,7 +78,7 @@ async def test_each_outage_is_one_warning(node, caplog):
         await node.check()
         node.link.failed_at = node.now
         assert not is_logged(StoreUnavailable("away"))
-        assert is_logged(StoreUnavailable("away"), "cannot write %s to the audit log")
+        assert is_logged(StoreUnavailable("away"), audit_action="sign_in")
         assert is_logged(OSError("unrelated"))
         node.now = node.link.responded_at = node.now + 60
         await node.check()

@@ -220,7 +220,7 @@ def check_database(cfg: config.Config) -> Iterator[Finding]:
                 advice = "correct its name in nodes.yaml, or create it and restore a backup"
         else:
             advice = "grant read and write access to the file, or correct its path in nodes.yaml"
-            if "the disk is full" in text:
+            if dialect_from_url(cfg.database).full_disk_warning():
                 advice = _FULL_DISK_ADVICE
         yield error_finding("database", text, advice)
         return

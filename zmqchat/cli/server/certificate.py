@@ -11,17 +11,25 @@ from zmqchat.cli.server.programs import run_release
 from zmqchat.errors import StartError
 
 
+class NoCertificateError(StartError):
+    """``cause`` is the text without the last step, which differs after a restore."""
+
+    def __init__(self, cause: str) -> None:
+        super().__init__(f"{cause} Then run this command again.")
+        self.cause = cause
+
+
 def wait_for_certificate(layout: ServerLayout, since_ms: float) -> None:
     """Raise `StartError` if an attempt after ``since_ms`` fails. Retry an earlier failure."""
     try:
         with contextlib.chdir(layout.data):  # as the node, whose folder may be relative to it
             _poll(layout, since_ms)
     except StartError as error:
-        raise StartError(
+        raise NoCertificateError(
             f"{error}\nThe chat is installed, but browsers cannot open it without a certificate.\n"
             "Check that the domain points to this server, and that ports 80 and 443 are open in"
             " every firewall: your hosting provider's, and this server's (with ufw: sudo ufw allow"
-            " 80,443/tcp). Then run this command again."
+            " 80,443/tcp)."
         ) from error
 
 

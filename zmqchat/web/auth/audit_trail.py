@@ -66,5 +66,9 @@ class AuditTrail:
             await self._store.write(audit_log.record, entry)
         except StoreUnavailable as error:
             log.warning(
-                "cannot write %s by %s to the audit log: %s", entry.action, entry.actor, error
+                "cannot write %s by %s to the audit log: %s",
+                entry.action,
+                entry.actor,
+                error,
+                extra={"audit_action": entry.action},
             )

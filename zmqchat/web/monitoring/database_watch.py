@@ -107,7 +107,7 @@ class DatabaseWatch:
     def should_log(self, record: logging.LogRecord) -> bool:
         """A log filter: of the warnings that an outage causes, pass only the first."""
         is_caused = isinstance(sys.exception(), StoreUnavailable) or record.name == writer.log.name
-        is_audit_entry = "audit log" in str(record.msg)  # this line is its only trace
+        is_audit_entry = hasattr(record, "audit_action")  # this line is its only trace
         if record.levelno != logging.WARNING or not is_caused or is_audit_entry:
             return True
         is_repeat = self._is_outage and self._warned_at < math.inf

@@ -11,6 +11,7 @@ from zmqchat.cli.backup import restore_file
 from zmqchat.cli.common import load_config
 from zmqchat.cli.server import setup
 from zmqchat.cli.server.backup_unit import set_monitored
+from zmqchat.cli.server.certificate import NoCertificateError
 from zmqchat.cli.server.layout import BACKUP_TIMER, ServerLayout
 from zmqchat.cli.server.plan import ServerChange, apply_plan
 from zmqchat.cli.server.programs import list_services, restart, run
@@ -118,7 +119,7 @@ class ServerRecovery:
         try:
             apply_plan(list(setup.plan_start(self._layout, config.url)))
         except StartError as error:
-            cause = str(error).removesuffix(" Then run this command again.")
+            cause = error.cause if isinstance(error, NoCertificateError) else str(error)
             raise StartError(
                 f"{cause}\nAll data is restored. To finish, run: zmqchat server setup {config.url}"
             ) from error
