@@ -69,10 +69,3 @@ def test_every_stylesheet_is_used() -> None:
     used = {PAGES_DIR / target for _, target in references()}
     used.add(PAGES_DIR / "widget/widget-card.css")  # see widget_bundle.py
     assert {path for path in SOURCES if path.suffix == ".css"} - used == set()
-
-
-def test_nodes_of_the_last_release_can_serve_the_linked_stylesheets() -> None:
-    """Upgrade from 0.3: its nodes fetch only paths with one folder, whose name has no hyphen."""
-    linked = {name for path in SOURCES for name in LINKED.findall(path.read_text(encoding="utf-8"))}
-    assert linked
-    assert [name for name in linked if not re.fullmatch(r"[a-z0-9]+/[a-z0-9-]+\.css", name)] == []

@@ -92,9 +92,7 @@ async def test_node_with_another_secret_refuses_to_start(start, running, startin
 async def test_node_without_a_fingerprint_is_asked(start):
     """Nodes of release 0.3 store none."""
     async with start("n1", OLD) as first:
-        assert await first.services.store.read(nodes.list_before_0_4) == []
         await run_query(first, SettingTable.delete().where(SettingTable.key.startswith("secret_")))
-        assert await first.services.store.read(nodes.list_before_0_4) == ["n1"]
         with pytest.raises(StartError, match="differs"):
             async with start("n2", WRONG):
                 pass

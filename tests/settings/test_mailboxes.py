@@ -3,7 +3,6 @@
 import pytest
 import yaml
 
-from tests.compat import releases
 from zmqchat import config
 from zmqchat.cli.common import open_database
 from zmqchat.config.cards import CardId
@@ -12,7 +11,6 @@ from zmqchat.errors import ConfigError, Refused
 from zmqchat.features.email.intake import sender_rules
 from zmqchat.settings import editing, merging, transfer
 from zmqchat.settings.parsing import InvalidSetting
-from zmqchat.store.db import nodes
 from zmqchat.store.settings import stored_settings
 from zmqchat.store.settings.stored_settings import CardRow
 
@@ -201,51 +199,3 @@ def test_export_and_import(shop):
         shop.edit(editing.delete, card)
     shop.edit(editing.change_all, transfer.from_document(yaml.safe_load(text), shop.merged))
     assert (shop.merged.cards[CARD].config, shop.merged.config.mailboxes) == (before, [])
-
-
-def test_beside_an_old_node_a_mailbox_can_only_be_switched_off(shop, monkeypatch):
-    shop.add_mailbox()
-    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.CHANNELS_LEVEL - 1)
-    nodes.register(shop.transactions, "old", http="old.invalid:80", url="", mesh="")
-    shop.change(enabled=False)
-    assert problems(shop.change, enabled=True) == {"enabled": "old_nodes"}
-    assert problems(shop.change, CardId("mailbox", "b"), **ADDRESS) == {"address": "old_nodes"}
-
-
-@pytest.mark.long
-def test_0_4_uses_a_mailbox_with_newer_keys_and_leaves_them_intact(shop, tmp_path):
-    shop.write_file(mailboxes=[{"id": "file", "address": "file@shop.example"}])
-    shop.add_mailbox(**NEW_KEYS)
-    releases.unpack(releases.V0_4, source := tmp_path / "old")
-    (source / "new.yaml").write_text("mailboxes: [{id: support, folder: Shop}]")
-    releases.run(source, "-m", "zmqchat", "settings", "import", "new.yaml", f"--config={shop.file}")
-    assert shop.merged.cards[CARD].stored == VALUES | NEW_KEYS | {"folder": "Shop"}
-
-    code = f"""
-from zmqchat import config
-from zmqchat.cli.common import open_database
-from zmqchat.settings.merging import read_settings
-with open_database(loaded := config.load('{shop.file}')) as transactions:
-    merged = read_settings(transactions, loaded)
-print([merged.problems, len(merged.config.mailboxes), config.shared_hashes(loaded)])
-"""
-    seen = yaml.safe_load(releases.run(source, "-c", code))
-    assert seen == [[], 2, config.shared_hashes(shop.config)]
-
-
-@pytest.mark.long
-def test_0_3_ignores_the_cards_and_leaves_them_intact(shop, tmp_path):
-    shop.write_file(mail={"internal": True})
-    shop.add_mailbox()
-    before, source = shop.merged.mail_accounts, tmp_path / "old"
-    releases.unpack(releases.V0_3, source)
-    (source / "changes.yaml").write_text("mail: {name: Tents}")
-    command, option = ("-m", "zmqchat", "settings"), f"--config={shop.file}"
-
-    releases.run(source, *command, "import", "changes.yaml", option)
-    exported = releases.run(source, *command, "export", option)
-    assert yaml.safe_load(exported) == {"mail": {"name": "Tents"}}
-    assert shop.merged.mail_accounts == before
-
-    code = f"from zmqchat.config import *; print(shared_hashes(load('{shop.file}')))"
-    assert yaml.safe_load(releases.run(source, "-c", code)) == config.shared_hashes(shop.config)

@@ -11,7 +11,6 @@ from urllib.parse import quote
 
 import jwt
 import pytest
-from msgspec.structs import replace
 from tornado.httpclient import AsyncHTTPClient
 
 from tests.outbound.smtp_server import text_of
@@ -29,9 +28,7 @@ from zmqchat.log import configure_logging
 from zmqchat.mesh.parcel import pack
 from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES, Key
 from zmqchat.protocol.ngrams import tokenize
-from zmqchat.store.db import nodes
 from zmqchat.store.models import tables
-from zmqchat.web.monitoring.cluster_status import find_problems
 
 CARD, MASKED = "4000 0566 5566 5556", "•••• 5556"  # a published test number
 TRACES = re.compile(r"0566(?:\W|%20)*5566")
@@ -188,19 +185,3 @@ async def test_the_client_library_returns_the_masked_text(tmp_path):
         Client.connect(node.record.url, Name("zoe")) as client,
     ):
         assert (await client.send(CARD)).msg == MASKED
-
-
-async def test_it_cannot_be_switched_on_beside_a_node_of_0_3(tmp_path, monkeypatch):
-    async with admin_node(tmp_path) as admin:
-        await admin.change("masking/-", ON)
-        monkeypatch.setattr(nodes, "FEATURE_LEVEL", 3)
-        await admin.store.write(nodes.register, "old", http="127.0.0.1:1", url="", mesh="")
-        setup = data_of(await ask(f"{admin.url}/api/setup", admin.person))
-        assert (setup["oldNodes"], setup["nodesWithoutMasking"]) == ([], ["old"])
-
-        status = await admin.node.services.monitor.status()
-        problems = find_problems({"n1": status, "old": replace(status, masking=None)})
-        assert [one.subject for one in problems if one.kind == "masking"] == ["old"]
-
-        await admin.change("masking/-", {"card_numbers": False})
-        assert await admin.problems("masking/-", changes=ON) == {"card_numbers": "old_nodes"}

@@ -100,8 +100,8 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = {}
     group_chats: Annotated[
         list[GroupChatConfig],
-        "Group chats that receive alerts; see docs/owners/group-chats.md. Nodes of version 0.3 know"
-        " this key only by its old name, channels, which also works.",
+        "Group chats that receive alerts; see docs/owners/group-chats.md. The earlier name of"
+        " this key, channels, also works.",
     ] = []
     outgoing_proxy: OutgoingProxy = OutgoingProxy()
     tls: Tls = Tls()

@@ -101,7 +101,7 @@ PROGRAM_NAME = re.compile(
     r"|sc[frt]|scpt|sh|url|vb[es]?|vhdx?|ws[cfh]|xll)$",
     re.IGNORECASE,
 )
-# Upgrade from 0.3: the types that its nodes do not know.
+# Added after release 0.3. The hash of a configuration depends on this list.
 NEW_FILE_TYPES = frozenset(
     {"audio/wav", "audio/amr", "audio/webm", "video/mp4", "video/quicktime", "video/webm"}
 )

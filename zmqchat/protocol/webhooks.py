@@ -38,8 +38,6 @@ class EventKind(enum.StrEnum):
 WEBHOOK_KINDS = tuple(str(kind) for kind in EventKind if kind is not EventKind.ANSWER)
 _OPT_IN_KINDS = (EventKind.EDITED, EventKind.DELIVERY, EventKind.CUSTOMER)
 DEFAULT_WEBHOOK_KINDS = tuple(kind for kind in WEBHOOK_KINDS if kind not in _OPT_IN_KINDS)
-# Upgrade from 0.3: its nodes would ignore a webhook's whole list of events if it had one of these.
-NEW_WEBHOOK_KINDS = (EventKind.DELIVERY, EventKind.CUSTOMER)
 
 
 class RatingDetails(msgspec.Struct, frozen=True):

@@ -21,11 +21,8 @@ from zmqchat.config.cards import (
     Values,
     with_values,
 )
-from zmqchat.config.days_off import is_yearly
 from zmqchat.config.sections.group_chats import GroupChatSecret, GroupChatSecretError
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.file_types import NEW_FILE_TYPES
-from zmqchat.protocol.webhooks import NEW_WEBHOOK_KINDS
 from zmqchat.settings.merging import (
     ROUTING,
     MergedSettings,
@@ -39,13 +36,12 @@ from zmqchat.settings.sections import (
     Card,
     SecretState,
     all_sections,
-    feature_sections,
     new_card,
     without_defaults,
 )
 from zmqchat.settings.sso_guard import sso_problems
 from zmqchat.store.accounts import pictures, teams
-from zmqchat.store.db import audit_log, nodes
+from zmqchat.store.db import audit_log
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.transactions import OPERATOR, Transactions
 from zmqchat.store.settings import stored_settings
@@ -258,11 +254,8 @@ class SettingsEdit:
             _lock_problems,
             self._address_problems,
             self._team_problems,
-            self._second_factor_problems,
-            self._masking_problems,
             self._item_problems,
             self._declared_problems,
-            self._new_format_problems,
         ):
             if problems := list(check(card, changes)):
                 raise InvalidSetting(problems)
@@ -313,23 +306,6 @@ class SettingsEdit:
     def _team_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         if card.id.section == "team" and not (card.config.name or "name" in changes):
             yield make_problem(card.id, "name", "required", "must not be empty")
-        is_restricting = card.id == ROUTING and changes.get("visibility") == "teams"
-        if is_restricting and (outdated := nodes.list_outdated(self._database)):
-            yield make_problem(
-                ROUTING, "visibility", "old_nodes", f"upgrade {', '.join(outdated)} first"
-            )
-
-    def _second_factor_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
-        path = "require_second_factor"
-        if changes.get(path) and (outdated := nodes.list_outdated(self._database)):
-            yield make_problem(card.id, path, "old_nodes", f"upgrade {', '.join(outdated)} first")
-
-    def _masking_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
-        path = "card_numbers"
-        if changes.get(path) and (
-            outdated := nodes.list_outdated(self._database, nodes.MASKING_LEVEL)
-        ):
-            yield make_problem(card.id, path, "old_nodes", f"upgrade {', '.join(outdated)} first")
 
     def _item_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         section, key, is_new = card.id.section, card.section.required_key, not card.exists
@@ -337,34 +313,13 @@ class SettingsEdit:
             yield make_problem(card.id, key, "required", "must not be empty")
         if card.section.channel is None:
             return
-        limit, level = card.section.channel.max_cards, card.section.channel.node_level
+        limit = card.section.channel.max_cards
         if is_new and sum(one.section == section for one in self._card_ids - {card.id}) >= limit:
             yield make_problem(card.id, key, "too_many", f"the limit is {limit} {section} accounts")
-        if (is_new or changes.get("enabled")) and (
-            outdated := nodes.list_outdated(self._database, level)
-        ):
-            path = key if is_new else "enabled"
-            yield make_problem(card.id, path, "old_nodes", f"upgrade {', '.join(outdated)} first")
 
     def _declared_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         for violation in card.section.check_change(card, changes, self.merged.config):
             yield make_problem(card.id, *violation)
-
-    def _new_format_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
-        """Upgrade from 0.3: refuse list entries for which its nodes would ignore the list."""
-        if card.section in feature_sections():  # its keys may have the same names
-            return
-        for path, is_new, kind in (
-            ("hours.closed", is_yearly, "yearly dates"),
-            ("pages", lambda rule: "#" in rule, "rules with #"),
-            ("types", lambda mime: mime in NEW_FILE_TYPES, "videos, WAV, AMR and WebM"),
-            ("events", lambda kind: kind in NEW_WEBHOOK_KINDS, "these events"),
-        ):
-            if any(map(is_new, changes.get(path, ()))) and (
-                outdated := nodes.list_before_0_4(self._database)
-            ):
-                text = f"for {kind}, upgrade {', '.join(outdated)} first"
-                yield make_problem(card.id, path, "old_nodes", text)
 
     def _address_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         if card.id.section == "webhook" and (url := changes.get("url")):

@@ -53,7 +53,7 @@ def _find_removed(database: Database, merged: MergedSettings, node: int) -> set[
             if not other.http and nodes.get_unlisted(database, other.number, other.incarnation):
                 continue
             in_its_file = file_cards.read(database, other.number)
-            if in_its_file is None and other.http:  # Upgrade from 0.4: it stores no list.
+            if in_its_file is None and other.http:  # it has not stored its list yet
                 return set()
             candidates -= in_its_file or set()
     present = {card.id for card in cards if not is_leftover(card)}

@@ -109,7 +109,6 @@ class ChannelRules:
     """For a section whose cards are channels, with the keys site, team and enabled."""
 
     max_cards: int
-    node_level: int  # the `nodes.FEATURE_LEVEL` that all nodes need
     describe: Callable[[Any], str]  # names a card's configuration in an error
     title: Callable[[Any], str]  # names it in the admins' notifications
 

@@ -9,7 +9,6 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.settings.merging import SSO
 from zmqchat.settings.parsing import SettingProblem, make_problem
 from zmqchat.store.accounts import accounts, sso_sessions
-from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 
 
@@ -17,8 +16,6 @@ def sso_problems(
     database: Database, editor: str, old: SsoConfig, new: SsoConfig
 ) -> Iterator[SettingProblem]:
     """Check a change by the account ``editor``, which is empty for the CLI (never locked out)."""
-    if new.enabled and not old.enabled and (outdated := nodes.list_outdated(database)):
-        yield make_problem(SSO, "enabled", "old_nodes", f"upgrade {', '.join(outdated)} first")
     if not editor or old == new or (new.allows_passwords and _has_admin_with_password(database)):
         return
     # A session without a device is one that the user has signed out of.

@@ -5,9 +5,7 @@ import asyncio
 import pytest
 
 from tests.features.persons.customers import PAULA, customers
-from zmqchat.errors import Refused
 from zmqchat.features.persons import graph, links, overview
-from zmqchat.store.db import nodes
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.messages import customer_profile
 
@@ -137,20 +135,6 @@ async def test_the_size_of_a_person_is_limited(db):
         await shop.in_transaction(links.link, "c1", mail)
         assert await shop.related(mail) == (NONE, {"c1"})
         assert await shop.store.read(links.find_missing, mail) == []
-
-
-async def test_links_wait_for_the_upgrade(db):
-    async with customers(db) as shop:
-        chat, mail = await shop.visitor("u1"), await shop.sender()
-        old, _ = await shop.store.write(nodes.register, "old", http="h:1", url="", mesh="")
-        db.run(f"DELETE FROM setting WHERE `key` = 'feature_level_{old.number}'")
-        await shop.verify_by_site(chat)
-        await shop.verify_by_mail(mail)
-        with pytest.raises(Refused, match="not supported by old"):
-            await shop.decide(chat, "link", mail)
-        assert await shop.related(chat) == (NONE, NONE)
-        await shop.store.write(nodes.mark_stopped, old.number, old.incarnation)
-        assert await shop.related(chat) == ({mail}, NONE)
 
 
 async def test_lookups_use_indexes(db, monkeypatch):

@@ -32,6 +32,17 @@ async def test_a_program_can_send_back_a_reply_as_it_read_it(tmp_path):
         assert await call(here, "lea", REPLIES) == [copy]
 
 
+async def test_a_program_that_knows_two_languages_keeps_the_others(tmp_path):
+    async with two_teams(tmp_path) as here:
+        await call(here, "lea", REPLIES, {"name": "a", "texts": {"zh": "好", "de_CH": " Grüezi "}})
+        renamed = await call(here, "lea", REPLIES, {"name": "b", "insteadOf": "a", "en": "Hey"})
+        assert renamed["texts"] == {"en": "Hey", "de-ch": "Grüezi"}
+        for body in ({"name": "b", "en": "taken"}, {"name": "d", "texts": {"no tag!": "x"}}):
+            assert error_of(await request(here, "lea", REPLIES, body)) == (400, "bad_argument")
+        await call(here, "lea", REPLIES, {"name": "b", "en": "", "zh": ""})
+        assert await call(here, "lea", REPLIES) == []
+
+
 async def test_the_life_cycle_of_an_article(tmp_path):
     async with two_teams(tmp_path) as here:
 

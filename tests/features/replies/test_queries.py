@@ -28,7 +28,7 @@ async def test_a_full_list_can_be_edited_but_not_extended(
         assert await store.read(replies.read) == [first, second]
 
 
-async def test_the_library_follows_changes_but_not_uses(db, monkeypatch):
+async def test_the_library_follows_changes_but_not_uses(db):
     async with opened(db) as store:
         cache = library.Library(store)
         assert await cache.articles("shop") == []
@@ -41,7 +41,6 @@ async def test_the_library_follows_changes_but_not_uses(db, monkeypatch):
         assert library.pick_language(private, None, "fr", "pt") == "pt-br"
         assert library.pick_language(private, "fr") == "de"
 
-        monkeypatch.setattr(library, "MAX_AGE_S", 0)
         await store.write(replies.save, "b", None, public=False)
         assert await cache.articles("shop") == [own]
         before = await cache.read()

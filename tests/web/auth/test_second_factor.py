@@ -27,7 +27,6 @@ from zmqchat.errors import Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.store.accounts import accounts, devices, factors, sign_in_rules
-from zmqchat.store.db import nodes
 from zmqchat.web.auth.second_factor import totp
 
 FACTORS, SECOND, ENROL = "me/factors", "sign-in/second-factor", "sign-in/enrol"
@@ -194,7 +193,7 @@ async def test_required_factor_and_reset(tmp_path):
 
 
 @pytest.mark.usefixtures("frozen_codes")
-async def test_changes_need_the_owner_and_upgraded_nodes(tmp_path, monkeypatch):
+async def test_changes_need_the_owner_and_upgraded_nodes(tmp_path):
     async with world(tmp_path, SETTINGS) as here:
         _, codes = await add_app(here)
         cookie = signed(here.tokens, Purpose.COOKIE, sub="anna", pv=1, jti="old")
@@ -210,13 +209,6 @@ async def test_changes_need_the_owner_and_upgraded_nodes(tmp_path, monkeypatch):
             assert error_of(await answer(here, SECOND, challenge, code=codes[0])) == FAILED
         assert data_of(await post(here, FACTORS, None, anna))["recoveryCodesLeft"] == 0
         await sign_in(here.url, "anna")
-
-        monkeypatch.setattr(nodes, "_feature_level", lambda *_: 2)
-        assert error_of(await post(here, f"{FACTORS}/setup", {}, here["root"]))[1] == "old_nodes"
-        change = {"changes": {"require_second_factor": ["agent"]}}
-        assert (
-            b"upgrade n1 first" in (await post(here, "settings/auth/-", change, here["root"])).body
-        )
 
 
 async def test_passkeys(tmp_path):

@@ -31,11 +31,9 @@ HEALTHY = NodeStatus(
 
 
 def test_external_problems_are_reported() -> None:
-    """A receiver with its last response, a certificate, and clocks that are wrong or jumped."""
+    """A certificate, and clocks that are wrong or jumped."""
     node = msgspec.structs.replace(
         HEALTHY,
-        failing={"mail": 120.0},
-        last_errors={"mail": "550 no"},
         certificate="tls.pem expired",
         clock_behind=-60,
     )
@@ -44,7 +42,6 @@ def test_external_problems_are_reported() -> None:
         "n1 has a certificate problem: tls.pem expired",
         "n1 has a clock problem: 60.0 s ahead of the database's clock; check NTP",
         "n2 has a clock problem: it jumped by +60 s, 1 min ago; check NTP",
-        "mail: all deliveries have been failing for 2 min; last error on n1: 550 no",
     ]
 
 
@@ -65,12 +62,3 @@ def test_node_with_another_secret_is_reported() -> None:
     assert [one.text for one in find_problems(nodes)] == [
         "n3 has another ZMQCHAT_SECRET than n1, n2, and refuses their visitors"
     ]
-
-
-def test_old_node_beside_a_mailbox_is_reported() -> None:
-    for state, expected in (("working", ["old"]), ("paused", [])):
-        services = [ServiceHealth("mailbox", "support", "mailbox support (receiving)", state)]
-        new = msgspec.structs.replace(HEALTHY, services=services, feature_level=3, channels=True)
-        old = msgspec.structs.replace(HEALTHY, feature_level=3)
-        problems = find_problems({"new": new, "old": old})
-        assert [one.subject for one in problems if one.kind == "channels"] == expected

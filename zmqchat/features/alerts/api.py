@@ -114,5 +114,5 @@ class ChannelTestHandler(GroupChatTestHandler):
         accounts_only=True,
     )
     async def post(self, card_id: str) -> None:
-        """The same as `/api/group-chats/{item}/test`, which nodes of version 0.3 do not have."""
+        """The same as `/api/group-chats/{item}/test`, under its earlier path."""
         await super().post(card_id)

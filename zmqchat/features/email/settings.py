@@ -22,7 +22,6 @@ from zmqchat.settings.sections import (
     Violation,
 )
 from zmqchat.settings.services import Queue, Service, mail_queues
-from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.health import ServiceId, ServiceKind
 
@@ -73,7 +72,6 @@ SECTIONS = [
         required_key="address",
         channel=ChannelRules(
             max_cards=MAX_MAILBOXES,
-            node_level=nodes.CHANNELS_LEVEL,
             describe=lambda mailbox: f"mailbox {mailbox.address}",
             title=lambda mailbox: mailbox.address,
         ),

@@ -18,7 +18,6 @@ from zmqchat.settings.sections import (
     without_url_path,
 )
 from zmqchat.settings.services import Queue, Service
-from zmqchat.store.db import nodes
 from zmqchat.store.db.health import ServiceId, ServiceKind
 
 _ADVICE = (
@@ -54,7 +53,6 @@ SECTIONS = [
         required_key="kind",
         channel=ChannelRules(
             max_cards=MAX_MESSENGERS,
-            node_level=nodes.MESSENGERS_LEVEL,
             describe=lambda account: f"messenger account {account.id}",
             title=lambda account: account.name or account.id,
         ),

@@ -7,7 +7,7 @@ from typing import Literal
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.features.persons import graph, links, profiles
+from zmqchat.features.persons import graph, profiles
 from zmqchat.features.persons.graph import PairState
 from zmqchat.store.cases.case_entries import check_access
 from zmqchat.store.db import audit_log
@@ -37,8 +37,6 @@ def apply(
             check_access(database, viewer, name)
             if not profiles.read(database, [name]):
                 raise Refused(ErrorCode.NOT_FOUND, f"there is no conversation with {name!r}")
-        if decision.act != "unlink" and (outdated := links.list_old_nodes(database)):
-            raise Refused(ErrorCode.OLD_NODES, f"links are not supported by {', '.join(outdated)}")
         first, second = (graph.to_member(database, name) for name in (customer, other))
         if first == second or not change(database, now_ms, first, second):
             return set()

@@ -11,7 +11,6 @@ from zmqchat.features.persons import graph, profiles
 from zmqchat.features.persons.graph import PairState
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel
-from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 
@@ -43,8 +42,7 @@ def find_missing(database: Database, customer: str) -> list[tuple[str, str]]:
     others = graph.find_members(database, customer) - {graph.to_member(database, customer)}
     members = profiles.read_members(database, others) + profiles.read(database, [customer])
     owners = {address: one.customer for one in members for address in one.verified}
-    pairs = list(_find_verified_pairs(database, customer, owners))
-    return [] if pairs and list_old_nodes(database) else pairs
+    return list(_find_verified_pairs(database, customer, owners))
 
 
 def add_missing(transactions: Transactions, customer: str) -> None:
@@ -56,11 +54,6 @@ def add_missing(transactions: Transactions, customer: str) -> None:
     with transactions.serialized() as now_ms:
         for pair in find_missing(transactions.database, customer):
             link(transactions, now_ms, *pair)
-
-
-def list_old_nodes(database: Database) -> list[str]:
-    # Upgrade from 0.3: its nodes and commands would leave the links of an erased customer.
-    return nodes.list_outdated(database, nodes.CHANNELS_LEVEL)
 
 
 def _find_verified_pairs(
@@ -82,7 +75,7 @@ def _is_undecided(database: Database, a: str, b: str) -> bool:
     members, other = graph.find_members(database, a), graph.to_member(database, b)
     if other in members or other in graph.find_separate(database, members):
         return False
-    return len(profiles.read(database, (a, b))) == 2 and not list_old_nodes(database)
+    return len(profiles.read(database, (a, b))) == 2
 
 
 def _is_safe(database: Database, a: str, b: str) -> bool:

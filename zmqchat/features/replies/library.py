@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import Sequence
 
 import msgspec
@@ -13,8 +12,6 @@ from zmqchat.features.replies.records import Reply, Section
 from zmqchat.i18n.catalogues import closest_tags
 from zmqchat.store.database import Store
 from zmqchat.store.db import key_values
-
-MAX_AGE_S = 30.0  # Upgrade from 0.3: its nodes save replies without changing the revision.
 
 
 class Library:
@@ -27,7 +24,7 @@ class Library:
         self._store = store
         self._lock = asyncio.Lock()
         self._revision: str | None = None
-        self._expires_at = 0.0
+        self._is_loaded = False
         self._replies: Sequence[Reply] = []
         self._sections: Sequence[Section] = []
         self._articles: dict[str, Sequence[Reply]] = {"": []}
@@ -48,14 +45,15 @@ class Library:
     async def _refresh(self) -> None:
         revision = await self._store.read(key_values.get, rows.REVISION)
         async with self._lock:
-            if revision == self._revision and time.monotonic() < self._expires_at:
+            if self._is_loaded and revision == self._revision:
                 return
             replies = await self._store.read(queries.read)
             if (sections := await self._store.read(queries.read_sections)) != self._sections:
                 self._sections = sections
             if _without_uses(replies) != _without_uses(self._replies):
                 self._replies, self._articles = replies, _articles_by_site(replies)
-            self._revision, self._expires_at = revision, time.monotonic() + MAX_AGE_S
+            self._revision = revision
+            self._is_loaded = True
 
 
 def _without_uses(replies: Sequence[Reply]) -> list[Reply]:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import functools
 import secrets
 from collections.abc import Iterator
 from typing import Any
@@ -18,7 +17,7 @@ from zmqchat.features.replies.records import Reply as Reply  # noqa: PLC0414 - a
 from zmqchat.features.replies.rules import InvalidReply
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.accounts import pictures
-from zmqchat.store.db import audit_log, key_values, nodes
+from zmqchat.store.db import audit_log, key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.transactions import Transactions
@@ -211,8 +210,6 @@ class LibraryEdit:
             raise InvalidReply("exists", f"saved reply {reply.name!r} already exists")
         if reply.section and reply.section not in self.sections:
             raise InvalidReply("section", f"there is no section {reply.section[:80]!r}")
-        if reply.public and not old.public:
-            self._check_upgraded()
 
     def _check_may_publish(self) -> None:
         if not self.author.may_publish:
@@ -229,19 +226,9 @@ class LibraryEdit:
         keys, old_keys = picture_keys(reply.texts.values()), picture_keys(old.texts.values())
         if keys <= old_keys:
             return
-        self._check_upgraded()
         if missing := pictures.find_missing(self.database, keys - old_keys):
             raise InvalidReply("picture", f"there is no picture {min(missing)}; upload it again")
         others = (one for one in self.replies.values() if one is not old)
         in_use = pictures.keys_in(text for one in others for text in one.texts.values())
         rules.check_count("pictures in replies", in_use | keys, MAX_PICTURES)
         self._new_pictures |= keys - old_keys
-
-    def _check_upgraded(self) -> None:
-        # Upgrade from 0.3: its nodes have no help centre, and delete these pictures as unused.
-        if names := ", ".join(self._old_nodes):
-            raise Refused(ErrorCode.OLD_NODES, f"for articles and pictures, upgrade {names}")
-
-    @functools.cached_property
-    def _old_nodes(self) -> list[str]:
-        return nodes.list_outdated(self.database, nodes.CHANNELS_LEVEL)

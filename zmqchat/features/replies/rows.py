@@ -1,13 +1,12 @@
 """How a reply is stored in three tables.
 
-``saved_reply`` holds the English and Chinese texts. Upgrade from 0.2: its nodes replace that row
-when they save. The other languages are therefore in ``reply_translation``, along with a copy of
-the English and Chinese texts. If an older node renames a reply, that copy is used to match the
-reply to its translations.
+``saved_reply`` holds the English and Chinese texts, ``reply_translation`` the other languages, and
+``reply_details`` everything else.
 
-Upgrade from 0.3: its nodes replace both rows. Everything else is therefore in ``reply_details``,
-with digests of the texts. They match a renamed reply to its details, and reveal an edit by an older
-node, which makes an article private, since any agent could have made it.
+Stored rows can disagree, because release 0.2 wrote only the first table, and 0.3 only the first
+two. A copy of the English and Chinese texts matches a reply that they renamed to its translations,
+and digests of the texts match it to its details. The digests also reveal an edit by those
+releases, which makes an article private, since any agent could have made it.
 """
 
 from __future__ import annotations

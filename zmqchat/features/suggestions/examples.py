@@ -175,7 +175,7 @@ def find_obsolete(database: Database, known: Collection[str], edited_since_ms: i
     keys = {key for (key,) in fetch_rows(database, _TABLE.select(_TABLE.reply).distinct())}
     if deleted := keys - {NO_REPLY, *known}:
         deleted -= {reply.key for reply in replies.read(database)}  # it may be new
-    # Upgrade from 0.3: its nodes edit messages without deleting their examples.
+    # A database may hold examples of messages that release 0.3 edited without deleting them.
     edit = MessageEditTable
     edited = query.join(edit, on=edit.message == _TABLE.message)
     queries = (

@@ -58,7 +58,7 @@ def add_user(
         check_name_available(database, name)
         account = get_or_create(transactions, now_ms, name, role, display_name)
         version = 0 if hashed is None else 1
-        values = role_columns(database, account, role, auditor=auditor)
+        values = role_columns(account, role, auditor=auditor)
         values.update(password_hash=hashed, password_version=version, email=email or None)
         UserTable.update(values).where(UserTable.name == name).execute(database)
         return get(database, name)
@@ -139,7 +139,7 @@ def set_role(
         account = _get_human_account(transactions.database, name)
         if role is not Role.ADMIN:
             _check_no_lockout(transactions.database, name, by)
-        values = role_columns(transactions.database, account, role, auditor=auditor)
+        values = role_columns(account, role, auditor=auditor)
         return change(transactions.database, now_ms, name, **values)
 
 
@@ -371,7 +371,7 @@ def ensure_desk_account(transactions: Transactions, name: str, display_name: str
         account = get_or_create(transactions, now_ms, name, Role.ADMIN, display_name)
         if account.role is Role.ADMIN:
             return account
-        values = role_columns(transactions.database, account, Role.ADMIN)
+        values = role_columns(account, Role.ADMIN)
         return change(transactions.database, now_ms, name, **values)
 
 

@@ -221,8 +221,7 @@ def _list_unchecked(database: Database, checked_ms: int, since_ms: int) -> list[
 def _list_unverifiable(database: Database, now_ms: int, checked_ms: int) -> list[Device]:
     """List devices whose revocation may have been lost while only older nodes were running.
 
-    Upgrade from 0.2: whenever a user signs out, its nodes delete all revocations that are more than
-    a day old. Nodes of 0.3 make the same check, and rely on the checkpoint.
+    Release 0.2 deleted revocations after a day, so a database that it has used may lack some.
     """
     latest = SignOutTable.select(fn.MAX(SignOutTable.at)).where(SignOutTable.at <= now_ms)
     complete_since_ms = (latest.scalar(database) or 0) - access_checks.SIGN_OUT_RETENTION_MS

@@ -1,7 +1,4 @@
-"""Maps roles to the columns of the user table.
-
-Upgrade from 0.2: its nodes must take an auditor for a disabled agent.
-"""
+"""Maps roles to the columns of the user table."""
 
 from __future__ import annotations
 
@@ -9,24 +6,17 @@ from typing import Any
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
-from zmqchat.store.db import nodes
-from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import AccountRecord
 from zmqchat.store.models import AUDITOR_DISABLED_AT
 
 
-def role_columns(
-    database: Database, account: AccountRecord, role: Role, *, auditor: bool = False
-) -> dict[str, Any]:
+def role_columns(account: AccountRecord, role: Role, *, auditor: bool = False) -> dict[str, Any]:
     """Return the column values that give an account a role.
 
-    Raises `Refused` for an auditor whose role is not agent, or for a new auditor while any node is
-    outdated.
+    Raises `Refused` for an auditor whose role is not agent.
     """
     if auditor and role is not Role.AGENT:
         raise Refused(ErrorCode.BAD_ARGUMENT, f"auditors must have the agent role, got {role}")
-    if auditor and not account.auditor and (outdated := nodes.list_outdated(database)):
-        raise Refused(ErrorCode.OLD_NODES, f"auditors are not supported by {', '.join(outdated)}")
     enabled = {} if account.disabled else enabled_columns(auditor=auditor)
     return {"role": role, "is_auditor": auditor, **enabled}
 

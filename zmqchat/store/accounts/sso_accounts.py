@@ -145,9 +145,7 @@ class _AccountSync:
         if accounts.is_last_admin(self._database, name):
             return
         role = Role.ADMIN if new_role == "admin" else Role.AGENT
-        self._update_account(
-            name, **role_columns(self._database, account, role, auditor=new_role == "auditor")
-        )
+        self._update_account(name, **role_columns(account, role, auditor=new_role == "auditor"))
         self._audit("role_set", name, f"role {new_role}")
 
     def _update_teams(self, name: str) -> None:

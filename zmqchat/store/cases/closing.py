@@ -137,7 +137,7 @@ def find_inactive(
         ~is_automatic,
         (message.author != table.customer) | ~message.is_interim,
     )
-    # Upgrade from 0.3: its nodes do not queue a customer whose only answer was withdrawn.
+    # In data of release 0.3, a customer whose only answer was withdrawn is not queued.
     last_author = peewee.fn.COALESCE(standing.order_by(message.seq.desc()).limit(1), "")
     columns = (table.customer, table.last_seq, table.case_version, table.typed_at)
     query = table.select(*columns).where(

@@ -153,7 +153,7 @@ def mark_verified(database: Database, customer: str) -> None:
 
 
 def delete_erased(transactions: Transactions, address: str) -> None:
-    """Upgrade from 0.3: its erasure leaves an address behind, which then could not write again."""
+    """Delete an address that an erasure by release 0.3 left behind, so that it can write again."""
     database = transactions.database
     with transactions.write():
         for one in find_all(database, address, thread=""):

@@ -25,18 +25,12 @@ from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
 from zmqchat.store.channels import receipts
 from zmqchat.store.channels.addresses import ChannelAddress
 from zmqchat.store.channels.allowance import Allowance, get_allowance
-from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import Draft
 from zmqchat.store.messages import customer_profile
 
 _AWAY_PREFIX = "away:"  # of a client id; the time of the opening follows
 _NO_OPENING = 2**53
-
-
-def are_supported(database: Database) -> bool:
-    """Upgrade from 0.4: its nodes would send away replies and templates like other messages."""
-    return not nodes.list_outdated(database, nodes.QUEUE_LEVEL)
 
 
 def find_opening(config: Config, customer: str, now_ms: int) -> int | None:
@@ -96,7 +90,7 @@ class AutomaticReplies(NamedTuple):
         key = self.name_hash(f"{client_id}\n{contact}")
         if receipts.has_key(database, key) or not cases.needs_answer(database, customer):
             return None
-        if not (are_supported(database) and receipts.add_key(database, key)):
+        if not receipts.add_key(database, key):
             return None
         t = ChatTranslator(*self._list_languages(customer, language), custom=config.phrases)
         zone = site_hours(config, get_hours_site(config, customer)).time_zone

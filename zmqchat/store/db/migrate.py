@@ -36,6 +36,7 @@ _TABLE_FROM = {
     19: "schema_addition",
     32: "schema_addition_2",
     47: "schema_addition_3",
+    56: "schema_addition_4",
 }
 TABLES = tuple(_TABLE_FROM.values())
 

@@ -27,20 +27,12 @@ from zmqchat.store.models import MessageTable, NodeTable, SettingTable
 
 REPLACED_TTL_MS = 600_000  # how long a replaced instance is reported and blocked from restarting
 REUSE_AFTER_MS = 10_000  # time for a node that was wrongly marked as stopped to register again
-# Incremented by each release whose features need all nodes to be upgraded.
-# 1: settings in the database; 2: teams and auditors; 3: sign-in rules; 4: masking; 5: channels;
-# 6: messengers
-# 7: imports
-# 8: away replies and templates
-# 9: a conversation per e-mail thread
+# Incremented by each release whose features need all nodes to be upgraded. Never lower it: the
+# nodes of the previous release read it too.
 FEATURE_LEVEL = 9
-LEVEL_OF_0_3 = 3
-MASKING_LEVEL = 4
-CHANNELS_LEVEL = 5
-MESSENGERS_LEVEL = 6
-IMPORT_LEVEL = 7
-QUEUE_LEVEL = 8
-THREADS_LEVEL = 9
+# The oldest release whose nodes can run beside this one, and its `FEATURE_LEVEL`.
+PREVIOUS_RELEASE = "0.5"
+PREVIOUS_LEVEL = 9
 _INTERNAL_URL = "internal_url"
 
 
@@ -254,18 +246,10 @@ def _select_registered() -> Any:
     return NodeTable.select(*columns).order_by(NodeTable.number)
 
 
-def list_outdated(database: Database, level: int = LEVEL_OF_0_3) -> list[str]:
+def list_outdated(database: Database, level: int) -> list[str]:
     """List the names of the running nodes whose `FEATURE_LEVEL` is below ``level``."""
     running = (node for node in list_registered(database) if node.http)
     return sorted(node.name for node in running if _feature_level(database, node) < level)
-
-
-def list_before_0_4(database: Database) -> list[str]:
-    """List the names of the running nodes of releases before 0.4, which store no fingerprints."""
-    running = (node for node in list_registered(database) if node.http)
-    return sorted(
-        node.name for node in running if not secret_fingerprints.get_for_node(database, node)
-    )
 
 
 def _feature_level(database: Database, node: NodeRecord) -> int:

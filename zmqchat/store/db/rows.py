@@ -83,7 +83,7 @@ class MessageRow(NamedTuple):
 
     def to_message(self) -> client_events.Message:
         """Convert the row to the message that clients receive, without its author."""
-        # Upgrade from 0.3: its nodes edit a text without resetting the count.
+        # A text that release 0.3 edited still has its count.
         has_buttons = self.button_count and not self.version
         return client_events.Message(
             id=format_id(self.id),

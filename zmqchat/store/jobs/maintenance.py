@@ -101,5 +101,5 @@ def maintenance_tasks(store: Store, file_config: Config) -> tuple[PeriodicTask, 
         lambda: store.write(devices.clean_up),
         lambda: DEVICE_CLEANUP_INTERVAL_S,
     )
-    device_cleanup.run_soon()  # Upgrade from 0.2: its nodes don't do this cleanup
+    device_cleanup.run_soon()  # a database of an earlier release may have revoked devices
     return upload_cleanup, picture_cleanup, device_cleanup

@@ -1,8 +1,4 @@
-"""The restore hold: after a restore, nothing is sent or purged until an admin confirms.
-
-Upgrade from 0.2: its nodes are unaware of the hold. To stop them from sending, the hold also
-takes the delivery lease (an expiring lock) of every webhook and of the mail sender.
-"""
+"""The restore hold: after a restore, nothing is sent or purged until an admin confirms."""
 
 from __future__ import annotations
 
@@ -14,6 +10,7 @@ from zmqchat.store.jobs import leases
 from zmqchat.store.models import SettingTable, fetch_rows
 
 _KEY = "restore_hold"
+# A hold that was begun by release 0.5 or earlier has also taken the delivery leases.
 _PERMANENT_LEASE = f"{_KEY} {2**62}"
 
 
@@ -25,8 +22,6 @@ def begin(transactions: Transactions) -> None:
     database = transactions.database
     with transactions.write() as now_ms:
         key_values.put(database, _KEY, str(now_ms))
-        receivers = SettingTable.key.startswith(leases.RECEIVER_PREFIX)
-        SettingTable.update(value=_PERMANENT_LEASE).where(receivers).execute(database)
 
 
 def confirm(transactions: Transactions, actor: str) -> bool:

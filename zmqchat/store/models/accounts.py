@@ -6,8 +6,7 @@ import peewee
 
 from zmqchat.store.models.base import Table, free_text, no_names
 
-# The ``disabled_at`` of an enabled auditor. Upgrade from 0.2: it has no auditors, so this
-# value makes it treat the account as disabled instead of granting it an agent's write access.
+# The ``disabled_at`` of an enabled auditor, as all releases with auditors store it.
 AUDITOR_DISABLED_AT = 0
 
 

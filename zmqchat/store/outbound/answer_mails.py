@@ -99,7 +99,7 @@ def queue_again(
     with transactions.write() as now_ms:
         is_recent = MessageTable.create_time > now_ms - MAX_AGE_MS
         is_recent &= MessageTable.seq > ConversationTable.imported_seq
-        if had_address:  # Upgrade from 0.3: it e-mails answers without recording a state
+        if had_address:  # answers that release 0.3 e-mailed have no state
             is_recent &= DeliveryStateTable.id.is_null(False) | _has_event()
         where = _HAS_FAILED | (is_recent & _is_pending())
         return _queue(transactions, now_ms, customer, where, delay_ms)
@@ -179,7 +179,7 @@ def fail_abandoned(transactions: Transactions, customer: str) -> Recorded:
         address = customer_profile.find(database, customer).preferred_email
         key = customer_profile.address_key(transactions.erased_names.hash_name, address)
         has_address = bool(address) and not customer_profile.is_unsubscribed(database, key)
-        # Upgrade from 0.3: its nodes send a queued answer without recording the result.
+        # An answer that release 0.3 sent is still stored as queued.
         was_due = _IS_UNREAD & (MessageTable.create_time > now_ms - MAX_AGE_MS)
         query = _select_abandoned(MessageTable.seq, table.reason, table.attempts, was_due)
         rows = fetch_rows(database, query.where(ConversationTable.customer == customer))

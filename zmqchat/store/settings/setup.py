@@ -9,7 +9,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import VISITOR_PREFIX
 from zmqchat.store.accounts import accounts
-from zmqchat.store.db import key_values, nodes
+from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer, visible
@@ -64,12 +64,13 @@ def read(
     is_in_use = config.auth.sites or steps.set_hours or has_chats
     is_new = not is_in_use and key_values.get(database, _FINISHED_KEY) is None
     return SetupStatus(
-        restore_hold.is_held(database),
-        nodes.list_outdated(database),
-        is_new,
-        steps,
-        nodes.list_outdated(database, nodes.MASKING_LEVEL),
-        nodes.list_outdated(database, nodes.CHANNELS_LEVEL),
+        restore_hold=restore_hold.is_held(database),
+        is_new=is_new,
+        steps=steps,
+        # Released fields; nodes that lack these features cannot run beside this one.
+        old_nodes=[],
+        nodes_without_masking=[],
+        nodes_without_channels=[],
     )
 
 

@@ -124,7 +124,7 @@ class OtherVersionHandler(_AssetHandler):
             self.set_header("Cache-Control", "no-store")
             self.finish(_RELOAD_SCRIPT)
         elif name.startswith("lazy-"):
-            # Upgrade from 0.3: its pages load a second script, which only its nodes have.
+            # A page of release 0.3 that is still open asks for its second script.
             raise HTTPError(404)
         else:
             self.set_header("Cache-Control", "no-store")

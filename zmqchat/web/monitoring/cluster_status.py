@@ -13,11 +13,11 @@ import msgspec
 
 from zmqchat.config import Config
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.store.db.health import RECEIVING_KINDS, ServiceKind
+from zmqchat.store.db.health import ServiceKind
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.db.secret_fingerprints import is_compatible
 from zmqchat.store.jobs.maintenance import MAX_CLOCK_SKEW_MS, describe_skew
-from zmqchat.web.monitoring.health_report import ServiceHealth, ServiceState
+from zmqchat.web.monitoring.health_report import ServiceHealth
 from zmqchat.web.monitoring.node_client import TIMEOUT_S, NodeResponse, request_all
 from zmqchat.web.monitoring.node_status import NodeStatus
 
@@ -33,6 +33,7 @@ class ProblemKind(enum.StrEnum):
     """Problem kinds, most severe first."""
 
     DATABASE = "database"
+    # The next three and OUTDATED are released values, which are no longer reported.
     VISIBILITY = "visibility"
     MASKING = "masking"
     CHANNELS = "channels"
@@ -58,12 +59,6 @@ class ProblemKind(enum.StrEnum):
 
 MESSAGES = {
     ProblemKind.DATABASE: "{subject} has a database problem: {detail}",
-    ProblemKind.VISIBILITY: "{subject} is on an older release and shows every conversation to all"
-    " agents, although visibility is restricted to teams",
-    ProblemKind.MASKING: "{subject} is on an older release and stores card numbers in full,"
-    " although masking is on",
-    ProblemKind.CHANNELS: "{subject} is on an older release and cannot send answers through a"
-    " mailbox or messenger",
     ProblemKind.NOT_RESPONDING: "{subject} is not responding: {detail}",
     ProblemKind.REQUEST_REJECTED: "{subject} did not report its status: {detail}",
     ProblemKind.FORWARDER: "forwarder {subject} is not connected to {detail}",
@@ -85,8 +80,6 @@ MESSAGES = {
     ProblemKind.SLOW_COMMITS: "{subject} is slow: commits are taking {detail}",
     ProblemKind.SLOW_DELIVERY: "{subject} is slow: messages are taking {detail}",
     ProblemKind.VERSION: "{subject} is running a different version from the other nodes: {detail}",
-    ProblemKind.OUTDATED: "{subject} is on an older release and ignores settings made in the"
-    " browser",
     ProblemKind.CONFIG: "{subject} is configured differently from the other nodes: {detail}",
 }
 
@@ -168,7 +161,7 @@ async def collect_status(
 def _discard_ambiguous(responses: Sequence[NodeResponse]) -> list[NodeResponse]:
     """Replace responses that came through a load balancer, since any node may have sent them."""
     shared_urls = {one.node.url for one in responses if one.node.internal_url}
-    problem = "it shares its URL but has no internal_url; upgrade it from 0.3, or set that key"
+    problem = "it shares its URL but has no internal_url; set that key"
     return [
         NodeResponse(one.node, problem=problem)
         if one.node.url in shared_urls and not one.node.internal_url
@@ -238,19 +231,12 @@ def find_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
 def _find_shared_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
     """Yield the problems that the nodes read from the database, once each."""
     services: dict[str, str] = {}
-    for name, status in nodes.items():
-        if status.services is None:  # Upgrade from 0.3: it knows only its own failures
-            for receiver, failing_s in status.failing.items():
-                error = status.last_errors.get(receiver, "")
-                suffix = f"; last error on {name}: {error}" if error else ""
-                detail = f"all deliveries have been failing for {failing_s / 60:.0f} min{suffix}"
-                services.setdefault(receiver, detail)
-        else:
-            services |= {
-                one.name: one.describe()
-                for one in status.services
-                if one.is_problem and one.kind != ServiceKind.TLS  # see `NodeStatus.certificate`
-            }
+    for status in nodes.values():
+        services |= {
+            one.name: one.describe()
+            for one in status.services or ()
+            if one.is_problem and one.kind != ServiceKind.TLS  # see `NodeStatus.certificate`
+        }
     for service, detail in services.items():
         yield ClusterProblem.create(ProblemKind.SERVICE, service, detail)
     for detail in sorted({text for status in nodes.values() for text in status.setting_problems}):
@@ -272,24 +258,6 @@ def _find_forwarder_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[Cluste
 def _find_mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
     if not nodes:
         return
-    newest_level = max(status.feature_level for status in nodes.values())
-    is_restricted = any(status.restricted for status in nodes.values())
-    is_masking = any(status.masking for status in nodes.values())
-    has_channel = any(
-        one.kind in RECEIVING_KINDS and one.state != ServiceState.PAUSED
-        for status in nodes.values()
-        for one in status.services or ()
-    )
-    for name, status in nodes.items():
-        if has_channel and not status.channels:
-            yield ClusterProblem.create(ProblemKind.CHANNELS, name, "")
-        if is_masking and status.masking is None:
-            yield ClusterProblem.create(ProblemKind.MASKING, name, "")
-        if is_restricted and status.restricted is None:
-            yield ClusterProblem.create(ProblemKind.VISIBILITY, name, "")
-        elif status.feature_level < newest_level:
-            yield ClusterProblem.create(ProblemKind.OUTDATED, name, "")
-    nodes = {name: status for name, status in nodes.items() if status.feature_level == newest_level}
     version = _most_common(status.version for status in nodes.values())
     sections = sorted({section for status in nodes.values() for section in status.config})
     expected = {

@@ -40,6 +40,9 @@ LATENCY_WINDOW_S = 60
 DATABASE_TIMEOUT_S = scaled(1.0)  # shorter than the timeout for status requests
 READY_TIMEOUT_S = scaled(2.0)
 
+# Not `nodes.FEATURE_LEVEL`: beside a higher value, release 0.5 reports that it ignores settings.
+_REPORTED_LEVEL = 3
+
 
 class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     """The status that a node reports; times are in seconds."""
@@ -72,14 +75,13 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     clock_jump: str = ""  # a recent jump of the system clock
     certificate: str = ""  # a warning if the certificate has expired or expires soon
     restore_hold: bool = False  # a restore is waiting for confirmation
-    # Upgrade from 0.3: the node's `FEATURE_LEVEL`, but at most 3. Beside a higher level, nodes of
-    # 0.3 would report that they ignore the settings made in the browser.
+    # Released fields. Nodes and commands of 0.5 compare the next four with their own.
     feature_level: int = 0
-    restricted: bool | None = None  # whether visibility is limited by team; None on older nodes
-    masking: bool | None = None  # whether card numbers are masked; None on older nodes
+    restricted: bool | None = None  # whether visibility is limited by team
+    masking: bool | None = None  # whether card numbers are masked
     channels: bool = False  # whether it can send answers through a mailbox or messenger
     compiled: bool = False  # whether the node runs the compiled build
-    services: list[ServiceHealth] | None = None  # None on older nodes
+    services: list[ServiceHealth] | None = None
     setting_problems: list[str] = []  # stored settings that the node cannot use
     secret_fingerprints: list[str] = []  # of its cluster secret, and of a previous one
     secret_changed_at: int | None = None  # when the cluster secret was replaced without a rotation
@@ -220,7 +222,7 @@ class NodeMonitor:
             clock_jump=self._clock_jumps.describe_last_jump(time.monotonic()),
             certificate="" if self._certificate is None else self._certificate.problem(),
             restore_hold=report.restore_hold,
-            feature_level=nodes.LEVEL_OF_0_3,
+            feature_level=_REPORTED_LEVEL,
             restricted=self._settings.teams.restricted,
             masking=self._settings.config.masking.card_numbers,
             channels=True,

@@ -5,10 +5,8 @@ import pytest
 from tests.features.email.accounts.microsoft import GRAPH_SERVER, Microsoft
 from tests.features.email.accounts.shop import CARD, accounts_of, authorize, sign_in_by_code
 from tests.settings.admin import admin_node
-from tests.support.accounts import error_of
 from tests.support.oidc import running_provider
 from zmqchat.config import Mail
-from zmqchat.store.db import nodes
 
 pytestmark = pytest.mark.long
 
@@ -39,7 +37,7 @@ async def test_a_real_provider_accepts_the_code_from_any_node(tmp_path):
             assert (await sign_in_by_code(admin, request))["state"] == "failed"
 
 
-async def test_refused_sign_ins(tmp_path, monkeypatch):
+async def test_refused_sign_ins(tmp_path):
     with Microsoft() as microsoft:
         microsoft.approve("token")
         async with admin_node(tmp_path, mail=Mail(**microsoft.settings)) as admin:
@@ -50,9 +48,6 @@ async def test_refused_sign_ins(tmp_path, monkeypatch):
             for path, body in ((PATH, {}), (f"{PATH}/authorize", {"redirectUri": "settings"})):
                 assert (await admin.ask(path, body)).code == 400
 
-            with monkeypatch.context() as patch:
-                patch.setattr(nodes, "THREADS_LEVEL", nodes.FEATURE_LEVEL + 1)
-                assert error_of(await admin.ask(f"{PATH}/redeem", request)) == (403, "forbidden")
             await admin.change(CARD, {"smtp_server": None})
             assert "start again" in (await sign_in_by_code(admin, request))["detail"]
             assert (await admin.cards())[CARD]["secret"] == "none"

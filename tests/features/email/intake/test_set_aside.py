@@ -19,7 +19,6 @@ from zmqchat.features.email.reading.mail import MailProblem
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
 from zmqchat.protocol.client_events import Key
-from zmqchat.store.db import nodes
 
 AWAY = {"Auto_Submitted": "auto-replied"}
 
@@ -111,15 +110,6 @@ async def test_search_pages_through_senders_subjects_and_texts(tmp_path, db, mon
         assert await find("zoe tent") == await find("subject") == []
         assert (await shop.call(f"/api/set-aside/{everything[-1]['id']}"))["text"] == text
         assert (await shop.ask(f"/api/set-aside?q={'a' * 201}")).code == 400
-
-
-@pytest.mark.long
-async def test_older_nodes_find_only_reasons_that_they_know(tmp_path, monkeypatch):
-    async with open_shop(tmp_path) as shop:
-        await shop.receive(X_Spam_Flag="YES")
-        monkeypatch.setattr(nodes, "THREADS_LEVEL", nodes.FEATURE_LEVEL + 1)
-        await shop.receive(X_Spam_Flag="YES")
-        assert [one["reason"] for one in await shop.set_aside()] == ["list", "spam"]
 
 
 @pytest.mark.long

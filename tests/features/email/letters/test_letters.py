@@ -18,7 +18,6 @@ from zmqchat.protocol.client_events import File
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import case_entries
 from zmqchat.store.channels import routes
-from zmqchat.store.db import nodes
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.declarations import FeatureData
 from zmqchat.store.messages import conversations, files, scheduled
@@ -275,7 +274,7 @@ async def test_letters_that_cannot_leave_become_notes(tmp_path, db, is_erased):
 
 
 @pytest.mark.long
-async def test_refusals_and_older_nodes(tmp_path, monkeypatch):
+async def test_refusals(tmp_path):
     async with open_shop(tmp_path) as shop:
         name, large = await receive(shop), await upload(shop, "anna")
         await change(shop, FileTable.update(bytes=10**8).where(FileTable.key == large))
@@ -301,11 +300,6 @@ async def test_refusals_and_older_nodes(tmp_path, monkeypatch):
             (NEW | {"files": [large]}, 413),
         ):
             assert await refuse(body) == code, body
-        monkeypatch.setattr(nodes, "THREADS_LEVEL", nodes.FEATURE_LEVEL + 1)
-        assert await refuse(answer | {"bcc": [EVE]}) == 403
-        assert (await write(shop, **answer))["message"]["seq"] == 3
-        assert not (await read_case(shop, name)).waiting_since
-        assert await refuse(answer) == 409
 
 
 @pytest.mark.long

@@ -13,7 +13,6 @@ from zmqchat.features.email.intake import sender_rules
 from zmqchat.features.privacy import privacy
 from zmqchat.store.cases import case_entries
 from zmqchat.store.channels import addresses
-from zmqchat.store.db import nodes
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.declarations import FeatureData
 from zmqchat.store.messages import files
@@ -84,7 +83,6 @@ async def test_a_refusal_changes_nothing(tmp_path, monkeypatch):
         assert (await shop.ask(path.replace(old, blocked), {"address": DORA})).code == 404
         for fault, code in (
             ((sender_rules, "MAX_RULES", 0), 400),
-            ((nodes, "THREADS_LEVEL", nodes.FEATURE_LEVEL + 1), 403),
             ((files.FileLimits, "has_disk_space", lambda *_: False), 413),
         ):
             with monkeypatch.context() as patch:

@@ -8,11 +8,9 @@ from msgspec.structs import replace
 from tests.features.privacy.copies import TEXT, erase, places, run_retention
 from tests.store.stores import draft, opened, store_draft
 from zmqchat.config import Retention
-from zmqchat.errors import Refused
 from zmqchat.features.importing.runs import state
 from zmqchat.features.importing.runs.state import RunState
 from zmqchat.features.importing.sources.request import ImportRequest
-from zmqchat.store.db import nodes
 from zmqchat.store.db.transactions import open_database
 
 REQUEST = ImportRequest("archive")
@@ -52,14 +50,6 @@ def test_a_frozen_run_is_replaced_and_cannot_disturb_the_next(db, transactions):
     state.finish(transactions, replace(frozen, state=RunState.STOPPED), "root")
     state.abandon(transactions, frozen)
     assert latest(transactions) == following
-
-
-def test_only_a_dry_run_starts_beside_old_nodes(db, transactions):
-    nodes.register(transactions, "old", http="127.0.0.1:1", url="", mesh="")
-    db.run("DELETE FROM setting WHERE `key` = 'feature_level_1'")
-    with pytest.raises(Refused, match="upgraded first: old"):
-        state.begin(transactions, REQUEST, "root")
-    state.begin(transactions, replace(REQUEST, dry_run=True), "root")
 
 
 @pytest.mark.parametrize("removal", ["erasure", "retention"])

@@ -14,7 +14,6 @@ from zmqchat.config.sections.messengers import MAX_MESSENGERS
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.settings import editing, transfer
 from zmqchat.store.channels import receipts
-from zmqchat.store.db import nodes
 
 
 async def use(shop):
@@ -149,19 +148,11 @@ async def test_an_imported_account_waits_for_its_secrets(tmp_path):
         assert (await shop.save(values={"token": TOKEN}))["account"] == before
 
 
-async def test_beside_an_old_node_an_account_can_only_be_paused(tmp_path, monkeypatch):
+async def test_an_account_can_be_paused(tmp_path):
     async with pigeon_node(tmp_path) as shop:
-        monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.MESSENGERS_LEVEL - 1)
-        await shop.store.write(
-            lambda tx: nodes.register(tx, "old", http=shop.node.record.http, url="", mesh="")
-        )
-        assert data_of(await shop.request())["oldNodes"] == ["old"]
+        assert data_of(await shop.request())["oldNodes"] == []
         assert (await shop.save(enabled=False))["account"]["state"] == "paused"
         assert not shop.messengers.accounts
-        assert await problems(shop, enabled=True) == {"enabled": "old_nodes"}
-        assert await problems(shop, "", kind="pigeon", values={"token": "8:a"}) == {
-            "kind": "old_nodes"
-        }
 
 
 async def test_secrets_follow_a_rotation_and_can_be_replaced_after_a_loss(tmp_path, monkeypatch):

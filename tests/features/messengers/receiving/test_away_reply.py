@@ -22,7 +22,6 @@ from zmqchat.i18n.translator import ChatTranslator
 from zmqchat.protocol.channels import Capabilities, ReplyRoute
 from zmqchat.store.cases import cases
 from zmqchat.store.channels.automatic_replies import describe_opening, get_announced_opening
-from zmqchat.store.db import nodes
 from zmqchat.store.models import MessageTable
 from zmqchat.store.outbound.channel_answers import QueuedAnswer
 
@@ -133,18 +132,15 @@ async def test_an_open_shop_sends_none(tmp_path, hours):
         assert await shop.texts() == ["a"]
 
 
-async def test_it_needs_the_switch_a_question_and_new_nodes(tmp_path, monkeypatch):
+async def test_it_needs_the_switch_and_a_question(tmp_path):
     async with closed_shop(tmp_path) as (shop, away):
         await shop.save(awayReply=False)
         await shop.receive(says("a"))
         await shop.act("done")
         await shop.save(awayReply=True)
         await shop.receive(says("Thanks"))
-        with monkeypatch.context() as patch:
-            patch.setattr(nodes, "QUEUE_LEVEL", nodes.FEATURE_LEVEL + 1)
-            await shop.receive(says("b"))
         await shop.receive(says("c"))
-        assert await shop.texts() == ["a", "Thanks", "b", "c", away]
+        assert await shop.texts() == ["a", "Thanks", "c", away]
 
 
 @pytest.mark.parametrize("can", [Capabilities(quota=1), Capabilities(window_s=60)])

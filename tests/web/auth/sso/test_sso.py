@@ -18,7 +18,6 @@ from zmqchat.features.alerts.job import list_contacts
 from zmqchat.outbound.http import CheckedHttpClient
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts, sign_in_rules, sso_sessions
-from zmqchat.store.db import nodes
 from zmqchat.store.jobs import restore_hold
 from zmqchat.web.auth.sso.provider import AuthorizationRequest, IdentityProvider
 from zmqchat.web.auth.sso.tokens import GOOGLE_ISSUER, ProviderToken, SsoError
@@ -271,9 +270,6 @@ async def test_settings_and_connections_are_checked(tmp_path, provider):
             ({"issuer": "http://id.invalid"}, "https_required"),
         ):
             assert [*(await admin.problems("sso/-", changes=changes)).values()] == [reason]
-        complete = {"issuer": "id.invalid", "client_id": "chat", "enabled": True}
-        with mock.patch.object(nodes, "_feature_level", return_value=0):
-            assert await admin.problems("sso/-", changes=complete) == {"enabled": "old_nodes"}
     http = CheckedHttpClient(internal=False)
     with pytest.raises(SsoError, match="is not public"):
         await IdentityProvider(SsoConfig(issuer=internal), None, http, lambda: 0).discover()

@@ -43,7 +43,7 @@ class ProblemAlerter:
 
     async def check(self, now_ms: int) -> None:
         services, store, config = self._services, self._services.store, self._services.config
-        if not await is_elected(services):
+        if not is_elected(services):
             self._unsaved = None
             return
         report = await services.monitor.health.read()

@@ -34,7 +34,7 @@ class MonitorHeartbeat:
         )
 
     async def _beat(self) -> None:
-        if await is_elected(self._services) and await self._is_well():
+        if is_elected(self._services) and await self._is_well():
             attempt = self._services.store.health.begin(ServiceKind.HEARTBEAT)
             self._reporter.report(attempt, "heartbeat URL", await self._request())
 

@@ -20,7 +20,6 @@ from zmqchat.outbound.mail.oauth import (
 )
 from zmqchat.settings import editing
 from zmqchat.settings.sections import Card
-from zmqchat.store.db import nodes
 from zmqchat.web.api.settings.cards import CardsHandler
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.operations import operation
@@ -87,10 +86,6 @@ class _OAuthHandler(CardsHandler):
             raise Refused(ErrorCode.NOT_FOUND, "unknown mailbox")
         if not card.config.uses_oauth:
             raise Refused(ErrorCode.BAD_ARGUMENT, "set the mailbox's client_id first")
-        # Upgrade from 0.4: its nodes would take Graph for an SMTP server.
-        store = self.services.store
-        if card.config.uses_graph and await store.read(nodes.list_outdated, nodes.THREADS_LEVEL):
-            raise Refused(ErrorCode.FORBIDDEN, "all nodes must be upgraded first")
         return card
 
     def handle_purpose(self, card: Card) -> str:

@@ -16,7 +16,6 @@ from zmqchat.store.cases import topics
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.channels import addresses, routes
 from zmqchat.store.database import Store
-from zmqchat.store.db import nodes
 from zmqchat.store.db.records import Draft, Stored
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer, may_change
@@ -38,10 +37,7 @@ def add(transactions: Transactions, store: Store, viewer: Viewer, mail: FirstMai
     contact = addresses.Contact(EMAIL_CHANNEL, mailbox.channel, to, site=mailbox.site, email=to)
     with transactions.write() as now_ms:
         imported.claim(database, mailbox.channel, to)
-        # Upgrade from 0.4: its nodes know only one conversation per address.
-        if mailbox.conversation_per == "thread" and not nodes.list_outdated(
-            database, nodes.THREADS_LEVEL
-        ):
+        if mailbox.conversation_per == "thread":
             contact = contact._replace(thread=mail.request_key, subject=mail.subject)
         customer = addresses.get_or_create(transactions, now_ms, contact)
         lock_case(database, customer)

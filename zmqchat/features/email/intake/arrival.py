@@ -22,14 +22,13 @@ class Arrival(NamedTuple):
     mailbox: MailboxConfig  # to which it belongs
     channels: Mapping[str, MailboxConfig]  # all mailboxes that it went to
     rule: SenderAction | None = None
-    has_threads: bool = True  # Upgrade from 0.4: false while one of its nodes runs
     position: str | None = None  # the source's read position after it
     is_taken: bool = False  # an agent has taken it from the set-aside list
     is_in_sent: bool = False  # it was read from the Sent folder
 
     @property
     def is_per_thread(self) -> bool:
-        return self.has_threads and self.mailbox.conversation_per == "thread"
+        return self.mailbox.conversation_per == "thread"
 
     @property
     def is_from_website(self) -> bool:
@@ -51,7 +50,7 @@ class Arrival(NamedTuple):
             is_form = self.mail.has_form_fields and is_role(sender.address)
             is_unread = is_unread or is_form or is_website(sender.address)
         is_list = sender.address in self.mail.list_addresses
-        return None if (is_unread or is_list) and self.has_threads else sender
+        return None if is_unread or is_list else sender
 
     @property
     def reply_address(self) -> MailAddress | None:

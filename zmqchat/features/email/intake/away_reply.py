@@ -46,9 +46,6 @@ def add(
         return []
     if find_opening(config, customer, now_ms) is None:
         return []
-    # Upgrade from 0.4: its nodes would send it with the sender's subject, and to the copies.
-    if not arrival.has_threads:
-        return []
     since_ms, count = _lock_count(database, now_ms)
     if count >= MAX_PER_HOUR:
         return []

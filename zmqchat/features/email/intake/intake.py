@@ -209,9 +209,7 @@ class Intake:
         store, (arrival, _, content, _), stored = self._store, prepared, []
         if content and (keys := [one.id for one in content.parts if isinstance(one, File)]):
             stored = await store.read(originals.read_files, content.uploader, keys)
-        # Upgrade from 0.4: its nodes cannot read packed chunks.
-        packable = stored if arrival.has_threads else None
-        return await originals.prepare(store, address, arrival.mail.original, packable)
+        return await originals.prepare(store, address, arrival.mail.original, stored)
 
     async def _prepare(
         self, arrival: Arrival, placement: Aside | Placement, *, with_files: bool = True

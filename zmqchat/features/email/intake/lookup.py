@@ -27,7 +27,6 @@ from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.store.accounts import accounts
 from zmqchat.store.channels import addresses, contacts, routes
 from zmqchat.store.channels.addresses import ChannelAddress
-from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.messages import customer_profile
@@ -54,11 +53,6 @@ def hash_id(message_id: str) -> str:
     return hashlib.sha256(message_id.encode()).hexdigest()[:32]
 
 
-def has_threads(database: Database) -> bool:
-    """Upgrade from 0.4: its nodes would take any thread for the only conversation of an address."""
-    return not nodes.list_outdated(database, nodes.THREADS_LEVEL)
-
-
 def complete(database: Database, arrival: Arrival) -> Arrival:
     """Add the settings that only the database has."""
     sender, named, mailbox_id = arrival.mail.sender, arrival.reply_address, arrival.mailbox.id
@@ -67,7 +61,7 @@ def complete(database: Database, arrival: Arrival) -> Arrival:
         rule = sender_rules.find_relayed_action(database, mailbox_id, sender.address, named.address)
     elif sender:
         rule = sender_rules.find_action(database, mailbox_id, sender.address)
-    return arrival._replace(rule=rule, has_threads=has_threads(database))
+    return arrival._replace(rule=rule)
 
 
 def find_place(database: Database, arrival: Arrival) -> Aside | Placement:

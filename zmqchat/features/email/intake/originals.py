@@ -68,11 +68,11 @@ def read_files(database: Database, customer: str, keys: Sequence[str]) -> list[t
 
 
 async def prepare(
-    store: Store, address: str, original: bytes, stored: Sequence[tuple[str, bytes]] | None
+    store: Store, address: str, original: bytes, stored: Sequence[tuple[str, bytes]]
 ) -> MailRow | Chunks:
     """Store a large original, or return a small one for the mail's own transaction.
 
-    ``stored`` is the result of `read_files`, or None if the original must not be packed.
+    ``stored`` is the result of `read_files`.
     """
     chunks = await asyncio.to_thread(_split, original, stored)
     if sum(map(len, chunks.values())) <= CHUNK_BYTES:
@@ -83,8 +83,9 @@ async def prepare(
     return row
 
 
-def _split(original: bytes, stored: Sequence[tuple[str, bytes]] | None) -> Chunks:
-    chunks, packed = {}, iter(()) if stored is None else packing.pack(original, stored)
+def _split(original: bytes, stored: Sequence[tuple[str, bytes]]) -> Chunks:
+    chunks = {}
+    packed = packing.pack(original, stored)
     for number, start in enumerate(range(0, len(original), CHUNK_BYTES)):
         if data := next(packed, None):
             chunks[~number] = data

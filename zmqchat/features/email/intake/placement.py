@@ -266,8 +266,6 @@ def _screen(
     targets = (joined, answered if answered and answered.to == address else None)
     if facts.blocked or any(one and one.is_blocked for one in targets):
         reason = reason or AsideReason.BLOCKED
-    if placement.writer is None and not arrival.has_threads:
-        reason = reason or AsideReason.NO_SENDER
     return Aside(reason, facts.sent, placement.writer) if reason else placement
 
 

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 import contextlib
 
-from zmqchat.errors import Refused, StartError
+from zmqchat.errors import Refused
 from zmqchat.features.email.intake import originals, packing
 from zmqchat.features.email.intake.originals import MailRow
 from zmqchat.features.email.intake.queries import decode_envelope
-from zmqchat.store.db import bulk, nodes
+from zmqchat.store.db import bulk
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.dialects.sqlite import bulk_mode
 from zmqchat.store.db.transactions import ProgressCallback, Transactions
@@ -22,8 +22,6 @@ from zmqchat.store.models.incoming_mail import IncomingMailTable, MailChunkTable
 
 def repack_all(transactions: Transactions, report: ProgressCallback) -> int:
     """Return the number of originals that were checked."""
-    if outdated := nodes.list_outdated(transactions.reader, nodes.THREADS_LEVEL):
-        raise StartError(f"upgrade these nodes first: {', '.join(outdated)}")
     table, chunk, count = IncomingMailTable, MailChunkTable, 0
     plain = chunk.select(chunk.mail).where(chunk.number >= 0)
     where = (table.last_seq > table.seq) & table.id.in_(plain)
@@ -36,8 +34,7 @@ def repack_all(transactions: Transactions, report: ProgressCallback) -> int:
 def repack(transactions: Transactions, row: MailRow) -> None:
     database, reader, table = transactions.database, transactions.reader, MailChunkTable
     mail = IncomingMailTable.select().where(row.where).first(reader)
-    # Upgrade from 0.4: its nodes cannot read packed chunks.
-    if mail is None or nodes.list_outdated(reader, nodes.THREADS_LEVEL):
+    if mail is None:
         return
     count = -(-decode_envelope(mail.envelope).original_bytes // files.CHUNK_BYTES)
     with contextlib.suppress(Refused):  # the original has been deleted

@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from peewee import fn
 
 from zmqchat.features.email.intake.queries import decode_envelope
-from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.health import ServiceKind
 from zmqchat.store.models import fetch_rows
@@ -45,9 +44,6 @@ def make_task(services: Services) -> PeriodicTask:
 
 
 def _list_failing(database: Database, mailbox_ids: Sequence[str]) -> set[str]:
-    # Upgrade from 0.4: its nodes would keep withdrawing the admins' notification.
-    if nodes.list_outdated(database, nodes.THREADS_LEVEL):
-        return set()
     [(last_id,)] = fetch_rows(database, IncomingMailTable.select(fn.MAX(IncomingMailTable.id)))
     return {one for one in mailbox_ids if _is_failing(database, one, (last_id or 0) - _MAX_SCANNED)}
 

@@ -19,7 +19,6 @@ from zmqchat.features.email.reading.mail import MailAddress, MailProblem
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.names import one_line
 from zmqchat.protocol.search_text import fold_letters
-from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer, may_see, visible
@@ -37,8 +36,14 @@ _EXPIRED_PER_STEP = 5
 
 _RESPONSES = ("auto-reply", "bounce", "delayed", "complaint")  # follow a conversation to any team
 _NEVER_NEW = (AsideReason.SPAM, AsideReason.RULE, AsideReason.BLOCKED)
-_LATER_REASONS = (AsideReason.SPAM, AsideReason.RULE, AsideReason.NOTICE, AsideReason.TOO_MANY)
-_LIFTED_BY_RULE = (AsideReason.AUTO_REPLY, AsideReason.LIST, *_LATER_REASONS)
+_LIFTED_BY_RULE = (
+    AsideReason.AUTO_REPLY,
+    AsideReason.LIST,
+    AsideReason.SPAM,
+    AsideReason.RULE,
+    AsideReason.NOTICE,
+    AsideReason.TOO_MANY,
+)
 
 
 class SetAsideMail(msgspec.Struct, frozen=True, rename="camel"):
@@ -67,12 +72,6 @@ class SetAsideText(SetAsideMail, frozen=True):
     text: str
     to: list[str]
     cc: list[str]
-
-
-def to_stored_reason(database: Database, reason: AsideReason) -> str:
-    # Upgrade from 0.4: its nodes cannot list a mail whose reason they do not know.
-    is_unknown = reason in _LATER_REASONS and nodes.list_outdated(database, nodes.THREADS_LEVEL)
-    return str(AsideReason.LIST if is_unknown else reason)
 
 
 def visible_to(viewer: Viewer, mailboxes: Iterable[MailboxConfig]) -> Any:

@@ -13,7 +13,7 @@ from zmqchat.config import Config
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.email.answers import sent_mails
 from zmqchat.features.email.answers.own_addresses import OwnAddresses
-from zmqchat.features.email.intake import away_reply, originals, rules, set_aside, staff_mail
+from zmqchat.features.email.intake import away_reply, originals, rules, staff_mail
 from zmqchat.features.email.intake.arrival import Arrival
 from zmqchat.features.email.intake.content import Content
 from zmqchat.features.email.intake.lookup import find_place, hash_id
@@ -140,7 +140,7 @@ def commit(
         )
         routes.add(database, now_ms, customer, last.seq, route)
         _link(transactions, now_ms, arrival, placement, customer)
-        is_new = arrival.has_threads and (first.seq == 1 or placement.continues_chat)
+        is_new = first.seq == 1 or placement.continues_chat
         updates = _hand_over(transactions, now_ms, placement, customer) if is_new else []
         if first.seq > 1 and not route.is_automated:
             updates += handovers.answer_forward(transactions, now_ms, customer)
@@ -202,7 +202,7 @@ def _set_aside(
         _make_envelope(prepared.arrival, aside),
         address="" if is_secret else get_address(prepared.arrival, aside),
         customer=sent.customer if sent else aside.noted_in,
-        aside_reason=set_aside.to_stored_reason(transactions.database, aside.reason),
+        aside_reason=str(aside.reason),
         expires_at=now_ms + KEPT_MS,
     )
     if aside.noted_in:

@@ -30,7 +30,6 @@ from zmqchat.protocol.server_events import Receipt
 from zmqchat.store.cases import topics
 from zmqchat.store.channels import addresses, contacts, routes
 from zmqchat.store.channels.threads import choose_route
-from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import Draft
 from zmqchat.store.db.visibility import Viewer, may_change, may_see
@@ -86,7 +85,6 @@ class LettersHandler(messages.SenderHandler):
     """Checks a letter, and schedules it."""
 
     _body: NewLetter
-    _has_old_nodes: bool
 
     @operation("/api/letters", Right.AGENT, "Write an e-mail", request=NewLetter, response=Receipt)
     async def post(self) -> None:
@@ -100,7 +98,6 @@ class LettersHandler(messages.SenderHandler):
         if repeated := await store.read(holding.find_receipt, draft):
             self.respond(repeated)
             return
-        self._has_old_nodes = bool(await store.read(nodes.list_outdated, nodes.THREADS_LEVEL))
         schedule, letter = self._make_schedule(identity), await self._make_letter(draft)
         copied = await file_copies.prepare(store, draft.conversation, letter.copied)
         letter = replace(letter, copied=tuple(copied))
@@ -124,10 +121,7 @@ class LettersHandler(messages.SenderHandler):
 
     def _make_schedule(self, identity: Identity) -> Schedule | None:
         body, now_ms = self._body, self.services.clock.now_ms()
-        # Upgrade from 0.4: its nodes would deliver only the text of a held letter, and omit Bcc.
-        if self._has_old_nodes and (body.deliver_at or body.bcc or body.is_forward):
-            raise Refused(ErrorCode.FORBIDDEN, "all nodes must be upgraded first")
-        if self._has_old_nodes or (identity.role is Role.BOT and not body.deliver_at):
+        if identity.role is Role.BOT and not body.deliver_at:
             return None
         due_at = max(body.deliver_at, now_ms) if body.deliver_at else now_ms + UNDO_MS
         if due_at > now_ms + messages.MAX_DELAY_MS:
@@ -185,7 +179,7 @@ class LettersHandler(messages.SenderHandler):
         if not subject:
             raise Refused(ErrorCode.BAD_ARGUMENT, "subject: expected a text")
         letter = await self._start_thread(draft, mailbox, subject)
-        if mailbox.conversation_per == "thread" and not self._has_old_nodes:
+        if mailbox.conversation_per == "thread":
             return mailbox, letter
         await self.services.store.read(_check_may_join, letter.route, self.viewer)
         return mailbox, replace(letter, thread="")

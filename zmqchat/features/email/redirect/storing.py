@@ -25,7 +25,6 @@ from zmqchat.store.cases.case_state import Author
 from zmqchat.store.channels import addresses, contacts, handovers, routes
 from zmqchat.store.channels.incoming import Incoming, split_into_messages
 from zmqchat.store.database import Store
-from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import Stored
 from zmqchat.store.db.transactions import Transactions
@@ -75,9 +74,6 @@ def check(database: Database, request: Redirection) -> Redirected | None:
         raise Refused(ErrorCode.BAD_ARGUMENT, "address: answers already go there")
     if contacts.is_blocked(database, address):
         raise Refused(ErrorCode.FORBIDDEN, "this address is blocked; unblock it first")
-    # Upgrade from 0.4: its nodes expect one conversation per address.
-    if nodes.list_outdated(database, nodes.THREADS_LEVEL):
-        raise Refused(ErrorCode.FORBIDDEN, "all nodes must be upgraded first")
     return None
 
 

@@ -8,7 +8,6 @@ import msgspec
 from msgspec.structs import replace
 
 from zmqchat.errors import Refused
-from zmqchat.features.importing.format.errors import BadImport
 from zmqchat.features.importing.format.records import Account, ChannelAddress
 from zmqchat.features.importing.format.report import Skip
 from zmqchat.features.importing.loading.context import Context
@@ -16,7 +15,6 @@ from zmqchat.features.importing.loading.staging import StagedHistory
 from zmqchat.protocol import customer_profile
 from zmqchat.protocol.customer_profile import CustomerAttributes, Details, Edits, RawAttributes
 from zmqchat.protocol.names import MAX_NAME_CHARS, clean_name, one_line
-from zmqchat.store.db import nodes
 from zmqchat.store.messages.masked_details import mask_details
 from zmqchat.store.models.channels import ChannelAddressTable
 
@@ -111,10 +109,6 @@ def _read_address(context: Context, staged: StagedHistory) -> ChannelAddress | N
     ):
         context.report.skip(Skip.INVALID, f"{staged.history.place} (address)")
         return None
-    # Upgrade from 0.4: its nodes take any conversation of an address for the only one.
-    if address.thread and (old := nodes.list_outdated(context.database, nodes.THREADS_LEVEL)):
-        cause = f"e-mail threads are not supported by {', '.join(old)}; upgrade all nodes first"
-        raise BadImport(cause, record=staged.history.place)
     max_chars = table.subject.max_length
     return replace(
         address,

@@ -12,7 +12,6 @@ from zmqchat.features.importing.runs.launcher import ImportLauncher
 from zmqchat.features.importing.runs.state import ImportRun
 from zmqchat.features.importing.runs.uploads import MAX_UPLOAD_BYTES, PIECE_BYTES, ImportUpload
 from zmqchat.features.importing.sources.request import MAX_NAME_CHARS, ImportRequest
-from zmqchat.store.db import nodes
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
@@ -24,7 +23,7 @@ class ImportStatus(msgspec.Struct, rename="camel"):
     """The cluster's latest run, and the uploads."""
 
     run: ImportRun | None
-    old_nodes: list[str]
+    old_nodes: list[str]  # always empty; a released field
     uploads: list[ImportUpload]
     max_upload_bytes: int
     piece_bytes: int
@@ -59,9 +58,8 @@ class ImportHandler(_LauncherHandler):
         await self.relay_if_possible()
         store = self.services.store
         run = await store.read(state.read, self.services.clock.now_ms())
-        old_nodes = await store.read(nodes.list_outdated, nodes.IMPORT_LEVEL)
         uploads = list(self.launcher.uploads)
-        self.respond(ImportStatus(run, old_nodes, uploads, MAX_UPLOAD_BYTES, PIECE_BYTES))
+        self.respond(ImportStatus(run, [], uploads, MAX_UPLOAD_BYTES, PIECE_BYTES))
 
     @operation(
         "/api/import",

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.importing.format.report import ImportReport
 from zmqchat.features.importing.sources.request import ImportRequest
-from zmqchat.store.db import audit_log, nodes
+from zmqchat.store.db import audit_log
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.transactions import Transactions
@@ -75,8 +75,6 @@ def begin(transactions: Transactions, request: ImportRequest, actor: str) -> Imp
     """Replace the previous run, or raise `Refused`."""
     database = transactions.database
     with transactions.serialized() as now_ms:
-        if not request.dry_run and (outdated := nodes.list_outdated(database, nodes.IMPORT_LEVEL)):
-            raise Refused(ErrorCode.OLD_NODES, ", ".join(outdated))
         _delete_ended(database, now_ms)
         run = ImportRun(
             id=secrets.token_hex(16),

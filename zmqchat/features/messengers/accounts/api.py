@@ -15,7 +15,6 @@ from zmqchat.features.messengers.interface.kinds import CheckOutcome, MessengerK
 from zmqchat.features.messengers.interface.messenger import Messenger
 from zmqchat.protocol.names import is_blank, one_line
 from zmqchat.settings.editing import is_internal
-from zmqchat.store.db import nodes
 from zmqchat.store.db.health import ServiceKind
 from zmqchat.store.jobs import restore_hold
 from zmqchat.web.api.settings.cards import CardsHandler
@@ -112,15 +111,14 @@ class MessengersHandler(_AccountsHandler):
     async def get(self) -> None:
         """`isPublic` is false if `publicUrl` is local or lacks HTTPS.
 
-        `oldNodes` lists the nodes that must be upgraded before an account is added.
+        `oldNodes` is always empty.
         """
         services = self.services
         await services.settings.reload()
         url = services.outbound.mailer.base_url
         is_public = url.startswith("https:") and not is_internal(url)
-        old_nodes = await services.store.read(nodes.list_outdated, nodes.MESSENGERS_LEVEL)
         accounts = list((await self.list_accounts()).values())
-        self.respond(MessengerAccounts(accounts, url, is_public, old_nodes))
+        self.respond(MessengerAccounts(accounts, url, is_public, old_nodes=[]))
 
     @operation(
         "/api/messengers",

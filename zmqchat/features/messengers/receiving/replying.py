@@ -9,7 +9,6 @@ from zmqchat.features.messengers.receiving.records import Written
 from zmqchat.store.channels import addresses
 from zmqchat.store.channels.automatic_replies import (
     AutomaticReplies,
-    are_supported,
     find_opening,
     get_away_allowance,
 )
@@ -20,7 +19,7 @@ from zmqchat.store.db.records import Draft
 def is_greeted(store: Store, written: Written) -> bool:
     """Without a greeting, the start of a conversation waits for an agent like a question."""
     can = store.messengers.get(written.source.channel) if written.is_start else None
-    return bool(can and can.automatic and are_supported(store.transactions.database))
+    return bool(can and can.automatic)
 
 
 def make_replies(

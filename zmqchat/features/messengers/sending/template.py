@@ -11,7 +11,7 @@ from zmqchat.store.cases import case_history, cases
 from zmqchat.store.cases.case_events import Reopen, Snooze
 from zmqchat.store.cases.case_rules import TEMPLATE_SNOOZE_MS
 from zmqchat.store.cases.case_state import Author
-from zmqchat.store.channels import addresses, allowance, automatic_replies, templates
+from zmqchat.store.channels import addresses, allowance, templates
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import Draft, Stored
 from zmqchat.store.db.transactions import Transactions
@@ -55,6 +55,4 @@ def _read_allowed_text(store: Store, row: ConversationTable, now_ms: int) -> str
         raise NotApplicable("window_open", "the reply window is open; send an answer instead")
     if templates.find_template_time(database, row.customer, now_ms):
         raise NotApplicable("template_sent", "the template was sent less than three days ago")
-    if not automatic_replies.are_supported(database):
-        raise NotApplicable("old_nodes", "upgrade all nodes before sending a template")
     return can.template

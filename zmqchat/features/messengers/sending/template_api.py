@@ -22,7 +22,7 @@ class MessengerTemplateHandler(ApiHandler):
     async def post(self, user: str) -> None:
         """The message is `interim`, and the snooze lasts three days. Bots cannot send it.
 
-        A refusal has the reason `bot`, `no_template`, `blocked`, `window_open`, `old_nodes`, or
+        A refusal has the reason `bot`, `no_template`, `blocked`, `window_open`, or
         `template_sent`: the customer has not replied to one from the last three days.
         """
         name, services, caller = await self.checked_conversation(user), self.services, self.caller

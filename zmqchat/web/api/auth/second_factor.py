@@ -9,7 +9,6 @@ from zmqchat.protocol.tokens import Purpose
 from zmqchat.store.accounts import factors
 from zmqchat.store.accounts.accounts import LINK_MINUTES
 from zmqchat.store.accounts.factors import FactorKind
-from zmqchat.store.db import nodes
 from zmqchat.web.api.auth.sign_in import AuthHandler, SignedIn
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.auth.second_factor.challenges import FactorAnswer, FactorChallenge
@@ -154,9 +153,6 @@ class FactorSetupHandler(FactorOwnerHandler):
     )
     async def post(self) -> None:
         await self.reauthenticate()
-        if outdated := await self.services.store.read(nodes.list_outdated):
-            text = f"second factors are not supported by {', '.join(outdated)}"
-            raise Refused(ErrorCode.OLD_NODES, text)
         self.respond(
             await self.sign_ins.factors.begin_setup(Purpose.FACTOR_SETUP, self.caller, self.request)
         )

@@ -32,9 +32,7 @@ class SetupHandler(ApiHandler):
     async def get(self) -> None:
         """`isNew` is true until a site, opening hours or a conversation exists.
 
-        `oldNodes` lists the nodes of an older release, which ignore the settings made in the
-        browser. `nodesWithoutMasking` lists those that cannot mask card numbers, and
-        `nodesWithoutChannels` those that must be upgraded before a mailbox is added.
+        `oldNodes`, `nodesWithoutMasking` and `nodesWithoutChannels` are always empty.
         `restoreHold` is true while a restore is waiting for confirmation. `connected` has the
         optional features that are set up, by settings section, each with a few facts for agents.
         """
