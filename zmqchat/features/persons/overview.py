@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 
 import msgspec
 
-from zmqchat.features.persons import graph, links, profiles, threads
+from zmqchat.features.persons import graph, profiles, threads
 from zmqchat.features.persons.graph import PairState
 from zmqchat.features.persons.profiles import AddressProfile
 from zmqchat.features.persons.threads import ContactThread
@@ -61,8 +61,6 @@ def read(database: Database, customer: str, viewer: Viewer = UNRESTRICTED) -> Pe
     linked = _describe(database, own, shown[1:])
     found = _find_offers(database, members, shown, viewer) if may_offer else ()
     offers = _describe(database, own, list(itertools.islice(found, MAX_OFFERS)))
-    if offers and links.list_old_nodes(database):
-        offers = []
     senders = (one.address for one in linked if one.channel == EMAIL_CHANNEL)
     unproven = (sender for sender in senders if sender not in own.verified)
     address = "" if get_customer_channel(customer) == EMAIL_CHANNEL else next(unproven, "")
