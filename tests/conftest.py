@@ -4,7 +4,7 @@ Tests marked ``long`` need ``--long``, as in CI. Tests marked ``large`` repeat a
 scale, and need ``--all``. Tests wait up to `PATIENCE_S` for a condition, and only the
 programs in ``tests/tools`` measure the promised times.
 
-A test is skipped only if a program that it needs is missing. ``ZMQCHAT_REQUIRE_ALL=1`` turns that
+A test is skipped only if it needs Linux or a missing program. ``ZMQCHAT_REQUIRE_ALL=1`` turns that
 into a failure, except for the earlier releases that a shallow clone or an sdist cannot have.
 ``ZMQCHAT_SKIPPED=FILE`` writes the reason of each skipped test to a file.
 """
@@ -42,6 +42,7 @@ from tests.support import mysql
 from tests.support.cluster_processes import shared_pids
 from tests.support.databases import MISSING, MariaServer, MysqlServer, Server, is_installed
 from tests.support.jobs import repeated_jobs
+from tests.support.linux import IS_LINUX
 from tests.support.model import model_dir, with_model
 from tests.support.processes import PATIENCE_S, read_thread_files
 from tests.support.scheduling import prefer_throughput
@@ -139,6 +140,8 @@ def _left(remaining: Callable[[], set[Any]]) -> set[Any]:
 
 def _children() -> set[int]:
     """Return the ids of this process's children, on Linux."""
+    if not IS_LINUX:
+        return set()
     return {int(pid) for text in read_thread_files("self", "children") for pid in text.split()}
 
 

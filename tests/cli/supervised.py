@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+from tests.support.linux import require_linux
 from tests.support.processes import (
     Process,
 )
@@ -12,6 +13,7 @@ from tests.support.processes import (
 
 def is_alive(pid: int) -> bool:
     """Whether a process is running and not a zombie."""
+    require_linux()
     try:
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
     except (FileNotFoundError, ProcessLookupError):

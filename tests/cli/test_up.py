@@ -18,6 +18,7 @@ from pathlib import Path
 import pytest
 
 from tests.cli.supervised import is_alive, lines_from
+from tests.support.linux import require_linux
 from tests.support.processes import (
     PATIENCE_S,
     ROOT,
@@ -289,6 +290,7 @@ def beat():
 
 def test_frozen_child_is_restarted(start_up: StartUp) -> None:
     """A child that never sent heartbeats is left alone."""
+    require_linux()
     up = start_up(
         {"n1": f"{NOTIFYING}\nready(); beat()", "n2": "ready()"},
         timeouts=TIMEOUTS._replace(heartbeat_s=3.0),
@@ -321,6 +323,7 @@ FREEZE = "os.kill(os.getpid(), signal.SIGSTOP)"
 def test_child_frozen_in_any_phase_is_restarted(
     start_up: StartUp, tmp_path: Path, body: str, times: dict[str, float], reason: str
 ) -> None:
+    require_linux()
     once = f"p = {str(tmp_path / 'flag')!r}\nif not os.path.exists(p): open(p, 'w'); {body}"
     up = start_up(
         {"f1": f"{NOTIFYING}\n{once}\nready(); beat()"},
@@ -379,6 +382,7 @@ def test_launch_error_is_raised_and_leaves_no_child(start_up: StartUp) -> None:
 
 
 def test_children_die_with_killed_parent(start_up: StartUp) -> None:
+    require_linux()
     stubborn = (
         "signal.signal(signal.SIGTERM, signal.SIG_IGN)\n"
         f"sys.path.insert(0, {str(ROOT)!r})\n"
@@ -392,6 +396,7 @@ def test_children_die_with_killed_parent(start_up: StartUp) -> None:
 
 
 def test_child_exits_if_parent_has_already_ended(tmp_path: Path) -> None:
+    require_linux()
     call = f"exit_with_parent({os.getpid() + 1}); print('lives')"
     program = f"from zmqchat.process import exit_with_parent; {call}"
     with Process(tmp_path / "log", [sys.executable, "-c", program]) as orphan:

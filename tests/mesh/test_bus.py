@@ -14,6 +14,7 @@ import pytest
 
 from tests.mesh.buses import CLUSTER, KINDS, KINDS_WITH_KEYS, Mesh, Node, beat, chat, request
 from tests.support.client import until
+from tests.support.linux import require_linux
 from tests.support.processes import wait_until
 from zmqchat.mesh.bus import DRAIN_LIMIT
 from zmqchat.protocol.mesh_codec import COMPRESS_OVER_BYTES, MAX_FRAME_BYTES, Codec
@@ -305,6 +306,7 @@ async def test_close_releases_every_socket_and_thread(mesh: Mesh) -> None:
 
 def _open_resources() -> collections.Counter[str]:
     """Count open descriptors and threads of this process, those of libraries too."""
+    require_linux()
     return collections.Counter(
         {kind: len(list(Path("/proc/self", kind).iterdir())) for kind in ("fd", "task")}
     )

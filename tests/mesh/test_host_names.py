@@ -12,6 +12,7 @@ import pytest
 
 from tests.mesh.buses import CLUSTER, Mesh, Node, Stranger, beat, running_forwarder
 from tests.support.client import until
+from tests.support.linux import require_linux
 from zmqchat.mesh import host_names
 from zmqchat.mesh.forwarder import ForwarderProxy
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
@@ -123,6 +124,7 @@ async def test_lookup_is_retried_at_the_thread_limit(
 
 def test_a_host_that_moved_is_found() -> None:
     """A forwarder that starts again elsewhere is connected there; it keeps its name and ports."""
+    require_linux()
     address = "127.0.0.1"
 
     async def main() -> None:
@@ -142,6 +144,7 @@ def test_a_host_that_moved_is_found() -> None:
 
 def test_a_name_that_changes_moves_a_link_that_is_up() -> None:
     """Nodes that start later resolve the new address: all have to meet at one forwarder."""
+    require_linux()
     address = "127.0.0.1"
 
     async def main() -> None:

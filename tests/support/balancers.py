@@ -20,6 +20,7 @@ import pytest
 from tests.support.certificates import make_authority
 from tests.support.cluster_processes import ClusterProcesses, Config
 from tests.support.database_clusters import HOST, is_listening
+from tests.support.linux import require_linux
 from tests.support.ports import free_ports
 from tests.support.processes import ROOT, Process, wait_until
 
@@ -59,6 +60,7 @@ def find_program(name: str) -> str | None:
 
 
 def require_program(name: str) -> str:
+    require_linux()
     return find_program(name) or pytest.skip(f"{name} is missing")
 
 

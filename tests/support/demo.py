@@ -7,6 +7,7 @@ import os
 from collections.abc import Iterator
 from pathlib import Path
 
+from tests.support.linux import require_linux
 from tests.support.processes import Process, wait_until
 
 LINK = r"Open the desk: +(http://localhost:\d+)/desk"
@@ -15,6 +16,7 @@ LINK = r"Open the desk: +(http://localhost:\d+)/desk"
 @contextlib.contextmanager
 def demo_process(folder: Path, *program: str, **env: str) -> Iterator[Process]:
     """Run the demo in a directory with an invalid nodes.yaml, which it must ignore."""
+    require_linux()
     home = folder / "home"
     home.mkdir()
     (home / "nodes.yaml").write_text("[")

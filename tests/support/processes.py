@@ -21,6 +21,7 @@ from typing import Self, TypeVar
 
 from tests import TIME_FACTOR
 from tests.support.forkserver import Child, ForkServer
+from tests.support.linux import require_linux
 
 # Timeout of every wait; generous, so that tests also pass on a slow machine.
 PATIENCE_S = 10 * TIME_FACTOR
@@ -68,6 +69,7 @@ def unverified_tls() -> ssl.SSLContext:
 
 def read_thread_files(pid: int | str, name: str) -> list[str]:
     """Read the /proc file ``name`` for each thread of a process; Linux only."""
+    require_linux()
     texts = []
     for file in Path(f"/proc/{pid}/task").glob(f"*/{name}"):
         with suppress(OSError):  # the thread has exited
@@ -91,6 +93,8 @@ class Process:
         env: Mapping[str, str] | None = None,
         cwd: Path | None = None,
     ) -> None:
+        if argv[0] == "setpriv":
+            require_linux()
         inherited = {k: v for k, v in os.environ.items() if not k.startswith(NOT_INHERITED)}
         self._log = log
         self._seen = log.stat().st_size if log.exists() else 0
@@ -156,6 +160,7 @@ class Process:
 
     def rss_kib(self) -> int:
         """Resident memory now, in KiB."""
+        require_linux()
         status = Path(f"/proc/{self.pid}/status").read_text()
         return int(status.partition("VmRSS:")[2].split()[0])
 

@@ -22,6 +22,7 @@ from tests.support.accounts import PASSWORD, Person, ask, connected, sign_in, vi
 from tests.support.certificates import make_authority
 from tests.support.client import DESK, V1Client, fetch, until
 from tests.support.cluster_processes import ClusterProcesses
+from tests.support.linux import require_linux
 from tests.support.processes import PATIENCE_S, Process, unverified_tls
 from tests.web.raw_sockets import frame
 from zmqchat.errors import CloseCode
@@ -189,6 +190,7 @@ async def half_open(
     address: tuple[str, int], source: str, count: int, *beginnings: bytes
 ) -> list[socket.socket]:
     """Open connections from one address that each send one of these prefixes and then stall."""
+    require_linux()
     loop = asyncio.get_running_loop()
     made = []
     for number in range(count):

@@ -19,6 +19,7 @@ from click.testing import CliRunner
 from tests.compat.releases import LAST, released
 from tests.store.stores import TempSqlite
 from tests.support import databases
+from tests.support.linux import require_linux
 from tests.support.processes import PATIENCE_S
 from tests.tools.bench import load, report
 from tests.tools.bench.__main__ import main
@@ -35,6 +36,7 @@ FAULTS = {"lost", "doubled", "out_of_order", "unindexed", "undelivered", "errors
 
 @contextlib.contextmanager
 def _bench(folder: Path, *options: str) -> Iterator[subprocess.Popen[str]]:
+    require_linux()
     with subprocess.Popen(
         [sys.executable, "-m", "tests.tools.bench", "--folder", str(folder), *options],
         cwd=ROOT,

@@ -18,6 +18,7 @@ from tornado.httpclient import AsyncHTTPClient
 from tests.support.accounts import PASSWORD, address_for, data_of, sign_in, visitor
 from tests.support.client import DESK, V1, Event, V1Client, until
 from tests.support.cluster_processes import ClusterProcesses
+from tests.support.linux import require_linux
 from tests.support.processes import ZMQCHAT, Process
 from tests.tools.attacks.catalogue import ATTACKS, CONTROL, FILE, MESSAGE, WORD, Attack, Target
 from tests.tools.attacks.connection import RawConnection
@@ -57,6 +58,7 @@ class Impact(NamedTuple):
 @contextlib.contextmanager
 def watched_node(folder: Path, database: str = "") -> Iterator[tuple[ClusterProcesses, LoopTimes]]:
     """Run an instrumented node in accounts mode, with default limits; by default on SQLite."""
+    require_linux()
     file = folder / "times"
     times = LoopTimes(file)
     watched = (sys.executable, "-m", "tests.tools.attacks.watched", str(file))

@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 
 from tests.support.client import DESK
 from tests.support.cluster_processes import ClusterProcesses
+from tests.support.linux import IS_LINUX
 from tests.support.processes import PATIENCE_S, Process, read_thread_files
 from tests.tools.bench.entrances import Entrance, SocketIo, Tickets, first_word
 from tests.tools.bench.filled import fill
@@ -27,7 +28,7 @@ from zmqchat.store.db.transactions import open_database
 
 CLUSTER = "test"
 MESSAGES_PER_CONVERSATION = 50  # messages per conversation in a prefilled database
-_CORES = sorted(os.sched_getaffinity(0))
+_CORES = sorted(os.sched_getaffinity(0)) if IS_LINUX else []
 
 
 class BenchError(Exception):

@@ -21,6 +21,7 @@ from urllib.parse import urlsplit
 import picows
 
 from tests.support.client import V1, socket_address, until
+from tests.support.linux import require_linux
 from tests.support.processes import PATIENCE_S
 from zmqchat.protocol.client_events import Key
 
@@ -92,6 +93,7 @@ class _Page(picows.WSListener):
         self.refused = 0
         self.connected = False
         self._user = f"c{number}"
+        require_linux()
         self._source = f"127.1.{number // 250}.{1 + number % 250}"
         own = number % len(urls)  # the node that the page came from
         self._urls = [*urls[own:], *urls[:own]]

@@ -18,6 +18,7 @@ from tornado.httpclient import HTTPClientError, HTTPRequest, HTTPResponse
 from tornado.websocket import WebSocketClientConnection, websocket_connect
 
 from tests.support.client import V1Client, fetch, until
+from tests.support.linux import require_linux
 from tests.support.processes import PATIENCE_S
 from tests.web.limits.limited_node import limited, limits, raw_connection, rest_of
 from tests.web.one_node import GENEROUS, one_node
@@ -252,6 +253,7 @@ async def test_oldest_half_open_connection_is_evicted(tmp_path: Path) -> None:
 async def test_simultaneous_high_latency_clients_all_connect(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    require_linux()
     monkeypatch.setattr(half_open, "GRACE_S", PATIENCE_S)
     async with one_node(tmp_path, limits=limits(half_open=20)) as node:
         parts = urlsplit(node.record.url)

@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from tests.features.email.reading.mails import LINK, PNG, file, mail, multipart, part
 from tests.support.client import until
+from tests.support.linux import require_linux
 from zmqchat.config.environment import KEYS_VARIABLE, SECRET_VARIABLES
 from zmqchat.features.email.reading import limits, worker
 from zmqchat.features.email.reading.mail import MailProblem, ReplyContext
@@ -36,6 +37,7 @@ async def open_parser():
 
 
 async def test_one_process_parses_all_mails_and_ends_when_idle(monkeypatch):
+    require_linux()
     async with open_parser() as parser:
         raws = [
             mail(multipart("mixed", part(f"{number} 4111 1111 1111 1111 {LINK}"), file(PNG, "a/b")))
@@ -87,6 +89,7 @@ async def test_a_frozen_worker_is_replaced_and_the_mail_can_be_retried(monkeypat
 
 
 async def test_the_worker_inherits_no_secrets(monkeypatch):
+    require_linux()
     for name in (*SECRET_VARIABLES, KEYS_VARIABLE, "HTTPS_PROXY", "BACKUP_TOKEN"):
         monkeypatch.setenv(name, "hunter2")
     async with open_parser() as parser:
@@ -119,6 +122,7 @@ async def test_a_reply_is_folded_again_with_the_texts_that_we_sent(monkeypatch):
 
 @pytest.mark.long
 async def test_a_large_mail_fits_into_the_memory():
+    require_linux()
     async with open_parser() as parser:
         content = PNG + os.urandom(25 * 10**6)
         parsed = await parser.parse(

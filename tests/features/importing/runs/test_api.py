@@ -15,6 +15,7 @@ from tests.store.stores import TempSqlite
 from tests.support.accounts import data_of, error_of
 from tests.support.help_desks.chatwoot import MockChatwoot
 from tests.support.help_desks.intercom import MockIntercom
+from tests.support.linux import require_linux
 from tests.support.processes import PATIENCE_S
 from tests.web.one_node import GENEROUS
 from tests.web.teams import call, request
@@ -179,6 +180,7 @@ async def test_a_killed_child_or_a_stopped_node_interrupts_the_run(
 
 @pytest.mark.long
 async def test_the_child_gets_only_the_passwords_that_it_needs(tmp_path, monkeypatch):
+    require_linux()
     needed = {"ZMQCHAT_DB_PASSWORD", "ZMQCHAT_PROXY_PASSWORD"}
     names = {*needed, "ZMQCHAT_SECRET", "ZMQCHAT_MESH_KEYS", "BACKUP_TOKEN"}
     access = functools.partial(launcher.SourceAccess, allow_internal=True)  # to pause the child
