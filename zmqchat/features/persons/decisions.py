@@ -6,7 +6,7 @@ from typing import Literal
 
 import msgspec
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.features.persons import graph, profiles
 from zmqchat.features.persons.graph import PairState
 from zmqchat.store.cases.case_entries import check_access
@@ -30,7 +30,7 @@ def apply(
     """Store and record a decision. Return the affected conversations; none for a repeated one."""
     database, other = transactions.database, decision.conversation
     if other == customer:
-        raise Refused(ErrorCode.BAD_ARGUMENT, "conversation: expected another conversation")
+        raise InvalidField("conversation", "expected another conversation")
     change, audit_action = _ACTS[decision.act]
     with transactions.serialized() as now_ms:
         for name in sorted((customer, other)):

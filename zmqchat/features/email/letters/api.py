@@ -12,7 +12,7 @@ from zmqchat import timeouts
 from zmqchat.chat.messages.delivery import make_draft
 from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.config import MailboxConfig
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.features.email.accounts.accounts import MailAccounts
 from zmqchat.features.email.answers import imported, quotes, threads
 from zmqchat.features.email.answers.channel import MailboxChannel
@@ -125,7 +125,9 @@ class LettersHandler(messages.SenderHandler):
             return None
         due_at = max(body.deliver_at, now_ms) if body.deliver_at else now_ms + UNDO_MS
         if due_at > now_ms + messages.MAX_DELAY_MS:
-            raise Refused(ErrorCode.BAD_ARGUMENT, "deliverAt: expected a time within a year")
+            raise InvalidField(
+                "deliverAt", "expected a time within a year", reason="time_out_of_range"
+            )
         yields = bool(body.deliver_at) and body.hold_if_answered
         return self.services.chat.scheduled.make_schedule(due_at, hold_if_answered=yields)
 
@@ -140,7 +142,7 @@ class LettersHandler(messages.SenderHandler):
             mailbox, letter = await self._start_answer(draft, subject)
         alias = body.alias and to_stored(body.alias)
         if alias and alias not in map(to_stored, (mailbox.address, *mailbox.aliases)):
-            raise Refused(ErrorCode.BAD_ARGUMENT, "alias: expected an address of the mailbox")
+            raise InvalidField("alias", "expected an address of the mailbox")
         cc = letter.route.copies if body.cc is None else self._check(mailbox, "cc", body.cc)
         bcc = self._check(mailbox, "bcc", body.bcc)
         uploads = await store.read(_read_uploads, draft, body.files)
@@ -177,7 +179,7 @@ class LettersHandler(messages.SenderHandler):
         if mailbox is None or not may_see(self.viewer, mailbox.team, None):
             raise Refused(ErrorCode.NOT_FOUND, "unknown mailbox")
         if not subject:
-            raise Refused(ErrorCode.BAD_ARGUMENT, "subject: expected a text")
+            raise InvalidField("subject", "expected a text")
         letter = await self._start_thread(draft, mailbox, subject)
         if mailbox.conversation_per == "thread":
             return mailbox, letter
@@ -191,7 +193,7 @@ class LettersHandler(messages.SenderHandler):
             seq = (await store.read(letters.read, customer, body.forward)).seq
         source = await store.read(quotes.get_forwarded, customer, seq)
         if body.forward is None and not source.recipient:
-            raise Refused(ErrorCode.BAD_ARGUMENT, "forwardSeq: expected a sent e-mail")
+            raise InvalidField("forwardSeq", "expected a sent e-mail")
         if (mailbox := self.services.component(MailAccounts).find(source.mailbox)) is None:
             raise Refused(ErrorCode.NOT_FOUND, "its mailbox was removed")
         subject = subject or f"Fwd: {source.subject}"[:MAX_SUBJECT_CHARS].strip()
@@ -229,11 +231,9 @@ class LettersHandler(messages.SenderHandler):
         for text in texts:
             try:
                 checked.append(channel.check_address(text))
-            except Refused:
-                problem = (
-                    f"{field}: expected an address that is not a mailbox's, got {text[:100]!r}"
-                )
-                raise Refused(ErrorCode.BAD_ARGUMENT, problem) from None
+            except Refused as error:
+                problem = f"expected an address that is not a mailbox's, got {text[:100]!r}"
+                raise InvalidField(field, problem, reason=error.reason) from None
         return tuple(dict.fromkeys(checked))
 
 
@@ -242,7 +242,7 @@ def _check_size(parts: Sequence[str | File]) -> None:
         raise Refused(ErrorCode.EMPTY_MESSAGE)
     sizes = [one.bytes for one in parts if isinstance(one, File)]
     if (excess := len(parts) - MAX_MESSAGES) > 0:
-        raise Refused(ErrorCode.BAD_ARGUMENT, f"files: expected at most {len(sizes) - excess}")
+        raise InvalidField("files", f"expected at most {len(sizes) - excess}")
     if (size := sum(sizes)) > (limit := MailboxChannel.capabilities.max_file_bytes):
         raise Refused(ErrorCode.FILE_TOO_LARGE, f"{size} bytes together; the limit is {limit}")
 
