@@ -208,7 +208,8 @@ async def test_an_invitation_is_sent_or_audited(tmp_path, server, caplog):
 async def test_a_probe_logs_in_and_sends_nothing(tmp_path, server, password, cause):
     async with one_node(tmp_path, mail=node_mail(tmp_path, server, password)) as node:
         found = await probes.probe(node.services.settings.merged, ServiceId("mail"))
-    assert (found and found[:9]) == cause
+    assert (found and found.text[:9]) == cause
+    assert found is None or found.code == "sign_in_refused"
     assert server.logins > 0
     assert server.greetings == []
 
@@ -221,4 +222,4 @@ async def test_a_silent_server_is_a_failure(tmp_path, server, monkeypatch):
             services, cause = node.services, "timeout while waiting for the server"
             assert (await services.outbound.send_test_mail("a@example.com", "en")).unreachable
             assert await failure(services.store, "mail") == cause
-            assert await probes.probe(services.settings.merged, ServiceId("mail")) == cause
+            assert str(await probes.probe(services.settings.merged, ServiceId("mail"))) == cause

@@ -11,6 +11,11 @@ from zmqchat.outbound.mail.smtp import MailServer
 from zmqchat.outbound.webhooks import make_receiver
 from zmqchat.settings.merging import MergedSettings
 from zmqchat.store.db.health import ServiceId, ServiceKind
+from zmqchat.store.db.health_causes import (
+    Cause,
+    CodedCause,
+    smtp_cause_code,
+)
 from zmqchat.timeouts import scaled
 
 MAIL_TIMEOUT_S = scaled(10.0)  # HTTP services have `http.CONNECT_TIMEOUT_S`
@@ -18,7 +23,7 @@ MAIL_TIMEOUT_S = scaled(10.0)  # HTTP services have `http.CONNECT_TIMEOUT_S`
 
 async def probe(
     merged: MergedSettings, service: ServiceId, origin: str = "", tokens: AccessTokens | None = None
-) -> str | None:
+) -> Cause | None:
     """Return the cause if a mail server, webhook, push service or group chat is unreachable.
 
     This checks the address, the proxy, the certificate, and the login at a mail server.
@@ -28,7 +33,7 @@ async def probe(
         deadline = asyncio.get_running_loop().time() + MAIL_TIMEOUT_S
         tokens = tokens or AccessTokens(merged.config)
         result = await MailServer.from_settings(merged, tokens, service.item).probe(deadline)
-        return None if result.ok else result.summary
+        return None if result.ok else CodedCause(result.summary, smtp_cause_code(result.status))
     if (target := _find_url(merged, service, origin)) is None:
         return "the settings are incomplete"
     return await probe_url(merged, target[0], internal=target[1])

@@ -11,6 +11,9 @@ from zmqchat.outbound.results import SendResult
 from zmqchat.store.database import Store
 from zmqchat.store.db import health
 from zmqchat.store.db.health import Attempt, ServiceId, clean_cause
+from zmqchat.store.db.health_causes import (
+    CodedCause,
+)
 
 log = logging.getLogger(__name__)
 
@@ -46,14 +49,15 @@ class Reporter:
     def __init__(self) -> None:
         self._logged: dict[str, _Logged] = {}
 
-    def report(self, attempt: Attempt, receiver: str, result: SendResult) -> None:
-        """End an attempt; ``receiver`` is its name in the log."""
+    def report(self, attempt: Attempt, receiver: str, result: SendResult, code: str = "") -> None:
+        """End an attempt; ``receiver`` is its name in the log, ``code`` that of a failure."""
+        cause = CodedCause(result.summary, code)
         if result.ok:
             attempt.succeeded()
         elif result.unreachable:
-            attempt.unreachable(result.summary)
+            attempt.unreachable(cause)
         else:
-            attempt.failed(result.summary)
+            attempt.failed(cause)
         self._log(receiver, None if result.ok else clean_cause(result.summary))
 
     def _log(self, receiver: str, cause: str | None) -> None:

@@ -2,15 +2,30 @@
 
 from __future__ import annotations
 
+import ast
 import json
+import re
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 from tornado.httpclient import AsyncHTTPClient
 
+import zmqchat
 from tests.support.client import V1Client
 from tests.web.one_node import one_node
-from zmqchat.store.db.health import cause_code
+from zmqchat.errors import InvalidField
+from zmqchat.settings.services import Service
+from zmqchat.store.db import health
+from zmqchat.store.db.health_causes import (
+    CauseCode,
+    CodedCause,
+    read_legacy_code,
+)
+from zmqchat.store.models import ServiceHealthTable
+from zmqchat.web.monitoring.health_report import assess
+
+NAMES_FIELD = re.compile(r"\S+: expected")  # one word: "request body" is no field
 
 
 async def test_a_bad_argument_has_a_field_or_a_reason(tmp_path: Path) -> None:
@@ -42,9 +57,70 @@ async def test_a_bad_argument_has_a_field_or_a_reason(tmp_path: Path) -> None:
         ("mailbox", "the sign-in was refused: NO", "sign_in_refused"),
         ("mail", "535 5.7.8 Wrong password", "sign_in_refused"),
         ("mail", "550 No relaying", "refused"),
-        ("mail", "cannot connect to mail.example on port 535: timeout", None),
-        ("webhook", "530", None),
+        ("mail", "cannot connect to mail.example on port 535: timeout", ""),
+        ("webhook", "530", ""),
+        ("mailbox", "the disk is nearly full; e-mail and files wait", "disk_full"),
+        ("mailbox", "skipped 2, far above limits.sender_bytes_per_week; read", "sender_quota"),
+        ("messenger_out", "[token] Unauthorized", "token"),
+        ("messenger", "timeout", ""),
     ],
 )
-def test_stored_causes_have_codes(kind: str, stored: str, code: str | None) -> None:
-    assert cause_code(kind, stored) == code
+def test_causes_stored_by_0_5_have_codes(kind: str, stored: str, code: str) -> None:
+    assert read_legacy_code(kind, stored) == code
+
+
+async def test_a_stored_code_counts_until_0_5_replaces_its_cause(tmp_path: Path) -> None:
+    mail = health.ServiceId("mail")
+
+    def fail_like_0_5(transactions):
+        table = ServiceHealthTable
+        with transactions.write():
+            query = table.update(cause="550 No relaying", failed_at=table.failed_at + 1)
+            query.execute(transactions.database)
+
+    async with one_node(tmp_path) as node:
+        store = node.services.store
+
+        async def published_code():
+            record = (await store.read(health.read))[mail, health.Stage.DELIVERY]
+            return assess(Service(mail, "mail"), health.HealthRecord(), record, [], 0).cause_code
+
+        for cause, code in (
+            ("535 of them are late", None),
+            (CodedCause("no room", CauseCode.DISK_FULL), None),
+            (CodedCause("in any words", CauseCode.SIGN_IN_REFUSED), "sign_in_refused"),
+        ):
+            store.health.begin(*mail).failed(cause)
+            await store.health.flush()
+            assert await published_code() == code
+        await store.write(fail_like_0_5)
+        assert await published_code() == "refused"
+
+
+def find_lost_fields(source: str) -> Iterator[int]:
+    """Yield the lines of refusals that name a field only in their text, as ``NAME: expected``."""
+    nodes = [one for one in ast.walk(ast.parse(source)) if isinstance(one, ast.Assign | ast.Call)]
+    variables = {}
+    for node in sorted(nodes, key=lambda one: one.lineno):
+        if isinstance(node, ast.Assign):
+            variables[getattr(node.targets[0], "id", "")] = node.value
+        elif getattr(node.func, "id", "") in ("Refused", "NotApplicable", "InvalidReply"):
+            values = [variables.get(getattr(one, "id", None), one) for one in node.args]
+            names_field = any(NAMES_FIELD.match(ast.unparse(one)) for one in values)
+            if names_field and all(keyword.arg != "field" for keyword in node.keywords):
+                yield node.lineno
+
+
+def test_a_refusal_that_names_a_field_carries_it() -> None:
+    assert list(find_lost_fields('text = f"{name}: expected 1"\nraise Refused(code, text)')) == [2]
+    lost = []
+    for path in Path(zmqchat.__file__).parent.rglob("*.py"):
+        source = path.read_text(encoding="utf-8")
+        if ": expected" in source:
+            lost += [f"{path}:{line}" for line in find_lost_fields(source)]
+    assert lost == [], "raise InvalidField, or pass field="
+
+
+def test_the_field_does_not_depend_on_the_text() -> None:
+    error = InvalidField("to", "is ours", reason="own_address").with_detail("cc: expected more")
+    assert (error.field, error.reason) == ("to", "own_address")

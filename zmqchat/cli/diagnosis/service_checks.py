@@ -97,16 +97,17 @@ async def _check(merged: MergedSettings, assessed: Assessed) -> Finding:
     from zmqchat.web.monitoring.health_monitor import probe
     from zmqchat.web.monitoring.health_report import ServiceState
 
-    service, health, _ = assessed
+    service, health, *_ = assessed
     is_probed = service.can_be_probed and not service.needs_node
     advice = service.advice or _ADVICE.get(health.kind, "check its settings")
     started = time.monotonic()
-    cause = await probe(merged, service) if is_probed else None
+    failure = await probe(merged, service) if is_probed else None
+    cause = None if failure is None else clean_cause(str(failure))
     duration_s = time.monotonic() - started
     is_well = health.state not in (ServiceState.FAILING, ServiceState.BEHIND, ServiceState.SLOW)
-    if cause is not None and (is_well or clean_cause(cause) != health.cause):
+    if cause is not None and (is_well or cause != health.cause):
         recorded = "" if is_well else f"; on the nodes: {health.describe()}"
-        text = f"{service.name}: unreachable from this machine: {clean_cause(cause)}{recorded}"
+        text = f"{service.name}: unreachable from this machine: {cause}{recorded}"
         return error_finding(SUBJECT, text, advice)
     if not is_well:
         is_only_slow = health.state == ServiceState.SLOW and cause is None

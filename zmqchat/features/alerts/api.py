@@ -63,7 +63,7 @@ class DutyHandler(ApiHandler):
         report = await self.services.monitor.health.read()
         failing = {
             queue.medium
-            for service, health, _ in report.services
+            for service, health, *_ in report.services
             if health.state == ServiceState.FAILING
             for queue in service.queues
         }

@@ -28,6 +28,9 @@ from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store
 from zmqchat.store.db import health
 from zmqchat.store.db.health import ServiceId, ServiceKind, Stage, clean_cause
+from zmqchat.store.db.health_causes import (
+    smtp_cause_code,
+)
 
 log = logging.getLogger(__name__)
 
@@ -204,7 +207,8 @@ class MailGateway:
         verdict = await self._judge(submission, to, at_ms)
         if verdict in (Verdict.SENT, Verdict.FAILED):
             name = f"mail server {server.settings.server}"
-            self._reporter.report(attempt, name, submission.result)
+            code = smtp_cause_code(submission.result.status)
+            self._reporter.report(attempt, name, submission.result, code)
         step, reply, is_unconfirmed, is_cut_off, refusals = submission
         # Other mail is retried, since a server may refuse a large e-mail by disconnecting.
         is_unconfirmed |= is_cut_off and bool(self._mailbox_id)

@@ -19,6 +19,11 @@ from peewee import fn
 from zmqchat.errors import StoreUnavailable
 from zmqchat.protocol.names import one_line
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.health_causes import (
+    Cause,
+    CodedCause,
+    read_legacy_code,
+)
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models import ServiceHealthTable, fetch_rows
 from zmqchat.tasks import Tasks
@@ -27,10 +32,7 @@ SLOW_MS = 4000  # an attempt that takes longer is slow
 MAX_CAUSE_CHARS = 250
 MAX_ITEM_CHARS = 255
 WRITE_INTERVAL_S = 1.0
-SIGN_IN_REFUSED = "the sign-in was refused"  # starts stored causes, so it must not change
 
-_SIGN_IN_REFUSAL = re.compile(rf"{SIGN_IN_REFUSED}|53[045]\b")  # RFC 4954, section 6
-_SMTP_REFUSAL = re.compile(r"[45]\d\d\b")
 _EMAIL_ADDRESS = re.compile(r"[^\s<>]+@[^\s<>]+")
 _URL = re.compile(r"(https?://)(?:[^\s/]*@)?([^\s/?#]+)\S*?(?=[:,;]?(?:\s|$))")
 
@@ -94,6 +96,7 @@ class HealthRecord(NamedTuple):
     failed_at: int | None = None
     failing_since: int | None = None
     cause: str = ""
+    cause_code: str = ""
 
     @property
     def attempted_at(self) -> int:
@@ -105,7 +108,7 @@ class _Result(NamedTuple):
     service: ServiceId
     stage: Stage
     fingerprint: str
-    cause: str | None  # None after a success
+    cause: Cause | None  # None after a success
     duration_s: float | None  # None if the result only ends a failure
     ended_at: float  # monotonic time
 
@@ -119,13 +122,6 @@ def clean_cause(text: str) -> str:
     line = one_line(text[:2000].encode(errors="replace").decode())
     line = _EMAIL_ADDRESS.sub("[address]", _URL.sub(r"\1\2", line))
     return line[:MAX_CAUSE_CHARS] or "no response"
-
-
-def cause_code(kind: str, cause: str) -> str | None:
-    """Return the code of a stored cause, if it is a refusal by a mail server."""
-    if kind in (ServiceKind.MAIL, ServiceKind.MAILBOX) and _SIGN_IN_REFUSAL.match(cause):
-        return "sign_in_refused"
-    return "refused" if kind == ServiceKind.MAIL and _SMTP_REFUSAL.match(cause) else None
 
 
 class Attempt:
@@ -144,7 +140,7 @@ class Attempt:
         self._end(Stage.CONNECTION, None, is_timed=False)
         self._end(Stage.DELIVERY, None)
 
-    def failed(self, cause: str) -> None:
+    def failed(self, cause: Cause) -> None:
         """The service failed in a step that a probe does not try. Only `succeeded` ends this."""
         self._end(Stage.DELIVERY, cause)
 
@@ -152,11 +148,11 @@ class Attempt:
         """A probe succeeded."""
         self._end(Stage.CONNECTION, None)
 
-    def unreachable(self, cause: str) -> None:
+    def unreachable(self, cause: Cause) -> None:
         """The service failed in a step that a probe tries too, such as connecting or logging in."""
         self._end(Stage.CONNECTION, cause)
 
-    def _end(self, stage: Stage, cause: str | None, *, is_timed: bool = True) -> None:
+    def _end(self, stage: Stage, cause: Cause | None, *, is_timed: bool = True) -> None:
         now = time.monotonic()
         duration_s = now - self._started_at if is_timed else None
         self._add(_Result(self._service, stage, self._fingerprint, cause, duration_s, now))
@@ -243,7 +239,7 @@ def _store_results(transactions: Transactions, results: Sequence[_Result]) -> No
 
 
 def store_result(
-    transactions: Transactions, service: ServiceId, stage: Stage, cause: str | None
+    transactions: Transactions, service: ServiceId, stage: Stage, cause: Cause | None
 ) -> None:
     """Store a result at once, for commands. ``cause`` is None after a success."""
     with transactions.write() as now_ms:
@@ -274,7 +270,9 @@ def _changed_values(result: _Result, at_ms: int) -> dict[str, Any]:
         return {
             "failed_at": at_ms,
             "failing_since": fn.COALESCE(table.failing_since, at_ms),
-            "cause": clean_cause(result.cause),
+            "cause": clean_cause(str(result.cause)),
+            "cause_code": str(result.cause.code) if isinstance(result.cause, CodedCause) else "",
+            "coded_at": at_ms,
         }
     if result.duration_s is None:
         return {"failing_since": None}
@@ -298,10 +296,14 @@ def read(database: Database) -> dict[tuple[ServiceId, str], HealthRecord]:
     """Return all records, keyed by service and `Stage`."""
     table = ServiceHealthTable
     columns = [getattr(table, name) for name in HealthRecord._fields]
-    rows = fetch_rows(database, table.select(table.kind, table.item, table.stage, *columns))
-    return {
-        (ServiceId(kind, item), stage): HealthRecord(*values) for kind, item, stage, *values in rows
-    }
+    query = table.select(table.kind, table.item, table.stage, table.coded_at, *columns)
+    records = {}
+    for kind, item, stage, coded_at, *values in fetch_rows(database, query):
+        record = HealthRecord(*values)
+        if coded_at is None or coded_at != record.failed_at:
+            record = record._replace(cause_code=read_legacy_code(kind, record.cause))
+        records[ServiceId(kind, item), stage] = record
+    return records
 
 
 def delete(transactions: Transactions, services: Iterable[ServiceId]) -> None:

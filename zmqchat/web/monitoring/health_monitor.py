@@ -16,6 +16,9 @@ from zmqchat.settings.services import Service, list_services
 from zmqchat.store.database import Store
 from zmqchat.store.db import health
 from zmqchat.store.db.health import ServiceId, ServiceKind
+from zmqchat.store.db.health_causes import (
+    Cause,
+)
 from zmqchat.store.jobs.leases import Lease
 from zmqchat.store.notifications import service_notifications
 from zmqchat.store.outbound import backlog
@@ -46,7 +49,7 @@ NOT_READ = "no node is reading it; see the logs of the nodes"
 
 async def probe(
     merged: MergedSettings, service: Service, tokens: outbound.AccessTokens | None = None
-) -> str | None:
+) -> Cause | None:
     """Connect to a service without sending anything; return the cause of a failure, or None."""
     if service.probe is not None:
         return await service.probe()
@@ -89,7 +92,7 @@ class HealthMonitor:
         self.report = HealthReport()  # the latest one
         self.waiting_customers = 0  # as of the latest `refresh`, since counting scans the queue
         self.longest_wait_s = 0.0
-        self._probes: dict[str, Callable[[str], Awaitable[str | None]]] = {}  # by kind
+        self._probes: dict[str, Callable[[str], Awaitable[Cause | None]]] = {}  # by kind
         self._polled_lists: list[Callable[[], Iterable[ServiceId]]] = []
         self._conditions: dict[ServiceId, Callable[[], str]] = {
             DISK: lambda: self.report.disk.problem if self.report.disk else ""
@@ -110,7 +113,7 @@ class HealthMonitor:
         settings.on_change(self._on_settings)
         self._on_settings()
 
-    def add_probe(self, kind: str, own_probe: Callable[[str], Awaitable[str | None]]) -> None:
+    def add_probe(self, kind: str, own_probe: Callable[[str], Awaitable[Cause | None]]) -> None:
         """Register the probe of services with `Service.needs_node`. It receives the item."""
         if kind in self._probes:
             raise ValueError(f"the service kind {kind!r} already has a probe")
@@ -192,7 +195,7 @@ class HealthMonitor:
         """Time counts only while this node runs and the channel should be read."""
         known, self._polled_since = self._polled_since, {}
         polled = {one for list_polled in self._polled_lists for one in list_polled()}
-        for service, result, _ in report.services:
+        for service, result, *_ in report.services:
             if not (service.is_polled or service.id in polled) or report.restore_hold:
                 continue
             key = (service.id, service.settings)
@@ -219,4 +222,4 @@ class HealthMonitor:
         else:
             attempt.unreachable(cause)
             if not was_unreachable:
-                log.warning("%s is unreachable: %s", service.name, health.clean_cause(cause))
+                log.warning("%s is unreachable: %s", service.name, health.clean_cause(str(cause)))

@@ -18,6 +18,9 @@ from zmqchat.store.accounts import devices
 from zmqchat.store.db import backup_health, health, secret_fingerprints
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.health import SLOW_MS, HealthRecord, ServiceId, ServiceKind, Stage
+from zmqchat.store.db.health_causes import (
+    CauseCode,
+)
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.notifications.notifications import Medium
 from zmqchat.store.outbound import backlog
@@ -108,6 +111,7 @@ class Assessed(NamedTuple):
     service: Service
     health: ServiceHealth
     connection: HealthRecord
+    cause_code: str = ""  # of ``health.cause``; ``health`` has only those of mail refusals
 
 
 class HealthReport(NamedTuple):
@@ -155,7 +159,8 @@ def read_report(
             for stage in (Stage.CONNECTION, Stage.DELIVERY)
         )
         result = assess(service, connection, delivery, queues, now_ms, is_held=is_held)
-        assessed.append(Assessed(service, result, connection))
+        code = _find_code(result.cause, (connection, delivery))
+        assessed.append(Assessed(service, result, connection, code))
     return HealthReport(
         services=tuple(assessed),
         unused=frozenset(_list_unused(records, {service.id for service in services}, now_ms)),
@@ -248,6 +253,9 @@ def assess(
         state = ServiceState.UNTESTED if delivery.succeeded_at is None else ServiceState.WORKING
         is_problem = False
     duration_ms = max((record.duration_ms or 0 for record in slow), default=delivery.duration_ms)
+    code = _find_code(cause, stages)
+    is_mail = service.id.kind in (ServiceKind.MAIL, ServiceKind.MAILBOX)
+    is_refusal = code in (CauseCode.SIGN_IN_REFUSED, CauseCode.REFUSED)
     return ServiceHealth(
         kind=str(service.id.kind),
         item=service.id.item if service.card is None else service.card.id.item_id,
@@ -258,7 +266,7 @@ def assess(
         succeeded_at=delivery.succeeded_at,
         failed_at=last_failure.failed_at,
         cause=cause,
-        cause_code=health.cause_code(service.id.kind, cause),
+        cause_code=str(code) if is_mail and is_refusal else None,
         response_seconds=None if duration_ms is None else duration_ms / 1000,
         queued=queued,
         queue_age_seconds=_seconds_since(undelivered_since, now_ms),
@@ -276,6 +284,11 @@ def _without_deferrals(
     if max(record.failed_at or 0 for record in records) >= (undelivered_since or 0):
         return queues
     return [group._replace(failed_since_ms=None) for group in queues]
+
+
+def _find_code(cause: str, records: Sequence[HealthRecord]) -> str:
+    """Return the code of the record that a cause was taken from. Invalid settings have none."""
+    return next((record.cause_code for record in records if record.cause == cause), "")
 
 
 def _is_slow(record: HealthRecord) -> bool:

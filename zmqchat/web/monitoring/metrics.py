@@ -150,7 +150,7 @@ class NodeCollector(Collector):
         help_text = "Webhook events and e-mails in the queue, reported by the node that sends them"
         yield _gauge("zmqchat_events_waiting", help_text, waiting, "receiver")
         failing = dict.fromkeys(sent, 0.0)
-        for service, health, _ in self._monitor.health.report.services:
+        for service, health, *_ in self._monitor.health.report.services:
             for label in _receiver_labels(service) & failing.keys():
                 failing[label] = max(failing[label], health.failing_seconds)
         help_text = "How long delivery has been failing"

@@ -7,8 +7,10 @@ from zmqchat.i18n.catalogues import languages
 from zmqchat.i18n.translator import StaffTranslator
 from zmqchat.settings.services import Service
 from zmqchat.store.db.health import HealthRecord, ServiceId, ServiceKind
+from zmqchat.store.db.health_causes import (
+    CauseCode,
+)
 from zmqchat.web.monitoring.health_report import Assessed, ServiceHealth
-from zmqchat.web.uploads.received_file import DiskFullError
 
 
 def test_long_alerts_fit_and_mention_no_one():
@@ -25,6 +27,7 @@ def test_long_alerts_fit_and_mention_no_one():
 
 
 def test_a_mailbox_that_waits_for_room_gets_the_remedy_for_the_disk():
-    health = ServiceHealth("mailbox", "", "help", "failing", cause=str(DiskFullError(1)))
-    problem = Assessed(Service(ServiceId("mailbox"), "help"), health, HealthRecord())
+    health = ServiceHealth("mailbox", "", "help", "failing", cause="in any words")
+    service = Service(ServiceId("mailbox"), "help")
+    problem = Assessed(service, health, HealthRecord(), CauseCode.DISK_FULL)
     assert "Enlarge the disk" in ProblemNotice([problem], [], StaffTranslator("en")).as_push().body

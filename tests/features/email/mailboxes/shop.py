@@ -55,6 +55,10 @@ class MailboxShop(Shop):
     async def position(self):
         return decode_position(await self.store.read(receipts.read_position, CHANNEL))
 
+    async def failure_codes(self):
+        records = (await self.store.read(health.read)).items()
+        return {r.cause_code for (s, _), r in records if s.kind == "mailbox" and r.failing_since}
+
     async def failure(self):
         await self.store.health.flush()
         records = (await self.store.read(health.read)).items()

@@ -140,6 +140,7 @@ async def test_the_admin_is_warned_and_no_file_is_lost(tmp_path, disk, mail_serv
         await deliver(2)
         await deliver(3)
         await eventually(mailbox.failure, lambda cause: "disk is nearly full" in cause)
+        assert "disk_full" in await mailbox.failure_codes()
         worker = shop.services.component(BacklogWorker)
         await until("a download waits", lambda: worker._stalled_at > 0, lambda: None)
         assert await post(2) == (503, 503)

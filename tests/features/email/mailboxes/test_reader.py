@@ -76,6 +76,7 @@ async def test_mail_before_the_first_connection(tmp_path, box, monkeypatch, prom
     async with open_shop(tmp_path) as shop:
         await shop.add(box)
         assert "Authentication failed" in await eventually(shop.failure)
+        assert await shop.failure_codes() == {"sign_in_refused"}
         for text in "abc":
             box.put(make_mail(text), age_s=slow_s)
         next_second = int(time.time()) + 1

@@ -12,6 +12,9 @@ from zmqchat.outbound.text import inline, without_links
 from zmqchat.protocol.web_push import PushMessage
 from zmqchat.store.db import backup_health
 from zmqchat.store.db.health import ServiceKind
+from zmqchat.store.db.health_causes import (
+    CauseCode,
+)
 from zmqchat.web.monitoring.health_report import BACKUP_NAMES, DISK_NAME, Assessed
 
 PATH = "/settings/channels"  # it lists all problems
@@ -20,10 +23,10 @@ MAX_SHORT_ITEMS = 3
 MAX_TITLE_BYTES = 100
 MAX_CAUSE_BYTES = 150
 
-# Parts of the causes for which a channel's settings are not at fault.
-_CAUSE_REMEDIES = {
-    "the disk is nearly full": "problem.disk_remedy",
-    "limits.sender_bytes_per_week": "problem.other_remedy",
+# The causes for which a channel's settings are not at fault.
+_CAUSE_REMEDIES: dict[str, str] = {
+    CauseCode.DISK_FULL: "problem.disk_remedy",
+    CauseCode.SENDER_QUOTA: "problem.other_remedy",
 }
 _NAMES = {
     DISK_NAME: "problem.disk",
@@ -71,9 +74,7 @@ class ProblemNotice:
 
     def _describe(self, problem: Assessed) -> _NoticeItem:
         default = "problem.settings_remedy" if problem.service.card else "problem.other_remedy"
-        for part, remedy in _CAUSE_REMEDIES.items():
-            if part in problem.health.cause:
-                default = remedy
+        default = _CAUSE_REMEDIES.get(problem.cause_code, default)
         return _NoticeItem(
             self._translate(name_problem(problem)),
             without_links(problem.health.describe()),

@@ -15,6 +15,10 @@ from zmqchat.features.email.intake.quota import SenderFloodError
 from zmqchat.features.email.mailboxes import tokens
 from zmqchat.features.email.mailboxes.posted_mail import MAX_POSTED_BYTES, unwrap
 from zmqchat.store.db.health import ServiceKind
+from zmqchat.store.db.health_causes import (
+    CauseCode,
+    CodedCause,
+)
 from zmqchat.store.jobs import restore_hold
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.operations import Only, operation
@@ -92,7 +96,8 @@ class RawMailHandler(StreamedHandler):
             raise Refused(ErrorCode.BUSY, "the sender has sent too much this week") from None
         except (OSError, DiskFullError) as error:
             log.warning("cannot store a mail that was posted to mailbox %s: %s", mailbox.id, error)
-            health.begin(ServiceKind.MAILBOX, mailbox.id).failed(str(error))
+            code = CauseCode.DISK_FULL if isinstance(error, DiskFullError) else ""
+            health.begin(ServiceKind.MAILBOX, mailbox.id).failed(CodedCause(str(error), code))
             raise Refused(ErrorCode.BUSY, "the mail cannot be stored now") from None
         if not mailbox.imap_server:  # it must not hide a failure of the reader
             health.begin(ServiceKind.MAILBOX, mailbox.id).succeeded()

@@ -28,7 +28,11 @@ from zmqchat.features.email.mailboxes.position import (
 from zmqchat.features.email.mailboxes.problems import MailboxError, MailboxProblem
 from zmqchat.features.email.mailboxes.unread import BATCH_SIZE, find_unread
 from zmqchat.store.channels import receipts
-from zmqchat.store.db.health import SIGN_IN_REFUSED, ServiceKind, clean_cause
+from zmqchat.store.db.health import ServiceKind, clean_cause
+from zmqchat.store.db.health_causes import (
+    CauseCode,
+    CodedCause,
+)
 from zmqchat.store.jobs.leased_readers import LeasedReader
 from zmqchat.store.jobs.leases import Lease
 from zmqchat.web.rest.services import Services
@@ -61,6 +65,7 @@ class MailboxReader(LeasedReader):
         self.mailbox = mailbox
         self.complete_at = 0.0  # monotonic time at which the last complete check began
         self.sent_problem = ""
+        self.sent_code = ""  # the `CauseCode` of that problem
         self._channel, self._folder = mailbox.channel, mailbox.folder
         self._name = f"mailbox {mailbox.id}"
         self._services = services
@@ -204,7 +209,8 @@ class MailboxReader(LeasedReader):
         if postponed := self._position.postponed:
             uids = ", ".join(map(str, sorted(postponed)))
             problems.append(f"cannot read some e-mails, but later ones arrive; UID {uids}")
-        self._report("; ".join(problems), is_connected=True)
+        code = CauseCode.SENDER_QUOTA if skipped else self.sent_code
+        self._report("; ".join(problems), code, is_connected=True)
 
     def _report_failure(self, error: Exception) -> None:
         """Report from the second failure on, since servers end sessions routinely."""
@@ -213,24 +219,27 @@ class MailboxReader(LeasedReader):
         # Other errors may quote a customer or name the database, so they are left to the log.
         is_safe = isinstance(error, OSError | DiskFullError)
         cause = clean_cause(str(error)) if is_safe else type(error).__name__
+        code = CauseCode.DISK_FULL if isinstance(error, DiskFullError) else ""
         if _is_refused(error):
-            cause = f"{SIGN_IN_REFUSED}: {cause}"
+            # Upgrade from 0.5: its nodes recognise a refusal by these words.
+            cause = f"the sign-in was refused: {cause}"
+            code = CauseCode.SIGN_IN_REFUSED
         if self._failures <= 2:
             trace = None if _is_expected(error) else error
             log.warning("cannot read %s, will retry: %s", self._name, cause, exc_info=trace)
-        self._report(cause, is_connected=False if isinstance(error, MailboxError) else None)
+        self._report(cause, code, is_connected=False if isinstance(error, MailboxError) else None)
 
-    def _report(self, cause: str, *, is_connected: bool | None) -> None:
+    def _report(self, cause: str, code: str, *, is_connected: bool | None) -> None:
         """Record a failure, or a success if ``cause`` is empty."""
         attempt = self._services.store.health.begin(ServiceKind.MAILBOX, self.mailbox.id)
         if not cause:
             attempt.succeeded()
         elif is_connected is False:
-            attempt.unreachable(cause)
+            attempt.unreachable(CodedCause(cause, code))
         else:
             if is_connected:
                 attempt.reached()
-            attempt.failed(cause)
+            attempt.failed(CodedCause(cause, code))
 
 
 def _is_refused(error: Exception) -> bool:

@@ -17,6 +17,9 @@ from zmqchat.features.email.mailboxes.connection import ImapConnection
 from zmqchat.features.email.mailboxes.position import ListedMail, ReadPosition
 from zmqchat.features.email.mailboxes.problems import MailboxError, MailboxProblem
 from zmqchat.features.email.mailboxes.reader import PAUSE_S, MailboxReader
+from zmqchat.store.db.health_causes import (
+    CauseCode,
+)
 from zmqchat.store.jobs.leases import Lease
 from zmqchat.web.rest.services import Services
 
@@ -98,8 +101,10 @@ class SentFolderReader(MailboxReader):
                 await asyncio.sleep(PAUSE_S)
             await super()._receive(imap, mail)
 
-    def _report(self, cause: str, *, is_connected: bool | None) -> None:  # noqa: ARG002
+    def _report(self, cause: str, code: str, *, is_connected: bool | None) -> None:  # noqa: ARG002
         """Both folders share one health record, which the reader of the inbox writes."""
+        # While the inbox is read, the password is not at fault.
+        self._inbox.sent_code = "" if code == CauseCode.SIGN_IN_REFUSED else code
         self._inbox.sent_problem = (
             cause and f"new e-mail arrives, but the Sent folder fails: {cause}"
         )

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import logging
-import re
 import traceback
 from collections.abc import Awaitable, Callable
 from typing import TypeVar
@@ -13,12 +12,14 @@ from zmqchat.errors import StoreUnavailable
 from zmqchat.features.messengers.interface.context import AccountProblem, MessengerContext
 from zmqchat.features.messengers.interface.errors import MessengerError, OutageError
 from zmqchat.store.db.health import clean_cause
+from zmqchat.store.db.health_causes import (
+    CodedCause,
+)
 from zmqchat.timeouts import scaled
 
 log = logging.getLogger(__name__)
 
 CHECK_TIMEOUT_S = scaled(25.0)
-_CAUSE = re.compile(r"\[(\w+)\] (.*)")
 _Result = TypeVar("_Result")
 
 
@@ -30,13 +31,17 @@ def describe(context: MessengerContext, error: Exception) -> AccountProblem:
     return AccountProblem(clean_cause(context.redact(text)), code)
 
 
-def to_cause(problem: AccountProblem) -> str:
-    return problem.text if problem.code == "unavailable" else f"[{problem.code}] {problem.text}"
+def to_cause(problem: AccountProblem) -> CodedCause:
+    return CodedCause(_prefix(problem.code) + problem.text, problem.code)
 
 
-def from_cause(cause: str) -> AccountProblem:
-    match = _CAUSE.fullmatch(cause)
-    return AccountProblem(match[2], match[1]) if match else AccountProblem(cause, "unavailable")
+def from_cause(text: str, code: str) -> AccountProblem:
+    return AccountProblem(text.removeprefix(_prefix(code)), code or "unavailable")
+
+
+def _prefix(code: str) -> str:
+    """Programs see the code at the start of a service's ``cause``."""
+    return "" if code == "unavailable" else f"[{code}] "
 
 
 async def run_check(

@@ -24,6 +24,9 @@ from zmqchat.outbound.reporting import Reporter
 from zmqchat.outbound.results import SendResult
 from zmqchat.settings.merging import MergedSettings
 from zmqchat.store.db.health import ServiceId, ServiceKind
+from zmqchat.store.db.health_causes import (
+    CodedCause,
+)
 from zmqchat.tasks import PeriodicTask
 from zmqchat.web.rest.services import Services
 
@@ -156,11 +159,14 @@ class Messengers:
         """Record and log a result. A polled account fails if it has none for three minutes."""
         if (messenger := self.configured.get(account_id)) is None:
             return
-        cause = causes.to_cause(causes.describe(messenger.context, error)) if error else ""
+        cause = CodedCause("", "")
+        if error is not None:
+            cause = causes.to_cause(causes.describe(messenger.context, error))
         self._reporter.report(
             self._services.store.health.begin(ServiceKind.MESSENGER, account_id),
             f"messenger {account_id} (receiving)",
-            SendResult(ok=error is None, status=None, response=cause),
+            SendResult(ok=error is None, status=None, response=cause.text),
+            cause.code,
         )
 
     def _list_polled(self) -> list[ServiceId]:
@@ -169,7 +175,7 @@ class Messengers:
             ServiceId(ServiceKind.MESSENGER, key) for key, one in accounts if one.kind.is_polled
         ]
 
-    async def _probe(self, account_id: str) -> str | None:
+    async def _probe(self, account_id: str) -> CodedCause | None:
         if (messenger := self.configured.get(account_id)) is None:
             return causes.to_cause(UNKNOWN_KIND)
         problem = await causes.run_check(messenger.context, messenger.probe)

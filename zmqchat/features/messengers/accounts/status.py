@@ -15,7 +15,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.health import ServiceKind
 from zmqchat.store.models import fetch_rows
 from zmqchat.store.models.channels import ChannelAddressTable
-from zmqchat.web.monitoring.health_report import HealthReport, ServiceHealth, ServiceState
+from zmqchat.web.monitoring.health_report import Assessed, HealthReport, ServiceState
 
 RESTORE_HOLD = AccountProblem("not contacted until the restore is confirmed", "restore_hold")
 _SEVERITY: list[str] = list(ServiceState)
@@ -80,7 +80,7 @@ def describe(
         hook_url=context.hook_url,
         last_message_at=last_message_at or None,
     )
-    sides = [health for own, health, _ in report.services if own.card and own.card.id == card.id]
+    sides = [one for one in report.services if one.service.card and one.service.card.id == card.id]
     _add_health(account, context, sides)
     if report.restore_hold:
         account.detail, account.problem = RESTORE_HOLD
@@ -91,10 +91,11 @@ def describe(
 
 
 def _add_health(
-    account: MessengerAccount, context: MessengerContext, sides: Sequence[ServiceHealth]
+    account: MessengerAccount, context: MessengerContext, sides: Sequence[Assessed]
 ) -> None:
     keeps_ms = context.settings.kind.keeps_messages_s * 1000
-    for side in sides:
+    for assessed in sides:
+        side = assessed.health
         account.state = max(account.state, side.state, key=_SEVERITY.index)
         account.is_problem |= side.is_problem
         account.queued += side.queued
@@ -102,7 +103,7 @@ def _add_health(
             continue
         since_ms = context.now_ms() - int(side.failing_seconds * 1000)
         if account.problem in ("", "unavailable"):  # prefer the more specific problem
-            account.detail, account.problem = causes.from_cause(side.cause)
+            account.detail, account.problem = causes.from_cause(side.cause, assessed.cause_code)
         if side.failed_at is None:  # its settings are invalid, since an unknown time
             continue
         account.failing_since = min(since_ms, account.failing_since or since_ms)

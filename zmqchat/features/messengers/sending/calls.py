@@ -89,11 +89,13 @@ class MessengerCalls:
         # No retry may follow an unconfirmed request, so a probe must be able to end its failure.
         is_unknown = isinstance(error, UnconfirmedError)
         cause = causes.to_cause(causes.describe(self._context, error))
-        failure = SendResult(ok=False, status=None, response=cause, unreachable=is_unknown)
+        failure = SendResult(ok=False, status=None, response=cause.text, unreachable=is_unknown)
         if is_unknown and not self._has_failed:  # one lost response is not an outage
-            log.warning("%s: unconfirmed for %s: %s", self._label, customer, clean_cause(cause))
+            log.warning(
+                "%s: unconfirmed for %s: %s", self._label, customer, clean_cause(cause.text)
+            )
         else:
-            self._reporter.report(attempt, self._label, failure)
+            self._reporter.report(attempt, self._label, failure, cause.code)
         self._has_failed = True
         self.gate.item_failed(customer)
         return HandoverResult(DeliveryState.UNKNOWN) if is_unknown else RETRY

@@ -1,0 +1,56 @@
+"""Why a service failed: a text for people, and for some causes a code to branch on."""
+
+from __future__ import annotations
+
+import dataclasses
+import enum
+import re
+
+_SIGN_IN_STATUSES = (530, 534, 535)  # RFC 4954, section 6
+
+
+class CauseCode(enum.StrEnum):
+    """The stored codes. A messenger stores the code of its `AccountProblem` instead."""
+
+    SIGN_IN_REFUSED = "sign_in_refused"
+    REFUSED = "refused"  # any other refusal by a mail server
+    DISK_FULL = "disk_full"
+    SENDER_QUOTA = "sender_quota"
+
+
+@dataclasses.dataclass(frozen=True)
+class CodedCause:
+    """The text of a failure with its code, which may be empty."""
+
+    text: str
+    code: str
+
+    def __str__(self) -> str:
+        return self.text
+
+
+Cause = str | CodedCause
+
+
+def smtp_cause_code(status: int | None) -> str:
+    """Return the code for a mail server's reply, or "" if it is no refusal."""
+    if status in _SIGN_IN_STATUSES:
+        return CauseCode.SIGN_IN_REFUSED
+    return CauseCode.REFUSED if status and 400 <= status < 600 else ""
+
+
+def read_legacy_code(kind: str, text: str) -> str:
+    """Return the code of a cause that 0.5 or earlier stored, as text only.
+
+    These patterns describe those releases. They do not change when a message is reworded.
+    """
+    if kind in ("messenger", "messenger_out"):
+        prefix = re.match(r"\[(\w+)\] ", text)
+        return prefix[1] if prefix else ""
+    if kind in ("mail", "mailbox") and re.match(r"the sign-in was refused|53[045]\b", text):
+        return CauseCode.SIGN_IN_REFUSED
+    if kind == "mail" and re.match(r"[45]\d\d\b", text):
+        return CauseCode.REFUSED
+    if "limits.sender_bytes_per_week" in text:
+        return CauseCode.SENDER_QUOTA
+    return CauseCode.DISK_FULL if "the disk is nearly full" in text else ""
