@@ -384,4 +384,8 @@ def _configure_store(store: Store, settings: LiveSettings) -> None:
     store.deadline_rules = DeadlineRules(config)
     store.set_routing(config.teams, config.routing)
     store.set_keep_done_on_thanks(enabled=config.desk.keep_done_on_thanks)
+    mailboxes = (account.config for account in settings.merged.mail_accounts.values())
+    store.per_sender_channels = {
+        one.channel for one in mailboxes if one.conversation_per == "sender"
+    }
     store.transactions.masks_card_numbers = config.masking.card_numbers

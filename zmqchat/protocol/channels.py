@@ -43,6 +43,7 @@ class ReplyRoute(msgspec.Struct, frozen=True, omit_defaults=True):
     is_automated: bool = False  # a program sent them, so they get no automatic reply
     sender: str = ""  # an alias of the mailbox
     letter: LetterOptions | None = None  # only in the route of one answer
+    stops_bots: bool = False  # a bot's answer would reach a program, and could start a loop
 
     @property
     def parent(self) -> tuple[int, ...]:
@@ -68,6 +69,11 @@ class Capabilities(msgspec.Struct, frozen=True, rename="camel"):
     automatic: bool = True  # whether reminders and other automatic messages are sent
     audio_captions: bool = True  # otherwise any text is sent separately from a recording
     template: str = ""  # the approved text that an agent can send after the window has closed
+
+    def takes_file_type(self, mime: str) -> bool:
+        names = {mime, mime.partition("/")[0] + "/*", "*/*"}
+        is_listed = not self.file_types or not names.isdisjoint(self.file_types)
+        return self.max_file_bytes > 0 and is_listed
 
 
 class ChannelStatus(enum.StrEnum):

@@ -92,6 +92,7 @@ class Store:
         self._statements = dialect.statements
         self.search_statements = dialect.search
         self.has_channels = False  # a mailbox or a messenger; set it before `messengers`
+        self.per_sender_channels: set[str] = set()  # of the mailboxes without threads
         self._messengers: Mapping[str, Capabilities] = {}
         self.deadline_rules = DeadlineRules(Config(nodes=[]))  # replaced when settings are loaded
         events = Events(dialect.statements, receivers)
@@ -220,8 +221,14 @@ class Store:
     @messengers.setter
     def messengers(self, messengers: Mapping[str, Capabilities]) -> None:
         self._messengers = messengers
-        find = functools.partial(find_bot_obstacle, self._writer.database, messengers)
+        find = self._find_bot_obstacle
         self._writer.find_bot_obstacle = find if messengers or self.has_channels else None
+
+    def _find_bot_obstacle(self, customer: str, now_ms: int) -> object:
+        database = self._writer.database
+        return find_bot_obstacle(
+            database, self._messengers, customer, now_ms, per_sender=self.per_sender_channels
+        )
 
     def mask(self, text: str) -> str:
         """Return a person's text as it may be stored or sent on; `append` does this by itself."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Any, NamedTuple
 
 from peewee import SQL, Case, fn
@@ -56,27 +56,36 @@ def find_mail_obstacle(
 ) -> FailureReason | None:
     """Return why a mail gets no automatic reply.
 
-    A bot may answer the person behind a form and, as in 0.4, any conversation that is no thread.
+    A bot may answer the person behind a form. Outside of threads, only a clear sign stops it.
     """
     if not route.to:
         return FailureReason.NO_RECIPIENT
     if not route.is_automated:
         return None
     address = addresses.find_by_customer(database, customer)
-    takes_bots = address is None or address.via or not address.thread
+    takes_bots = bool(address.via) if address and address.thread else not route.stops_bots
     return None if by_bot and takes_bots else FailureReason.AUTOMATIC_OFF
 
 
 def find_bot_obstacle(
-    database: Database, messengers: Mapping[str, Capabilities], customer: str, now_ms: int
+    database: Database,
+    messengers: Mapping[str, Capabilities],
+    customer: str,
+    now_ms: int,
+    *,
+    per_sender: Collection[str] = (),
 ) -> FailureReason | None:
-    """Return why a customer cannot get a bot's message."""
+    """Return why a bot's message is refused. ``per_sender`` names the mailboxes without threads."""
     if not get_customer_channel(customer):
         return None
+    address = addresses.find_by_customer(database, customer)
     if not uses_messenger(customer):
+        # Bots that know no threads expect no refusal, so their answer fails when it is sent.
+        # The mailbox counts too, since a mail without an address always starts a thread.
+        if address and (address.channel in per_sender or not address.thread):
+            return None
         current = routes.find_current(database, customer)
         return current and find_mail_obstacle(database, customer, current.route, by_bot=True)
-    address = addresses.find_by_customer(database, customer)
     if address is None or address.channel not in messengers:
         return None
     return get_allowance(messengers[address.channel], address, now_ms, is_automatic=True).reason

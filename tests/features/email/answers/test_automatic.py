@@ -14,15 +14,15 @@ from zmqchat.features.email.answers import channel
 from zmqchat.features.email.answers.own_addresses import OwnAddresses
 from zmqchat.features.email.intake import away_reply
 from zmqchat.features.email.reading.parsing import parse_mail
-from zmqchat.store.cases import closing
+from zmqchat.store.cases import case_entries, closing
 from zmqchat.store.channels import allowance
-from zmqchat.store.db import nodes
 from zmqchat.store.models import MessageTable, fetch_rows
 from zmqchat.store.models.channels import ReplyRouteTable
 from zmqchat.store.models.incoming_mail import IncomingMailTable
 
 DAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
 ANN, BOB = "ann@home.example", "bob@home.example"
+UNSUBSCRIBE = {"List_Unsubscribe": "<https://site.example/leave>"}
 
 
 async def open_in(shop, days):
@@ -97,10 +97,6 @@ async def test_the_away_reply_repeats_nothing_and_stays_in_the_thread(tmp_path, 
 async def test_one_per_contact_and_period_within_a_limit(tmp_path, mail_servers, db, monkeypatch):
     monkeypatch.setattr(away_reply, "MAX_PER_HOUR", 2)
     async with closed_shop(tmp_path, mail_servers, {"database": db.url}) as shop:
-        with monkeypatch.context() as patch:
-            patch.setattr(nodes, "THREADS_LEVEL", nodes.FEATURE_LEVEL + 1)
-            await write(shop)
-        assert await count_replies(shop) == 0
         assert await write(shop, subject="Tent") != await write(shop, subject="Pegs")
         assert await count_replies(shop) == 1
         await open_in(shop, 5)
@@ -142,13 +138,50 @@ async def test_a_programs_mail_gets_no_bot_and_no_reminder(tmp_path, mail_server
 
 
 @pytest.mark.long
-async def test_a_bot_for_release_0_4_answers_any_mail_with_its_copies(tmp_path, mail_servers):
+async def test_a_bot_for_release_0_4_answers_a_person_with_its_copies(tmp_path, mail_servers):
     async with open_shop(tmp_path, mail_servers, conversation_per="sender") as shop:
         await write(shop, x_auto_response_suppress="OOF")
         await shop.call("channel", {"copies": [BOB]})
         await shop.answer(who="faq")
         (answer,) = await inbox(shop.ann)
         assert (answer["Auto-Submitted"], answer["Cc"]) == ("auto-replied", BOB)
+
+
+async def test_without_threads_a_bots_answer_to_a_program_fails(tmp_path, mail_servers):
+    async def read_wait():
+        return (await shop.store.read(case_entries.read_case, shop.customer)).waiting_since
+
+    async with open_shop(tmp_path, mail_servers, conversation_per="sender") as shop:
+        for headers, state in (
+            ({"from_": "noreply@site.example"}, "failed no_recipient"),
+            ({"auto_submitted": "auto-generated"}, "failed automatic_off"),
+        ):
+            await write(shop, **headers)
+            since = await read_wait()
+            assert since
+            await shop.answer(who="faq")
+            await shop.await_states(state)
+            assert await read_wait() == since
+        await shop.answer(who="faq")
+        await shop.answer()  # it must not fail together with the bot's
+        await shop.await_states(state, state, "sent")
+
+
+@pytest.mark.parametrize(
+    ("headers", "stops_bots"),
+    [
+        ({"Auto_Submitted": "auto-generated"}, True),
+        ({"Precedence": "bulk"}, True),
+        (UNSUBSCRIBE, True),
+        (UNSUBSCRIBE | {"Subject": "Re: Tent", "In_Reply_To": "<1@shop.example>"}, False),
+        ({"From": "noreply@site.example", "Reply_To": ANN}, False),
+        ({"X_Auto_Response_Suppress": "OOF"}, False),
+    ],
+)
+def test_only_a_clear_sign_of_a_program_stops_bots(headers, stops_bots):
+    parsed = parse_mail(mail(**headers))
+    assert parsed.is_automated
+    assert parsed.stops_bots == stops_bots
 
 
 async def test_without_a_recipient_no_answer_counts(tmp_path, mail_servers):

@@ -133,4 +133,5 @@ def make_route(
         (*ids[:1], *ids[1:][1 - MAX_REFERENCES :]),
         mail.thread_index,
         is_automated=mail.is_automated,
+        stops_bots=mail.stops_bots,
     )

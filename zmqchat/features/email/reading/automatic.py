@@ -121,7 +121,7 @@ def classify_automatic(mail: Part, subject: str, body: str) -> MailKind | None:
     is_list = lists.is_from_list(
         mail,
         subject,
-        is_reply=mail.has("in-reply-to") and bool(REPLY_SUBJECT.match(subject)),
+        is_reply=_is_reply(mail, subject),
         has_form_fields=has_form_fields(mail, subject, body),
     )
     return MailKind.LIST if is_list else None
@@ -166,6 +166,17 @@ def is_automated(mail: Part) -> bool:
         or bool(re.search(r"^owner-|-(?:request|owner|bounces?)@|^bounces?[@+-]", sender))
         or bool(re.search("(?i)all|oof|autoreply", mail.get("x-auto-response-suppress")))
     )
+
+
+def is_from_program(mail: Part, subject: str) -> bool:
+    """Like `is_automated`, but without the signs that people's mail can have too."""
+    # The shop's own group adds list headers to all mail, and so do some providers.
+    is_personal = _is_reply(mail, subject) or relays.find_own_group(mail)
+    return is_generated(mail) or (lists.has_list_headers(mail) and not is_personal)
+
+
+def _is_reply(mail: Part, subject: str) -> bool:
+    return mail.has("in-reply-to") and bool(REPLY_SUBJECT.match(subject))
 
 
 def _is_first(mail: Part, subject: str) -> bool:

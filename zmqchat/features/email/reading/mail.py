@@ -122,6 +122,7 @@ class Mail(msgspec.Struct, frozen=True, kw_only=True):
     is_verbatim: bool = False  # it may be a form, so nothing in it is folded as a quote
     is_generated: bool = False  # its headers or its no-reply sender say that a program wrote it
     is_automated: bool = False  # any sign of a program or a list: it gets no automatic reply
+    stops_bots: bool = False  # a clear sign of one, and no form: an answer would reach a program
     is_campaign: bool = False  # it has the header of a newsletter service
     is_spam: bool = False  # marked by a filter
     list_addresses: tuple[str, ...] = ()  # of the lists and groups that it has passed

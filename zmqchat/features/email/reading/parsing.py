@@ -121,6 +121,7 @@ def _classify(root: Part, mail: Mail, body: str) -> Mail:
         is_verbatim=is_form or automatic.may_be_form(root, subject, body),
         is_generated=automatic.is_generated(root),
         is_automated=bool(kind) or automatic.is_automated(root),
+        stops_bots=bool(kind) or (not is_form and automatic.is_from_program(root, subject)),
         is_campaign=lists.is_campaign(root),
         is_spam=is_marked_as_spam(root, subject),
         list_addresses=lists.read_list_addresses(root),

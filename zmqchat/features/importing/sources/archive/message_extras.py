@@ -126,6 +126,7 @@ class _Writer:
             first_seq=old.first_seq and self._find_seq(message, old.first_seq),
             question_seqs=tuple(self._find_seq(message, seq) for seq in old.question_seqs),
             is_automated=old.is_automated,
+            stops_bots=old.stops_bots,
             sender=one_line(old.sender),
         )
         seq = max(message.seq - 1, self._find_seq(message, record.after_seq))
