@@ -101,7 +101,8 @@ def insert(
     last_seq = conversations.last_seq(database, draft.conversation) if needs_seq else 0
     if problem := reply_problem(draft, last_seq):
         raise Refused(ErrorCode.BAD_EVENT, problem)
-    if table.select().where(_author == draft.author).bind(database).count() >= max_scheduled:
+    awaits_undo = letter is not None and not letter.later
+    if not awaits_undo and _count_scheduled(database, draft.author) >= max_scheduled:
         raise Refused(ErrorCode.TOO_MANY_SCHEDULED, f"at most {max_scheduled}")
     row = {field: getattr(draft, field.name.removeprefix("is_")) for field in _DRAFT_COLUMNS}
     if is_answer:
@@ -113,6 +114,14 @@ def insert(
         row[table.letter] = msgspec.json.encode(letter).decode()
     table.insert(row | {_due_at: due_at, _is_held: is_held, table.node: node}).execute(database)
     return Receipt(str(draft.client_id), **time_field(due_at, is_held))
+
+
+def _count_scheduled(database: Database, author: str) -> int:
+    """Count an author's rows, except letters that only wait for Undo."""
+    table = ScheduledMessageTable
+    # JSON escapes the quotation marks of a text, so no subject can match.
+    is_scheduled = table.letter.is_null() | table.letter.contains('"later":true')
+    return int(table.select().where(_author == author, is_scheduled).bind(database).count())
 
 
 def find(database: Database, draft: Draft) -> Receipt | None:
