@@ -14,7 +14,10 @@ from tests.features.email.reading.mails import GIF, LINK, file, mail, multipart,
 from zmqchat.features.email.intake.content import make_text
 from zmqchat.features.email.reading.mail import MailAddress, MailFile
 from zmqchat.features.email.reading.parsing import parse_mail
-from zmqchat.protocol.formatted_text import strike, write_table
+from zmqchat.protocol.formatted_text import MARK, strike, write_table
+
+FIELDS = "Order: 4711\nSize: M"
+FORM = "<table><tr><th>Order<td>4711<tr><th>Size<td>M</table>"
 
 
 def sign(content):
@@ -43,6 +46,32 @@ def sign(content):
 def test_the_alternative_that_says_more_is_read(plain, markup, text, is_folded):
     parsed = parse_mail(mail(multipart("alternative", part(plain), part(markup, "text/html"))))
     assert (parsed.text, plain in parsed.folded) == (text, is_folded)
+
+
+def read_alternatives(plain, markup):
+    return parse_mail(mail(multipart("alternative", part(plain), part(markup, "text/html")))).text
+
+
+def test_a_form_keeps_its_plain_text():
+    assert read_alternatives(FIELDS, FORM) == FIELDS
+    assert read_alternatives(FIELDS, f"Return{FORM}Urgent") == f"Return\n\n{FIELDS}\n\nUrgent"
+
+
+@pytest.mark.parametrize(
+    ("plain", "markup"),
+    [
+        ("Order: 4711", FORM),
+        ("Order: 47110\nSize: M", FORM),
+        ("Order Size\n4711 M", FORM),
+        ("Order: 4711\nSize:", FORM.replace("M", "&check;")),
+        (FIELDS, FORM.replace("M", "<s>M</s>")),
+        (f"{FIELDS}\nPlease send it", f"{FORM}Please never send it"),
+        ("Size Chest\nM 96", "<table><tr><th>Size<th>Chest<tr><td>M<td>96"),
+        ("Cap M 2\nHat S 1", "<table><tr><td>Cap<td>M<td>2<tr><td>Hat<td>S<td>1"),
+    ],
+)
+def test_other_tables_stay_tables(plain, markup):
+    assert f"--- |{MARK}" in read_alternatives(plain, markup)
 
 
 def test_opaquely_signed_mail_is_opened_and_cleaned():

@@ -7,7 +7,7 @@ import functools
 import itertools
 import mimetypes
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
 import msgspec
 
@@ -20,7 +20,7 @@ from zmqchat.features.email.reading.transfer import decode_base64
 from zmqchat.features.email.text.folding import fold
 from zmqchat.features.email.text.html import mark_hidden, split_hidden
 from zmqchat.protocol.file_types import FILE_TYPES, MAX_FILE_NAME_CHARS
-from zmqchat.protocol.formatted_text import MARK
+from zmqchat.protocol.formatted_text import MARK, Line, Span, parse
 from zmqchat.protocol.names import one_line
 
 # Further forms of the text, and signatures that are invalid for the rebuilt mail.
@@ -75,6 +75,8 @@ def _choose_alternative(plain: str, rich: str) -> str:
     plain_words, rich_words = _read_words(plain), _read_words(visible)
     if MARK not in visible and rich_words <= plain_words:
         return plain
+    if MARK in visible and (form := _read_form(plain, visible)):
+        return form
     known = _read_words(rich)
     if len(plain) >= _MAX_STUB_CHARS or not _STUB.search(plain):
         new = fold(plain).text
@@ -86,8 +88,66 @@ def _choose_alternative(plain: str, rich: str) -> str:
     return f"{rich}\n\n{mark_hidden(rest)}" if rest else rich
 
 
+def _read_form(plain: str, rich: str) -> str:
+    """Return the plain text, which programs read, if the tables only repeat its fields; else "".
+
+    Lines that only the rich text has, such as a heading, are put around it.
+    """
+    lines = parse(rich, formatted=False)
+    if any(span.struck or MARK in span.text for line in lines for span in line.spans):
+        return ""
+    if not _has_fields(plain, [line for line in lines if line.cells]):
+        return ""
+    known = _read_words(plain)
+    above: list[str] = []
+    below: list[str] = []
+    added = above
+    for line in lines:
+        text = _join_spans(line.spans)
+        words = _read_words(text)
+        if line.cells:
+            added = below
+        elif 2 * len(words - known) >= len(words) > 0:
+            added.append(text)
+        elif words - known:  # another wording of a plain line, which would appear twice
+            return ""
+    return "\n\n".join([*above, plain, *below])
+
+
+def _has_fields(plain: str, rows: Sequence[Line]) -> bool:
+    """Whether each row is a label with its value, and the plain text has them in that order."""
+    words = _join_words(plain)
+    characters = set(plain)
+    position = 0
+    for row in rows:
+        if row.is_header or len(row.cells) != 2:
+            return False
+        label, value = map(_join_spans, row.cells)
+        if not _read_words(value) and not characters.issuperset(value):  # such as a tick
+            return False
+        field = _join_words(f"{label} {value}")
+        position = words.find(field, position)
+        if position < 0:
+            return False
+        position += len(field)
+    return True
+
+
+def _join_spans(spans: Sequence[Span]) -> str:
+    return "".join(span.text for span in spans)
+
+
+def _join_words(text: str) -> str:
+    """Put spaces around each word, so that a search finds only whole words."""
+    return "".join(f" {word} " for word in _list_words(text))
+
+
 def _read_words(text: str) -> set[str]:
-    return set(_WORD.findall(_NO_WORDS.sub(" ", text).casefold()))
+    return set(_list_words(text))
+
+
+def _list_words(text: str) -> list[str]:
+    return _WORD.findall(_NO_WORDS.sub(" ", text).casefold())
 
 
 def read_attached(mail: Part, texts: Mapping[Part, str]) -> str:
