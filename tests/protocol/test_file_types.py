@@ -101,12 +101,24 @@ def test_known_types_are_still_detected():
     [
         ("bill.pdf.EXE", b"text"),
         ("run.b\u200bat. ", b"echo"),
-        ("setup.msi", OLE),
         ("tool.jar", b"PK\3\4"),
+        ("tool.cgi", b"#!/bin/sh\n"),
+    ],
+)
+def test_a_program_passes_only_as_a_text_or_an_archive(name, header):
+    assert receive(name, "", header)[0].endswith((".txt", ".zip"))
+    assert receive(name, "text/plain", header) == receive(name, "", header)
+    with pytest.raises(ProgramRefused):
+        receive(name, "application/pdf", header)
+
+
+@pytest.mark.parametrize(
+    ("name", "header"),
+    [
+        ("setup.msi", OLE),
         ("bill.pdf", b"MZ\x90\0"),
         ("plan.dwg", b"\x7fELF\2"),
         ("tool", b"\xcf\xfa\xed\xfe\7"),
-        ("tool.cgi", b"#!/bin/sh\n"),
     ],
 )
 @pytest.mark.parametrize("mime", ["", "text/plain", "application/pdf"])

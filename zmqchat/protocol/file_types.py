@@ -211,12 +211,10 @@ def check_file_type(
     name: str,
     header: bytes,
     allowed: Collection[str],
-    *,
-    renames_scripts: bool = False,
 ) -> FileType:
     """Detect a file's type, with ``declared_mime`` as a hint; raise `Refused` if not allowed.
 
-    With ``renames_scripts``, a program without a declared type can pass as a .txt or .zip file.
+    A program without a declared type can pass as a .txt or .zip file.
     """
     mime = _normalize_mime(declared_mime)
     file_format = detect_format(
@@ -227,7 +225,7 @@ def check_file_type(
         try:
             file_type = _check_other(file_type, _clean_name(name).lower(), header, allowed)
         except ProgramRefused:
-            if file_type is None or not renames_scripts:
+            if file_type is None:
                 raise
     if file_type is None:
         raise Refused(ErrorCode.FILE_TYPE, _describe_unsupported(mime, file_format))

@@ -39,7 +39,7 @@ _ScheduledMessages = Annotated[
     int,
     Meta(ge=0, le=_MILLION),
     "Maximum pending messages per user: scheduled messages, and those that an API client has"
-    " stored but not yet released for delivery.",
+    " stored but not yet released for delivery. E-mails that only wait for Undo do not count.",
 ]
 
 
@@ -99,7 +99,8 @@ class Limits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     sender_bytes_per_week: Annotated[
         _Quota | None,
         "Bytes that one sender may store by e-mail or messenger within 7 days. Further files are"
-        " replaced by their names. If unset, twice `file_bytes_per_conversation`.",
+        " replaced by their names. If unset, 200 MiB, or twice `file_bytes_per_conversation` if"
+        " that is more.",
     ] = None
     free_disk_bytes: Annotated[
         int,

@@ -18,9 +18,11 @@ from tornado.web import stream_request_body
 from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.config.sections.limits import get_mail_file_limit
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
+from zmqchat.protocol.channels import uses_messenger
 from zmqchat.protocol.client_events import File
-from zmqchat.protocol.file_types import FILE_TYPES, safe_file_name
+from zmqchat.protocol.file_types import FILE_TYPES, OTHER_TYPE, safe_file_name
 from zmqchat.store.accounts.read_log import ReadKind
+from zmqchat.store.channels import addresses
 from zmqchat.store.db.records import StoredFile, Upload
 from zmqchat.store.messages import files
 from zmqchat.web.auth.rights import Right
@@ -70,7 +72,21 @@ class FileUploadHandler(ApiHandler):
             raise too_large_error(length, max_bytes)
         self.services.limiter.requests.check_upload(self.request, self._uploader)
         content_type = self.request.headers.get("Content-Type", "")
-        self._incoming = IncomingFile(content_type, self._requested_name(), allowed, max_bytes)
+        self._incoming = IncomingFile(
+            content_type,
+            self._requested_name(),
+            allowed,
+            max_bytes,
+            prefers_known_type=not await self._channel_takes_other_types(conversation),
+        )
+
+    async def _channel_takes_other_types(self, conversation: str) -> bool:
+        if not uses_messenger(conversation):
+            return True
+        store = self.services.store
+        address = await store.read(addresses.find_by_customer, conversation)
+        capabilities = store.messengers.get(address.channel) if address else None
+        return capabilities is None or capabilities.takes_file_type(OTHER_TYPE.mime)
 
     def _limit_body(self, max_bytes: int) -> None:
         limit_body(self, 2 * max_bytes)  # a rejected body is read up to this size

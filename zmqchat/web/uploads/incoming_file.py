@@ -5,11 +5,13 @@ Memory use is limited to roughly one chunk, regardless of the file size.
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Collection, Iterator
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.file_types import (
     HEADER_BYTES,
+    OTHER_TYPE,
     FileFormat,
     FileType,
     check_file_type,
@@ -26,7 +28,10 @@ from zmqchat.web.uploads.webp import WebpFilter
 
 
 class IncomingFile:
-    """An upload with a client-declared ``content_type``. Methods raise `Refused` to reject it."""
+    """An upload with a client-declared ``content_type``. Methods raise `Refused` to reject it.
+
+    With ``prefers_known_type``, a file such as order.json becomes text instead of `OTHER_TYPE`.
+    """
 
     def __init__(
         self,
@@ -35,7 +40,7 @@ class IncomingFile:
         allowed: Collection[str],
         max_bytes: int,
         *,
-        is_mail: bool = False,
+        prefers_known_type: bool = False,
     ) -> None:
         self.file_type: FileType | None = None  # detected from the first bytes
         self.output_bytes = 0  # total size of the chunks yielded so far
@@ -43,7 +48,7 @@ class IncomingFile:
         self._name = name
         self._allowed = allowed
         self._max_bytes = max_bytes
-        self._is_mail = is_mail
+        self._prefers_known_type = prefers_known_type
         self._received_bytes = 0
         self._first_bytes = b""
         self._filter: Filter | None = None
@@ -77,14 +82,15 @@ class IncomingFile:
         while self._output:
             yield self._take(CHUNK_BYTES)
 
+    def _detect_type(self) -> FileType:
+        file = (self._content_type, self._name, self._first_bytes[:HEADER_BYTES])
+        if self._prefers_known_type:
+            with contextlib.suppress(Refused):
+                return check_file_type(*file, set(self._allowed) - {OTHER_TYPE.mime})
+        return check_file_type(*file, self._allowed)
+
     def _start_filter(self) -> Filter:
-        self.file_type = check_file_type(
-            self._content_type,
-            self._name,
-            self._first_bytes[:HEADER_BYTES],
-            self._allowed,
-            renames_scripts=not self._is_mail,
-        )
+        self.file_type = self._detect_type()
         self._filter = file_filter = _FILTERS.get(self.file_type.file_format, Filter)()
         self._output += file_filter.feed(self._first_bytes)
         self._first_bytes = b""

@@ -6,7 +6,7 @@ import asyncio
 import sys
 
 from zmqchat.config import Config
-from zmqchat.config.sections.limits import get_mail_file_limit
+from zmqchat.config.sections.limits import DEFAULT_CONVERSATION_BYTES, get_mail_file_limit
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.protocol.client_events import File
 from zmqchat.protocol.file_types import ProgramRefused, safe_file_name, without_generic_type
@@ -33,7 +33,9 @@ async def require_room(store: Store, size: int) -> None:
 
 
 def get_sender_quota(config: Config) -> int:
-    return config.limits.sender_bytes_per_week or 2 * config.limits.file_bytes_per_conversation
+    # The quota also counts originals with refused files, so a low file limit must not lower it.
+    conversation_bytes = max(config.limits.file_bytes_per_conversation, DEFAULT_CONVERSATION_BYTES)
+    return config.limits.sender_bytes_per_week or 2 * conversation_bytes
 
 
 def describe_refusal(refused: Refused) -> str:
@@ -55,7 +57,7 @@ async def store_received_file(
     if len(content) > max_bytes:
         raise too_large_error(len(content), max_bytes)
     allowed = config.files.with_other_types()
-    incoming = IncomingFile(without_generic_type(mime), name, allowed, max_bytes, is_mail=is_mail)
+    incoming = IncomingFile(without_generic_type(mime), name, allowed, max_bytes)
     chunks: list[bytes] = []
     for start in range(0, len(content), _STEP_BYTES):
         chunks += incoming.feed(content[start : start + _STEP_BYTES])

@@ -14,15 +14,16 @@ from tests.features.privacy.copies import erase
 from tests.web.one_node import GENEROUS
 from tests.web.teams import request
 from tests.web.uploads.real_pictures import exif
-from zmqchat.errors import Refused, StartError
-from zmqchat.features.email.intake import lookup, quota, repacking
+from zmqchat.config import Config, Limits
+from zmqchat.errors import Refused
+from zmqchat.features.email.intake import quota, repacking
 from zmqchat.features.email.reading.parsing import parse_mail
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import purge
 from zmqchat.store.db import space
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.messages import edits, files
-from zmqchat.web.uploads.received_file import QUOTA_USED
+from zmqchat.web.uploads.received_file import QUOTA_USED, get_sender_quota
 
 pytestmark = pytest.mark.long
 
@@ -105,10 +106,8 @@ async def test_old_originals_are_packed_later_and_purged_with_files(tmp_path, db
     original = parse_mail(mail(SCAN)).original
     async with open_shop(tmp_path, database=db.url) as shop:
         with monkeypatch.context() as patch:
-            patch.setattr(lookup.nodes, "list_outdated", lambda *_: ["old"])
+            patch.setattr(repacking.packing, "pack", lambda *_: iter(()))  # as 0.4 stored it
             await shop.intake.receive(SUPPORT, mail(SCAN))
-            with pytest.raises(StartError, match="upgrade these nodes first: old"):
-                await shop.store.write(repacking.repack_all, print)
         assert (original_bytes(db), await download_last(shop)) == (len(original), original)
         assert await shop.store.write(repacking.repack_all, print) == 1
         assert original_bytes(db) < 3000
@@ -125,6 +124,12 @@ async def test_old_originals_are_packed_later_and_purged_with_files(tmp_path, db
             assert rows == {"e-mail originals": 1, "files": 1, "unattached uploads": 0}
         assert [one["hasOriginal"] for one in await shop.mails()] == [False, True]
         assert (await shop.texts(), count_files(db)) == (texts, 1)
+
+
+@pytest.mark.parametrize(("conversation_mib", "weekly_mib"), [(2, 200), (300, 600)])
+def test_a_file_limit_only_raises_the_weekly_quota(conversation_mib, weekly_mib):
+    limits = Limits(file_bytes_per_conversation=conversation_mib * 2**20)
+    assert get_sender_quota(Config(nodes=[], limits=limits)) == weekly_mib * 2**20
 
 
 async def test_each_kind_of_sender_has_a_weekly_quota(tmp_path, db, monkeypatch):

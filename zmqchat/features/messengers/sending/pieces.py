@@ -99,8 +99,7 @@ def find_obstacle(pieces: Sequence[Piece], can: Capabilities) -> FailureReason |
     if not pieces:
         return FailureReason.WITHDRAWN
     if file := pieces[0].file:
-        names = {file.type, file.type.partition("/")[0] + "/*", "*/*"}
-        if not can.max_file_bytes or (can.file_types and names.isdisjoint(can.file_types)):
+        if not can.takes_file_type(file.type):
             return FailureReason.FILE_TYPE
         if file.bytes > can.max_file_bytes:
             return FailureReason.TOO_LARGE
