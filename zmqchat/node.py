@@ -51,6 +51,7 @@ from zmqchat.timeouts import scaled
 from zmqchat.web.certificates.renewal import AcmeCertificate
 from zmqchat.web.monitoring.cluster_status import PATH
 from zmqchat.web.monitoring.node_client import TIMEOUT_S, make_record, request_all
+from zmqchat.web.monitoring.release_check import refuse_old_nodes
 from zmqchat.web.monitoring.secret_check import SecretCheck
 from zmqchat.web.server.tls import Certificate, load_certificate
 
@@ -337,6 +338,7 @@ async def _open_store(config: Config, stopping: asyncio.Event | None) -> Store:
     is_waiting = False
     while True:
         try:
+            await asyncio.to_thread(refuse_old_nodes, config)
             store = await asyncio.to_thread(
                 Store.open,
                 config.database,

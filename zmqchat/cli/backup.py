@@ -200,7 +200,9 @@ def _confirm_replacement(config: Config, *, yes: bool) -> str:
     """Ask before messages are replaced; return the location of the database."""
     from zmqchat.store.db.dialects import dialect_from_url
     from zmqchat.store.db.migrate import inspect_database, migrate
+    from zmqchat.web.monitoring.release_check import refuse_old_nodes
 
+    refuse_old_nodes(config)
     migrate(dialect_from_url(config.database))
     current = inspect_database(config.database)
     contents = format_count(current.rows["messages"], "message")

@@ -85,6 +85,10 @@ def open_database(cfg: config.Config, *, may_create: bool = False) -> Iterator[T
     """Open the cluster's database; see `zmqchat.store.db.transactions.open_database`."""
     from zmqchat.store.db import transactions
 
+    if may_create:
+        from zmqchat.web.monitoring.release_check import refuse_old_nodes
+
+        refuse_old_nodes(cfg)
     with transactions.open_database(cfg.database, may_create=may_create) as opened:
         yield opened
 

@@ -33,7 +33,9 @@ def db_migrate(config: Config) -> None:
     """
     from zmqchat.store.db.dialects import dialect_from_url
     from zmqchat.store.db.migrate import migrate
+    from zmqchat.web.monitoring.release_check import refuse_old_nodes
 
+    refuse_old_nodes(config)
     dialect = dialect_from_url(config.database)
     applied = migrate(dialect)
     result = f"ran {', '.join(applied)}" if applied else "schema is current"

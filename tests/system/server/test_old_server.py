@@ -1,4 +1,4 @@
-"""A server that was installed by the guide of release 0.3 is upgraded with one command."""
+"""A server that was installed by the guide of release 0.3 is upgraded while it is stopped."""
 
 from __future__ import annotations
 
@@ -24,7 +24,9 @@ def machine(tmp_path_factory):
         chat.add_admin()
         chat.send("Before the upgrade")
         machine.run(UNPACK)
+        machine.run("systemctl stop 'zmqchat@*'")
         machine.run(f"{INSTALL} --yes")
+        machine.run("systemctl start zmqchat@n1 zmqchat@n2")
         yield machine
 
 

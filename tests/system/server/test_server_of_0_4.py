@@ -24,7 +24,12 @@ def test_both_releases_work_after_root_has_taken_the_configuration(machine):
     chat, old = InstalledChat(machine), machine.run("realpath /opt/zmqchat")
     chat.add_admin()
     chat.send("Before the upgrade")
+    status, output = machine.attempt(f"{INSTALL} --yes")
+    assert status != 0
+    assert "nodes of a release before" in output
+    machine.run("systemctl stop 'zmqchat@*'")
     machine.run(f"{INSTALL} --yes")
+    machine.run("systemctl start zmqchat@n1")
     assert machine.run("find /etc/zmqchat ! -user root") == ""
     machine.run(f"{old}/bin/zmqchat verify /var/backups/zmqchat/*before-upgrade.backup")
     for release in (old, machine.run("realpath /opt/zmqchat")):

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import click
 
+from zmqchat.cli.config_file import load_environment
 from zmqchat.cli.server.backup_unit import set_monitored
 from zmqchat.cli.server.backups import new_backup_path
 from zmqchat.cli.server.layout import ServerLayout, read_file, write_file
@@ -39,6 +40,8 @@ class ServerUpgrade:
 
     def check(self) -> None:
         """Raise `StartError` unless the new release can take over."""
+        from zmqchat.web.monitoring.release_check import refuse_old_nodes
+
         link, config = self._layout.release_link, self._layout.config
         if not link.is_symlink() or not config.exists():
             raise StartError(
@@ -56,6 +59,8 @@ class ServerUpgrade:
             raise StartError(
                 f"{error}\nthe new release rejects {config}; nothing was changed"
             ) from error
+        load_environment(self._layout.environment)  # for the database's password
+        refuse_old_nodes(self._layout.load_config())
 
     def plan(self, services: Sequence[str], *, skip_backup: bool) -> Iterator[ServerChange]:
         if not skip_backup:

@@ -159,6 +159,11 @@ class NodeRecord(msgspec.Struct, frozen=True):
         is_wildcard = self.http.startswith(("[::]:", "0.0.0.0:"))
         return (self.internal_url or self.url) if is_wildcard else self.http
 
+    @property
+    def request_url(self) -> str:
+        """Where commands and other nodes send their requests."""
+        return self.internal_url or self.url.rstrip("/")
+
     def session_name(self, number: int) -> str:
         """Return a session name that is unique across all nodes and restarts."""
         return f"{self.name}-{self.incarnation:x}-{number}"

@@ -103,7 +103,7 @@ async def send_to_all(
     nodes = list(nodes)
     method = "GET" if data is None else "POST"
     try:
-        ssl_context = await client_ssl(map(_base_url, nodes), tls)
+        ssl_context = await client_ssl((node.request_url for node in nodes), tls)
     except ConfigError as error:
         return [NodeResponse(node, problem=f"request not sent: {error}") for node in nodes]
     connector = aiohttp.TCPConnector(limit=MAX_CONCURRENT, ssl=ssl_context)
@@ -114,7 +114,7 @@ async def send_to_all(
                 async with asyncio.timeout(timeout_s):
                     async with session.request(
                         method,
-                        _base_url(node) + path,
+                        node.request_url + path,
                         data=data,
                         headers={TARGET_HEADER: node.name} if node.name else None,
                         allow_redirects=follow_redirects,
@@ -137,10 +137,6 @@ async def send_to_all(
                 return NodeResponse(node, problem=_describe_error(error), unresponsive=True)
 
         return [_add_location(one) for one in await asyncio.gather(*map(request_one, nodes))]
-
-
-def _base_url(node: NodeRecord) -> str:
-    return node.internal_url or node.url.rstrip("/")
 
 
 def _tls_options(node: NodeRecord) -> dict[str, Any]:
