@@ -60,7 +60,7 @@ async def test_the_agent_sees_the_signature_and_quote_that_are_sent(tmp_path, ma
         first = await shop.question()
         text = f"Card 4111 1111 1111 1111 <i>\nI used shop+{'a' * 24}@shop.example"
         headers = {"to": shop.account.address, "from_": f"Ann Lee <{shop.ann.address}>"}
-        await shop.receive(shop.ann.compose_reply(first, text, files={"a.exe": b"MZ"}, **headers))
+        await shop.receive(shop.ann.compose_reply(first, text, files={"a.exe": b"MZ\0"}, **headers))
         await configure(shop.here, "masking/-", card_numbers=True)  # after the mail was stored
         shown = await read_defaults(shop)
         heading, quote = shown["quote"]["heading"], shown["quote"]["text"].splitlines()
