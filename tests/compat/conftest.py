@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.compat.releases import LAST, V0_2, V0_3, unpack
+from tests.compat.releases import LAST, RELEASES, unpack
 
 
 @pytest.fixture(scope="session")
@@ -17,29 +17,12 @@ def last_release(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
-@pytest.fixture(scope="session")
-def release_0_2(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The folder with the package of release 0.2."""
-    folder = tmp_path_factory.mktemp(V0_2)
-    unpack(V0_2, folder)
-    return folder
-
-
-@pytest.fixture(scope="session")
-def release_0_3(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The folder with the package of release 0.3."""
-    folder = tmp_path_factory.mktemp(V0_3)
-    unpack(V0_3, folder)
-    return folder
-
-
 @pytest.fixture(
-    params=[
-        pytest.param("release_0_2", marks=pytest.mark.long),
-        pytest.param("release_0_3", marks=pytest.mark.long),
-        "last_release",
-    ]
+    scope="session",
+    params=[*(pytest.param(older, marks=pytest.mark.long) for older in RELEASES[1:-1]), LAST],
 )
-def each_release(request: pytest.FixtureRequest) -> Path:
+def each_release(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The folder of each release that had a client library and a REST API."""
-    return request.getfixturevalue(request.param)
+    folder = tmp_path_factory.mktemp(request.param)
+    unpack(request.param, folder)
+    return folder

@@ -16,6 +16,11 @@ from zmqchat.features.importing.format.report import ImportCounts
 pytestmark = pytest.mark.long
 DATASETS = ("conversations", "messages", "earlier-texts", "entries", "waits", "topics", "labels")
 NODE = {"name": "n1", "http": "127.0.0.1:1", "mesh": "tcp://127.0.0.1:2"}  # never started
+# Snoozes and scheduled answers are not imported, so their customers wait.
+POSTPONED = """
+    SELECT customer FROM conversation WHERE snoozed_at IS NOT NULL
+    UNION SELECT receiver FROM scheduled_message WHERE agent IS NOT NULL AND NOT is_held
+"""
 
 
 @pytest.fixture(scope="module", params=RELEASES[2:])
@@ -35,11 +40,13 @@ def exported(request, tmp_path_factory):
 
 
 async def test_archive_of_a_release(exported, db, tmp_path):
-    _, path = exported
+    stored, path = exported
+    postponed = {name for (name,) in stored.run(POSTPONED)}
+    assert {"wim", "yan"} <= postponed
     import_archive(db, path, teams=TEAMS)
     before, after = read_datasets(path), read_datasets(await export_archive(db, tmp_path / "a.zip"))
     for old, new in zip(before["conversations"], after["conversations"], strict=True):
-        if old["conversation"] in ("wim", "yan"):  # a scheduled answer, and a snooze
+        if old["conversation"] in postponed:
             assert new["waitingSince"]
             old.update(done=False, waitingSince=new["waitingSince"])
     for name in DATASETS:

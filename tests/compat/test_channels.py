@@ -5,7 +5,7 @@ import contextlib
 import pytest
 
 from tests.compat.releases import V0_4
-from tests.compat.write_stores import restore
+from tests.compat.write_stores import NO_MESSENGERS, restore
 from tests.settings.admin import admin_node
 from tests.support.client import eventually, until
 from tests.support.messengers.mocks import MOCKS
@@ -24,7 +24,9 @@ def stored(make_db, tmp_path):
 
 async def test_mail_threads_and_reply_keys_continue(stored, tmp_path):
     keys = [key for (key,) in stored.run("SELECT reply_key FROM sent_mail ORDER BY id")]
-    async with admin_node(tmp_path, database=stored.url, mail=Mail(internal=True)) as shop:
+    async with admin_node(
+        tmp_path, database=stored.url, mail=Mail(internal=True), messenger_urls=NO_MESSENGERS
+    ) as shop:
         changes = {"enabled": True, "imap_server": None, "smtp_server": None}
         await shop.change("mailbox/support", changes)
         (eva,) = await shop.store.read(addresses.find_all, "eva@home.example")

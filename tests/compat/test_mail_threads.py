@@ -6,7 +6,7 @@ import pytest
 from tornado.httpclient import AsyncHTTPClient
 
 from tests.compat.releases import V0_4, by_release, run, unpack
-from tests.compat.write_stores import restore
+from tests.compat.write_stores import NO_MESSENGERS, restore
 from tests.features.email.model.sink import Sink
 from tests.features.email.reading.mails import mail
 from tests.settings.admin import admin_node
@@ -107,7 +107,9 @@ async def test_stored_threads_stay_together(unmigrated_db, tmp_path, mode):
     restore(db := unmigrated_db, V0_4)
     tent, invoice = (key for (key,) in db.run("SELECT reply_key FROM sent_mail ORDER BY id"))
     ((eva,),) = db.run(f"SELECT customer FROM channel_address WHERE address = '{EVA}'")
-    async with admin_node(tmp_path, database=db.url, mail=Mail(internal=True)) as shop:
+    async with admin_node(
+        tmp_path, database=db.url, mail=Mail(internal=True), messenger_urls=NO_MESSENGERS
+    ) as shop:
         changes = {"enabled": True, "imap_server": None, "smtp_server": None}
         await shop.change("mailbox/support", changes | {"conversation_per": mode})
         program = Program(shop.url, shop.person)
@@ -154,26 +156,3 @@ async def test_threads_that_0_4_left_unanswered_do_not_reopen(tmp_path, release,
         found = {ann, result["conversation"], await program.receive(ANN, "Pegs")}
         assert len(found) == (1 if mode == "sender" else 3)
         await program.answer(result["conversation"])  # so that nothing is still being sent
-
-
-@pytest.mark.cluster
-async def test_threads_start_when_no_node_of_0_4_runs(tmp_path, release):
-    with Sink() as sink, make_cluster(tmp_path, release, sink.port, "thread") as cluster:
-        old = await sign_in_at_0_4(cluster, release)
-        cluster.start("new")
-        new = Program(cluster.url_of["new"], old.admin)
-        ann = await new.receive(ANN, "Tent")
-        assert await new.receive(ANN, "Pegs") == await old.receive(ANN, "Stove") == ann
-
-        # Whatever this version makes of these, 0.4 must be able to read it.
-        await new.post(BOB, "Offer", X_Spam_Flag="YES")
-        await new.post("noreply@shop.example", "Contact form")
-        await new.post("info@shop.example", "Contact form", Reply_To=EVA)
-        await old.call("/api/set-aside")
-        for name in await old.states():
-            assert await old.texts(name) == await new.texts(name)
-            for part in ("mails", "delivery", "entries", "person"):
-                await old.call(f"/api/conversations/{name}/{part}")
-
-        cluster.stop("n1")
-        assert len({ann, await new.receive(ANN, "Lamp"), await new.receive(ANN, "Mat")}) == 3

@@ -7,7 +7,7 @@ import re
 import pytest
 
 from tests.compat.releases import LAST, by_release, released, run
-from tests.compat.write_stores import restore
+from tests.compat.write_stores import NO_MESSENGERS, restore
 from tests.store.stores import TempSqlite
 from tests.support.accounts import ask, data_of, sign_in, visitor
 from tests.support.cluster_processes import ClusterProcesses
@@ -15,16 +15,24 @@ from tests.support.processes import PATIENCE_S, ROOT
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
-PARAMETERS = {"seq": "1", "name": "shop", "item": "crm", "slug": "shipping", "mail": "1"}
+PARAMETERS = {
+    "seq": "1",
+    "name": "shop",
+    "item": "crm",
+    "slug": "shipping",
+    "mail": "1",
+    "mailbox": "trade",
+}
 QUERIES = {
     "/api/conversations": [f"list={name}" for name in ("waiting", "snoozed", "done", "all")],
+    "/api/letter-defaults": ["mailbox=trade"],
     "/api/numbers": ["from=2026-12-20&to=2026-12-24"],
     "/api/search": ["q=Leuchte", "q=blue"],
 }
 # They describe the answering node, or need a secret link or an id.
 NOT_COMPARED = re.compile(
     r"/api/(cluster|node|trace|mail/|password-reset|pictures|files|export)|.*(transcript|Address)"
-    r"|.*/(original|examples|hook|export)$|/(metrics|livez|readyz)"
+    r"|.*/(original|html|examples|hook|export)$|/(metrics|livez|readyz)"
 )
 # Durations of waits and failures that continue between two requests.
 CLOCKS = {"longestMs", "medianMs", "mostMs", "failingSeconds", "queueAgeSeconds"}
@@ -37,6 +45,8 @@ def cluster(tmp_path_factory, last_release):
     db = TempSqlite(folder)
     restore(db, LAST)
     file = {"auth": {"mode": "accounts"}, "mail": {"internal": True}, "sso": {"internal": True}}
+    file |= {"assist": {"internal": True}, "orders": {"internal": True}}
+    file["messenger_urls"] = NO_MESSENGERS
     own_argv = by_release(last_release, {"n2"})
     with ClusterProcesses(folder, own_argv=own_argv, database=db.url, **file) as started:
         yield started
@@ -61,6 +71,8 @@ def differences(old, new, path=""):
             yield from differences(*pair, f"{path}[*]")
     elif path.endswith(".maxFileBytes") and isinstance(new, int) and new > old > 0:
         return  # every file that fitted still does
+    elif path.startswith(".space.") and isinstance(old, int) and isinstance(new, int):
+        return  # the disk is written to between two commands
     elif old != new:
         yield f"{path}: {old!r:.300} became {new!r:.300}"
 

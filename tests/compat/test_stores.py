@@ -13,7 +13,8 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from tests.compat.releases import LAST, RELEASES, V0_1, V0_2, V0_3, V0_4, unpack
+from tests.compat.letters import check_due_letters_leave
+from tests.compat.releases import LAST, RELEASES, V0_1, V0_2, V0_3, V0_4, V0_5, unpack
 from tests.compat.write_stores import UPGRADED_FROM, fill, restore
 from tests.store.stores import TempDatabase, TempSqlite, opened
 from zmqchat.features.announcements import queries as announcements
@@ -61,6 +62,16 @@ ACCOUNTS_OF_0_3 = {
 }
 
 CUSTOMERS_OF_0_4 = [*["Customer 1"] * 4, "Customer 2", "Eva Novák", "Ida", "eva@home.example"]
+WRITERS_OF_0_5 = [*["pia"] * 3, "dora", "dora", "fay", "hana", "lea", "nils", "owen", "rex", "sid"]
+CUSTOMERS = {
+    V0_4: CUSTOMERS_OF_0_4,
+    V0_5: [
+        *CUSTOMERS_OF_0_4,
+        *(f"{name}@home.example" for name in WRITERS_OF_0_5),
+        *["orders@mill.example"] * 2,
+        "Customer 3",
+    ],
+}
 OLD_SEARCH_INDEX = ("indexed", "message_tokens")  # a running node of 0.4 has emptied it
 
 Rows = dict[str, list[dict[str, Any]]]
@@ -113,7 +124,7 @@ async def store_of(old: Old) -> AsyncIterator[Store]:
 def test_no_row_is_lost_or_changed(old: Old) -> None:
     """Stored values are unchanged, whatever tables and columns were added since."""
     for table, before in old.before.items():
-        if old.release == V0_4 and table in OLD_SEARCH_INDEX:
+        if old.release in UPGRADED_FROM and table in OLD_SEARCH_INDEX:
             continue
         assert before, f"{table}: nothing was stored"
         kept = [{name: row[name] for name in before[0]} for row in old.after[table]]
@@ -136,7 +147,7 @@ async def test_accounts_are_preserved(old: Old) -> None:
         known = {one.name: one for one in await store.read(accounts.read)}
         generated = [known.pop(name) for name in list(known) if re.search("-[0-9a-f]{16}", name)]
         names = sorted(one.display_name for one in generated)
-        assert names == (CUSTOMERS_OF_0_4 if old.release == V0_4 else [])
+        assert names == sorted(CUSTOMERS.get(old.release, []))
         assert {name: (one.role, one.display_name) for name, one in known.items()} == {
             "super_admin": (Role.ADMIN, "Support"),
             "anna": (Role.ADMIN, "Anna"),
@@ -145,7 +156,7 @@ async def test_accounts_are_preserved(old: Old) -> None:
             "mia": (Role.CUSTOMER, "Mia Müller"),
             "v-rude": (Role.CUSTOMER, "Rude"),
             **({"helper": (Role.BOT, "Helper")} if old.release != V0_1 else {}),
-            **(ACCOUNTS_OF_0_3 if old.release in (V0_3, V0_4) else {}),
+            **(ACCOUNTS_OF_0_3 if old.release in RELEASES[2:] else {}),
         }
         assert {name for name, one in known.items() if one.disabled} == {"carl", "v-rude"}
         assert passwords.verify_password(known["anna"].password_hash, PASSWORD)
@@ -155,7 +166,9 @@ async def test_accounts_are_preserved(old: Old) -> None:
         assert (login.user, login.epoch, login.session) == ("mia", 2, "s-2")
         signed_out = await store.read(access_checks.signed_out_since, 0)
         ended = {one for one in signed_out if "challenge" not in one}
-        if old.release == V0_4:  # its node has purged the older record, and ended expired sign-ins
+        if (
+            old.release in UPGRADED_FROM
+        ):  # its node has purged the older record, and ended expired sign-ins
             assert "sam's sign-in" in ended
         else:
             assert ended == {"a sign-in that was ended"}
@@ -236,7 +249,7 @@ async def test_records_introduced_by_0_2_are_readable(old: Old) -> None:
 
 @pytest.mark.long
 @pytest.mark.usefixtures("mail_servers")  # skips the test if they are missing
-def test_the_last_release_works_with_newer_tables(
+async def test_the_last_release_works_with_newer_tables(
     make_db: Callable[[Path], TempDatabase], tmp_path: Path
 ) -> None:
     """During an upgrade its nodes stay ready and store everything, despite newer migrations."""
@@ -246,12 +259,17 @@ def test_the_last_release_works_with_newer_tables(
     fill(db, LAST)
     query = "SELECT msg FROM message WHERE 'mia' IN (sender, receiver) ORDER BY seq"
     assert [text for (text,) in db.run(query)] == TEXTS
+    await check_due_letters_leave(db, tmp_path)
 
 
 @pytest.mark.long
 @pytest.mark.parametrize(
     ("release", "package", "articles"),
-    [(V0_3, "store", []), (V0_4, "features.backup", ["shipping"])],
+    [
+        (V0_3, "store", []),
+        (V0_4, "features.backup", ["shipping"]),
+        (V0_5, "features.backup", ["shipping"]),
+    ],
 )
 def test_a_released_backup_is_restored(
     make_db: Callable[[Path], TempDatabase],
@@ -274,6 +292,9 @@ def test_a_released_backup_is_restored(
     backup.restore(db.url, DATA, file, desk="super_admin")
     found = db.run("SELECT msg FROM message WHERE 'mia' IN (sender, receiver) ORDER BY seq")
     assert [text for (text,) in found] == TEXTS
+    if release == V0_5:
+        letters = "SELECT letter FROM scheduled_message WHERE letter IS NOT NULL ORDER BY id"
+        assert list(db.run(letters)) == saved.run(letters) != []
     with open_database(db.url) as transactions:
         assert restore_hold.is_held(transactions.database)
         names = [reply.name for reply in replies.read(transactions.database)]

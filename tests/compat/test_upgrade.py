@@ -71,23 +71,25 @@ async def test_upgrade_is_invisible_to_users(tmp_path: Path, last_release: Path)
         counts = dict.fromkeys(WRITERS, 0)
         crowd = Crowd(cluster, CUSTOMERS)
         await crowd.start()
-        await restart(crowd, "n1")
-        new, old = cluster.urls
-        assert [(await fetch(f"{url}/readyz")).code for url in (new, old)] == [200, 200]
-        metrics = [(await fetch(f"{url}/metrics")).body.decode() for url in (new, old)]
-        names = [set(re.findall(r"^# TYPE (\w+)", text, re.MULTILINE)) for text in metrics]
-        assert names[1] <= names[0]  # the metrics that dashboards use
-        await asyncio.gather(talk("talker1", new, old), talk("talker2", old, new))
         async with contextlib.AsyncExitStack() as stack, asyncio.TaskGroup() as group:
 
             async def client_of(user: str) -> Client:
                 patient = Client.connect(cluster.urls, Name(user), retries=100)
                 return await stack.enter_async_context(patient)
 
-            reading = group.create_task(read(await client_of(DESK), counts))
+            desk = await client_of(DESK)
+            events = (one async for one in desk if getattr(one, "conversation", "") in WRITERS)
+            reading = group.create_task(read(events, counts))
             writing = {
                 user: group.create_task(write(await client_of(user), over)) for user in WRITERS
             }
+            await restart(crowd, "n1")
+            new, old = cluster.urls
+            assert [(await fetch(f"{url}/readyz")).code for url in (new, old)] == [200, 200]
+            metrics = [(await fetch(f"{url}/metrics")).body.decode() for url in (new, old)]
+            names = [set(re.findall(r"^# TYPE (\w+)", text, re.MULTILINE)) for text in metrics]
+            assert names[1] <= names[0]  # the metrics that dashboards use
+            await asyncio.gather(talk("talker1", new, old), talk("talker2", old, new))
             await restart(crowd, "n1")  # its clients move to the old node
             await restart(crowd, "n2")
             over.set()

@@ -1,0 +1,49 @@
+"""The letters that release 0.5 has accepted leave once, with all their parts."""
+
+import email.policy
+
+import pytest
+
+from tests.compat.letters import (
+    HELD,
+    RECIPIENTS,
+    SCHEDULED,
+    check_due_letters_leave,
+    expecting_mails,
+    list_letters,
+)
+from tests.compat.releases import V0_5
+from tests.compat.write_stores import restore
+
+pytestmark = pytest.mark.long
+
+
+async def test_letters_that_became_due_during_the_upgrade_leave(unmigrated_db, tmp_path):
+    restore(unmigrated_db, V0_5)
+    await check_due_letters_leave(unmigrated_db, tmp_path)
+
+
+async def test_programs_list_deliver_and_cancel_letters(unmigrated_db, tmp_path):
+    restore(db := unmigrated_db, V0_5)
+    cancelled = {"later-new", "undo-answer", "undo-forward"}
+    delivered = RECIPIENTS.keys() - cancelled
+    async with expecting_mails(db, tmp_path, delivered) as shop:
+        letters = await list_letters(shop)
+        assert {key: one["letter"]["to"] for key, one in letters.items()} == RECIPIENTS
+        assert [key for key, one in letters.items() if one["answeredByColleague"]] == [HELD]
+        for key in cancelled:
+            await shop.call(f"{SCHEDULED}/{key}", {"act": "cancel"})
+        for key in delivered:
+            for is_repeated in (False, True):
+                receipt = await shop.call(f"{SCHEDULED}/{key}", {"act": "deliver"})
+                assert receipt["duplicate"] == is_repeated
+                assert receipt["message"]["generated"]
+        assert await list_letters(shop) == {}
+
+        # The cancelled forward has left its original intact, whose attachments are stored once.
+        forward = letters["undo-forward"]
+        path = f"/api/conversations/{forward['receiver']}/mails/{forward['letter']['forward']}"
+        response = await shop.ask(f"{path}/original")
+        original = email.message_from_bytes(response.body, policy=email.policy.default)
+        contents = [one.get_content() for one in original.iter_attachments()]
+        assert contents == ["six boxes\n" * 1000, "4711"]
