@@ -82,8 +82,8 @@ class MessengerCalls:
             held = None if error.for_all else customer
             return _after(self._pacer.hold(held, time.monotonic(), error.wait_s))
         if isinstance(error, RejectedError):
-            cause = clean_cause(self._context.redact(str(error)))
-            log.warning("%s: rejected for %s, giving up: %s", self._label, customer, cause)
+            text = clean_cause(self._context.redact(str(error)))
+            log.warning("%s: rejected for %s, giving up: %s", self._label, customer, text)
             self._succeeded(attempt)
             return HandoverResult(DeliveryState.FAILED, error.reason)
         # No retry may follow an unconfirmed request, so a probe must be able to end its failure.
