@@ -1,5 +1,6 @@
 """Writing e-mails at the desk: answers, forwards and new ones, their drafts and "Undo"."""
 
+import re
 from functools import partial
 
 import pytest
@@ -247,6 +248,20 @@ def test_leaving_before_the_copies_are_saved_is_reported(desk, mailbox, mail_ser
     wait_until(lambda: page.title() and delayed, "the copies", state=str)
     delayed["copies"].continue_()
     expect(page.locator(".toast", has_text="Not sent yet")).to_be_visible()
+
+
+def test_a_forward_to_our_own_address_is_explained(windows, desk, mailbox, mail_servers):
+    windows.expected_error = re.compile("status of 400 .*/api/letters")
+    page = desk.page
+    mailbox.put(mail_servers.account("ida").compose(mailbox.address, "It leaks.", subject="Flask"))
+    desk.select("Flask")
+    page.locator(".letter-menu").click()
+    page.get_by_role("menuitem", name="Forward…").click()
+    expect(page.locator("#letter-to")).to_be_focused()
+    page.keyboard.insert_text(mailbox.address)
+    desk.box.fill("Please have a look.")
+    desk.box.press("Control+Enter")
+    expect(page.locator("#letter-problem")).to_contain_text("one of your own mailboxes")
 
 
 def test_a_forward_is_never_scheduled_for_the_customer(desk, mailbox, mail_servers):
