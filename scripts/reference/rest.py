@@ -37,8 +37,9 @@ refused request has `code` 0, a matching HTTP status, and an [error code](protoc
 404 {"code":0,"msg":"not found: nothing at /nowhere","data":null,"error":"not_found"}
 ```
 
-The error `bad_argument` can also have `field`, the name of an argument with an invalid value, or
-`reason`, which is `case_done` for snoozing a conversation that is done. Do not branch on `msg`.
+The error `bad_argument` can also have `field`, the name of an argument with an invalid value, and
+`reason`, a stable code such as `invalid_email`, `own_address`, `weak_password`, or `case_done` for
+snoozing a conversation that is done. Expect new reasons. Do not branch on `msg`.
 
 **Cross-origin requests** are allowed from the origin of a node, and from `allowed_origins`.
 

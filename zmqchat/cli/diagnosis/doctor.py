@@ -99,6 +99,7 @@ def _check_nodes(
     """
     from zmqchat.web.monitoring.cluster_status import ProblemKind
     from zmqchat.web.monitoring.health_report import DISK_NAME
+    from zmqchat.web.monitoring.node_client import RequestFailure
 
     cluster = fetch_status(cfg)
     names = {node.name for node in cluster.nodes}
@@ -119,9 +120,7 @@ def _check_nodes(
             continue
         make_finding = error_finding if problem.kind in _ERROR_KINDS else warning_finding
         # The kernel still accepts connections for a hung process, so its requests time out.
-        is_hung = problem.kind is ProblemKind.NOT_RESPONDING and problem.detail.startswith(
-            "timed out after"
-        )
+        is_hung = problem.reason == RequestFailure.TIMEOUT
         advice = _HANG_ADVICE if is_hung else _ADVICE[problem.kind]
         yield make_finding("cluster", problem.text, advice.format(problem.subject))
     for name, status in running.items():

@@ -69,7 +69,7 @@ def query_nodes(
     )
     return [
         one._replace(problem=_UNKNOWN_ADDRESS)
-        if problem and _is_unlocated(cfg, one.node.name, one.problem)
+        if problem and _is_unlocated(cfg, one.node.name, one.reason)
         else one
         for one in responses
     ]
@@ -77,7 +77,7 @@ def query_nodes(
 
 def explain_unlocated(cfg: config.Config, cluster: ClusterStatus) -> ClusterStatus:
     """Correct a status, taken without the database, for nodes that may run on other machines."""
-    names = {node.name for node in cluster.nodes if _is_unlocated(cfg, node.name, node.problem)}
+    names = {one.subject for one in cluster.problems if _is_unlocated(cfg, one.subject, one.reason)}
     nodes = [
         replace(node, problem=_UNKNOWN_ADDRESS) if node.name in names else node
         for node in cluster.nodes
@@ -91,12 +91,14 @@ def explain_unlocated(cfg: config.Config, cluster: ClusterStatus) -> ClusterStat
     return replace(cluster, nodes=nodes, problems=problems)
 
 
-def _is_unlocated(cfg: config.Config, name: str, problem: str) -> bool:
+def _is_unlocated(cfg: config.Config, name: str, reason: str | None) -> bool:
     """Whether a request missed a node whose machine the configuration does not name."""
+    from zmqchat.web.monitoring.node_client import RequestFailure
+
     node = next((node for node in cfg.nodes if node.name == name), None)
     if not node or len(cfg.nodes) == 1 or node.internal_url or not node.http_address.is_wildcard:
         return False
-    if not problem.startswith("cannot be reached") and f"node {name} leads to" not in problem:
+    if reason not in (RequestFailure.UNREACHABLE, RequestFailure.WRONG_NODE):
         return False
     if find_internal_url(cfg, node, node.http_address.port):
         return cfg.mesh.topology != "direct"

@@ -70,6 +70,7 @@ def fetch_status(cfg: config.Config) -> ClusterStatus:
     import asyncio
 
     from zmqchat.web.monitoring.cluster_status import ClusterProblem, ProblemKind, collect_status
+    from zmqchat.web.monitoring.node_client import RequestFailure
 
     nodes, auth_header, problem = find_targets(cfg)
     has_hold = not problem and _has_restore_hold(cfg)
@@ -90,7 +91,7 @@ def fetch_status(cfg: config.Config) -> ClusterStatus:
     if not problem:
         return cluster
     cluster = explain_unlocated(cfg, cluster)
-    if any(config.SECRET_VARIABLE in node.problem for node in cluster.nodes):
+    if any(one.reason == RequestFailure.UNAUTHENTICATED for one in cluster.problems):
         problem += missing_secret_hint()
     database_problem = ClusterProblem(ProblemKind.DATABASE, "status", problem, problem)
     return msgspec.structs.replace(cluster, problems=[database_problem, *cluster.problems])

@@ -91,6 +91,7 @@ class ClusterProblem(msgspec.Struct, frozen=True):
     subject: str  # the name of a node or forwarder
     detail: str
     text: str
+    reason: str | None = None  # why the request to the node failed; see `RequestFailure`
 
     @classmethod
     def create(cls, kind: ProblemKind, subject: str, detail: str) -> ClusterProblem:
@@ -185,7 +186,8 @@ def _request_problem(response: NodeResponse) -> ClusterProblem:
     kind = ProblemKind.NOT_RESPONDING if response.unresponsive else ProblemKind.REQUEST_REJECTED
     if response.bad_certificate:
         kind = ProblemKind.CERTIFICATE
-    return ClusterProblem.create(kind, response.node.name, response.problem)
+    problem = ClusterProblem.create(kind, response.node.name, response.problem)
+    return msgspec.structs.replace(problem, reason=response.reason)
 
 
 def find_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:

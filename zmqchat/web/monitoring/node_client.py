@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import enum
 import importlib
 import os
 import ssl
@@ -26,6 +27,15 @@ MAX_CONCURRENT = 100
 TARGET_HEADER = "X-Zmqchat-Target"  # the name of the node that a request is meant for
 
 
+class RequestFailure(enum.StrEnum):
+    """The reasons for a failed request that get advice of their own."""
+
+    TIMEOUT = "timeout"
+    UNREACHABLE = "unreachable"
+    WRONG_NODE = "wrong_node"  # the address leads to another node
+    UNAUTHENTICATED = "unauthenticated"
+
+
 class NodeResponse(NamedTuple):
     """A node's response, or the reason why the request failed."""
 
@@ -34,8 +44,12 @@ class NodeResponse(NamedTuple):
     problem: str = ""  # "" on success
     unresponsive: bool = False
     bad_certificate: bool = False  # the node's certificate is untrusted, so no request was sent
-    timed_out: bool = False
+    reason: str | None = None  # a `RequestFailure`, or the node's own reason
     refusal: int | None = None  # the HTTP status of an error that the node itself returned
+
+    @property
+    def timed_out(self) -> bool:
+        return self.reason == RequestFailure.TIMEOUT
 
 
 class HttpResponse(NamedTuple):
@@ -50,6 +64,7 @@ class _Body(msgspec.Struct):
     code: int
     msg: str
     data: Any = None
+    reason: str | None = None
 
 
 _decode = msgspec.json.Decoder(_Body).decode
@@ -129,12 +144,16 @@ async def send_to_all(
                     node,
                     problem=f"timed out after {timeout_s:g} s",
                     unresponsive=True,
-                    timed_out=True,
+                    reason=RequestFailure.TIMEOUT,
                 )
             except aiohttp.ClientConnectorCertificateError as error:
                 return NodeResponse(node, problem=_describe_error(error), bad_certificate=True)
             except (aiohttp.ClientError, OSError) as error:
-                return NodeResponse(node, problem=_describe_error(error), unresponsive=True)
+                is_connecting = isinstance(error, aiohttp.ClientConnectorError)
+                is_tls = isinstance(error, aiohttp.ClientSSLError)
+                reason = RequestFailure.UNREACHABLE if is_connecting and not is_tls else None
+                problem = _describe_error(error)
+                return NodeResponse(node, problem=problem, unresponsive=True, reason=reason)
 
         return [_add_location(one) for one in await asyncio.gather(*map(request_one, nodes))]
 
@@ -171,10 +190,13 @@ def _parse_response(node: NodeRecord, response: HttpResponse) -> NodeResponse:
         return NodeResponse(
             node,
             problem=f"{body.msg}; check that ZMQCHAT_SECRET is the same as on the nodes",
+            reason=RequestFailure.UNAUTHENTICATED,
             refusal=status,
         )
     if body.code != 1:
-        return NodeResponse(node, problem=f"refused: {body.msg}", refusal=status)
+        return NodeResponse(
+            node, problem=f"refused: {body.msg}", reason=body.reason, refusal=status
+        )
     return NodeResponse(node, body.data)
 
 

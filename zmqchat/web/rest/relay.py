@@ -7,12 +7,12 @@ from typing import ClassVar
 
 from tornado.web import Finish
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, NotApplicable, Refused
 from zmqchat.log import RateLimitedLog
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.jobs import pinned_work
 from zmqchat.timeouts import scaled
-from zmqchat.web.monitoring.node_client import TARGET_HEADER, send_to_all
+from zmqchat.web.monitoring.node_client import TARGET_HEADER, RequestFailure, send_to_all
 from zmqchat.web.rest.handler import ApiHandler
 
 _throttled_log = RateLimitedLog(logging.getLogger(__name__))
@@ -31,7 +31,9 @@ class TargetedHandler(ApiHandler):
         await super().prepare()
         if (target := self.request.headers.get(TARGET_HEADER, self.own_name)) != self.own_name:
             text = f"the address of node {target[:64]} leads to {self.own_name}"
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"{text}; set its internal_url in nodes.yaml")
+            raise NotApplicable(
+                RequestFailure.WRONG_NODE, f"{text}; set its internal_url in nodes.yaml"
+            )
 
 
 class RelayHandler(TargetedHandler):
