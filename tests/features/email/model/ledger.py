@@ -29,6 +29,44 @@ class Matter:
     questions: list[Letter] = field(default_factory=list)  # those without an answer
     named: set[str] = field(default_factory=set)  # in any of its letters
     chosen: set[str] = field(default_factory=set)  # by an agent, or by the contact's verified mail
+    is_duplicate: bool = False  # the reason of its last closing
+    duplicates: list[Duplicate] = field(default_factory=list)
+
+    def close(self, *, is_duplicate: bool = False) -> None:
+        self.is_done = True
+        self.is_duplicate = is_duplicate
+        self.questions = []
+        for duplicate in self.duplicates:
+            duplicate.is_settled = True
+
+    def take_duplicate(self, other: Matter, *, is_waiting: bool) -> None:
+        has_question = is_waiting and not all(one.is_ours for one in other.letters)
+        self.duplicates.append(Duplicate(other, has_question))
+        self.questions += other.questions
+        other.close(is_duplicate=True)
+
+    def hand_over(self, team: str) -> None:
+        """Unanswered duplicates follow, and so do theirs, as far as the old team sees them."""
+        pending = [one for one in self.duplicates if not one.is_settled]
+        moving = [self]
+        for duplicate in pending:  # it grows
+            other = duplicate.matter
+            if other is self or other.team != self.team:
+                continue
+            pending += [one for one in other.duplicates if one not in pending]
+            if duplicate.has_question and other.is_done and other.is_duplicate:
+                moving.append(other)
+        for matter in moving:
+            matter.team = team
+
+
+@dataclass(eq=False)
+class Duplicate:
+    """A matter that was closed in favour of another one, its target."""
+
+    matter: Matter
+    has_question: bool  # an unanswered one, at that time
+    is_settled: bool = False  # the target has been closed since
 
 
 @dataclass(eq=False)
@@ -134,7 +172,7 @@ class Ledger:
     def redirect(self, letter: Letter, address: str, conversation: str) -> None:
         """An agent has said who really wrote a letter."""
         old = letter.matter
-        old.is_done, old.questions = True, []
+        old.close()
         new = self.open(address, old.mailbox, old.topic, conversation)
         new.team = old.team
         copy = replace(letter, author=address, cc=[], is_verified=False, added=set(), source=letter)

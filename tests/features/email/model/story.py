@@ -387,14 +387,14 @@ class Agents(Cast):
     async def close(self):
         matter = self._pick_open()
         await self._act(matter, "case", act="done", **self._seen(matter))
-        matter.is_done, matter.questions = True, []
+        matter.close()
 
     @step(2)
     async def hand_over(self):
         matter = self._pick_open()
         (team,) = AGENTS.keys() - {matter.team}
         await self._act(matter, "case", act="give", team=team, seen=self._seen(matter)["seen"])
-        matter.team = team
+        matter.hand_over(team)
 
     @step(3)
     async def close_a_duplicate(self):
@@ -405,9 +405,10 @@ class Agents(Cast):
             if (first.contact, first.team) == (second.contact, second.team)
         )
         seq = self._seen(duplicate)["seq"]
+        # The ledger knows who must wait, but others may too, such as after an answered forward.
+        is_waiting = duplicate.conversation in await self.shop.list_rows("waiting")
         await self._act(duplicate, "duplicate", of=target.conversation, seq=seq)
-        target.questions += duplicate.questions
-        duplicate.is_done, duplicate.questions = True, []
+        target.take_duplicate(duplicate, is_waiting=is_waiting)
 
     @step(2)
     async def mark_spam(self):
@@ -422,7 +423,7 @@ class Agents(Cast):
             self.ledger.aside.append(second)
             await self._act(matter, "not-spam")
         else:
-            matter.is_done, matter.questions = True, []
+            matter.close()
 
     @step(2)
     async def take_from_the_list(self):

@@ -42,6 +42,19 @@ async def test_the_words_above_a_redirected_forward_are_erased(tmp_path, db):
         await story.erase(letter.matter)
 
 
+@pytest.mark.parametrize("make_db", ["sqlite"], indirect=True)
+async def test_unanswered_duplicates_follow_a_handover(tmp_path, db):
+    async with open_shop(tmp_path, db) as shop:
+        story = Story(shop, 1)
+        story.log.append("")
+        for _ in range(4):
+            await story.ask(story.draft(story.people[0], to=["support@shop.example"]))
+        await story.play(1, ["answer"])
+        await story.play(3, ["close_a_duplicate"])
+        await story.play(1, ["hand_over"])
+        assert sum(one.team == "sales" for one in story.ledger.matters) >= 3
+
+
 @pytest.mark.large
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + 20))
 async def test_long_search(tmp_path, db, seed):
