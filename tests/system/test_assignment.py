@@ -85,9 +85,14 @@ async def morning_rush(url, database, agents):
     return dict.fromkeys(users, "support")
 
 
-async def supervise(database, agents, visits):
+async def tick(nodes):
+    """Last `TICK_S`, or longer if the nodes' event loop or their reading threads get no CPU."""
+    await asyncio.gather(asyncio.sleep(TICK_S), *(admin.store.time_ms() for admin in nodes))
+
+
+async def supervise(nodes, database, agents, visits):
     """Check the waiting times until all customers have left and all cases are closed."""
-    # The nodes share this event loop. Counting its ticks leaves out the time without a free CPU.
+    # Counting ticks leaves out the time without a free CPU.
     since, clock = {}, itertools.count(step=TICK_S)
     query = "SELECT customer, team, assignee FROM conversation WHERE NOT is_done"
     while (rows := database.execute(query).fetchall()) or not visits.done():
@@ -99,7 +104,7 @@ async def supervise(database, agents, visits):
             if not assignee and agent.team == team and agent.online and load[agent.user] < MAX_OPEN
         }
         assert now - min(since.values(), default=now) <= REACTION_S + 5
-        await asyncio.sleep(TICK_S)
+        await tick(nodes)
 
 
 def check_history(database, agents, expected_teams):
@@ -129,6 +134,8 @@ async def test_a_simulated_day(tmp_path, monkeypatch, staff, customers):
     """Twelve agents are the fewest that give every team each kind of interruption."""
     # Unlike real clients, the simulated ones do not retry when a busy machine delays a query.
     monkeypatch.setattr("zmqchat.store.db.dialects.sqlite.LOCK_TIMEOUT_S", PATIENCE_S)
+    # At their low priority, the assigner's reads would yield to every other test for seconds.
+    monkeypatch.setattr("zmqchat.store.db.threads.NICE", 0)
     routing = {"auto_assign": True, "max_open": MAX_OPEN, "reaction_s": REACTION_S}
     teams, closing_time, entrance = itertools.cycle(ROUTES), asyncio.Event(), asyncio.Semaphore(3)
     interruptions = itertools.cycle([Agent.fall_asleep, Agent.lose_connection, Agent.take_break])
@@ -147,7 +154,7 @@ async def test_a_simulated_day(tmp_path, monkeypatch, staff, customers):
                     for n in range(customers)
                 ]
                 visits = asyncio.gather(*map(shifts.create_task, day))
-                await supervise(database, agents, visits)
+                await supervise(nodes, database, agents, visits)
                 closing_time.set()
             await until("empty desks", lambda: not any(agent.own_cases for agent in agents), str)
             await asyncio.gather(*(agent.close() for agent in agents))
