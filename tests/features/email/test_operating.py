@@ -8,11 +8,11 @@ from tests.support.mail_servers import text_of
 from tests.support.mail_servers.shop import MailShop, shop_settings
 from tests.system.operating import operate
 from zmqchat.cli.diagnosis import doctor
-from zmqchat.web.monitoring.cluster_status import ProblemKind
+from zmqchat.web.monitoring.cluster_status import MESSAGES
 
 
 def test_doctor_has_advice_for_every_problem():
-    assert set(doctor._ADVICE) == set(ProblemKind)
+    assert set(doctor._ADVICE) == set(MESSAGES)
 
 
 async def await_health(shop, *states):
@@ -33,7 +33,6 @@ async def test_status_doctor_and_a_restore(tmp_path, mail_servers):
         ann.send(mailbox.address, "Where is my tent?")
         name = (await eventually(lambda: shop.call("/api/conversations")))[0]["conversation"]
         await await_health(shop, "working", "untested")
-        assert "older release" not in await operate(cluster, "status")
         assert "mailbox support (receiving): last success" in await operate(cluster, "doctor")
         setup = await shop.call("/api/setup")
         assert (setup["steps"]["triedChat"], setup["isNew"]) == (False, False)

@@ -193,7 +193,7 @@ async def test_required_factor_and_reset(tmp_path):
 
 
 @pytest.mark.usefixtures("frozen_codes")
-async def test_changes_need_the_owner_and_upgraded_nodes(tmp_path):
+async def test_changes_need_the_owner(tmp_path):
     async with world(tmp_path, SETTINGS) as here:
         _, codes = await add_app(here)
         cookie = signed(here.tokens, Purpose.COOKIE, sub="anna", pv=1, jti="old")

@@ -183,10 +183,6 @@ _ADVICE = {  # {} is the name of the node, forwarder or webhook
     "commits": "check the database disk",
     "deliveries": "check the database disk, and the CPU load on the node's machine",
     "version": "finish the upgrade: restart the older nodes",
-    "visibility": "stop {} now, and upgrade it before starting it again",
-    "masking": "stop {} now, and upgrade it before starting it again",
-    "channels": "finish the upgrade: upgrade and restart {}",
-    "outdated": "finish the upgrade: upgrade and restart {}",
     "config": "copy the same nodes.yaml to all machines, then restart the node",
 }
 

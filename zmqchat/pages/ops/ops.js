@@ -48,10 +48,6 @@ const PROBLEM_KEYS = Object.freeze({
   deliveries: "ops.slow_messages",
   version: "ops.other_version",
   config: "ops.other_config",
-  outdated: "ops.outdated",
-  visibility: "ops.visibility",
-  masking: "ops.masking",
-  channels: "ops.channels",
   restore: "restore.held",
 });
 /** @type {Readonly<Record<string, Key>>} */
