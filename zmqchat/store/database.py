@@ -20,7 +20,7 @@ from zmqchat.config.targets import DeadlineRules
 from zmqchat.errors import Refused, StoreUnavailable
 from zmqchat.protocol.channels import Capabilities
 from zmqchat.store.cases.closing import find_thanks
-from zmqchat.store.channels.allowance import find_bot_obstacle
+from zmqchat.store.channels.allowance import find_bot_obstacle, refuses_bots
 from zmqchat.store.channels.threads import find_open_time
 from zmqchat.store.db import migrate, nodes
 from zmqchat.store.db.dialects import dialect_from_url
@@ -33,6 +33,7 @@ from zmqchat.store.db.kept_connections import KeptConnections
 from zmqchat.store.db.migrate import SchemaState
 from zmqchat.store.db.queue import LoginJob, MessageJob, ReadMarkJob
 from zmqchat.store.db.records import (
+    BotObstacle,
     Draft,
     Login,
     NodeRecord,
@@ -224,11 +225,12 @@ class Store:
         find = self._find_bot_obstacle
         self._writer.find_bot_obstacle = find if messengers or self.has_channels else None
 
-    def _find_bot_obstacle(self, customer: str, now_ms: int) -> object:
+    def _find_bot_obstacle(self, customer: str, now_ms: int) -> BotObstacle | None:
         database = self._writer.database
-        return find_bot_obstacle(
-            database, self._messengers, customer, now_ms, per_sender=self.per_sender_channels
-        )
+        reason = find_bot_obstacle(database, self._messengers, customer, now_ms)
+        if reason is None:
+            return None
+        return BotObstacle(reason, refuses_bots(database, customer, self.per_sender_channels))
 
     def mask(self, text: str) -> str:
         """Return a person's text as it may be stored or sent on; `append` does this by itself."""

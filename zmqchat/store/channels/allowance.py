@@ -68,27 +68,30 @@ def find_mail_obstacle(
 
 
 def find_bot_obstacle(
-    database: Database,
-    messengers: Mapping[str, Capabilities],
-    customer: str,
-    now_ms: int,
-    *,
-    per_sender: Collection[str] = (),
+    database: Database, messengers: Mapping[str, Capabilities], customer: str, now_ms: int
 ) -> FailureReason | None:
-    """Return why a bot's message is refused. ``per_sender`` names the mailboxes without threads."""
+    """Return why a customer cannot get a bot's message."""
     if not get_customer_channel(customer):
         return None
-    address = addresses.find_by_customer(database, customer)
     if not uses_messenger(customer):
-        # Bots that know no threads expect no refusal, so their answer fails when it is sent.
-        # The mailbox counts too, since a mail without an address always starts a thread.
-        if address and (address.channel in per_sender or not address.thread):
-            return None
         current = routes.find_current(database, customer)
         return current and find_mail_obstacle(database, customer, current.route, by_bot=True)
+    address = addresses.find_by_customer(database, customer)
     if address is None or address.channel not in messengers:
         return None
     return get_allowance(messengers[address.channel], address, now_ms, is_automatic=True).reason
+
+
+def refuses_bots(database: Database, customer: str, per_sender: Collection[str]) -> bool:
+    """Whether an obstacle refuses a bot's message. Bots that know no threads expect no refusal.
+
+    ``per_sender`` names the mailboxes without threads. It is needed because a mail without an
+    address always starts a thread.
+    """
+    address = addresses.find_by_customer(database, customer)
+    if address is None or uses_messenger(customer):
+        return True
+    return bool(address.thread) and address.channel not in per_sender
 
 
 def has_bot_obstacle(messengers: Mapping[str, Capabilities], now_ms: int) -> Any:

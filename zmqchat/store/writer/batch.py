@@ -12,6 +12,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import cast
 
+import msgspec
+
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Message, iso_time
 from zmqchat.store.cases.closing import ThanksFinder
@@ -24,7 +26,7 @@ from zmqchat.store.db.dialects.base import (
 )
 from zmqchat.store.db.events import Events
 from zmqchat.store.db.queue import Job, LoginJob, MessageJob, ReadMarkJob
-from zmqchat.store.db.records import Draft, Login, Outcome, Stored
+from zmqchat.store.db.records import BotObstacle, Draft, Login, Outcome, Stored
 from zmqchat.store.db.rows import FileRow
 from zmqchat.store.writer.drafts import (
     build_message,
@@ -60,7 +62,7 @@ class Batch:
         renumber: Callable[[Sequence[MessageJob]], None] = lambda _: None,
         router: Router | None = None,
         find_thanks: ThanksFinder | None = None,
-        find_bot_obstacle: Callable[[str, int], object] | None = None,
+        find_bot_obstacle: Callable[[str, int], BotObstacle | None] | None = None,
         find_open_thread: OpenThreadFinder | None = None,
     ) -> None:
         self.results: list[JobResult] = [None] * len(jobs)
@@ -273,16 +275,20 @@ class Batch:
         self._drop_resolved()
 
     def _refuse_bots(self, cursor: Cursor, statements: Statements, now_ms: int) -> None:
-        """Refuse bots' answers that cannot be delivered, so that the customer keeps waiting."""
+        """Refuse bots' undeliverable answers, or make them interim: the customer keeps waiting."""
         if self._find_bot_obstacle is None:
             return
         for index, job in self._pending:
             draft = job.draft
             if draft.by_desk and not draft.assigns_case:
-                reason = self._find_bot_obstacle(draft.conversation, now_ms)
-                if reason and statements.is_bot(cursor, draft.author):
-                    text = f"this customer's channel takes no message from a bot: {reason}"
+                obstacle = self._find_bot_obstacle(draft.conversation, now_ms)
+                if obstacle is None or not statements.is_bot(cursor, draft.author):
+                    continue
+                if obstacle.is_refusal:
+                    text = f"this customer's channel takes no message from a bot: {obstacle.reason}"
                     self._refuse(index, draft, ErrorCode.FORBIDDEN, text)
+                else:
+                    job.draft = msgspec.structs.replace(draft, is_interim=True)
         self._drop_resolved()
 
     def _apply(self, cursor: Cursor, statements: Statements, heads: Heads, now_ms: int) -> None:

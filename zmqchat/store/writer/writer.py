@@ -30,6 +30,7 @@ from zmqchat.store.db.dialects.base import MAX_BACKOFF_S, Clock, Dialect, ErrorK
 from zmqchat.store.db.events import Events
 from zmqchat.store.db.ids import MessageIds
 from zmqchat.store.db.queue import Job, JobQueue, MessageJob
+from zmqchat.store.db.records import BotObstacle
 from zmqchat.store.writer.batch import Batch, JobResult
 from zmqchat.store.writer.heads import OpenThreadFinder
 from zmqchat.store.writer.routing import Router
@@ -102,7 +103,7 @@ class Writer:
         self.router: Router | None = None
         self.find_open_thread: OpenThreadFinder | None = None
         self.find_thanks: ThanksFinder | None = None
-        self.find_bot_obstacle: Callable[[str, int], object] | None = None
+        self.find_bot_obstacle: Callable[[str, int], BotObstacle | None] | None = None
         self._now_ms = 0
         self._ids_lock = threading.Lock()
         self._queue = JobQueue(max_jobs, max_bytes)

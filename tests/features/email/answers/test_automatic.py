@@ -160,9 +160,11 @@ async def test_without_threads_a_bots_answer_to_a_program_fails(tmp_path, mail_s
             since = await read_wait()
             assert since
             await shop.answer(who="faq")
+            assert await read_wait() == since
             await shop.await_states(state)
             assert await read_wait() == since
         await shop.answer(who="faq")
+        assert await read_wait() == since
         await shop.answer()  # it must not fail together with the bot's
         await shop.await_states(state, state, "sent")
 
