@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import json
 import os
 import re
 import signal
@@ -16,6 +17,7 @@ import yaml
 
 from tests.support.ports import free_endpoint, free_ports
 from tests.support.processes import (
+    PATCHED_ZMQCHAT,
     PATIENCE_S,
     ZMQCHAT,
     Process,
@@ -54,17 +56,16 @@ Config = dict[str, Any]  # the contents of a nodes.yaml
 OwnArgv = Callable[[str, Sequence[str]], Sequence[str]]  # a node's command, by its name
 
 
+def with_constants(module: ModuleType, **constants: float) -> OwnArgv:
+    """Give nodes other values for constants that only their own module reads."""
+    assert all(hasattr(module, name) for name in constants)
+    command = (*PATCHED_ZMQCHAT, module.__name__, json.dumps(constants))
+    return lambda _, argv: (*command, *argv[len(ZMQCHAT) :])
+
+
 def with_patience(module: ModuleType, *timeouts: str, **exact_s: float) -> OwnArgv:
     """Make nodes wait as long as tests do. ``timeouts`` name constants of a module, in seconds."""
-    assert all(hasattr(module, name) for name in (*timeouts, *exact_s))
-    lines = [
-        f"import {module.__name__} as module",
-        *(f"module.{name} = {PATIENCE_S}" for name in timeouts),
-        *(f"module.{name} = {seconds}" for name, seconds in exact_s.items()),
-        "from zmqchat.cli.main import main",
-        "main()",
-    ]
-    return lambda _, argv: (ZMQCHAT[0], "-c", "\n".join(lines), *argv[len(ZMQCHAT) :])
+    return with_constants(module, **dict.fromkeys(timeouts, PATIENCE_S), **exact_s)
 
 
 class ClusterProcesses(Resource):

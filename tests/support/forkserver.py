@@ -18,6 +18,7 @@ import json
 import mimetypes
 import os
 import re
+import runpy
 import shutil
 import subprocess
 import sys
@@ -45,7 +46,7 @@ _PR_SET_CHILD_SUBREAPER = 36  # prctl(2)
 class Request(NamedTuple):
     """A process to start."""
 
-    args: Sequence[str]  # command-line arguments after "zmqchat"
+    args: Sequence[str]  # command-line arguments after "python -m"
     env: Mapping[str, str]
     cwd: str
     log: str
@@ -66,7 +67,7 @@ class ForkServer:
     def start(
         self, args: Sequence[str], *, env: Mapping[str, str], cwd: Path | None, log: Path
     ) -> Child:
-        """Start ``zmqchat`` with these arguments; its output is appended to a file."""
+        """Start ``python -m`` with these arguments; its output is appended to a file."""
         if self._process is None:
             self._process = subprocess.Popen(
                 [sys.executable, "-m", "tests.support.forkserver"],
@@ -213,10 +214,9 @@ def _run(request: Request) -> None:
     os.chdir(request.cwd)
     os.environ.clear()
     os.environ.update(request.env)
-    sys.argv = ["zmqchat", *request.args]
-    cli = importlib.import_module("zmqchat.cli.main")
+    sys.argv = list(request.args)
     try:
-        cli.main()
+        runpy.run_module(request.args[0], run_name="__main__")
     except SystemExit as ended:
         _exit(int(ended.code or 0))
 

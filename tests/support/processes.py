@@ -21,7 +21,7 @@ from typing import Self, TypeVar
 
 from tests import TIME_FACTOR
 from tests.support.forkserver import Child, ForkServer
-from tests.support.linux import require_linux
+from tests.support.linux import IS_LINUX, require_linux
 
 # Timeout of every wait; generous, so that tests also pass on a slow machine.
 PATIENCE_S = 10 * TIME_FACTOR
@@ -32,6 +32,7 @@ ROOT = Path(__file__).parents[2]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "zmqchat"
 ANY_PORT = "tcp://127.0.0.1:0"
 ZMQCHAT = (sys.executable, "-m", "zmqchat")
+PATCHED_ZMQCHAT = (sys.executable, "-m", "tests.support.patched_command")
 NOT_INHERITED = ("ZMQCHAT_", "PYTHONASYNCIODEBUG", "NO_COLOR", "FORCE_COLOR")
 # Precedes a name and a command. A server's children, or a server that changes its user, would
 # outlive the tests. So a shell leads the process group, and kills it when tests or server end.
@@ -100,9 +101,8 @@ class Process:
         self._seen = log.stat().st_size if log.exists() else 0
         given = {**inherited, "PYTHONPATH": str(ROOT), **(env or {})}
         self._popen: subprocess.Popen[bytes] | Child
-        if sys.platform == "linux" and tuple(argv[: len(ZMQCHAT)]) == ZMQCHAT:
-            args = argv[len(ZMQCHAT) :]
-            self._popen = forkserver.start(args, env=given, cwd=cwd, log=log)
+        if IS_LINUX and tuple(argv[: len(ZMQCHAT)]) in (ZMQCHAT, PATCHED_ZMQCHAT):
+            self._popen = forkserver.start(argv[2:], env=given, cwd=cwd, log=log)
             return
         with log.open("ab") as output:
             self._popen = subprocess.Popen(

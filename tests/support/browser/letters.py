@@ -1,24 +1,13 @@
 """Helpers for writing e-mails at the desk."""
 
-from collections.abc import Sequence
-
 from playwright.sync_api import expect
 
 from tests.support.browser.pages import DeskPage
+from tests.support.cluster_processes import with_constants
 from tests.support.mail_servers.accounts import Account
-from tests.support.processes import ZMQCHAT
-
-HOLD_FOR_AN_HOUR = """
-from zmqchat.cli.main import main
 from zmqchat.features.email.letters import api
-api.UNDO_MS = 3_600_000
-main()
-"""
 
-
-def holding_letters(_name: str, argv: Sequence[str]) -> tuple[str, ...]:
-    """Return the command of a node on which "Undo" lasts for an hour."""
-    return (ZMQCHAT[0], "-c", HOLD_FOR_AN_HOUR, *argv[len(ZMQCHAT) :])
+holding_letters = with_constants(api, UNDO_MS=3_600_000)  # "Undo" lasts for an hour
 
 
 def open_mail(desk: DeskPage, mailbox: Account, sender: Account, subject: str) -> str | None:
