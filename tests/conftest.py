@@ -1,8 +1,8 @@
 """Rules for all tests: which ones run, in which order, and that none leaks a resource.
 
-Tests marked ``long`` need ``--long``, as in CI. Tests marked ``large`` repeat another test at full
-scale, and need ``--all``. Tests wait up to `PATIENCE_S` for a condition, and only the
-programs in ``tests/tools`` measure the promised times.
+Tests marked ``long`` need ``--long``, as in CI. Those marked ``stable`` also need a path on the
+command line, and those marked ``large`` need ``--all``. Tests wait up to `PATIENCE_S` for a
+condition, and only the programs in ``tests/tools`` measure the promised times.
 
 A test is skipped only if it needs Linux or a missing program. ``ZMQCHAT_REQUIRE_ALL=1`` turns that
 into a failure, except for the earlier releases that a shallow clone or an sdist cannot have.
@@ -194,7 +194,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--long", action="store_true", help="also run the long tests, as CI does")
-    parser.addoption("--all", action="store_true", help="also run the long and the large tests")
+    parser.addoption("--all", action="store_true", help="also run the long, stable and large tests")
     parser.addoption(
         "--mysql",
         action="store_true",
@@ -255,9 +255,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     end, with `LONGEST_FILE`. Then cluster tests, which mostly wait, alternate with the CPU-bound
     rest.
     """
-    if not config.getoption("--all"):
-        markers = ["large"] if config.getoption("--long") else ["large", "long"]
-        _deselect(config, items, lambda item: any(map(item.get_closest_marker, markers)))
+    markers = _excluded_markers(config)
+    _deselect(config, items, lambda item: any(map(item.get_closest_marker, markers)))
     if config.getoption("--mysql"):
         _deselect(config, items, lambda item: not _needs_server(item))
     folders: dict[str, dict[Path, list[pytest.Item]]] = {"pages": {}, "system": {}, "other": {}}
@@ -292,6 +291,15 @@ class TwoEndedScheduling(LoadFileScheduling):
 
 def pytest_xdist_make_scheduler(config: pytest.Config, log) -> LoadFileScheduling:
     return TwoEndedScheduling(config, log)
+
+
+def _excluded_markers(config: pytest.Config) -> list[str]:
+    if config.getoption("--all"):
+        return []
+    if not config.getoption("--long"):
+        return ["large", "stable", "long"]
+    has_paths = config.args_source is pytest.Config.ArgsSource.ARGS
+    return ["large"] if has_paths else ["large", "stable"]
 
 
 def _deselect(

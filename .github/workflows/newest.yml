@@ -16,7 +16,7 @@ jobs:
       matrix:
         command:
           - scripts/test --newest
-          - .ci/run --unpinned
+          - .ci/run --unpinned tests # the path adds the stable tests
     uses: ./.github/workflows/test.yml
     with:
       command: ${{ matrix.command }}

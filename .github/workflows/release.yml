@@ -10,7 +10,9 @@ permissions:
 
 jobs:
   test:
-    uses: ./.github/workflows/ci.yml
+    uses: ./.github/workflows/test.yml
+    with:
+      command: .ci/run tests # the path adds the stable tests
 
   build:
     strategy:

@@ -110,6 +110,7 @@ def test_names_are_shown_and_accounts_are_addressed(
     assert customer.texts() == ["from 0", "re: 0"]
 
 
+@pytest.mark.stable
 def test_customer_who_arrived_while_offline_has_a_display_name(
     shift: Shift, windows: Windows, staff: Staff
 ) -> None:
@@ -243,6 +244,7 @@ def test_a_password_change_signs_the_desk_out(
     desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
 
 
+@pytest.mark.stable
 def test_customers_and_other_pages_follow_the_away_status(
     shift: Shift, windows: Windows, staff: Staff
 ) -> None:
@@ -270,6 +272,7 @@ def test_customers_and_other_pages_follow_the_away_status(
     expect(away).to_have_text("Available")
 
 
+@pytest.mark.stable
 def test_customer_who_writes_by_rest_has_a_display_name(windows: Windows, staff: Staff) -> None:
     """The desk was already open, so neither a list nor a presence update supplied it."""
 

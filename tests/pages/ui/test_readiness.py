@@ -39,6 +39,7 @@ class HeldRequests:
             route.continue_()
 
 
+@pytest.mark.stable
 @pytest.mark.parametrize(
     ("path", "late"),
     [

@@ -116,7 +116,7 @@ class LlamaCpp(ModelServer):
 
 
 SERVERS = [
-    pytest.param(Ollama, id="ollama", marks=pytest.mark.long),
+    pytest.param(Ollama, id="ollama", marks=pytest.mark.large),
     pytest.param(LlamaCpp, id="llama_cpp", marks=pytest.mark.large),
 ]
 
