@@ -68,6 +68,11 @@ T = TypeVar("T")
 THREADED = {"store", "mesh"}
 # Fixtures that are slow, or need what only `scripts/test --long` installs.
 LONG_FIXTURES = {"browser", "model_dir", "provider", "shared_mail_servers"}
+# Features for outside services. Their async tests, most of which start a node, are long.
+LONG_FEATURES = re.compile(
+    r"tests/features/(alerts|api_channel|assist|email|importing|messengers|orders"
+    r"|telegram|wechat|whatsapp)/"
+)
 LONG_FILE = re.compile(r"^pytestmark = .*\bmark\.(cluster|long|large)\b", re.MULTILINE)
 BROWSER_WORKERS = 2
 LONGEST_FILE = "tests/test_compiled.py"  # started late, it would run alone for a minute
@@ -243,6 +248,8 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
 def pytest_itemcollected(item: pytest.Function) -> None:
     """Mark tests with a browser, nodes, the model or a server program as long, unless smoke."""
     is_slow = LONG_FIXTURES & set(item.fixturenames) or item.get_closest_marker("cluster")
+    if LONG_FEATURES.match(item.nodeid) and inspect.iscoroutinefunction(item.obj):
+        is_slow = True
     if (is_slow or _needs_server(item)) and not item.get_closest_marker("smoke"):
         item.add_marker(pytest.mark.long)
 

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.memory_bus import MemoryBus, MemoryNetwork
+from tests.support.template_database import copy_template
 from zmqchat.cluster.members import FORGET_AFTER_S, Members
 from zmqchat.cluster.peers import Peers
 from zmqchat.mesh.bus import Bus, Peer
@@ -73,6 +74,7 @@ class Registry:
 @contextlib.asynccontextmanager
 async def open_registry(folder: Path) -> AsyncIterator[Registry]:
     """Open a database with two nodes."""
+    copy_template(folder / "chat.db")
     url = f"sqlite:///{folder}/chat.db"
     store = await asyncio.to_thread(Store.open, url, asyncio.get_running_loop())
     try:

@@ -3,6 +3,7 @@
 import pytest
 import yaml
 
+from tests.support.template_database import copy_template
 from zmqchat import config
 from zmqchat.cli.common import open_database
 from zmqchat.config.cards import CardId
@@ -54,6 +55,7 @@ class Installation:
 @pytest.fixture
 def shop(tmp_path):
     shop = Installation(tmp_path)
+    copy_template(tmp_path / "zmqchat.db")
     with open_database(shop.config, may_create=True) as shop.transactions:
         yield shop
 

@@ -3,6 +3,7 @@
 import pytest
 
 from tests.settings.admin import admin_node
+from tests.support.template_database import copy_template
 from zmqchat.cli.common import open_database
 from zmqchat.config import Config, MailboxConfig, MessengerConfig
 from zmqchat.config.cards import CardId
@@ -63,6 +64,7 @@ class TokenDatabase:
 @pytest.fixture
 def stored(tmp_path):
     config = Config([], database=f"sqlite:///{tmp_path}/chat.db")
+    copy_template(tmp_path / "chat.db")
     with open_database(config, may_create=True) as transactions:
         yield TokenDatabase(transactions)
 
