@@ -66,7 +66,7 @@ def test_retries_preserve_message_order(page: Page) -> None:
         """localStorage.clear();
         const sent = [];
         const send = (event) => { sent.push(event.data); return true; };
-        const unsent = new m.UnsentMessages("ann", send, () => {});
+        const unsent = new m.UnsentMessages({ put() {}, all: () => [] }, send, () => {});
         const write = (msg) =>
           unsent.add({ conversation: "ann", sender: "ann", receiver: "desk", msg, file: null });
         unsent.connected();

@@ -53,6 +53,7 @@
  * @property {boolean} [isStart] whether the conversation opens here
  */
 
+import { withoutButtonLabels } from "./buttons/buttons.js";
 import {
   getCaption,
   makeAttachment,
@@ -109,7 +110,7 @@ export function storedEntry(message, view) {
   const { side, desk, names, files, otherReadSeq } = view;
   const { version = 0, withdrawn = false, buttons } = message;
   const author = message.agent !== null && isAuthor(message, view) ? t("message.you") : authorName(message, view);
-  const text = buttons ? message.msg.slice(0, message.msg.lastIndexOf("\n\n")) : getCaption(message);
+  const text = buttons ? withoutButtonLabels(message) : getCaption(message);
   return {
     key: String(message.seq),
     author: buttons && side !== desk ? `${author} · ${t("address.automatic")}` : author,

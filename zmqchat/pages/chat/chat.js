@@ -34,6 +34,7 @@ import { watchMidnight } from "./days.js";
 import { byId, coalesce } from "../ui/dom.js";
 import { describeErrorCode } from "../net/failures.js";
 import { OpenConversation } from "./open-conversation.js";
+import { toStoredMessage } from "../compose/outbox.js";
 import { Outgoing } from "../compose/outgoing.js";
 import { scrollToRow, scrollToUnread } from "./positioning.js";
 import { ReadReporter } from "./read-reporter.js";
@@ -300,14 +301,9 @@ export class Chat {
   }
 
   /** @param {Ack} ack */
-  onAck({ clientId, id, seq, createTime, msg }) {
-    const unsent = this.#markStored(clientId, seq, msg);
-    if (unsent === undefined) return;
-    const { conversation, sender, receiver, file, replyTo, formatted, wantsPerson } = unsent;
-    const body = file ? { kind: "file", msg: unsent.msg || file.name, file } : textBody(unsent);
-    if (msg) body.msg = msg;
-    const envelope = { conversation, sender, receiver, replyTo, agent: this.view.agent };
-    this.#current?.merge({ id, seq, createTime, clientId, formatted, wantsPerson, ...envelope, ...body });
+  onAck(ack) {
+    const unsent = this.#markStored(ack.clientId, ack.seq, ack.msg);
+    if (unsent) this.#current?.merge(toStoredMessage(unsent, ack, this.view.agent));
   }
 
   /** @param {ErrorData} error */
@@ -489,9 +485,4 @@ export class Chat {
     if (this.#readMarks.unread === null || !this.#thread.isPositioned) return null;
     return { conversation: name, seq: contiguousSeq };
   }
-}
-
-/** @param {import("../compose/unsent.js").Unsent} unsent */
-function textBody({ msg }) {
-  return { kind: "text", msg };
 }

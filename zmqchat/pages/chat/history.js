@@ -3,7 +3,7 @@
  *
  * At most one load runs in each direction. Responses that arrive after `close` are ignored.
  *
- * @typedef {import("../net/api.js").Api} Api
+ * @typedef {import("../net/chat-api.js").ChatApi} Api
  * @typedef {import("./conversation.js").Conversation} Conversation
  * @typedef {import("../net/protocol.js").Message} Message
  */

@@ -4,7 +4,7 @@
  *
  * Live messages are accepted before the history is loaded, so none is lost during loading.
  *
- * @typedef {import("../net/api.js").Api} Api
+ * @typedef {import("../net/chat-api.js").ChatApi} Api
  * @typedef {import("../net/protocol.js").Message} Message
  * @typedef {import("../net/protocol.js").ResumeResult} ResumeResult
  */

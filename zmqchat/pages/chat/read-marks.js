@@ -6,7 +6,7 @@
  * The unread range is fixed when the conversation is opened and does not change as messages are
  * marked as read.
  *
- * @typedef {import("../net/api.js").Api} Api
+ * @typedef {import("../net/chat-api.js").ChatApi} Api
  * @typedef {import("../net/protocol.js").ReadMark} ReadMark
  *
  * @typedef {{afterSeq: number, lastSeq: number}} UnreadRange A range of seqs, possibly empty.

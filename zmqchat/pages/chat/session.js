@@ -7,6 +7,7 @@ import { showAnnouncement } from "./announcements.js";
 import { Api } from "../net/api.js";
 import { Chat } from "./chat.js";
 import { Connection } from "../net/connection.js";
+import { checkOnWake } from "../net/wake.js";
 import { Credentials } from "../net/credentials.js";
 import { setServerTime } from "../ui/browser/clock.js";
 import { DisplayNames } from "./display-names.js";
@@ -150,7 +151,7 @@ export function startSession(user, options = {}) {
     [KEY.READ]: ({ data }) => chat.onRead(data),
     [KEY.RESUME]: ({ data }) => chat.onResumed(data),
   };
-  connection.checkOnWake();
+  checkOnWake(connection);
   fitVisibleArea();
   connection.start();
   return { chat, connection, onRefused };

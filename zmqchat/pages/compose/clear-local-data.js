@@ -6,7 +6,7 @@ import { closeNotifications } from "../ui/browser/notifications.js";
 import { browserStorage, tabStorage } from "../ui/browser/storage.js";
 import { Drafts, MAIL_PREFIX, NOTE_PREFIX, REPLY_PREFIX } from "./drafts.js";
 import { allowUnload } from "./unload-guard.js";
-import { UnsentStorage } from "./unsent-storage.js";
+import { openUnsentStorage } from "./page-unsent-storage.js";
 
 export const AWAY_PREFIX = "zmqchat-away/"; // see shell/away.js
 
@@ -25,7 +25,7 @@ export function hasLocalData(user) {
  */
 export function listLocalConversations(user) {
   const drafts = [new Drafts(user), new Drafts(user, NOTE_PREFIX)];
-  const unsent = new UnsentStorage(user).all().map(({ conversation }) => conversation);
+  const unsent = openUnsentStorage(user).all().map(({ conversation }) => conversation);
   const mailKeys = new Drafts(user, MAIL_PREFIX).conversations;
   const mailed = mailKeys.flatMap((key) => /^(?:answer|forward)\/(.+)/.exec(key)?.[1] ?? []);
   return new Set([...drafts.flatMap(({ conversations }) => conversations), ...unsent, ...mailed]);
@@ -40,7 +40,7 @@ export function clearLocalData(user) {
   new Drafts(user, NOTE_PREFIX).clear();
   new Drafts(user, MAIL_PREFIX).clear();
   new Drafts(user, REPLY_PREFIX).clear();
-  new UnsentStorage(user).clear();
+  openUnsentStorage(user).clear();
   browserStorage.set(AWAY_PREFIX + user, "");
   tabStorage.removeAll(`zmqchat-setting:${user}:`); // see settings/setting.js
   closeNotifications(user); // a customer's conversation is named after the customer

@@ -20,25 +20,36 @@
  * @property {number | null} [after] seq of the preceding message; null to show this message last
  * @property {string} refusal the error code if a node permanently rejected the message, or ""
  * @property {string} refusalText the error text that came with `refusal`
+ *
+ * @typedef {import("../ui/browser/safe-storage.js").SafeStorage} SafeStorage
+ *
+ * @typedef {object} Areas
+ * @property {SafeStorage} tab
+ * @property {SafeStorage} browser
+ * @property {() => boolean} [endsWithTab] whether nothing may outlast the tab
  */
-
-import { browserStorage, hasTabIdentity, tabStorage } from "../ui/browser/storage.js";
-
-const PREFIX = "zmqchat-unsent/";
-const STORAGES = [tabStorage, browserStorage];
 
 export class UnsentStorage {
   #prefix;
+  #areas;
+  #storages;
 
   /**
-   * @param {string} user
-   * @param {(clientId: string) => void} [onRemoved] called when another tab removes a message
+   * @param {string} prefix of the keys; it must name the user
+   * @param {Areas} areas
    */
-  constructor(user, onRemoved = () => {}) {
-    this.#prefix = `${PREFIX}${encodeURIComponent(user)}/`;
-    addEventListener("storage", ({ key, newValue }) => {
-      if (key?.startsWith(this.#prefix) && newValue === null) onRemoved(this.#toClientId(key));
-    });
+  constructor(prefix, areas) {
+    this.#prefix = prefix;
+    this.#areas = areas;
+    this.#storages = [areas.tab, areas.browser];
+  }
+
+  /**
+   * @param {Pick<StorageEvent, "key" | "newValue">} change made by another tab
+   * @returns {string} the client id of the message that it removed, or ""
+   */
+  findRemoved({ key, newValue }) {
+    return key?.startsWith(this.#prefix) && newValue === null ? this.#toClientId(key) : "";
   }
 
   /** @param {SavedMessage} message */
@@ -49,26 +60,26 @@ export class UnsentStorage {
     const saved = JSON.stringify({ ...message, ...options, refusal, refusalText });
     const isUploading = file !== null && file.id === "";
     const key = this.#prefix + clientId;
-    const endsWithTab = isUploading || hasTabIdentity();
-    tabStorage.set(key, endsWithTab ? saved : "");
-    browserStorage.set(key, endsWithTab ? "" : saved);
+    const endsWithTab = isUploading || this.#areas.endsWithTab?.();
+    this.#areas.tab.set(key, endsWithTab ? saved : "");
+    this.#areas.browser.set(key, endsWithTab ? "" : saved);
   }
 
   /** @param {string} clientId */
   remove(clientId) {
-    for (const storage of STORAGES) storage.set(this.#prefix + clientId, "");
+    for (const storage of this.#storages) storage.set(this.#prefix + clientId, "");
   }
 
   /** Remove all of the user's messages. */
   clear() {
-    for (const storage of STORAGES) storage.removeAll(this.#prefix);
+    for (const storage of this.#storages) storage.removeAll(this.#prefix);
   }
 
   /** @returns {SavedMessage[]} in the order they were written */
   all() {
     /** @type {SavedMessage[]} */
     const messages = [];
-    for (const storage of STORAGES) {
+    for (const storage of this.#storages) {
       for (const key of storage.keys(this.#prefix)) {
         const saved = parse(storage.get(key));
         if (saved?.clientId === this.#toClientId(key)) messages.push(saved);

@@ -14,7 +14,17 @@
  * @typedef {import("../net/protocol.js").FileMetadata} FileMetadata
  * @typedef {import("./unsent-storage.js").SavedMessage} SavedMessage
  *
- * @typedef {import("./outgoing.js").Envelope & Pick<SavedMessage, "msg" | "file">} NewMessage
+ * @typedef {object} Envelope The addressing fields of a message.
+ * @property {string} conversation
+ * @property {string} sender
+ * @property {string} receiver
+ * @property {number} [replyTo] seq of the quoted message
+ * @property {boolean} [formatted]
+ * @property {boolean} [generated]
+ * @property {boolean} [wantsPerson]
+ * @property {number} [replyRoute] the recipients that the agent saw
+ *
+ * @typedef {Envelope & Pick<SavedMessage, "msg" | "file">} NewMessage
  *
  * @typedef {object} DeliveryStatus
  * @property {"uploading" | "waiting" | "sending" | "refused"} state
@@ -30,7 +40,6 @@ import { retryDelayMs } from "../net/backoff.js";
 import { newClientId } from "./client-id.js";
 import { KEY } from "../net/protocol.js";
 import { serverNow } from "../ui/browser/clock.js";
-import { UnsentStorage } from "./unsent-storage.js";
 
 const ACK_TIMEOUT_MS = 10_000;
 const OVERDUE_MS = 10_000;
@@ -52,15 +61,20 @@ export class UnsentMessages {
   #lastWrittenAt = 0;
 
   /**
-   * @param {string} user
+   * @param {import("./unsent-storage.js").UnsentStorage} storage
    * @param {(event: object) => boolean} send returns false if disconnected
    * @param {() => void} onChanged
    */
-  constructor(user, send, onChanged) {
+  constructor(storage, send, onChanged) {
     this.#send = send;
     this.#onChanged = onChanged;
-    this.#storage = new UnsentStorage(user, (clientId) => this.#untrack(clientId));
+    this.#storage = storage;
     this.#restore();
+  }
+
+  /** @param {Pick<StorageEvent, "key" | "newValue">} change made by another tab */
+  onStorage(change) {
+    this.#untrack(this.#storage.findRemoved(change));
   }
 
   /**

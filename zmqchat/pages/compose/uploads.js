@@ -15,8 +15,6 @@
  */
 
 import { retryDelayMs } from "../net/backoff.js";
-import { guardUnload } from "./unload-guard.js";
-import { downscaleToFit } from "./downscale.js";
 import { RateLimited, Refused, Unreachable } from "../net/rest.js";
 
 export class Uploads {
@@ -31,17 +29,21 @@ export class Uploads {
   #retryTimer;
 
   /**
-   * @param {import("../net/api.js").Api["upload"]} upload
+   * @param {import("../net/chat-api.js").ChatApi["upload"]} upload
    * @param {object} listener
    * @param {(clientId: string, file: FileMetadata) => void} listener.onDone
    * @param {(clientId: string, refused: Refused) => void} listener.onRefused
    * @param {(clientId: string) => void} listener.onFailed called if the upload will be retried
    * @param {(clientId: string) => void} listener.onProgress
+   * @param {(payload: UploadRequest) => Promise<UploadRequest>} listener.prepare
    */
   constructor(upload, listener) {
     this.#upload = upload;
     this.#listener = listener;
-    guardUnload(() => [...this.#uploads.values()].some(({ isDone }) => !isDone));
+  }
+
+  get isUploading() {
+    return [...this.#uploads.values()].some(({ isDone }) => !isDone);
   }
 
   /**
@@ -117,7 +119,7 @@ export class Uploads {
       this.#listener.onProgress(clientId);
     };
     try {
-      upload.payload = await downscaleToFit(upload.payload);
+      upload.payload = await this.#listener.prepare(upload.payload);
       if (controller.signal.aborted) return;
       const file = await this.#upload(upload.payload, { onProgress, signal: controller.signal });
       this.#failureCount = 0;

@@ -1,17 +1,12 @@
 /**
- * REST client with failover between nodes.
+ * The REST requests of the customer page and the desk.
  *
- * @typedef {import("./protocol.js").Message} Message
  * @typedef {import("./protocol.js").Head} Head
  * @typedef {import("./protocol.js").Names} Names
  * @typedef {import("./protocol.js").Case} Case
  * @typedef {import("./protocol.js").CaseEntry} CaseEntry
  * @typedef {import("./protocol.js").Colleague} Colleague
  * @typedef {import("./protocol.js").Identity} Identity
- * @typedef {import("./nodes.js").NodeList} NodeList
- * @typedef {import("./credentials.js").Credentials} Credentials
- * @typedef {import("./rest.js").RestRequest} RestRequest
- * @typedef {import("./rest.js").Auth} Auth
  *
  * @typedef {{heads: Head[], displayNames: Names, hasMore: boolean, rulesVersion?: string}} HeadPage
  * @typedef {import("./protocol.js").Reply & ReplyDetails} Reply
@@ -31,87 +26,22 @@
  */
 
 import { storeAddressProof } from "./address-proof.js";
-import { download, filesPath, upload } from "./files.js";
-import {
-  BadGateway,
-  MAX_BALANCER_RETRIES,
-  NO_AUTH,
-  QueryTimeout,
-  RateLimited,
-  Refused,
-  Unreachable,
-  nullIfNotFound,
-  sendOnce,
-  sendRequest,
-} from "./rest.js";
+import { ChatApi, conversationPath } from "./chat-api.js";
+import { Unreachable, sendRequest } from "./rest.js";
 
-const HISTORY_PAGE_SIZE = 100;
 const LIST_PAGE_SIZE = 500;
 const SEARCH_PAGE_SIZE = 30;
 const SEARCH_TIMEOUT_MS = 15_000; // a node runs searches one at a time
 const REPLIES_TIMEOUT_MS = 15_000; // they can have megabytes
 
-export class Api {
-  wantsBatches = false; // whether a busy node may delay the events of conversations that are not open
-  #nodes;
-  #credentials;
-
-  /**
-   * @param {NodeList} nodes
-   * @param {Credentials} credentials
-   */
-  constructor(nodes, credentials) {
-    this.#nodes = nodes;
-    this.#credentials = credentials;
-  }
-
-  /**
-   * @param {string} user
-   * @returns {Promise<string>} address of a WebSocket on a live node
-   */
-  async getSocketAddress(user) {
-    const path = `/chatMsg/getWebSocketAddress/${encodeURIComponent(user)}`;
-    const { data: address } = await this.#request({ path });
-    return this.wantsBatches ? `${address}${address.includes("?") ? "&" : "?"}batch=1` : address;
-  }
-
-  /**
-   * Create an identity for a new visitor.
-   * @param {string} displayName
-   * @param {string} [site] the site being visited
-   * @returns {Promise<Identity>}
-   */
-  async createIdentity(displayName, site) {
-    const request = { path: "/api/identity", body: { displayName, site } };
-    return (await this.#requestWithAuth(request, () => NO_AUTH)).data;
-  }
-
-  /**
-   * Exchange a site's token for an identity.
-   * @param {string} token signed by the site
-   * @returns {Promise<Identity>}
-   */
-  async exchangeSiteToken(token) {
-    const request = { path: "/api/identity", body: { token } };
-    return (await this.#requestWithAuth(request, () => NO_AUTH)).data;
-  }
-
-  /**
-   * Get a fresh token for the same visitor.
-   * @param {string} [displayName] a new display name
-   * @returns {Promise<Identity>}
-   */
-  async renewIdentity(displayName) {
-    return (await this.#request({ path: "/api/identity", body: { displayName } })).data;
-  }
-
+export class Api extends ChatApi {
   /**
    * Set, read or delete the identity cookie on the node that served the page.
    * @param {"keep" | "use" | "drop"} action set, read or delete, respectively
    * @returns {Promise<Identity | null>} the identity, if the action is `use`
    */
   async visitorCookie(action) {
-    const headers = this.#credentials.authFor(location.origin)?.headers ?? {};
+    const headers = this.credentials.authFor(location.origin)?.headers ?? {};
     const request = { path: "/api/visitor-cookie", body: { act: action } };
     return (await sendRequest(location.origin, request, { credentials: "same-origin", headers })).data;
   }
@@ -122,7 +52,7 @@ export class Api {
    *   needsAnswer: boolean, bounced?: boolean, mailedSeq?: number}>}
    */
   async getContactStatus(user) {
-    return (await this.#request({ path: `/api/customers/${encodeURIComponent(user)}/contact` })).data;
+    return (await this.request({ path: `/api/customers/${encodeURIComponent(user)}/contact` })).data;
   }
 
   /**
@@ -135,7 +65,7 @@ export class Api {
   async updateCustomer(user, body) {
     const path = `/api/customers/${encodeURIComponent(user)}`;
     const request = "email" in body ? { body: { ...body, prove: true }, keepalive: true } : { body };
-    const { data } = await this.#request({ path, ...request });
+    const { data } = await this.request({ path, ...request });
     if (data.addressProof) storeAddressProof(data.addressProof);
     return data;
   }
@@ -145,33 +75,12 @@ export class Api {
    * @returns {Promise<import("./protocol.js").Details>}
    */
   async getCustomer(user) {
-    return (await this.#request({ path: `/api/customers/${encodeURIComponent(user)}` })).data;
-  }
-
-  /**
-   * Fetch the newest page of a conversation, or the page before or after a seq.
-   * @param {string} conversation
-   * @param {{before?: number, after?: number}} [range]
-   * @param {number} [limit]
-   * @returns {Promise<{messages: Message[], hasMore: boolean}>} oldest first
-   */
-  async history(conversation, range = {}, limit = HISTORY_PAGE_SIZE) {
-    const path = `/chatMsg/getHistoryChat/${encodeURIComponent(conversation)}`;
-    const result = await this.#request({ path, query: { ...range, limit } });
-    return { messages: result.data, hasMore: result.hasMore };
-  }
-
-  /**
-   * @param {string} conversation
-   * @returns {Promise<import("./protocol.js").ReadState>}
-   */
-  async getReadState(conversation) {
-    return (await this.#request({ path: conversationPath(conversation) })).data;
+    return (await this.request({ path: `/api/customers/${encodeURIComponent(user)}` })).data;
   }
 
   /** @param {string} agent a display name */
   async getPublicProfile(agent) {
-    return (await this.#request({ path: "/api/public-profile", query: { agent } })).data;
+    return (await this.request({ path: "/api/public-profile", query: { agent } })).data;
   }
 
   /**
@@ -189,7 +98,7 @@ export class Api {
     let listVersion = Infinity;
     for (let after = ""; ; after = names[names.length - 1]) {
       const query = { after: after || undefined, limit: LIST_PAGE_SIZE };
-      const auth = this.#credentials.authFor(new URL(node).origin);
+      const auth = this.credentials.authFor(new URL(node).origin);
       if (auth === null) throw new Unreachable(`${node}: no credentials for this node`);
       const result = await sendRequest(node, { path: "/api/online", query }, auth);
       names.push(...result.data);
@@ -214,7 +123,7 @@ export class Api {
   async conversations(before, limit, list, label, names = []) {
     const filter = new URLSearchParams(names.map((name) => ["only", name]));
     const query = { before, limit, list, label };
-    const result = await this.#request({ path: `/api/conversations?${filter}`, query });
+    const result = await this.request({ path: `/api/conversations?${filter}`, query });
     const { data, displayNames = {}, hasMore } = result;
     return { heads: data, displayNames, hasMore };
   }
@@ -228,7 +137,7 @@ export class Api {
   async queue(limit, names = []) {
     const filter = new URLSearchParams(names.map((name) => ["conversation", name]));
     const path = `/api/conversations?${filter}`;
-    const result = await this.#request({ path, query: { limit, list: "waiting", order: "queue" } });
+    const result = await this.request({ path, query: { limit, list: "waiting", order: "queue" } });
     return { ...result, heads: result.data };
   }
 
@@ -241,7 +150,7 @@ export class Api {
    * @returns {Promise<{case: Case, entry: CaseEntry}>}
    */
   async updateCase(conversation, body) {
-    return (await this.#request({ path: `${conversationPath(conversation)}/case`, body })).data;
+    return (await this.request({ path: `${conversationPath(conversation)}/case`, body })).data;
   }
 
   /**
@@ -250,7 +159,7 @@ export class Api {
    * @returns {Promise<{case: Case, entry: CaseEntry}>}
    */
   async addNote(conversation, body) {
-    return (await this.#request({ path: `${conversationPath(conversation)}/entries`, body })).data;
+    return (await this.request({ path: `${conversationPath(conversation)}/entries`, body })).data;
   }
 
   /**
@@ -258,13 +167,13 @@ export class Api {
    * @returns {Promise<{entries: CaseEntry[], case: Case | null, needsAnswer?: boolean}>} oldest first
    */
   async listEntries(conversation) {
-    const result = await this.#request({ path: `${conversationPath(conversation)}/entries` });
+    const result = await this.request({ path: `${conversationPath(conversation)}/entries` });
     return { entries: result.data, case: result.case, needsAnswer: result.needsAnswer };
   }
 
   /** @returns {Promise<Reply[]>} the saved replies, sorted by name */
   async replies() {
-    return (await this.#request({ path: "/api/replies", timeoutMs: REPLIES_TIMEOUT_MS })).data;
+    return (await this.request({ path: "/api/replies", timeoutMs: REPLIES_TIMEOUT_MS })).data;
   }
 
   /**
@@ -273,85 +182,42 @@ export class Api {
    *   name in `insteadOf`
    */
   async saveReply(reply) {
-    return (await this.#request({ path: "/api/replies", body: reply, timeoutMs: REPLIES_TIMEOUT_MS })).data;
+    return (await this.request({ path: "/api/replies", body: reply, timeoutMs: REPLIES_TIMEOUT_MS })).data;
   }
 
   /** @returns {Promise<Colleague[]>} all team members */
   async listTeam() {
-    return (await this.#request({ path: "/api/team" })).data;
+    return (await this.request({ path: "/api/team" })).data;
   }
 
   /** @returns {Promise<{agents: import("./protocol.js").AgentWorkload[]}>} */
   async workload() {
-    return (await this.#request({ path: "/api/workload" })).data;
+    return (await this.request({ path: "/api/workload" })).data;
   }
 
   /** @returns {Promise<import("./protocol.js").TeamInfo[]>} */
   async teams() {
-    return (await this.#request({ path: "/api/teams" })).data.teams;
+    return (await this.request({ path: "/api/teams" })).data.teams;
   }
 
   /** @returns {Promise<import("./protocol.js").BellItem[]>} newest first */
   async listNotifications() {
-    return (await this.#request({ path: "/api/notifications" })).data;
+    return (await this.request({ path: "/api/notifications" })).data;
   }
 
   /** @param {number[]} entries the notifications' entry ids */
   async markNotificationsRead(entries) {
-    await this.#request({ path: "/api/notifications/read", body: { entries } });
+    await this.request({ path: "/api/notifications/read", body: { entries } });
   }
 
   /** @param {boolean} away whether this agent is away */
   async setAway(away) {
-    await this.#request({ path: "/api/team", body: { away } });
+    await this.request({ path: "/api/team", body: { away } });
   }
 
   /** @returns {Promise<boolean>} whether the agent is now away; false if active in another tab */
   async reportIdle() {
-    return (await this.#request({ path: "/api/team", body: { away: true, idle: true } })).data.away;
-  }
-
-  /**
-   * Upload a file, restarting on the next node after a node failure.
-   * @param {import("./files.js").UploadRequest} payload
-   * @param {{onProgress: (fraction: number) => void, signal: AbortSignal}} options
-   */
-  upload(payload, options) {
-    return this.#withFailover(
-      (node) => this.#credentials.authFor(node),
-      (node, auth) => upload(node, auth, payload, options),
-      options.signal,
-    );
-  }
-
-  /**
-   * @param {string} conversation
-   * @param {string} id
-   * @returns {Promise<Blob>} the file's content
-   */
-  downloadFile(conversation, id) {
-    return this.download(`${filesPath(conversation)}/${encodeURIComponent(id)}`);
-  }
-
-  /**
-   * @param {string} conversation
-   * @param {string} id
-   * @returns {Promise<string>} a short-lived URL from which a media element can read the file
-   */
-  getPlaybackUrl(conversation, id) {
-    const path = `${filesPath(conversation)}/${encodeURIComponent(id)}/playback`;
-    return this.#withFailover(
-      (node) => this.#credentials.authFor(node),
-      async (node, auth) => new URL((await sendOnce(node, { path }, auth)).data.path, node).href,
-    );
-  }
-
-  /** @param {string} path */
-  download(path) {
-    return this.#withFailover(
-      (node) => this.#credentials.authFor(node),
-      (node, auth) => download(node, auth, path),
-    );
+    return (await this.request({ path: "/api/team", body: { away: true, idle: true } })).data.away;
   }
 
   /**
@@ -361,7 +227,7 @@ export class Api {
    * @returns {Promise<import("./protocol.js").SearchPage>}
    */
   async search(q, before) {
-    const result = await this.#request({
+    const result = await this.request({
       path: "/api/search",
       query: { q, before, limit: SEARCH_PAGE_SIZE, named: SEARCH_PAGE_SIZE },
       timeoutMs: SEARCH_TIMEOUT_MS,
@@ -370,67 +236,4 @@ export class Api {
     const { data, customers = [], notes = [], hasMoreNotes, displayNames, subjects, next, complete } = result;
     return { hits: [...(result.named ?? []), ...data], customers, notes, hasMoreNotes, displayNames, subjects, next, complete };
   }
-
-  /** @param {RestRequest} request a request that has no dedicated method */
-  request(request) {
-    return this.#request(request);
-  }
-
-  /** @param {RestRequest} request */
-  #request(request) {
-    return this.#requestWithAuth(request, (node) => this.#credentials.authFor(node));
-  }
-
-  /**
-   * @param {RestRequest} request
-   * @param {(node: string) => Auth | null} authFor
-   */
-  #requestWithAuth(request, authFor) {
-    return this.#withFailover(authFor, (node, auth) => sendOnce(node, request, auth), request.signal);
-  }
-
-  /**
-   * @template T
-   * @param {(node: string) => Auth | null} authFor
-   * @param {(node: string, auth: Auth) => Promise<T>} attempt
-   * @param {AbortSignal} [signal] stops further attempts
-   * @returns {Promise<T>}
-   */
-  async #withFailover(authFor, attempt, signal) {
-    /** @type {Error} */
-    let lastError = new Unreachable("no node is reachable");
-    const queue = this.#nodes.inOrder();
-    const maxAttempts = queue.length + MAX_BALANCER_RETRIES;
-    for (const node of queue) {
-      const auth = authFor(node);
-      if (auth === null) continue;
-      try {
-        return await attempt(node, auth);
-      } catch (error) {
-        const affectsAllNodes = error instanceof RateLimited || error instanceof QueryTimeout;
-        if (affectsAllNodes || signal?.aborted) throw error;
-        if (error instanceof Unreachable) this.#nodes.markFailed(node);
-        else if (this.#fallBackToCookie(node, error)) lastError = /** @type {Error} */ (error);
-        else throw error;
-        const isBalancer = error instanceof BadGateway || this.#nodes.shared.has(node);
-        if (isBalancer && queue.length < maxAttempts) queue.push(node);
-      }
-    }
-    throw lastError;
-  }
-
-  /**
-   * Switch to the cookie if the node rejected the bearer token. Return whether that is possible.
-   * @param {string} node
-   * @param {unknown} error
-   */
-  #fallBackToCookie(node, error) {
-    const isRejected = error instanceof Refused && error.code === "unauthenticated";
-    return isRejected && this.#credentials.fallBackToCookie(node);
-  }
-}
-
-/** @param {string} conversation */
-export function conversationPath(conversation) {
-  return `/api/conversations/${encodeURIComponent(conversation)}`;
 }

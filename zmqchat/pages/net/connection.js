@@ -9,7 +9,7 @@
  * If users are limited to a single session, a new login ends the previous one. The `continue` token
  * from WELCOME lets a node distinguish a reconnect from a new login. It is held in memory only.
  *
- * @typedef {Pick<import("./api.js").Api, "getSocketAddress">} Api
+ * @typedef {Pick<import("./chat-api.js").ChatApi, "getSocketAddress">} Api
  * @typedef {import("./nodes.js").NodeList} NodeList
  *
  * @typedef {{name: "connecting"}
@@ -95,16 +95,6 @@ export class Connection {
   checkNow() {
     if (this.#state.name === "waiting" || this.#isDraining) this.#connect();
     else if (this.#state.name === "online" && !this.#isAwaitingPong) this.#ping();
-  }
-
-  /** Check the connection whenever the page or the network wakes up. */
-  checkOnWake() {
-    const checkIfVisible = () => {
-      if (document.visibilityState === "visible") this.checkNow();
-    };
-    addEventListener("online", checkIfVisible);
-    addEventListener("pageshow", checkIfVisible);
-    document.addEventListener("visibilitychange", checkIfVisible);
   }
 
   /**

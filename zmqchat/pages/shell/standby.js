@@ -11,6 +11,7 @@
 import { t, watchLanguage } from "../ui/i18n.js";
 import { currentAccount, requestOwnNode } from "../net/account.js";
 import { Connection } from "../net/connection.js";
+import { checkOnWake } from "../net/wake.js";
 import { NodeList } from "../net/nodes.js";
 import { CLOSE_KINDS, KEY } from "../net/protocol.js";
 import { Refused, rethrowUnexpected } from "../net/rest.js";
@@ -49,7 +50,7 @@ export class Standby {
     });
     watchLanguage(() => this.#render());
     watchTime(() => this.#checkAccount()); // not every change of a role causes an event
-    this.connection.checkOnWake();
+    checkOnWake(this.connection);
     this.connection.start();
   }
 

@@ -5,7 +5,7 @@
  * @typedef {import("../chat.js").Chat} Chat
  */
 
-import { conversationPath } from "../../net/api.js";
+import { conversationPath } from "../../net/chat-api.js";
 import { EDIT_WINDOW_MS } from "../../net/protocol.js";
 import { serverNow } from "../../ui/browser/clock.js";
 import { byId } from "../../ui/dom.js";

@@ -1,10 +1,9 @@
 /**
  * Shows the customer a bot's buttons, and "Talk to a person", below the conversation.
- *
- * @typedef {import("../../net/protocol.js").Message} Message
  */
 
 import { ButtonGroup } from "./button-group.js";
+import { findOffer } from "./buttons.js";
 import { byId } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 
@@ -29,14 +28,4 @@ export class BotButtons {
     if (offer && !offer.interim) choices.push({ label: person, onPress: () => chat.sendChoice(person, true) });
     this.#group.show(choices, t("buttons.label"));
   }
-}
-
-/**
- * Return the newest message with buttons, if only its author has written since.
- * @param {readonly Message[]} messages
- */
-function findOffer(messages) {
-  const author = messages.at(-1)?.agent;
-  const found = [...messages].reverse().find(({ agent, buttons }) => buttons || agent !== author);
-  return found?.buttons && found.agent === author ? found : undefined;
 }

@@ -19,7 +19,7 @@
  */
 
 import { api } from "../../chat/session.js";
-import { conversationPath } from "../../net/api.js";
+import { conversationPath } from "../../net/chat-api.js";
 import { Refused, rethrowUnexpected } from "../../net/rest.js";
 import { caseRequests, onCaseChange, roster } from "../components.js";
 import { restore, reverseAction } from "./case-actions.js";

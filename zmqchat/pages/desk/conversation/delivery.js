@@ -36,7 +36,7 @@
 
 import { serverNow } from "../../ui/browser/clock.js";
 import { byId, make, truncate } from "../../ui/dom.js";
-import { conversationPath } from "../../net/api.js";
+import { conversationPath } from "../../net/chat-api.js";
 import { CoalescedLoad } from "../../net/coalesced-load.js";
 import { describeError } from "../../net/failures.js";
 import { nullIfNotFound, rethrowUnexpected } from "../../net/rest.js";

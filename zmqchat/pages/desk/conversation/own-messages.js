@@ -5,7 +5,7 @@
  * @typedef {import("../../net/protocol.js").Message} Message
  */
 
-import { conversationPath } from "../../net/api.js";
+import { conversationPath } from "../../net/chat-api.js";
 import { CoalescedLoad } from "../../net/coalesced-load.js";
 import { nullIfNotFound } from "../../net/rest.js";
 import { conversationOpened } from "../state/signals.js";

@@ -9,7 +9,7 @@
  * @property {"good" | "bad" | null} rating
  */
 
-import { conversationPath } from "../../net/api.js";
+import { conversationPath } from "../../net/chat-api.js";
 import { CoalescedLoad } from "../../net/coalesced-load.js";
 import { nullIfNotFound } from "../../net/rest.js";
 import { api } from "../../chat/session.js";

@@ -1,7 +1,7 @@
 /** The automatic replies to a conversation's answers. Each is a folded line, and changes no state. */
 
 import { api } from "../../chat/session.js";
-import { conversationPath } from "../../net/api.js";
+import { conversationPath } from "../../net/chat-api.js";
 import { CoalescedLoad } from "../../net/coalesced-load.js";
 import { KEY } from "../../net/protocol.js";
 import { nullIfNotFound } from "../../net/rest.js";

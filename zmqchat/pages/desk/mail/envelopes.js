@@ -28,7 +28,7 @@
  */
 
 import { api } from "../../chat/session.js";
-import { conversationPath } from "../../net/api.js";
+import { conversationPath } from "../../net/chat-api.js";
 import { CoalescedLoad } from "../../net/coalesced-load.js";
 import { nullIfNotFound } from "../../net/rest.js";
 

@@ -17,7 +17,7 @@
  */
 
 import { api } from "../../chat/session.js";
-import { conversationPath } from "../../net/api.js";
+import { conversationPath } from "../../net/chat-api.js";
 import { describeError } from "../../net/failures.js";
 import { nullIfNotFound } from "../../net/rest.js";
 import { conversationClosed, conversationOpened } from "../state/signals.js";

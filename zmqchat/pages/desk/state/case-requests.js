@@ -13,7 +13,7 @@
  * @property {string} [seenTime] the time of the newest message or edit
  */
 
-import { conversationPath } from "../../net/api.js";
+import { conversationPath } from "../../net/chat-api.js";
 
 const HANDOVER_MS = 5000; // how long after a handover its conversation may still disappear
 

@@ -6,7 +6,7 @@
  */
 
 import { api, observers } from "../../chat/session.js";
-import { conversationPath } from "../../net/api.js";
+import { conversationPath } from "../../net/chat-api.js";
 import { CoalescedLoad } from "../../net/coalesced-load.js";
 import { KEY } from "../../net/protocol.js";
 import { nullIfNotFound } from "../../net/rest.js";

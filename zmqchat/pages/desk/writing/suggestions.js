@@ -6,7 +6,7 @@
  * @typedef {{name: string, title: string, text: string, language: string, seq: number}} Suggestion
  */
 
-import { conversationPath } from "../../net/api.js";
+import { conversationPath } from "../../net/chat-api.js";
 import { rethrowUnexpected } from "../../net/rest.js";
 import { button } from "../../shell/forms/parts.js";
 import { byId } from "../../ui/dom.js";

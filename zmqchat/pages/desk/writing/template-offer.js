@@ -5,7 +5,7 @@
  */
 
 import { api } from "../../chat/session.js";
-import { conversationPath } from "../../net/api.js";
+import { conversationPath } from "../../net/chat-api.js";
 import { describeError } from "../../net/failures.js";
 import { rethrowUnexpected } from "../../net/rest.js";
 import { byId, setText } from "../../ui/dom.js";

@@ -1,0 +1,207 @@
+/**
+ * The REST requests that every chat needs, with failover between nodes.
+ *
+ * @typedef {import("./protocol.js").Identity} Identity
+ * @typedef {import("./protocol.js").Message} Message
+ * @typedef {import("./nodes.js").NodeList} NodeList
+ * @typedef {import("./credentials.js").Credentials} Credentials
+ * @typedef {import("./rest.js").RestRequest} RestRequest
+ * @typedef {import("./rest.js").Auth} Auth
+ */
+
+import { download, filesPath, upload } from "./files.js";
+import {
+  BadGateway,
+  MAX_BALANCER_RETRIES,
+  NO_AUTH,
+  QueryTimeout,
+  RateLimited,
+  Refused,
+  Unreachable,
+  sendOnce,
+} from "./rest.js";
+
+const HISTORY_PAGE_SIZE = 100;
+
+export class ChatApi {
+  wantsBatches = false; // whether a busy node may delay the events of conversations that are not open
+  #nodes;
+  credentials;
+
+  /**
+   * @param {NodeList} nodes
+   * @param {Credentials} credentials
+   */
+  constructor(nodes, credentials) {
+    this.#nodes = nodes;
+    this.credentials = credentials;
+  }
+
+  /**
+   * @param {string} user
+   * @returns {Promise<string>} address of a WebSocket on a live node
+   */
+  async getSocketAddress(user) {
+    const path = `/chatMsg/getWebSocketAddress/${encodeURIComponent(user)}`;
+    const { data: address } = await this.request({ path });
+    return this.wantsBatches ? `${address}${address.includes("?") ? "&" : "?"}batch=1` : address;
+  }
+
+  /**
+   * Create an identity for a new visitor.
+   * @param {string} displayName
+   * @param {string} [site] the site being visited
+   * @returns {Promise<Identity>}
+   */
+  async createIdentity(displayName, site) {
+    const request = { path: "/api/identity", body: { displayName, site } };
+    return (await this.requestPublic(request)).data;
+  }
+
+  /**
+   * Exchange a site's token for an identity.
+   * @param {string} token signed by the site
+   * @returns {Promise<Identity>}
+   */
+  async exchangeSiteToken(token) {
+    const request = { path: "/api/identity", body: { token } };
+    return (await this.requestPublic(request)).data;
+  }
+
+  /**
+   * Get a fresh token for the same visitor.
+   * @param {string} [displayName] a new display name
+   * @returns {Promise<Identity>}
+   */
+  async renewIdentity(displayName) {
+    return (await this.request({ path: "/api/identity", body: { displayName } })).data;
+  }
+
+  /**
+   * Fetch the newest page of a conversation, or the page before or after a seq.
+   * @param {string} conversation
+   * @param {{before?: number, after?: number}} [range]
+   * @param {number} [limit]
+   * @returns {Promise<{messages: Message[], hasMore: boolean}>} oldest first
+   */
+  async history(conversation, range = {}, limit = HISTORY_PAGE_SIZE) {
+    const path = `/chatMsg/getHistoryChat/${encodeURIComponent(conversation)}`;
+    const result = await this.request({ path, query: { ...range, limit } });
+    return { messages: result.data, hasMore: result.hasMore };
+  }
+
+  /**
+   * @param {string} conversation
+   * @returns {Promise<import("./protocol.js").ReadState>}
+   */
+  async getReadState(conversation) {
+    return (await this.request({ path: conversationPath(conversation) })).data;
+  }
+
+  /**
+   * Upload a file, restarting on the next node after a node failure.
+   * @param {import("./files.js").UploadRequest} payload
+   * @param {{onProgress: (fraction: number) => void, signal: AbortSignal}} options
+   */
+  upload(payload, options) {
+    return this.withCredentials(
+      (node, auth) => upload(node, auth, payload, options),
+      options.signal,
+    );
+  }
+
+  /**
+   * @param {string} conversation
+   * @param {string} id
+   * @returns {Promise<Blob>} the file's content
+   */
+  downloadFile(conversation, id) {
+    return this.download(`${filesPath(conversation)}/${encodeURIComponent(id)}`);
+  }
+
+  /**
+   * @param {string} conversation
+   * @param {string} id
+   * @returns {Promise<string>} a short-lived URL from which a media element can read the file
+   */
+  getPlaybackUrl(conversation, id) {
+    const path = `${filesPath(conversation)}/${encodeURIComponent(id)}/playback`;
+    return this.withCredentials(
+      async (node, auth) => new URL((await sendOnce(node, { path }, auth)).data.path, node).href,
+    );
+  }
+
+  /** @param {string} path */
+  download(path) {
+    return this.withCredentials((node, auth) => download(node, auth, path));
+  }
+
+  /** @param {RestRequest} request */
+  request(request) {
+    return this.withCredentials((node, auth) => sendOnce(node, request, auth), request.signal);
+  }
+
+  /** @param {RestRequest} request one that must carry no credentials */
+  requestPublic(request) {
+    return this.#withFailover(
+      () => NO_AUTH,
+      (node, auth) => sendOnce(node, request, auth),
+    );
+  }
+
+  /**
+   * Try each node with its credentials. Every authenticated request passes through here.
+   * @template T
+   * @param {(node: string, auth: Auth) => Promise<T>} attempt
+   * @param {AbortSignal} [signal] stops further attempts
+   * @returns {Promise<T>}
+   */
+  withCredentials(attempt, signal) {
+    return this.#withFailover((node) => this.credentials.authFor(node), attempt, signal);
+  }
+
+  /**
+   * @template T
+   * @param {(node: string) => Auth | null} authFor
+   * @param {(node: string, auth: Auth) => Promise<T>} attempt
+   * @param {AbortSignal} [signal] stops further attempts
+   * @returns {Promise<T>}
+   */
+  async #withFailover(authFor, attempt, signal) {
+    /** @type {Error} */
+    let lastError = new Unreachable("no node is reachable");
+    const queue = this.#nodes.inOrder();
+    const maxAttempts = queue.length + MAX_BALANCER_RETRIES;
+    for (const node of queue) {
+      const auth = authFor(node);
+      if (auth === null) continue;
+      try {
+        return await attempt(node, auth);
+      } catch (error) {
+        const affectsAllNodes = error instanceof RateLimited || error instanceof QueryTimeout;
+        if (affectsAllNodes || signal?.aborted) throw error;
+        if (error instanceof Unreachable) this.#nodes.markFailed(node);
+        else if (this.#fallBackToCookie(node, error)) lastError = /** @type {Error} */ (error);
+        else throw error;
+        const isBalancer = error instanceof BadGateway || this.#nodes.shared.has(node);
+        if (isBalancer && queue.length < maxAttempts) queue.push(node);
+      }
+    }
+    throw lastError;
+  }
+
+  /**
+   * Switch to the cookie if the node rejected the bearer token. Return whether that is possible.
+   * @param {string} node
+   * @param {unknown} error
+   */
+  #fallBackToCookie(node, error) {
+    const isRejected = error instanceof Refused && error.code === "unauthenticated";
+    return isRejected && this.credentials.fallBackToCookie(node);
+  }
+}
+
+/** @param {string} conversation */
+export function conversationPath(conversation) {
+  return `/api/conversations/${encodeURIComponent(conversation)}`;
+}

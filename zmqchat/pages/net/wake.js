@@ -1,0 +1,19 @@
+/**
+ * Check a connection whenever the page or the network wakes up. Outside a page, this does nothing.
+ * @param {{checkNow: () => void}} connection
+ * @returns {() => void} stops checking
+ */
+export function checkOnWake(connection) {
+  if (typeof document === "undefined") return () => {};
+  const checkIfVisible = () => {
+    if (document.visibilityState === "visible") connection.checkNow();
+  };
+  addEventListener("online", checkIfVisible);
+  addEventListener("pageshow", checkIfVisible);
+  document.addEventListener("visibilitychange", checkIfVisible);
+  return () => {
+    removeEventListener("online", checkIfVisible);
+    removeEventListener("pageshow", checkIfVisible);
+    document.removeEventListener("visibilitychange", checkIfVisible);
+  };
+}
